@@ -144,12 +144,11 @@ fn changes_of_membership_go_on_after_crash_points() {
     }
 }
 
-/// About once in a million steps the model lacks a commit index that is on the disk.
+/// The model takes over the state of a node that starts after a crash point. What the node commits in that step is not on its disk yet.
 #[test]
-fn fixme_a_commit_index_is_not_known_after_a_crash_point() {
+fn a_commit_during_a_start_may_be_lost() {
     let mut run = open(&[("membership", "joint"), ("tasks", "fifo")], "reorder+dup,ordered", &[]);
-    let violation = drive(&mut *run, 2, 40_000, Some(EITHER)).unwrap();
-    assert_eq!(violation.property, "no-disk-of-the-node-had-this-commit-index");
+    assert_eq!(drive(&mut *run, 2, 40_000, Some(EITHER)), None);
 }
 
 /// The same with late flushes. A start is a deviation only where the crash has kept what was never synced: always on a disk

@@ -3,9 +3,7 @@
 use crate::draw_clients::{self, Operations};
 use crate::draw_disk;
 use crate::draw_links::{self, Pending};
-use misrule_world::{
-    Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng, nth_bit,
-};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng};
 
 /// How much likelier than usual these kinds of choices are: each execution draws one of the factors. Systems differ, and
 /// so do bugs: no fixed rate suits them all.
@@ -126,6 +124,17 @@ impl Drawer {
         }
     }
 
+    /// A crash of this node, which [may crash](Enabled::may_crash).
+    pub fn crash(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
+        let crash = draw_disk::crash(node, enabled, rng, &mut self.pending);
+        if matches!(crash, Choice::CrashAt { .. })
+            && let Some(local) = local_of(node, enabled, rng)
+        {
+            self.pending.push(local);
+        }
+        crash
+    }
+
     /// Which kinds have something to offer now: bit set.
     fn offered(&self, enabled: &Enabled) -> u32 {
         let mut offered = self.possible;
@@ -190,19 +199,10 @@ impl Drawer {
             }
             ChoiceKind::Request => draw_clients::request(None, enabled, &self.operations, rng),
             ChoiceKind::Retry => draw_clients::retry(draw_clients::any_up(enabled, rng)?, enabled, rng),
-            ChoiceKind::Crash => {
-                let node = draw_clients::any_up(enabled, rng)?;
-                let crash = draw_disk::crash(node, enabled, rng, &mut self.pending);
-                if let Choice::CrashAt { node, .. } = crash
-                    && let Some(local) = local_of(node, enabled, rng)
-                {
-                    self.pending.push(local);
-                }
-                Some(crash)
-            }
+            ChoiceKind::Crash => Some(self.crash(draw_clients::any_up(enabled, rng)?, enabled, rng)),
             ChoiceKind::Restart => {
                 let down = !enabled.up & enabled.all_nodes();
-                let node = nth_bit(down, rng.below(down.count_ones()))?;
+                let node = rng.bit_of(down)?;
                 Some(draw_disk::restart(node, enabled, rng, &mut self.pending))
             }
             ChoiceKind::Cut => draw_links::cut(&self.faults, enabled, rng, &mut self.pending),
@@ -248,7 +248,7 @@ fn local_of(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     if locals == 0 || rng.chance(1, 2) {
         return None;
     }
-    let step = nth_bit(u64::from(locals), rng.below(locals.count_ones()))?;
+    let step = rng.bit_of(locals.into())?;
     Some(Choice::Local { node, step })
 }
 

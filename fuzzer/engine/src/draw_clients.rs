@@ -1,6 +1,6 @@
 //! Draws what clients do: requests, retries and abandoned calls.
 
-use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng, nth_bit};
+use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
 /// Of ten requests so many go to the node that answered the client last.
 const FAITHFUL: u32 = 9;
@@ -61,12 +61,12 @@ pub(crate) fn request(
 
 /// A waiting client asks again, now a running node.
 pub(crate) fn retry(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-    Some(Choice::Retry { node, client: any(enabled.clients_waiting, rng)? })
+    Some(Choice::Retry { node, client: rng.bit_of(enabled.clients_waiting)? })
 }
 
 /// A waiting client gives up.
 pub(crate) fn abandon(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-    Some(Choice::Abandon { client: any(enabled.clients_waiting, rng)? })
+    Some(Choice::Abandon { client: rng.bit_of(enabled.clients_waiting)? })
 }
 
 /// A node that runs.
@@ -105,9 +105,4 @@ fn compared(enabled: &Enabled, key: u8, fresh: u16, rng: &mut Rng) -> u16 {
     const LATE: u32 = 4;
     let last = enabled.recent.get(usize::from(key)).copied().unwrap_or(0);
     if rng.chance(3, 4) { last } else { fresh.saturating_sub(1 + rng.below(LATE) as u16) }
-}
-
-/// One of the bits that are set.
-fn any(bits: u64, rng: &mut Rng) -> Option<u8> {
-    nth_bit(bits, rng.below(bits.count_ones()))
 }

@@ -3,7 +3,7 @@
 //! Targets without files have logs, of which a crash keeps a prefix; there nothing else is drawn.
 
 use crate::draw_links::Pending;
-use misrule_world::{Choice, DiskOutcome, Enabled, Keep, NodeId, Rng, nth_bit};
+use misrule_world::{Choice, DiskOutcome, Enabled, Keep, NodeId, Rng};
 
 /// Units that are named where it is not known yet how many there will be: so many for a target that writes records,
 /// up to 64 times as many for one that writes pages of small blocks.
@@ -39,10 +39,14 @@ pub(crate) fn restart(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &
 
 /// An outcome that the contract allows, of an operation of any node that has files.
 pub(crate) fn outcome(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-    let node = nth_bit(enabled.files, rng.below(enabled.files.count_ones()))?;
+    let node = rng.bit_of(enabled.files)?;
+    Some(Choice::Disk { node, outcome: draw_outcome(enabled, rng)?, at: 1 + early(rng) })
+}
+
+/// A way for a disk operation to go wrong that the contract allows now.
+pub fn draw_outcome(enabled: &Enabled, rng: &mut Rng) -> Option<DiskOutcome> {
     let allowed = || DiskOutcome::ALL.iter().map(|(outcome, _)| *outcome).filter(|o| enabled.may_strike(*o));
-    let outcome = allowed().nth(rng.below(allowed().count() as u32) as usize)?;
-    Some(Choice::Disk { node, outcome, at: 1 + early(rng) })
+    allowed().nth(rng.below(allowed().count() as u32) as usize)
 }
 
 /// Whether there is a disk outcome to draw.

@@ -174,16 +174,10 @@ impl Archive {
         Some(at)
     }
 
-    /// Gives a cell its path, which belongs to the kept schedule `owner`, and the state at its end. Returns the schedule
+    /// Gives a cell its path, which belongs to the kept schedule `owner`. Returns the schedule
     /// that owned it before, if that owns no cell any more.
-    pub fn settle(
-        &mut self,
-        cell: u32,
-        path: Path,
-        owner: usize,
-        snapshot: Option<Snapshot>,
-    ) -> Option<usize> {
-        self.hold(cell, snapshot);
+    pub fn settle(&mut self, cell: u32, path: Path, owner: usize) -> Option<usize> {
+        self.hold(cell, None);
         let cell_at = &mut self.cells[cell as usize];
         *self.owned.entry(owner).or_default() += 1;
         let before = std::mem::replace(&mut cell_at.owner, owner);
@@ -247,7 +241,7 @@ impl Archive {
             if let Some(path) = path.as_ref().filter(|path| path.len() < cell.depth()) {
                 let owner = first + entered.owner;
                 self.owners = self.owners.max(owner + 1);
-                self.settle(at, shared.share(path), owner, None);
+                self.settle(at, shared.share(path), owner);
             }
         }
         new_cells
@@ -288,9 +282,11 @@ impl Archive {
         self.owned.len()
     }
 
-    /// Holds the state at the end of a cell's path.
-    pub(crate) fn hold_at(&mut self, key: (u8, u8, u64), snapshot: Snapshot) {
-        if let Some(cell) = self.index.get(&key).copied() {
+    /// Holds the state at the end of a cell's path of `depth` choices, unless the cell has got a shorter one since.
+    pub(crate) fn hold_at(&mut self, key: (u8, u8, u64), depth: u32, snapshot: Snapshot) {
+        if let Some(cell) = self.index.get(&key).copied()
+            && self.cells[cell as usize].depth() == depth
+        {
             self.hold(cell, Some(snapshot));
         }
     }
@@ -353,17 +349,15 @@ impl Archive {
         &self.beyond
     }
 
-    /// Of some randomly drawn cells of a lens with a snapshot or a path of at most `depth_max` choices, the one least
-    /// visited; `None` when the lens has no such cell among those drawn.
+    /// The least visited of some randomly drawn cells of a lens. Until the target has given a snapshot, only cells within `depth_max`
+    /// choices count; `None` if no such cell is drawn.
     pub fn pick(&self, lens: usize, tournament: u32, depth_max: u32, rng: &mut Rng) -> Option<&Cell> {
         let reachable = self.reachable.get(lens)?;
         let drawn = (0..tournament).filter_map(|_| {
             let at = *reachable.get(rng.below(reachable.len() as u32) as usize)?;
             Some(&self.cells[at as usize])
         });
-        drawn
-            .filter(|cell| cell.snapshot.is_some() || cell.depth() <= depth_max)
-            .min_by_key(|cell| cell.visits)
+        drawn.filter(|cell| !self.held.is_empty() || cell.depth() <= depth_max).min_by_key(|cell| cell.visits)
     }
 
     /// A hash of all cells and their depths, the same for equal archives in every process.
@@ -395,11 +389,11 @@ mod tests {
         archive.start_run();
         assert_eq!(archive.meet(key(1), 100), Met::New(0));
         assert_eq!(archive.meet(key(1), 50), Met::Known, "one run claims a cell once");
-        assert_eq!(archive.settle(0, path(100), 7, None), None);
+        assert_eq!(archive.settle(0, path(100), 7), None);
         archive.start_run();
         assert_eq!(archive.meet(key(1), 95), Met::Known, "not clearly shorter");
         assert_eq!(archive.meet(key(1), 80), Met::Shorter(0));
-        assert_eq!(archive.settle(0, path(80), 8, None), Some(7), "nothing else belongs to schedule 7");
+        assert_eq!(archive.settle(0, path(80), 8), Some(7), "nothing else belongs to schedule 7");
         assert_eq!(archive.cells()[0].depth(), 80);
     }
 
@@ -409,7 +403,7 @@ mod tests {
         archive.start_run();
         for code in 0..4 {
             archive.meet(key(code), 1);
-            archive.settle(code as u32, path(10 * (code as usize + 1)), code as usize, None);
+            archive.settle(code as u32, path(10 * (code as usize + 1)), code as usize);
         }
         for _ in 0..50 {
             archive.meet(key(0), 10);

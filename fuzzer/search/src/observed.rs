@@ -2,7 +2,7 @@
 
 use crate::path::Path;
 use misrule_engine::Execution;
-use misrule_world::{Choice, Snapshot};
+use misrule_world::Choice;
 
 /// The last execution of a campaign, in buffers that are reused.
 #[derive(Clone, Debug, Default)]
@@ -39,6 +39,4 @@ pub(crate) struct MetCell {
     pub(crate) step: u32,
     /// The cell.
     pub(crate) cell: u32,
-    /// The state after that step, where it was saved.
-    pub(crate) snapshot: Option<Snapshot>,
 }

@@ -179,6 +179,8 @@ struct Running<'a> {
     fuzz: Loop,
     /// A second world, for checking what is kept.
     spare: Box<dyn Run>,
+    /// Whether kept schedules run again beside the model. The first one shows whether the target has a model.
+    checks_kept: bool,
     settings: Settings,
     seen_before: BTreeMap<Fingerprint, u64>,
     /// New failures that are to end the task.
@@ -205,6 +207,7 @@ impl<'a> Running<'a> {
             observer,
             fuzz: Loop::new(open(campaign.target, setup)?, guidance, settings, before.clone())?,
             spare: open(campaign.target, setup)?,
+            checks_kept: settings.conformance == Conformance::Sampled,
             settings,
             seen_before: task.seen,
             counted: 0,
@@ -298,13 +301,14 @@ impl<'a> Running<'a> {
 
     /// Compares model and implementation on a schedule that is kept, where its execution did not.
     fn check_kept(&mut self, path: &Path) {
-        if self.settings.conformance != Conformance::Sampled {
+        if !self.checks_kept {
             return;
         }
         let mut execution = Execution::default();
         let watch = Watch { model: true, conformance: true, ..Watch::default() };
         let mode = Mode { seed: self.settings.draw_seed, watch, misfit: Misfit::Skip };
         execute_explicit(&mut *self.spare, mode, &path.choices(), &mut execution);
+        self.checks_kept = self.spare.about().tally.steps_followed > 0;
         if let Some(violation) = execution.violation {
             self.fail(violation, execution.choices);
         }

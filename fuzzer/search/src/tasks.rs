@@ -19,7 +19,7 @@ use std::time::Duration;
 /// shard learns early helps the others.
 const STEPS: (u64, u32) = (100_000, 5);
 /// The same in executions, for campaigns that count them.
-const EXECUTIONS: (u64, u32) = (100, 10);
+const EXECUTIONS: (u64, u32) = (100, 5);
 
 /// The state of a campaign, without the clock, files and workers.
 pub struct Tasks<'a> {

@@ -3,8 +3,9 @@
 mod common;
 
 use common::{run, setup, two_phase_commit};
+use misrule_engine::{Execution, Misfit, Mode, execute_explicit};
 use misrule_search::{Options, RecoveryWhen, Summary};
-use misrule_world::Target;
+use misrule_world::{Choice, MessageId, NO_CLIENT, Target, Watch};
 
 fn campaign(target: &Target, recovery: RecoveryWhen) -> Summary {
     let options = Options {
@@ -80,4 +81,24 @@ fn targets_of_this_repository_recover() {
         let counted = outcome.summary.recovery;
         assert_eq!((counted.executions, counted.progressed), (200, 200), "{settings:?}");
     }
+}
+
+#[test]
+fn a_long_backlog_is_no_stall() {
+    let target = misrule_small_raft::small_raft();
+    let mut world = target.open(&setup(&target, &[], &[])).unwrap();
+    let sync = |node| Choice::Local { node, step: 0 };
+    let deliver = |from, to, kind| Choice::Deliver(MessageId::new(from, to, kind, 1));
+    // n1 gets the vote of n2, and then appends entries that reach nobody.
+    let mut choices = vec![Choice::Timer { node: 0, timer: 0 }; 4];
+    choices.extend([sync(0), deliver(0, 1, 0), sync(1), deliver(1, 0, 1)]);
+    choices.extend([Choice::Cut { from: 0, to: 1 }, Choice::Cut { from: 0, to: 2 }]);
+    choices.extend(vec![Choice::Request { node: 0, operation: 0, argument: 0, client: NO_CLIENT }; 6_000]);
+    choices.push(Choice::Recover { core: 0b111 });
+    let mut execution = Execution::default();
+    let mode = Mode { seed: 1, watch: Watch::default(), misfit: Misfit::Skip };
+    execute_explicit(&mut *world, mode, &choices, &mut execution);
+    assert_eq!((execution.skipped, execution.violation), (0, None));
+    let (rounds, usual) = (execution.recovery.unwrap().rounds, world.recovery().unwrap().rounds_max);
+    assert!(rounds > usual, "the backlog took only {rounds} rounds");
 }

@@ -1,5 +1,6 @@
 //! The generator of everything random: seeded, integers only.
 
+use crate::enabled::nth_bit;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use rand_xoshiro::rand_core::{Rng as _, SeedableRng};
 use serde::{Deserialize, Serialize};
@@ -17,18 +18,27 @@ impl Rng {
 
     /// The next 64 bits.
     #[allow(clippy::should_implement_trait, reason = "a generator is not an iterator")]
+    #[inline]
     pub fn next(&mut self) -> u64 {
         self.0.next_u64()
     }
 
     /// A number below `bound`; 0 for a bound of 0. The bias is below 2^-32.
+    #[inline]
     pub fn below(&mut self, bound: u32) -> u32 {
         ((u128::from(self.next()) * u128::from(bound)) >> 64) as u32
     }
 
     /// True with probability `part / whole`.
+    #[inline]
     pub fn chance(&mut self, part: u32, whole: u32) -> bool {
         self.below(whole) < part
+    }
+
+    /// The position of one of the bits that are set; `None` if none is.
+    #[inline]
+    pub fn bit_of(&mut self, bits: u64) -> Option<u8> {
+        nth_bit(bits, self.below(bits.count_ones()))
     }
 
     /// A number of steps drawn from a geometric distribution with the given mean, at least 1.

@@ -37,15 +37,18 @@ impl Steps {
                 return out.push(Event::Action(Action::Crash { node: me }));
             }
             Choice::Restart { .. } => {
+                let commit = upto(image.started.as_ref());
                 let is_exact = pending.kept == Some(image.durable) && !pending.is_blurred;
                 if was_halted || !is_exact {
                     pending.start(me, image);
-                    (pending.is_halted, pending.is_blurred) = (is_halted, image.is_unsynced());
+                    // A leader that is the only voter commits while it starts, and does not sync that.
+                    let has_committed = pending.commit > commit;
+                    (pending.is_halted, pending.is_blurred) =
+                        (is_halted, image.is_unsynced() || has_committed);
                     self.deviates = Some(me);
                     let why = if was_halted { DISK_REFUSED } else { KEPT_UNSYNCED };
                     return out.push(Event::Deviation(why));
                 }
-                let commit = upto(image.started.as_ref());
                 let members = members_before(image, &image.deeds);
                 pending.start_from(me, image.durable.0, commit, members);
                 pending.is_halted = is_halted;

@@ -60,8 +60,6 @@ pub(crate) struct WorldExecutor<OT> {
     pub(crate) done: bool,
     /// Whether lenses look at the next execution.
     pub(crate) keys: bool,
-    /// Whether its state is saved where it meets cells.
-    pub(crate) saves: bool,
     /// The snapshot at the end of its path, where there is one.
     pub(crate) resume: Option<Snapshot>,
     /// The state at the end of a path that was followed because there was none.
@@ -89,7 +87,6 @@ impl<OT> WorldExecutor<OT> {
             sampler,
             done: false,
             keys: true,
-            saves: false,
             resume: None,
             reached: None,
         }
@@ -154,30 +151,17 @@ pub(crate) struct Meeting<'a> {
     pub(crate) archive: &'a mut Archive,
     pub(crate) met: &'a mut Vec<MetCell>,
     pub(crate) new_cells: u32,
-    /// Whether the state is saved where a cell is met.
-    pub(crate) saves: bool,
-}
-
-impl Meeting<'_> {
-    fn note(&mut self, step: u32, cell: u32, run: &dyn Run) {
-        let snapshot = match self.met.last() {
-            _ if !self.saves => None,
-            Some(last) if last.step == step => last.snapshot.clone(),
-            _ => run.save(),
-        };
-        self.met.push(MetCell { step, cell, snapshot });
-    }
 }
 
 impl Watcher for Meeting<'_> {
-    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
+    fn saw(&mut self, step: u32, _run: &dyn Run, report: &Report) {
         for key in &report.keys {
             match self.archive.meet(*key, step) {
                 Met::New(cell) => {
-                    self.note(step, cell, run);
+                    self.met.push(MetCell { step, cell });
                     self.new_cells += 1;
                 }
-                Met::Shorter(cell) => self.note(step, cell, run),
+                Met::Shorter(cell) => self.met.push(MetCell { step, cell }),
                 Met::Known | Met::Beyond => {}
             }
         }
@@ -220,10 +204,10 @@ impl<OT: MatchName, EM, S: HasExecutions + HasMetadata, Z> Executor<EM, Candidat
             rng: Rng::new(tail.seed),
             left: tail.steps,
             room: self.settings.steps_max.saturating_sub(input.path.len()),
-            saves: self.saves && !resumed && !input.mutant && !input.path.is_empty(),
+            saves: !resumed && !input.mutant && !input.path.is_empty(),
             reached: None,
         });
-        let mut meeting = Meeting { archive, met: &mut observed.met, new_cells: 0, saves: self.saves };
+        let mut meeting = Meeting { archive, met: &mut observed.met, new_cells: 0 };
         let (report, execution, sampler) = (&mut self.report, &mut observed.execution, &mut self.sampler);
         let skipped = apart(&mut *self.run, |run| {
             match &mut guided {

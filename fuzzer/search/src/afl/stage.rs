@@ -70,8 +70,8 @@ impl Explore {
         };
         let mut orphans = Vec::new();
         let archive = state.metadata_mut::<Archive>()?;
-        for MetCell { step, cell, snapshot } in observed.met.drain(..) {
-            orphans.extend(archive.settle(cell, path.cut(step), id.0, snapshot));
+        for MetCell { step, cell } in observed.met.drain(..) {
+            orphans.extend(archive.settle(cell, path.cut(step), id.0));
         }
         observed.kept = Some(path);
         // The first entry stays: LibAFL's loop needs one.
@@ -116,7 +116,6 @@ impl Stage<WorldExecutor<Observers>, Manager, State, Engine> for Explore {
         let plan = executor.guidance.plan(state.metadata::<Archive>()?, &mut self.rng);
         let mutant = if plan.mutate { self.mutant(state, &plan, executor.settings.steps_max)? } else { None };
         executor.keys = plan.keys;
-        executor.saves = plan.saves;
         executor.resume.clone_from(&plan.snapshot);
         let tail = Tail { seed: self.rng.next(), steps: plan.tail, faults: executor.settings.faults };
         let (mutator, input) = match mutant {
@@ -126,7 +125,7 @@ impl Stage<WorldExecutor<Observers>, Manager, State, Engine> for Explore {
         Self::evaluate(fuzzer, executor, state, manager, &input)?;
         // The next return to the cell needs no steps.
         if let Some((cell, reached)) = plan.cell.zip(executor.reached.take()) {
-            state.metadata_mut::<Archive>()?.hold_at(cell, reached);
+            state.metadata_mut::<Archive>()?.hold_at(cell, plan.path.len(), reached);
         }
         let observed = &executor.observers.0.observed;
         executor.done = executor.guidance.learn(&plan, &observed.execution).is_break();

@@ -14,8 +14,10 @@ use std::ops::ControlFlow;
 const LOOK_EVERY: u64 = 4;
 /// Cells drawn for each pick; the least visited wins.
 const TOURNAMENT: u32 = 8;
-/// Longest path to a cell without a snapshot: following it costs steps.
+/// Longest path to a cell if the target has no snapshots: each return replays it.
 const DEPTH_MAX: u32 = 400;
+/// Steps drawn after a cell. Later steps hardly depend on where the execution began.
+const CELL_TAIL: u32 = 300;
 /// Steps drawn after a mutant.
 const MUTANT_TAIL: u32 = 100;
 
@@ -57,14 +59,20 @@ impl Strategy for Frontier {
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
         let (eighth, lens) = (self.eighths.next(), self.lenses.next());
         let arm = eighth + lens * EIGHTHS.len();
-        let plan = Plan { saves: true, arm, ..self.rounds.plan(archive, rng) };
+        let plan = Plan { arm, ..self.rounds.plan(archive, rng) };
         match EIGHTHS[eighth] {
             Begin::Mutant => return Plan { mutate: true, tail: MUTANT_TAIL, ..plan },
             Begin::Cell => {
                 if let Some(cell) = archive.pick(lens, TOURNAMENT, DEPTH_MAX, rng)
                     && let Some(path) = cell.path.clone()
                 {
-                    return Plan { path, cell: Some(cell.key), snapshot: cell.snapshot.clone(), ..plan };
+                    return Plan {
+                        path,
+                        cell: Some(cell.key),
+                        snapshot: cell.snapshot.clone(),
+                        tail: CELL_TAIL,
+                        ..plan
+                    };
                 }
             }
             Begin::Start => {}

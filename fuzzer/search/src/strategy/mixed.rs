@@ -1,58 +1,79 @@
 //! `mixed`: fixed shares of the cost for strategies that find different bugs.
 //!
-//! No strategy is best for every bug. One that has an eighth of the cost needs at most eight times as long as it would alone,
+//! No strategy is best for every bug. One that has a sixteenth of the cost needs at most 16 times as long as it would alone,
 //! and its share never depends on what was found so far.
 
 use super::frontier::Frontier;
-use super::ladder::EqualShares;
 use super::pct::Pct;
 use super::random::Random;
+use super::rounds::Rounds;
 use super::{Plan, Strategy, cost};
 use crate::archive::Archive;
 use misrule_engine::Execution;
 use misrule_world::{Choice, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
-/// For each eighth of the cost a position in [`Mixed::members`]: `frontier`, `random`, `pct`.
-const EIGHTHS: [usize; 8] = [0, 0, 1, 0, 0, 2, 0, 0];
+struct Member {
+    strategy: Box<dyn Strategy>,
+    /// Its share of the cost, in sixteenths.
+    share: u64,
+    spent: u64,
+    /// Its next execution, if it plans ahead.
+    planned: Option<Plan>,
+}
+
+impl Member {
+    /// The member with the lowest value runs next.
+    fn due(&self) -> u64 {
+        (self.spent + self.planned.as_ref().map_or(0, |plan| plan.tail.into())) / self.share
+    }
+}
 
 /// The strategy.
 pub(super) struct Mixed {
-    members: [Box<dyn Strategy>; 3],
-    eighths: EqualShares,
-    /// Which eighth runs.
+    members: [Member; 4],
+    /// The member that runs.
     now: usize,
 }
 
+/// The position of `frontier`, the only member that learns from lenses.
+const GUIDED: usize = 0;
+/// Members from this position on plan ahead, and wait until their share covers the plan. One of their long executions would otherwise
+/// take a third of a short task.
+const WALKS: usize = 2;
+
 impl Mixed {
     pub(super) fn new(faults: FaultProfile, lenses: usize, steps_max: u32) -> Self {
-        let members: [Box<dyn Strategy>; 3] = [
-            Box::new(Frontier::new(faults, lenses, steps_max)),
-            Box::new(Random::new(faults, steps_max)),
-            Box::new(Pct::new(faults, steps_max)),
+        let member = |share, strategy| Member { strategy, share, spent: 0, planned: None };
+        let members = [
+            member(4, Box::new(Frontier::new(faults, lenses, steps_max))),
+            member(10, Box::new(Rounds::new(faults, steps_max))),
+            member(1, Box::new(Random::new(faults, steps_max))),
+            member(1, Box::new(Pct::new(faults, steps_max))),
         ];
-        Self { members, eighths: EqualShares::new(EIGHTHS.len()), now: 0 }
-    }
-
-    fn member(&mut self) -> &mut dyn Strategy {
-        &mut *self.members[EIGHTHS[self.now]]
+        Self { members, now: GUIDED }
     }
 }
 
 impl Strategy for Mixed {
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
-        self.now = self.eighths.next();
-        let plan = self.member().plan(archive, rng);
-        // Only `frontier` learns from what lenses see.
-        Plan { keys: plan.keys && EIGHTHS[self.now] == 0, ..plan }
+        for Member { strategy, planned, .. } in &mut self.members[WALKS..] {
+            planned.get_or_insert_with(|| strategy.plan(archive, rng));
+        }
+        let behind = self.members.iter().enumerate().min_by_key(|(_, member)| member.due());
+        self.now = behind.map_or(GUIDED, |(at, _)| at);
+        let member = &mut self.members[self.now];
+        let plan = member.planned.take().unwrap_or_else(|| member.strategy.plan(archive, rng));
+        Plan { keys: plan.keys && self.now == GUIDED, ..plan }
     }
 
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice> {
-        self.member().pick(run, rng)
+        self.members[self.now].strategy.pick(run, rng)
     }
 
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()> {
-        self.eighths.charge(self.now, cost(plan, run));
-        self.member().learn(plan, run)
+        let member = &mut self.members[self.now];
+        member.spent += cost(plan, run);
+        member.strategy.learn(plan, run)
     }
 }

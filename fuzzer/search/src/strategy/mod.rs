@@ -36,8 +36,6 @@ pub struct Plan {
     pub cell: Option<(u8, u8, u64)>,
     /// The state at the end of the path, where the archive holds it.
     pub snapshot: Option<Snapshot>,
-    /// Whether states are saved where the execution meets cells, so that later plans can go on from them.
-    pub saves: bool,
     /// Whether the path is to be mutated before it is executed.
     pub mutate: bool,
     /// How many steps to draw after it.
@@ -52,7 +50,7 @@ impl Plan {
     /// To draw so many steps from the start.
     pub fn fresh(tail: u32, arm: usize) -> Self {
         let (path, cell, snapshot) = (Path::default(), None, None);
-        Self { path, cell, snapshot, saves: false, mutate: false, tail, arm, keys: true }
+        Self { path, cell, snapshot, mutate: false, tail, arm, keys: true }
     }
 }
 
@@ -93,7 +91,7 @@ impl StrategyEntry {
 pub const STRATEGIES: [StrategyEntry; 6] = [
     StrategyEntry {
         name: "mixed",
-        about: "the default: 3/4 of the cost for `frontier`, 1/8 each for `random` and `pct`",
+        about: "the default: 5/8 of the cost for `rounds`, 1/4 for `frontier`, 1/16 each for `random` and `pct`",
         learns: true,
         is_whole: false,
         make: |faults, lenses, steps_max| Box::new(mixed::Mixed::new(faults, lenses, steps_max)),
@@ -107,7 +105,7 @@ pub const STRATEGIES: [StrategyEntry; 6] = [
     },
     StrategyEntry {
         name: "rounds",
-        about: "a few rounds: who can talk to whom, one node that acts, requests, deliveries, perhaps a crash",
+        about: "round by round: one node acts, often with a bare majority; then requests, deliveries, perhaps a crash",
         learns: false,
         is_whole: false,
         make: |faults, _, steps_max| Box::new(rounds::Rounds::new(faults, steps_max)),

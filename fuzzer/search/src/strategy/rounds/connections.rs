@@ -1,58 +1,81 @@
 //! Who can talk to whom in a round.
 
-use misrule_world::{Choice, Enabled, Link, NodeId, Rng};
+use misrule_world::{Choice, Enabled, NodeId, Rng};
 
-/// The links as a round wants them. They stay so until the next round that draws others.
+/// The links as a round wants them. They stay so until a later round draws others.
 #[derive(Debug, Default)]
 pub(super) struct Connections {
-    /// For each link whether it is to be broken.
+    /// For each link, whether it is broken.
     broken: Vec<bool>,
-    /// Whether a broken link holds its messages back instead of losing them: a clog, not a cut.
+    /// Whether a broken link holds its messages back instead of losing them.
     hold: bool,
     /// Cuts and clogs that were compared with what is wanted: two for each link.
     compared: usize,
 }
 
 impl Connections {
-    /// Opens all links.
-    pub(super) fn open(&mut self, enabled: &Enabled) {
+    /// Opens all links. `hold` applies to those that are broken afterwards.
+    pub(super) fn open(&mut self, hold: bool, enabled: &Enabled) {
         self.broken.clear();
         self.broken.resize(enabled.links.all().len(), false);
-        self.compared = 0;
+        (self.hold, self.compared) = (hold, 0);
     }
 
     /// Isolates a node, separates two groups of nodes, or breaks one link in one direction.
-    pub(super) fn part(&mut self, hold: bool, enabled: &Enabled, rng: &mut Rng) {
-        self.open(enabled);
-        self.hold = hold;
+    pub(super) fn break_any(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let nodes = u32::from(enabled.nodes);
-        let node = rng.below(nodes) as NodeId;
-        let group = match rng.below(4) {
+        let node = rng.below(nodes);
+        match rng.below(4) {
             0 if nodes > 1 => {
-                let other = (u32::from(node) + 1 + rng.below(nodes - 1)) % nodes;
-                self.broken[enabled.link(node, other as NodeId)] = true;
-                return;
+                let other = (node + 1 + rng.below(nodes - 1)) % nodes;
+                self.broken[enabled.link(node as NodeId, other as NodeId)] = true;
             }
-            1 => rng.next(),
-            _ => 1 << node,
-        };
-        for (link, broken) in self.broken.iter_mut().enumerate() {
-            let (from, to) = enabled.ends(link);
-            *broken = (group >> from ^ group >> to) & 1 != 0;
+            1 => self.separate(rng.next(), enabled),
+            _ => self.separate(1 << node, enabled),
         }
     }
 
-    /// The next choice that makes a link what it is to be; `None` when all are.
+    /// Gives `actor` a bare majority, nearly always without `rival`: the actor can take over while its rival still serves clients.
+    pub(super) fn majority(&mut self, actor: NodeId, rival: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        let nodes = u32::from(enabled.nodes);
+        if nodes < 3 {
+            return self.break_any(enabled, rng);
+        }
+        let excluded = u64::from(rng.chance(15, 16)) << rival;
+        let mut group = 1_u64 << actor;
+        while group.count_ones() <= nodes / 2 {
+            group |= (1 << rng.below(nodes)) & !excluded;
+        }
+        self.separate(group, enabled);
+    }
+
+    fn separate(&mut self, group: u64, enabled: &Enabled) {
+        for (from, links) in self.broken.chunks_mut(enabled.nodes.into()).enumerate() {
+            for (to, broken) in links.iter_mut().enumerate() {
+                *broken = (group >> from ^ group >> to) & 1 != 0;
+            }
+        }
+    }
+
+    /// For each link, whether the round delivers nothing from it.
+    pub(super) fn broken(&self) -> &[bool] {
+        &self.broken
+    }
+
+    /// The next choice that makes a link match; `None` when all do.
+    ///
+    /// Holding messages back needs no choice: the round does not deliver them. Only if the contract bounds their delay does it take
+    /// a clog, or time could not pass.
     pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
+        let clogs = self.hold && enabled.contract.clock.delay.is_some();
         while let Some(broken) = self.broken.get(self.compared / 2) {
-            let link = self.compared / 2;
-            let (from, to) = enabled.ends(link);
-            let is_clog = self.compared % 2 == 1;
+            let (at, is_clog) = (self.compared / 2, self.compared % 2 == 1);
             self.compared += 1;
-            let wanted = *broken && self.hold == is_clog;
-            let Link { cut, clog, .. } = enabled.links.get(from, to);
-            let is = if is_clog { clog.on } else { cut.on };
+            let link = &enabled.links.all()[at];
+            let (is, wanted) =
+                if is_clog { (link.clog.on, *broken && clogs) } else { (link.cut.on, *broken && !self.hold) };
             if wanted != is {
+                let (from, to) = enabled.ends(at);
                 return Some(match (is_clog, wanted) {
                     (false, true) => Choice::Cut { from, to },
                     (false, false) => Choice::Heal { from, to },

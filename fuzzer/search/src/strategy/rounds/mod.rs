@@ -1,70 +1,65 @@
-//! `rounds`: tells a run of a protocol in a dozen decisions instead of hundreds.
+//! `rounds`: draws an execution round by round instead of step by step.
 //!
-//! An execution is a sequence of rounds. A round restarts nodes and sets who can talk to whom. Then it fires the timer of
-//! one node until that node acts, delivers some messages, makes requests, mostly of the same node, delivers more messages,
-//! and may crash a node.
+//! A round restarts nodes, picks one as its *actor*, and sets who can talk to whom. It fires a timer of the actor until the actor
+//! reacts, and delivers the messages that follow. Then clients make requests, some of the resulting messages arrive, and a node may
+//! crash.
 
+mod activity;
+mod clients;
 mod connections;
+mod disks;
+mod messages;
 mod parameters;
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;
+use activity::Activity;
+use clients::Clients;
 use connections::Connections;
+use disks::Disks;
+use messages::Messages;
 use misrule_engine::{Drawer, Execution};
-use misrule_world::{
-    Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng, Run, nth_bit,
-};
-use parameters::Parameters;
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
+use parameters::{Chance, Parameters};
 use std::ops::ControlFlow;
 
+/// A round gives up on a timer that has fired this often without effect.
+const FIRES_MAX: u32 = 24;
+/// A stage delivers at most this many messages: some protocols never fall quiet.
+const DELIVERIES_MAX: u32 = 150;
+
 /// The parts of a round, in order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 enum Stage {
     Restart,
     Connect,
     Draw,
-    Timer,
+    /// With the timer, and the actor as it was before.
+    Timer(Option<u8>, Activity),
     Deliver,
     Request,
     DeliverMore,
     Crash,
 }
 
-/// The node that acts in a round, and the timer that makes it act.
-#[derive(Clone, Copy, Debug)]
-struct Actor {
-    node: NodeId,
-    timer: u8,
-    /// What could be seen of it before its timer fired.
-    before: (u32, u16, u32),
-}
-
-impl Actor {
-    /// Any node, with one of its timers.
-    fn draw(enabled: &Enabled, rng: &mut Rng) -> Option<Self> {
-        let node = rng.below(u32::from(enabled.nodes)) as NodeId;
-        let timers = enabled.timers[usize::from(node)];
-        let timer = nth_bit(timers.into(), rng.below(timers.count_ones()))?;
-        Some(Self { node, timer, before: Self::seen(node, enabled) })
-    }
-
-    /// What changes when a node acts: its local steps, its unsynced data, or the messages that wait.
-    fn seen(node: NodeId, enabled: &Enabled) -> (u32, u16, u32) {
-        (enabled.locals[usize::from(node)], enabled.unsynced[usize::from(node)], enabled.waiting)
-    }
-}
-
 /// The sampler.
 pub(super) struct Rounds {
     drawer: Drawer,
-    /// How often the default profile draws each fault.
-    usual: FaultWeights,
+    /// For each kind of choice, its weight as a fault in this execution and in the default profile.
+    weights: [(u32, u32); ChoiceKind::COUNT],
     steps_max: u32,
     /// Whether the next pick is the first of an execution.
     fresh: bool,
     parameters: Parameters,
     connections: Connections,
-    actor: Option<Actor>,
+    messages: Messages,
+    clients: Clients,
+    disks: Disks,
+    actor: NodeId,
+    /// The node whose code ran last.
+    last: NodeId,
+    /// The call that must follow the fault that was just aimed at it.
+    interrupted: Option<Choice>,
     /// Rounds after this one.
     more: u32,
     stage: Stage,
@@ -74,73 +69,111 @@ pub(super) struct Rounds {
 
 impl Rounds {
     pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
+        let (usual, mut weights) = (FaultWeights::default(), [(0, 0); ChoiceKind::COUNT]);
+        for kind in ChoiceKind::all() {
+            weights[kind as usize].1 = usual.of_choice(kind);
+        }
         Self {
             drawer: Drawer::new(faults),
-            usual: FaultWeights::default(),
+            weights,
             steps_max,
             fresh: true,
             parameters: Parameters::default(),
             connections: Connections::default(),
-            actor: None,
+            messages: Messages::default(),
+            clients: Clients::default(),
+            disks: Disks::new(),
+            actor: 0,
+            last: 0,
+            interrupted: None,
             more: 0,
             stage: Stage::Crash,
             left: 0,
         }
     }
 
-    /// At the first pick of an execution. The first round begins when the stage `Crash`, with nothing left to do, ends.
+    /// At the first pick of an execution.
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         self.drawer.reset(enabled, rng);
-        self.parameters = Parameters::draw(rng);
-        self.connections.open(enabled);
-        (self.more, self.stage, self.left) = (self.parameters.rounds, Stage::Crash, 0);
+        for kind in ChoiceKind::all().filter(|kind| kind.is_fault()) {
+            self.weights[kind as usize].0 = self.drawer.faults().of_choice(kind);
+        }
+        self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
+        self.connections.open(false, enabled);
+        self.messages.begin(enabled);
+        self.disks.begin();
+        self.actor = rng.below(enabled.nodes.into()) as NodeId;
+        (self.clients, self.last, self.interrupted) = (Clients::default(), self.actor, None);
+        self.clients.last_server = self.actor;
+        // Messages may wait already, sent at boot or on the way to a cell. They get their turn before the first round makes them late.
+        let deliveries = if enabled.waiting > 0 { few(rng) } else { 0 };
+        (self.more, self.stage, self.left) = (self.parameters.rounds, Stage::DeliverMore, deliveries);
     }
 
     /// Goes on to the next stage; `None` after the last round.
     fn next_stage(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
-        /// A timer that has fired so often without effect is given up.
-        const FIRES_MAX: u32 = 8;
         (self.stage, self.left) = match self.stage {
             Stage::Crash => {
                 self.more = self.more.checked_sub(1)?;
                 (Stage::Restart, enabled.nodes.into())
             }
             Stage::Restart => {
+                self.pick_actor(enabled, rng);
                 self.connect(enabled, rng);
+                self.messages.begin_round(enabled);
                 (Stage::Connect, u32::MAX)
             }
             Stage::Connect => (Stage::Draw, rng.below(2)),
             Stage::Draw => {
-                self.actor = Actor::draw(enabled, rng);
-                (Stage::Timer, FIRES_MAX)
+                let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
+                (Stage::Timer(timer, Activity::of(self.actor, enabled)), FIRES_MAX)
             }
-            Stage::Timer => (Stage::Deliver, self.parameters.deliveries(rng)),
-            Stage::Deliver => (Stage::Request, rng.below(self.parameters.requests + 1)),
-            Stage::Request => (Stage::DeliverMore, self.parameters.deliveries(rng)),
-            Stage::DeliverMore => {
-                (Stage::Crash, self.happens(self.parameters.crash, 16, ChoiceKind::Crash, rng).into())
+            Stage::Timer(..) if self.parameters.settle.hits(rng) => (Stage::Deliver, DELIVERIES_MAX),
+            Stage::Timer(..) => (Stage::Deliver, few(rng)),
+            Stage::DeliverMore if !self.parameters.more_requests.hits(rng) => {
+                (Stage::Crash, self.happens(self.parameters.crash, ChoiceKind::Crash, rng).into())
             }
+            Stage::Deliver | Stage::DeliverMore => {
+                self.clients.guess = self.actor;
+                (Stage::Request, rng.below(self.parameters.requests + 1))
+            }
+            Stage::Request => (Stage::DeliverMore, few(rng)),
         };
         Some(())
     }
 
-    /// Whether a fault happens that happens `part` of `whole` times in the default profile. Another profile makes it as
-    /// much likelier as it weighs the fault more.
-    fn happens(&self, part: u32, whole: u32, fault: ChoiceKind, rng: &mut Rng) -> bool {
-        rng.below(whole * self.usual.of_choice(fault)) < part * self.drawer.faults().of_choice(fault)
+    /// Whether a fault happens that has this chance in the default profile. Another profile scales the chance by the fault's weight.
+    fn happens(&self, chance: Chance, fault: ChoiceKind, rng: &mut Rng) -> bool {
+        let (weight, usual) = self.weights[fault as usize];
+        rng.chance(chance.0 * weight, Chance::WHOLE * usual)
+    }
+
+    /// Mostly picks another node, one whose timer may fire if there is any.
+    fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        if self.parameters.same_actor.hits(rng) {
+            return;
+        }
+        let timers = enabled.timers.iter().enumerate();
+        let armed: u64 = timers.map(|(node, timers)| u64::from(*timers != 0) << node).sum();
+        let candidates = if armed == 0 { enabled.up } else { armed };
+        self.actor = rng.bit_of(candidates & !(1 << self.actor)).unwrap_or(self.actor);
     }
 
     /// Decides who can talk to whom.
     fn connect(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        let Parameters { keep, open, hold, .. } = self.parameters;
-        if rng.below(16) < keep {
+        let Parameters { same_links, partition, majority, hold, .. } = self.parameters;
+        if same_links.hits(rng) {
             return;
         }
-        let hold = rng.below(16) < hold;
-        if self.happens(16 - open, 16, if hold { ChoiceKind::Clog } else { ChoiceKind::Cut }, rng) {
-            self.connections.part(hold, enabled, rng);
+        let hold = hold.hits(rng);
+        self.connections.open(hold, enabled);
+        if !self.happens(partition, if hold { ChoiceKind::Clog } else { ChoiceKind::Cut }, rng) {
+            return;
+        }
+        if majority.hits(rng) {
+            self.connections.majority(self.actor, self.clients.last_server, enabled, rng);
         } else {
-            self.connections.open(enabled);
+            self.connections.break_any(enabled, rng);
         }
     }
 
@@ -148,69 +181,72 @@ impl Rounds {
     fn choose(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
         match self.stage {
-            Stage::Restart if rng.chance(3, 4) => self.drawer.of_kind(ChoiceKind::Restart, enabled, rng),
+            Stage::Restart if rng.chance(7, 8) => self.drawer.of_kind(ChoiceKind::Restart, enabled, rng),
             Stage::Restart => None,
             Stage::Connect => self.connections.next(enabled),
             Stage::Draw => self.drawer.of_kind(ChoiceKind::Draw, enabled, rng),
-            Stage::Timer => self.fire(enabled),
-            Stage::Deliver | Stage::DeliverMore => self.deliver(enabled, rng),
-            Stage::Request => self.request(enabled, rng),
+            Stage::Timer(timer, before) => {
+                let timer =
+                    timer.filter(|timer| enabled.timers[usize::from(self.actor)] & 1 << timer != 0)?;
+                (!before.has_changed(enabled)).then_some(Choice::Timer { node: self.actor, timer })
+            }
+            Stage::Deliver | Stage::DeliverMore if enabled.waiting + enabled.locals_enabled == 0 => None,
+            Stage::Deliver | Stage::DeliverMore => {
+                self.disturb(enabled, rng).or_else(|| self.deliver(enabled, rng))
+            }
+            Stage::Request => self.disturb(enabled, rng).or_else(|| self.request(enabled, rng)),
+            Stage::Crash if enabled.may_crash(self.last) && self.parameters.crash_last.hits(rng) => {
+                Some(self.drawer.crash(self.last, enabled, rng))
+            }
             Stage::Crash => self.drawer.of_kind(ChoiceKind::Crash, enabled, rng),
         }
     }
 
-    /// Fires the timer until the node has acted.
-    fn fire(&self, enabled: &Enabled) -> Option<Choice> {
-        let Actor { node, timer, before } = self.actor?;
-        let is_set = enabled.timers[usize::from(node)] & (1 << timer) != 0;
-        (is_set && Actor::seen(node, enabled) == before).then_some(Choice::Timer { node, timer })
-    }
-
-    /// A message or a local step, or what disturbs them.
+    /// A message or a local step; sometimes a timer.
     fn deliver(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let ready = enabled.waiting + enabled.locals_enabled;
-        if ready == 0 {
-            return None;
+        if enabled.timers_set > 0 && self.parameters.stray_timer.hits(rng) {
+            return self.drawer.of_kind(ChoiceKind::Timer, enabled, rng);
         }
-        self.disturb(enabled, rng).or_else(|| {
-            let is_message = rng.below(ready) < enabled.waiting;
-            let kind = if is_message { ChoiceKind::Deliver } else { ChoiceKind::Local };
-            let choice = self.drawer.of_kind(kind, enabled, rng)?;
-            let Choice::Deliver(MessageId { from, to, .. }) = choice else { return Some(choice) };
-            let last = usize::from(enabled.reach(from, to)).saturating_sub(1);
-            let newest =
-                enabled.links.message(from, to, last).filter(|_| rng.below(16) < self.parameters.newest);
-            Some(newest.map_or(choice, Choice::Deliver))
-        })
+        self.messages.next(&self.parameters, self.connections.broken(), &mut self.drawer, enabled, rng)
     }
 
-    /// Now and then a lost or duplicated message, or a disk operation that ends badly.
+    /// Now and then a fault that has no stage of its own.
     fn disturb(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let fault = [ChoiceKind::Drop, ChoiceKind::Duplicate, ChoiceKind::Disk][rng.below(3) as usize];
-        let happens = self.happens(self.parameters.disturb, 64, fault, rng);
+        use ChoiceKind::{Disk, Drop, Duplicate, Jump};
+        let fault = [Drop, Duplicate, Disk, Jump][rng.below(4) as usize];
+        let happens = self.happens(self.parameters.disturb, fault, rng);
         if happens { self.drawer.of_kind(fault, enabled, rng) } else { None }
     }
 
-    /// A client's request, mostly of the node that has just acted. A client that waits sometimes asks again; when all of
-    /// them wait one gives up.
+    /// A request or a retry. If all clients wait, one gives up first.
     fn request(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if let Some(choice) = self.disturb(enabled, rng) {
-            return Some(choice);
+        if enabled.clients_waiting != 0 && !enabled.asks_once && self.parameters.retry.hits(rng) {
+            self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng)
+        } else if enabled.clients > 0 && enabled.clients_free() == 0 {
+            self.left += 1;
+            self.drawer.of_kind(ChoiceKind::Abandon, enabled, rng)
+        } else {
+            self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
         }
-        let all_wait = enabled.clients > 0 && !enabled.can_ask();
-        let kind = match rng.below(8) {
-            at if at < self.parameters.retry && enabled.clients_waiting != 0 => ChoiceKind::Retry,
-            _ if all_wait => {
-                self.left += 1;
-                ChoiceKind::Abandon
-            }
-            _ => ChoiceKind::Request,
-        };
-        let actor = self.actor.map(|actor| actor.node).filter(|node| enabled.is_up(*node));
-        match actor.filter(|_| rng.chance(3, 4)) {
-            Some(node) if kind != ChoiceKind::Abandon => self.drawer.ask(kind, node, enabled, rng),
-            _ => self.drawer.of_kind(kind, enabled, rng),
+    }
+
+    /// Returns the choice, or a fault that is aimed at it; then the choice comes next.
+    fn interrupt(&mut self, choice: Choice, enabled: &Enabled, rng: &mut Rng) -> Choice {
+        let Some(node) = choice.caller() else { return choice };
+        self.last = node;
+        if let Some(fault) = self.disks.fault(choice, node, enabled, rng)
+            && self.happens(self.parameters.interrupt, fault.kind(), rng)
+        {
+            self.interrupted = Some(choice);
+            return fault;
         }
+        self.disks.watch(choice, node, enabled);
+        choice
+    }
+
+    /// Whether the fault profile of this execution allows the choice.
+    fn allows(&self, choice: Choice) -> bool {
+        !choice.kind().is_fault() || self.weights[choice.kind() as usize].0 > 0
     }
 }
 
@@ -225,12 +261,20 @@ impl Strategy for Rounds {
         if std::mem::take(&mut self.fresh) {
             self.begin(enabled, rng);
         }
-        if let Some(choice) = self.drawer.rest(enabled) {
-            return Some(choice);
+        if let Some(call) = self.interrupted.take() {
+            return Some(call);
         }
+        self.clients.observe(enabled, rng);
+        self.disks.observe(enabled);
         loop {
+            if let Some(choice) = self.drawer.rest(enabled) {
+                if self.allows(choice) {
+                    return Some(choice);
+                }
+                continue;
+            }
             match self.choose(enabled, rng) {
-                Some(choice) if self.drawer.faults().draws(choice.kind()) => return Some(choice),
+                Some(choice) if self.allows(choice) => return Some(self.interrupt(choice, enabled, rng)),
                 Some(_) => {}
                 None => self.next_stage(enabled, rng)?,
             }
@@ -240,4 +284,10 @@ impl Strategy for Rounds {
     fn learn(&mut self, _plan: &Plan, _run: &Execution) -> ControlFlow<()> {
         ControlFlow::Continue(())
     }
+}
+
+/// A number of deliveries below 64, small ones more often.
+fn few(rng: &mut Rng) -> u32 {
+    let bound = 2 << rng.below(6);
+    rng.below(bound)
 }

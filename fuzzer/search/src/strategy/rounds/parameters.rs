@@ -2,65 +2,91 @@
 
 use misrule_world::Rng;
 
+/// A probability, in 64ths.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Chance(pub(super) u32);
+
+impl Chance {
+    pub(super) const WHOLE: u32 = 64;
+
+    pub(super) fn hits(self, rng: &mut Rng) -> bool {
+        self.0 > 0 && rng.chance(self.0, Self::WHOLE)
+    }
+}
+
 /// The parameters of one execution. No fixed value suits all bugs, so each execution draws its own.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Parameters {
     /// How many rounds.
     pub(super) rounds: u32,
-    /// Of 16 rounds so many leave the links as they are.
-    pub(super) keep: u32,
-    /// Of 16 rounds that set the links so many open all of them.
-    pub(super) open: u32,
-    /// Of 16 broken connections so many hold their messages back instead of losing them.
-    pub(super) hold: u32,
-    /// Clients make at most so many requests in a round.
+    /// A round has the same actor as the last one.
+    pub(super) same_actor: Chance,
+    /// A round leaves the links as they are.
+    pub(super) same_links: Chance,
+    /// A round that sets the links breaks some.
+    pub(super) partition: Chance,
+    /// A partition gives the actor a bare majority. The others are arbitrary.
+    pub(super) majority: Chance,
+    /// A partition holds messages back instead of losing them.
+    pub(super) hold: Chance,
+    /// After the actor's timer, messages are delivered until none is left.
+    pub(super) settle: Chance,
+    /// Clients make at most this many requests in a row.
     pub(super) requests: u32,
-    /// Of 8 requests so many are those of a client that asks again, if one waits.
-    pub(super) retry: u32,
-    /// Of 16 rounds so many end with a crash.
-    pub(super) crash: u32,
-    /// Of 64 deliveries and requests so many are preceded by a lost or duplicated message or a disk fault.
-    pub(super) disturb: u32,
-    /// Of 16 messages so many are the newest of their link, so that older ones stay behind.
-    pub(super) newest: u32,
-    /// Of 16 times so many messages are delivered until none waits.
-    pub(super) quiet: u32,
-    /// Otherwise fewer than a power of two, which is at most two to this power.
-    pub(super) doublings: u32,
+    /// A waiting client retries instead of a new request.
+    pub(super) retry: Chance,
+    /// Requests and their deliveries are followed by more of them in the same round.
+    pub(super) more_requests: Chance,
+    /// A round ends with a crash.
+    pub(super) crash: Chance,
+    /// That crash hits the node that ran last.
+    pub(super) crash_last: Chance,
+    /// A call with many disk operations gets a crash point or a disk fault.
+    pub(super) interrupt: Chance,
+    /// A lost or duplicated message, a disk fault or a clock jump comes before a delivery or request.
+    pub(super) disturb: Chance,
+    /// Any timer fires between two deliveries.
+    pub(super) stray_timer: Chance,
+    /// A message becomes late instead of being delivered.
+    pub(super) delay: Chance,
+    /// A delivery takes a late message.
+    pub(super) deliver_late: Chance,
+    /// The weight of a local step, where a message has [`MESSAGE_WEIGHT`].
+    pub(super) local_weight: u32,
 }
 
+pub(super) const MESSAGE_WEIGHT: u32 = 6;
+
 impl Parameters {
-    pub(super) fn draw(rng: &mut Rng) -> Self {
-        // Short, middling and long executions have about the same number of steps together.
-        let rounds = match rng.below(21) {
-            0 => 256,
-            1..=4 => 64,
+    /// A value that is listed twice is drawn twice as often.
+    pub(super) fn draw(has_clock: bool, rng: &mut Rng) -> Self {
+        let rounds = match rng.below(32) {
+            0 => 250,
+            1..=6 => 100,
+            7..=21 => 40,
             _ => 16,
         };
         Self {
-            rounds: 1 + rng.below(rounds),
-            keep: one_of([0, 4, 10], rng),
-            open: one_of([1, 4, 8], rng),
-            hold: one_of([0, 8, 16], rng),
-            requests: one_of([2, 4, 8, 16], rng),
-            retry: one_of([1, 3, 5], rng),
-            crash: one_of([0, 1, 2, 4], rng),
-            disturb: one_of([0, 1, 4], rng),
-            newest: one_of([0, 8, 15], rng),
-            quiet: one_of([0, 0, 2], rng),
-            doublings: one_of([4, 5, 6, 7], rng),
+            rounds: rounds / 2 + rng.below(rounds),
+            same_actor: Chance(one_of([0, 0, 16, 40], rng)),
+            // With a clock, timers fire in order: a partition must last many rounds before anything times out.
+            same_links: Chance(if has_clock { one_of([24, 56, 60, 62], rng) } else { one_of([0, 24], rng) }),
+            partition: Chance(one_of([0, 16, 40, 40, 40, 60, 60, 60], rng)),
+            majority: Chance(one_of([0, 56, 64, 64], rng)),
+            hold: Chance(one_of([0, 32, 64, 64], rng)),
+            settle: Chance(one_of([16, 40, 60, 60, 60], rng)),
+            requests: one_of([2, 4, 8, 8, 16, 16], rng),
+            retry: Chance(one_of([0, 8, 8, 32], rng)),
+            more_requests: Chance(one_of([0, 0, 0, 24, 24, 48], rng)),
+            crash: Chance(one_of([0, 4, 12, 12, 32, 32], rng)),
+            crash_last: Chance(one_of([0, 16, 56], rng)),
+            interrupt: Chance(one_of([0, 2, 8, 32], rng)),
+            disturb: Chance(one_of([0, 1, 5], rng)),
+            stray_timer: Chance(one_of([0, 0, 0, 1, 1, 6], rng)),
+            delay: Chance(one_of([0, 0, 4, 10], rng)),
+            deliver_late: Chance(one_of([2, 12, 12], rng)),
+            local_weight: one_of([1, 24, 24, 1_000], rng),
         }
-    }
-
-    /// How many messages and local steps come next.
-    pub(super) fn deliveries(&self, rng: &mut Rng) -> u32 {
-        /// Some protocols never fall quiet.
-        const QUIET_MAX: u32 = 150;
-        if rng.below(16) < self.quiet {
-            return QUIET_MAX;
-        }
-        let bound = 2 << rng.below(self.doublings);
-        rng.below(bound)
     }
 }
 

@@ -1,0 +1,52 @@
+//! Which node clients ask.
+//!
+//! They try the round's actor, and keep asking every node that acted on its last request. That includes a deposed leader that has not
+//! heard of its successor.
+
+use super::activity::Activity;
+use misrule_engine::Drawer;
+use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
+
+/// What clients have learned in this execution.
+#[derive(Debug, Default)]
+pub(super) struct Clients {
+    /// Bit set of the nodes that acted on their last request.
+    serving: u64,
+    /// The node that did so most recently.
+    pub(super) last_server: NodeId,
+    /// One more node to try.
+    pub(super) guess: NodeId,
+    /// The node that the last choice asked, as it was before.
+    asked: Option<Activity>,
+}
+
+impl Clients {
+    /// A request or a retry.
+    pub(super) fn ask(
+        &mut self,
+        kind: ChoiceKind,
+        drawer: &Drawer,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        let known = rng.bit_of((self.serving | 1 << self.guess) & enabled.up);
+        // Some requests go elsewhere: followers may serve reads, and some systems have no leader.
+        let node = known.filter(|_| rng.chance(15, 16)).or_else(|| rng.bit_of(enabled.up))?;
+        let choice = drawer.ask(kind, node, enabled, rng)?;
+        self.asked = Some(Activity::of(node, enabled));
+        Some(choice)
+    }
+
+    /// Looks at what the last choice did, if it was a request or a retry.
+    pub(super) fn observe(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        let Some(before) = self.asked.take() else { return };
+        if before.has_changed(enabled) {
+            self.serving |= 1 << before.node;
+            self.last_server = before.node;
+        } else {
+            self.serving &= !(1 << before.node);
+            self.guess =
+                rng.bit_of(self.serving & enabled.up).or_else(|| rng.bit_of(enabled.up)).unwrap_or(0);
+        }
+    }
+}

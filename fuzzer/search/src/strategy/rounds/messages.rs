@@ -1,0 +1,103 @@
+//! Which message a round delivers next.
+//!
+//! A round mostly delivers its own messages. Those left over from earlier rounds are *late*: they wait at the front of their link, and
+//! arrive now and then. So the protocol makes progress, and old messages meet nodes that have moved on.
+
+use super::parameters::{MESSAGE_WEIGHT, Parameters};
+use misrule_engine::Drawer;
+use misrule_world::{Choice, ChoiceKind, Enabled, Rng};
+
+/// A link keeps at most this many late messages.
+const LATE_MAX: u16 = 12;
+
+/// Remembers which messages are late.
+#[derive(Debug, Default)]
+pub(super) struct Messages {
+    /// For each link, how many messages at its front are late.
+    late: Vec<u16>,
+    /// For each link, how many messages the current draw may take.
+    candidates: Vec<u16>,
+}
+
+impl Messages {
+    /// An execution begins: no message is late.
+    pub(super) fn begin(&mut self, enabled: &Enabled) {
+        self.late.clear();
+        self.late.resize(enabled.deliverable.len(), 0);
+        self.candidates.resize(self.late.len(), 0);
+    }
+
+    /// A round begins: all waiting messages become late.
+    pub(super) fn begin_round(&mut self, enabled: &Enabled) {
+        let max = late_max(enabled);
+        self.late.clear();
+        self.late.extend(enabled.links.all().iter().map(|link| link.len().min(max.into()) as u16));
+    }
+
+    /// A delivery on a link that is not broken, or a local step. `None` if the round has nothing left to deliver.
+    pub(super) fn next(
+        &mut self,
+        parameters: &Parameters,
+        broken: &[bool],
+        drawer: &mut Drawer,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        loop {
+            let late =
+                if parameters.deliver_late.hits(rng) { self.count(broken, enabled, u16::min) } else { 0 };
+            let messages = if late > 0 { late } else { self.count(broken, enabled, u16::saturating_sub) };
+            let weights = messages * MESSAGE_WEIGHT + enabled.locals_enabled * parameters.local_weight;
+            let Some((link, at)) = self.candidate(rng.below(weights) / MESSAGE_WEIGHT) else {
+                return drawer.of_kind(ChoiceKind::Local, enabled, rng);
+            };
+            let first = if late > 0 { 0 } else { self.late[link] };
+            if late > 0 {
+                self.late[link] -= 1;
+            } else if first < late_max(enabled) && parameters.delay.hits(rng) {
+                self.late[link] += 1;
+                continue;
+            } else if enabled.contract.reach() == 1 && parameters.delay.hits(rng) {
+                // Nothing may overtake it, so the whole link is late for the rest of the round.
+                self.late[link] = u16::MAX;
+                continue;
+            }
+            let (from, to) = enabled.ends(link);
+            let position = (first + at).min(enabled.contract.reach() - 1);
+            return enabled.links.message(from, to, position.into()).map(Choice::Deliver);
+        }
+    }
+
+    /// Sets the candidates of each link from its deliverable and its late messages, and returns their sum.
+    fn count(&mut self, broken: &[bool], enabled: &Enabled, of: impl Fn(u16, u16) -> u16) -> u32 {
+        let links = enabled.deliverable.iter().zip(&self.late).zip(broken);
+        let mut sum = 0_u32;
+        for (candidates, ((deliverable, late), broken)) in self.candidates.iter_mut().zip(links) {
+            *candidates = if *broken { 0 } else { of(*deliverable, *late) };
+            sum += u32::from(*candidates);
+        }
+        sum
+    }
+
+    /// The link of the `number`-th candidate, and its position among the candidates of that link.
+    fn candidate(&self, mut number: u32) -> Option<(usize, u16)> {
+        for (link, count) in self.candidates.iter().enumerate() {
+            match number.checked_sub((*count).into()) {
+                Some(rest) => number = rest,
+                None => return Some((link, number as u16)),
+            }
+        }
+        None
+    }
+}
+
+/// Newer messages must be able to overtake the late ones, and have room on the link. If the contract bounds delays, a late message
+/// would stop all timers.
+fn late_max(enabled: &Enabled) -> u16 {
+    let contract = &enabled.contract;
+    if contract.clock.delay.is_some() {
+        0
+    } else {
+        LATE_MAX.min(contract.reach() - 1).min(contract.capacity / 2)
+    }
+}

@@ -1,0 +1,157 @@
+//! What `rounds` and `mixed` draw, counted over many executions.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use misrule_engine::Execution;
+use misrule_search::{Archive, Plan, strategy};
+use misrule_small_raft::small_raft;
+use misrule_world::{
+    Argument, BootError, Checker, Choice, ChoiceKind, Context, Effect, FaultProfile, Fields, Input,
+    Operation, Report, Rng, Run, Seen, System, Target, Vocabulary, Watch, target,
+};
+use std::fmt::Display;
+
+/// Runs a strategy for so many steps, and returns its plans with their choices. Every choice must be possible.
+fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>)> {
+    let mut strategy = strategy(name, FaultProfile::Default, 1, 30_000).unwrap();
+    let (archive, mut rng, mut report) = (Archive::new(1), Rng::new(1), Report::default());
+    let (mut all, mut done) = (Vec::new(), 0);
+    while done < steps {
+        let plan = strategy.plan(&archive, &mut rng);
+        let mut execution = Execution::default();
+        run.reset(1, Watch::default(), &mut report);
+        while execution.steps() < plan.tail
+            && let Some(choice) = strategy.pick(run, &mut rng)
+        {
+            run.step(choice, &mut report);
+            assert_eq!((report.effect, &report.violation), (Effect::Applied, &None), "{choice:?}");
+            execution.choices.push(choice);
+        }
+        assert!(strategy.learn(&plan, &execution).is_continue());
+        done += execution.choices.len();
+        all.push((plan, execution.choices));
+    }
+    all
+}
+
+fn open(target: &Target, contract: &str) -> Box<dyn Run> {
+    target.open(&target.setup(&[], contract, &[]).unwrap()).unwrap()
+}
+
+fn rounds(target: &Target, contract: &str) -> Vec<Vec<Choice>> {
+    sample("rounds", &mut *open(target, contract), 50_000).into_iter().map(|(_, choices)| choices).collect()
+}
+
+/// Five nodes, of which only [`SERVER`] acts on requests. It sends a message for each, and writes a file for [`SAVE`].
+struct OneServer(Vocabulary);
+
+const SERVER: u8 = 3;
+const SAVE: u8 = 1;
+
+#[derive(Clone, Default)]
+struct Nothing;
+
+impl Fields for Nothing {
+    fn fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
+}
+
+impl Checker<OneServer> for Nothing {
+    fn reset(&mut self, _seen: &Seen<'_, OneServer>, _report: &mut Report) {}
+    fn after(&mut self, _seen: &Seen<'_, OneServer>, _report: &mut Report) {}
+}
+
+impl System for OneServer {
+    type Node = ();
+    type Message = ();
+    type View = Nothing;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.0
+    }
+
+    fn boot(&self, _cx: &mut Context<()>) -> Result<(), BootError> {
+        Ok(())
+    }
+
+    fn handle(&self, _node: &mut (), input: Input<()>, cx: &mut Context<()>) {
+        let (SERVER, Input::Request { operation, .. }) = (cx.me(), input) else { return };
+        (0..SERVER).for_each(|to| cx.send(to, ()));
+        if operation == SAVE
+            && let Ok(file) = cx.disk().open_or_create("data")
+        {
+            // Operations fail from a crash point on.
+            let _ = (0..3).try_for_each(|at| file.write_at(at, b"x").and_then(|()| file.sync_all()));
+        }
+    }
+
+    fn view(&self, _node: &(), _out: &mut Nothing) {}
+
+    fn kind(&self, _message: &()) -> u8 {
+        0
+    }
+}
+
+fn one_server() -> Target {
+    target("one-server", |_| {
+        let operations = ["ping", "save"].map(|name| Operation { name, argument: Argument::None, weight: 1 });
+        let names = Vocabulary {
+            nodes: 5,
+            kinds: vec!["Note"],
+            operations: operations.into(),
+            ..Vocabulary::default()
+        };
+        Ok((OneServer(names), Nothing))
+    })
+}
+
+#[test]
+fn clients_find_the_node_that_acts_on_requests() {
+    let choices = rounds(&one_server(), "reorder,no-crash").concat();
+    let asked: Vec<_> =
+        choices.iter().filter(|it| it.kind() == ChoiceKind::Request).map(Choice::node).collect();
+    let hits = asked.iter().filter(|node| **node == Some(SERVER)).count();
+    assert!(hits * 2 > asked.len(), "{hits} of {}; by chance it would be a fifth", asked.len());
+    assert!((0..5).all(|node| asked.contains(&Some(node))));
+}
+
+#[test]
+fn crash_points_hit_the_calls_that_write_including_the_first() {
+    let executions = rounds(&one_server(), "reorder,posix-min");
+    let interrupted = |choices: &[Choice], wanted: u8| -> Vec<bool> {
+        let is_call = |pair: &&[Choice]| matches!(pair[1], Choice::Request { node: SERVER, operation, .. } if operation == wanted);
+        choices.windows(2).filter(is_call).map(|pair| matches!(pair[0], Choice::CrashAt { .. })).collect()
+    };
+    let count = |operation| interrupted(&executions.concat(), operation).iter().filter(|it| **it).count();
+    assert!(count(SAVE) > 10 * count(0).max(1), "{} against {}", count(SAVE), count(0));
+    assert!(executions.iter().any(|choices| interrupted(choices, SAVE).first() == Some(&true)));
+}
+
+#[test]
+fn rounds_keep_to_the_contract_and_use_what_it_allows() {
+    use ChoiceKind::{Clog, Drop, Jump};
+    for (contract, expected) in [
+        ("reorder,capacity=1", [].as_slice()),
+        ("reorder=2+loss", &[Drop]),
+        ("tcp,down=1", &[]),
+        ("fifo,clock=within-10%,jumps=9", &[Jump]),
+        ("reorder,clock=within-10%,delay=5", &[Clog]),
+    ] {
+        let choices = rounds(&small_raft(), contract).concat();
+        let count = |kind: ChoiceKind| choices.iter().filter(|choice| choice.kind() == kind).count();
+        let drawn: Vec<_> = [Clog, Drop, Jump].into_iter().filter(|kind| count(*kind) > 0).collect();
+        assert_eq!(drawn, expected, "{contract}");
+        assert!(count(ChoiceKind::Deliver) > choices.len() / 10, "{contract}");
+    }
+}
+
+#[test]
+fn long_walks_never_exceed_their_share_of_mixed() {
+    let (mut walked, mut all) = (0, 0);
+    for (plan, choices) in sample("mixed", &mut *open(&small_raft(), ""), 300_000) {
+        all += choices.len() * if plan.keys { 2 } else { 1 };
+        // Rounds end by themselves; `random` and `pct` use up their plan.
+        walked += if !plan.keys && choices.len() == plan.tail as usize { choices.len() } else { 0 };
+        assert!(walked * 8 <= all + all / 100, "{walked} of {all}");
+    }
+    assert!(walked * 16 > all, "{walked} of {all}");
+}
