@@ -64,6 +64,13 @@ fn every_recovery_makes_progress() {
     }
 }
 
+#[test]
+fn large_values_do_not_count_as_a_disk_that_keeps_growing() {
+    let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 100_000) };
+    let outcome = run(&setup(&[("value", "8192"), ("snapshot-every", "1000")], "tcp", &[]), &options);
+    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+}
+
 /// For each bug the weakest disk that permits it, in how many steps it is found at most, and what may be wrong first.
 const FOUND: [(&str, &str, u64, &[&str]); 11] = [
     ("ack-before-sync", "explicit-sync", 500_000, &["promises-are-durable"]),

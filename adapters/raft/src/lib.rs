@@ -88,7 +88,10 @@ pub fn raft() -> Target {
         // Who must be there for progress changes with the members.
         if settings.word("membership") == "off" {
             let policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
-            checker = checker.recovers(Recovery { timers: vec![TICK_ROUNDS], ..policy });
+            // Ticks slow down during a recovery, so twice as many take four times as many rounds.
+            let rounds_max =
+                policy.rounds_max * (settings.integer("election-ticks") as u32).div_ceil(3).pow(2);
+            checker = checker.recovers(Recovery { timers: vec![TICK_ROUNDS], rounds_max, ..policy });
         }
         #[cfg(feature = "since-0-6")]
         let checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;

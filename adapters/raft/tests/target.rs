@@ -65,6 +65,14 @@ fn nothing_is_found_without_a_bug() {
 }
 
 #[test]
+fn long_election_timeouts_are_no_stall() {
+    let given = [("election-ticks", "20"), ("nodes", "5"), ("flush", "later")];
+    let options = Options { recovery: RecoveryWhen::Always, steps_max: 300, ..options("random", 50_000) };
+    let outcome = run(&setup(&given, "", &[]), &options);
+    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+}
+
+#[test]
 fn everything_is_seen_sometimes() {
     let given = [("membership", "joint")];
     // The model counts what it sees only in executions that it follows.
