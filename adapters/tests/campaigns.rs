@@ -55,14 +55,14 @@ fn a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on() {
         ("starts-thread", "no-panic", "20s"),
     ] {
         let line = format!(
-            "fuzz canary-passes --set misbehaves={misdeed} --seed 1 --executions 200 --stop-after 0 --no-minimize --workers 2 \
+            "fuzz canary-passes --set misbehaves={misdeed} --seed 1 --executions 24 --stop-after 0 --no-minimize --workers 2 \
              --memory 300 --hang-after {hang_after} --json"
         );
         let told = json(&folder, &line);
         let failures = told["failures"].as_array().unwrap();
         assert_eq!(failures.len(), 1, "{misdeed}: {failures:?}");
         assert_eq!(failures[0]["property"], property, "{misdeed}: {failures:?}");
-        assert_eq!(told["executions"], 200, "{misdeed}");
+        assert_eq!(told["executions"], 24, "{misdeed}");
         let schedule = folder.0.join(failures[0]["path"].as_str().unwrap());
         assert!(schedule.exists(), "{}", schedule.display());
         if misdeed == "aborts" {

@@ -14,7 +14,9 @@ const REQUEST_EVERY: u32 = 4;
 /// So many rounds may go by before the backlog of the faults must be gone.
 const BACKLOG_ROUNDS: u32 = 8;
 /// Rounds that a node may need for a request that it missed: one round trip to find the gap, and one to fill it.
-const CATCH_UP_ROUNDS: u32 = 4;
+const CATCH_UP_ROUNDS: u64 = 4;
+/// The bounds of a policy cover catching up with this many requests.
+const REQUESTS_COVERED: u64 = 100;
 /// A timer that fired so often takes its rounds once more: timeouts grow beyond every delay, as partially synchronous
 /// protocols need it (Dwork, Lynch and Stockmeyer 1988, section 4).
 const FIRED_TO_GROW: u32 = 16;
@@ -72,7 +74,7 @@ pub fn recover(
         out.recovery = Some(Recovered { core, rounds: 0, steps: 0, end: RecoveryEnd::Unknown });
         return;
     };
-    let policy = with_time_to_catch_up(policy, out);
+    let policy = with_time_to_catch_up(policy, run.enabled().totals.requests);
     let nodes = run.enabled().nodes;
     let core = core & whole_core(nodes);
     let promised = policy.refusal(core, nodes).is_none();
@@ -108,14 +110,13 @@ pub fn recover(
     out.violation = violation;
 }
 
-/// A node that missed thousands of requests needs time to catch up, and that is no stall. So the bounds are multiplied until they allow
-/// [`CATCH_UP_ROUNDS`] for each earlier request. All steps before a snapshot count as requests, so a stall also shows in a replay.
-fn with_time_to_catch_up(mut policy: Recovery, before: &Execution) -> Recovery {
-    let asks = |choice: &&Choice| matches!(choice, Choice::Request { .. } | Choice::Retry { .. });
-    let requests = before.resumed + before.choices.iter().filter(asks).count() as u32;
-    let factor = 1 + requests.saturating_mul(CATCH_UP_ROUNDS) / policy.rounds_max.max(1);
-    policy.rounds_max = policy.rounds_max.saturating_mul(factor);
-    policy.steps_max = policy.steps_max.saturating_mul(factor);
+/// Raises the bounds after many requests: a node that missed thousands of them needs time to catch up, and that is no stall.
+fn with_time_to_catch_up(mut policy: Recovery, requests: u64) -> Recovery {
+    let rounds = requests.saturating_sub(REQUESTS_COVERED) * CATCH_UP_ROUNDS;
+    let rounds = u32::try_from(rounds).unwrap_or(u32::MAX);
+    let steps = rounds.saturating_mul(policy.steps_max / policy.rounds_max.max(1));
+    policy.rounds_max = policy.rounds_max.saturating_add(rounds);
+    policy.steps_max = policy.steps_max.saturating_add(steps);
     policy
 }
 

@@ -349,7 +349,7 @@ impl Archive {
         &self.beyond
     }
 
-    /// The least visited of some randomly drawn cells of a lens. Until the target has given a snapshot, only cells within `depth_max`
+    /// The least visited of some randomly drawn cells of a lens. While no cell holds a snapshot, only cells within `depth_max`
     /// choices count; `None` if no such cell is drawn.
     pub fn pick(&self, lens: usize, tournament: u32, depth_max: u32, rng: &mut Rng) -> Option<&Cell> {
         let reachable = self.reachable.get(lens)?;

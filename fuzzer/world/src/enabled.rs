@@ -8,6 +8,17 @@ use crate::links::Links;
 use crate::vocabulary::{Argument, Keyed, Vocabulary};
 use misrule_models::NodeId;
 
+/// Counts over all nodes since the start of an execution.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Totals {
+    /// Requests and retries.
+    pub requests: u64,
+    /// Messages that nodes sent, lost ones included, and answers other than refusals.
+    pub outputs: u64,
+    /// Disk operations other than reads.
+    pub writes: u64,
+}
+
 /// What a world can do next. Kept up to date step by step; nothing is listed unless a person asks.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Enabled {
@@ -42,7 +53,7 @@ pub struct Enabled {
     /// For each node, disk operations of its last call that did any; reads do not count. As many crash points that
     /// call had.
     pub changes: Vec<u16>,
-    /// Bit set of nodes that keep files. Only there are crash points and disk outcomes drawn.
+    /// Bit set of nodes that keep files. Nodes that never have any get no crash points or disk outcomes.
     pub files: u64,
     /// Media faults of disks that operations have met, all nodes together.
     pub media_faults: u32,
@@ -64,6 +75,8 @@ pub struct Enabled {
     pub served: Vec<Option<NodeId>>,
     /// For each key of [`Argument::Keyed`], the value that was last asked to be put there; 0 where none was.
     pub recent: Vec<u16>,
+    /// What has happened so far.
+    pub totals: Totals,
 }
 crate::clone_in_place!(Enabled {
     nodes,
@@ -91,6 +104,7 @@ crate::clone_in_place!(Enabled {
     clients_waiting,
     served,
     recent,
+    totals,
 });
 
 impl Enabled {
@@ -117,6 +131,7 @@ impl Enabled {
             operators: vocabulary.operators,
             draws: vocabulary.draws.iter().map(|d| d.below).collect(),
             fresh: 1,
+            totals: Totals::default(),
             clients: vocabulary.clients,
             asks_once: vocabulary.asks_once,
             clients_waiting: 0,
@@ -144,6 +159,7 @@ impl Enabled {
         self.clients_waiting = 0;
         self.served.fill(None);
         self.recent.fill(0);
+        self.totals = Totals::default();
     }
 
     /// Whether `node` runs.
@@ -237,6 +253,7 @@ impl Enabled {
     pub(crate) fn ended(&mut self, client: u8, served: Option<NodeId>) {
         self.clients_waiting &= !(1 << client);
         self.served[usize::from(client)] = served;
+        self.totals.outputs += u64::from(served.is_some());
     }
 
     /// Takes note of the values that a request uses.

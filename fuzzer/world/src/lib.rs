@@ -46,7 +46,7 @@ pub use disk::{
     CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome,
     OPERATIONS_MAX,
 };
-pub use enabled::{Enabled, bits, nth_bit};
+pub use enabled::{Enabled, Totals, bits, nth_bit};
 pub use follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
 pub use keep::{Keep, KeepError, KeepShape};
 pub use links::{Blocked, Link, Links, Messages};

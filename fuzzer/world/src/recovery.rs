@@ -36,9 +36,9 @@ pub struct Recovery {
     /// Bit set of the timers whose time begins anew when they are set again while they are set, such as an election
     /// timeout that each heartbeat puts off. To the others nothing happens then.
     pub restarting: u32,
-    /// There must be progress within so many rounds.
+    /// There must be progress within so many rounds. After more than 100 requests, each further one adds four rounds for catching up.
     pub rounds_max: u32,
-    /// There must be progress within so many steps.
+    /// There must be progress within so many steps. This bound grows in proportion to the rounds.
     pub steps_max: u32,
     /// Once the backlog is delivered, at most so many messages wait at the end of a round.
     pub waiting_max: u32,

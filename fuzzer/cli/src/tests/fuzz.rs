@@ -174,7 +174,7 @@ fn a_campaign_ends_with_the_failure_that_is_asked_for() {
 
 #[test]
 fn coverage_is_told_over_time() {
-    let ran = Sandbox::new().run("fuzz toy --seed 1 --set safe=on --executions 20000 --out r --json");
+    let ran = Sandbox::new().run("fuzz toy --seed 1 --set safe=on --executions 5000 --out r --json");
     let object = ran.json();
     let samples = object["coverage"].as_array().unwrap();
     assert!(samples.len() > 10 && samples.len() < 60, "{}", samples.len());

@@ -1,7 +1,7 @@
 //! `mixed`: fixed shares of the cost for strategies that find different bugs.
 //!
-//! No strategy is best for every bug. One that has a sixteenth of the cost needs at most 16 times as long as it would alone,
-//! and its share never depends on what was found so far.
+//! No strategy is best for every bug. One that has a sixteenth of the cost needs about 16 times as long as it would alone in a long
+//! campaign, and its share never depends on what was found so far.
 
 use super::frontier::Frontier;
 use super::pct::Pct;
@@ -40,7 +40,7 @@ pub(super) struct Mixed {
 const GUIDED: usize = 0;
 /// Members from this position on plan ahead, and wait until their share covers the plan. One of their long executions would otherwise
 /// take a third of a short task.
-const WALKS: usize = 2;
+const FIRST_WALK: usize = 2;
 
 impl Mixed {
     pub(super) fn new(faults: FaultProfile, lenses: usize, steps_max: u32) -> Self {
@@ -57,7 +57,7 @@ impl Mixed {
 
 impl Strategy for Mixed {
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
-        for Member { strategy, planned, .. } in &mut self.members[WALKS..] {
+        for Member { strategy, planned, .. } in &mut self.members[FIRST_WALK..] {
             planned.get_or_insert_with(|| strategy.plan(archive, rng));
         }
         let behind = self.members.iter().enumerate().min_by_key(|(_, member)| member.due());

@@ -13,6 +13,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     pub(super) fn client(&mut self, choice: Choice, report: &mut Report) -> Option<NodeId> {
         match choice {
             Choice::Request { node, operation, argument, client } => {
+                self.enabled.totals.requests += 1;
                 self.enabled.note_argument(operation, argument);
                 let mut call = None;
                 if client != NO_CLIENT {
@@ -27,6 +28,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             }
             Choice::Retry { node, client } => {
                 let open = self.clients.retry(client)?;
+                self.enabled.totals.requests += 1;
                 let call = open.call;
                 self.clients.events.push(ClientEvent::Retried { call, node });
                 self.tell_call(|| format!("{call} asked again"));

@@ -13,6 +13,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     pub(super) fn flush(&mut self, from: NodeId, report: &mut Report) {
         let mut outbox = std::mem::take(&mut self.cx.outbox);
         let capacity = self.capacity();
+        self.enabled.totals.outputs += outbox.len() as u64;
         for (to, number) in outbox.drain(..) {
             let message = self.cx.contents.get(number);
             let kind = self.system.kind(message);

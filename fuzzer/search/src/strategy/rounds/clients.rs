@@ -3,7 +3,7 @@
 //! They try the round's actor, and keep asking every node that acted on its last request. That includes a deposed leader that has not
 //! heard of its successor.
 
-use super::activity::Activity;
+use super::Activity;
 use misrule_engine::Drawer;
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 
@@ -16,8 +16,8 @@ pub(super) struct Clients {
     pub(super) last_server: NodeId,
     /// One more node to try.
     pub(super) guess: NodeId,
-    /// The node that the last choice asked, as it was before.
-    asked: Option<Activity>,
+    /// The node that the last choice asked, and the activity before it.
+    asked: Option<(NodeId, Activity)>,
 }
 
 impl Clients {
@@ -33,18 +33,19 @@ impl Clients {
         // Some requests go elsewhere: followers may serve reads, and some systems have no leader.
         let node = known.filter(|_| rng.chance(15, 16)).or_else(|| rng.bit_of(enabled.up))?;
         let choice = drawer.ask(kind, node, enabled, rng)?;
-        self.asked = Some(Activity::of(node, enabled));
+        self.asked = Some((node, Activity::of(enabled)));
         Some(choice)
     }
 
     /// Looks at what the last choice did, if it was a request or a retry.
     pub(super) fn observe(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        let Some(before) = self.asked.take() else { return };
-        if before.has_changed(enabled) {
-            self.serving |= 1 << before.node;
-            self.last_server = before.node;
+        let Some((node, before)) = self.asked.take() else { return };
+        let has_acted = Activity::of(enabled) != before;
+        if has_acted {
+            self.serving |= 1 << node;
+            self.last_server = node;
         } else {
-            self.serving &= !(1 << before.node);
+            self.serving &= !(1 << node);
             self.guess =
                 rng.bit_of(self.serving & enabled.up).or_else(|| rng.bit_of(enabled.up)).unwrap_or(0);
         }

@@ -64,8 +64,8 @@ impl Connections {
 
     /// The next choice that makes a link match; `None` when all do.
     ///
-    /// Holding messages back needs no choice: the round does not deliver them. Only if the contract bounds their delay does it take
-    /// a clog, or time could not pass.
+    /// Holding messages back needs no choice: the round does not deliver them. But if the contract bounds delays, a waiting
+    /// message stops all timers unless its link is clogged.
     pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
         let clogs = self.hold && enabled.contract.clock.delay.is_some();
         while let Some(broken) = self.broken.get(self.compared / 2) {

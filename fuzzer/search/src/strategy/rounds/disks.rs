@@ -12,10 +12,10 @@ use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 pub(super) struct Disks {
     /// Bit set of the nodes that had files in any execution.
     files: u64,
-    /// For each [kind of call](kind_of), an estimate of its disk operations.
+    /// For each [kind of call](kind_of), the disk operations of the last one that did any.
     operations: Vec<u16>,
-    /// The last call: its kind, its node, and [`Enabled::changes`] of that node before it.
-    running: Option<(usize, NodeId, u16)>,
+    /// The last call: its kind, and the disk operations of the execution before it.
+    running: Option<(usize, u64)>,
 }
 
 impl Disks {
@@ -24,8 +24,8 @@ impl Disks {
     }
 
     /// A call runs next, without a fault.
-    pub(super) fn watch(&mut self, call: Choice, node: NodeId, enabled: &Enabled) {
-        self.running = Some((kind_of(call), node, enabled.changes[usize::from(node)]));
+    pub(super) fn watch(&mut self, call: Choice, enabled: &Enabled) {
+        self.running = Some((kind_of(call), enabled.totals.writes));
     }
 
     /// An execution begins: the last call belongs to another one.
@@ -36,14 +36,14 @@ impl Disks {
     /// Looks at what the last call did.
     pub(super) fn observe(&mut self, enabled: &Enabled) {
         self.files |= enabled.files;
-        if let Some((kind, node, before)) = self.running.take()
-            && enabled.changes[usize::from(node)] != before
+        if let Some((kind, before)) = self.running.take()
+            && enabled.totals.writes > before
         {
-            self.operations[kind] = enabled.changes[usize::from(node)];
+            self.operations[kind] = u16::try_from(enabled.totals.writes - before).unwrap_or(u16::MAX);
         }
     }
 
-    /// A fault inside the call, or `None`. The chance grows with the pairs of operations whose order a crash can expose: it is 1/32
+    /// Proposes a fault inside the call. The chance grows with the pairs of operations whose order a crash can expose: it is 1/32
     /// for one operation, and 1 for six or more.
     pub(super) fn fault(
         &self,
@@ -68,8 +68,12 @@ impl Disks {
     }
 }
 
-/// Tells calls apart by their message kind, timer, local step or operation.
+/// Tells calls apart by their message kind, timer, local step or operation. All retries are one kind.
 fn kind_of(call: Choice) -> usize {
-    let name = call.message().map_or(call.about().1, |id| id.kind);
+    let name = match call {
+        Choice::Deliver(id) => id.kind,
+        Choice::Retry { .. } => 0,
+        _ => call.about().1,
+    };
     (call.kind() as usize) << u8::BITS | usize::from(name)
 }

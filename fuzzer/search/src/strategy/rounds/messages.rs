@@ -7,29 +7,35 @@ use super::parameters::{MESSAGE_WEIGHT, Parameters};
 use misrule_engine::Drawer;
 use misrule_world::{Choice, ChoiceKind, Enabled, Rng};
 
-/// A link keeps at most this many late messages.
+/// A link that reorders keeps at most this many late messages.
 const LATE_MAX: u16 = 12;
 
 /// Remembers which messages are late.
 #[derive(Debug, Default)]
 pub(super) struct Messages {
-    /// For each link, how many messages at its front are late.
+    /// For each link, how many messages at its front are late. It is a count, so after a drop the next message moves up.
     late: Vec<u16>,
     /// For each link, how many messages the current draw may take.
     candidates: Vec<u16>,
+    /// Whether a round of this execution began with a timer set.
+    has_timers: bool,
 }
 
 impl Messages {
     /// An execution begins: no message is late.
     pub(super) fn begin(&mut self, enabled: &Enabled) {
+        self.has_timers = false;
         self.late.clear();
         self.late.resize(enabled.deliverable.len(), 0);
         self.candidates.resize(self.late.len(), 0);
     }
 
-    /// A round begins: all waiting messages become late.
-    pub(super) fn begin_round(&mut self, enabled: &Enabled) {
-        let max = late_max(enabled);
+    /// A round begins: waiting messages become late, up to [`late_max`] on each link.
+    pub(super) fn begin_round(&mut self, parameters: &Parameters, enabled: &Enabled, rng: &mut Rng) {
+        self.has_timers |= enabled.timers_set > 0;
+        // Without timers nobody sends a message again, so progress depends on the old ones.
+        let catches_up = !self.has_timers && parameters.settle.hits(rng);
+        let max = if catches_up { 0 } else { late_max(enabled) };
         self.late.clear();
         self.late.extend(enabled.links.all().iter().map(|link| link.len().min(max.into()) as u16));
     }

@@ -4,7 +4,6 @@
 //! reacts, and delivers the messages that follow. Then clients make requests, some of the resulting messages arrive, and a node may
 //! crash.
 
-mod activity;
 mod clients;
 mod connections;
 mod disks;
@@ -13,7 +12,6 @@ mod parameters;
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;
-use activity::Activity;
 use clients::Clients;
 use connections::Connections;
 use disks::Disks;
@@ -28,13 +26,23 @@ const FIRES_MAX: u32 = 24;
 /// A stage delivers at most this many messages: some protocols never fall quiet.
 const DELIVERIES_MAX: u32 = 150;
 
+/// Changes when a node reacts to an input: it sends, answers, writes, or enables a local step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Activity(u64, u32);
+
+impl Activity {
+    fn of(enabled: &Enabled) -> Self {
+        Self(enabled.totals.outputs + enabled.totals.writes, enabled.locals_enabled)
+    }
+}
+
 /// The parts of a round, in order.
 #[derive(Clone, Copy, Debug)]
 enum Stage {
     Restart,
     Connect,
     Draw,
-    /// With the timer, and the actor as it was before.
+    /// Fires this timer of the actor until the activity changes.
     Timer(Option<u8>, Activity),
     Deliver,
     Request,
@@ -120,13 +128,13 @@ impl Rounds {
             Stage::Restart => {
                 self.pick_actor(enabled, rng);
                 self.connect(enabled, rng);
-                self.messages.begin_round(enabled);
+                self.messages.begin_round(&self.parameters, enabled, rng);
                 (Stage::Connect, u32::MAX)
             }
             Stage::Connect => (Stage::Draw, rng.below(2)),
             Stage::Draw => {
                 let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
-                (Stage::Timer(timer, Activity::of(self.actor, enabled)), FIRES_MAX)
+                (Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX)
             }
             Stage::Timer(..) if self.parameters.settle.hits(rng) => (Stage::Deliver, DELIVERIES_MAX),
             Stage::Timer(..) => (Stage::Deliver, few(rng)),
@@ -188,7 +196,7 @@ impl Rounds {
             Stage::Timer(timer, before) => {
                 let timer =
                     timer.filter(|timer| enabled.timers[usize::from(self.actor)] & 1 << timer != 0)?;
-                (!before.has_changed(enabled)).then_some(Choice::Timer { node: self.actor, timer })
+                (Activity::of(enabled) == before).then_some(Choice::Timer { node: self.actor, timer })
             }
             Stage::Deliver | Stage::DeliverMore if enabled.waiting + enabled.locals_enabled == 0 => None,
             Stage::Deliver | Stage::DeliverMore => {
@@ -218,11 +226,17 @@ impl Rounds {
         if happens { self.drawer.of_kind(fault, enabled, rng) } else { None }
     }
 
-    /// A request or a retry. If all clients wait, one gives up first.
+    /// A request or a retry. If all clients wait, an operator asks or a client gives up.
     fn request(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if enabled.clients_waiting != 0 && !enabled.asks_once && self.parameters.retry.hits(rng) {
             self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng)
         } else if enabled.clients > 0 && enabled.clients_free() == 0 {
+            if enabled.operators != 0
+                && rng.chance(1, 2)
+                && let Some(request) = self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
+            {
+                return Some(request);
+            }
             self.left += 1;
             self.drawer.of_kind(ChoiceKind::Abandon, enabled, rng)
         } else {
@@ -240,7 +254,7 @@ impl Rounds {
             self.interrupted = Some(choice);
             return fault;
         }
-        self.disks.watch(choice, node, enabled);
+        self.disks.watch(choice, enabled);
         choice
     }
 

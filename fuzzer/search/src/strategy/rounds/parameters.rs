@@ -29,11 +29,11 @@ pub(super) struct Parameters {
     pub(super) majority: Chance,
     /// A partition holds messages back instead of losing them.
     pub(super) hold: Chance,
-    /// After the actor's timer, messages are delivered until none is left.
+    /// A round delivers the whole exchange that the actor's timer started, not just its beginning.
     pub(super) settle: Chance,
     /// Clients make at most this many requests in a row.
     pub(super) requests: u32,
-    /// A waiting client retries instead of a new request.
+    /// A request is the retry of a waiting client.
     pub(super) retry: Chance,
     /// Requests and their deliveries are followed by more of them in the same round.
     pub(super) more_requests: Chance,
