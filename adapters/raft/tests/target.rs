@@ -66,8 +66,8 @@ fn nothing_is_found_without_a_bug() {
 
 #[test]
 fn long_election_timeouts_are_no_stall() {
-    let given = [("election-ticks", "20"), ("nodes", "5"), ("flush", "later")];
-    let options = Options { recovery: RecoveryWhen::Always, steps_max: 300, ..options("random", 50_000) };
+    let given = [("election-ticks", "20"), ("nodes", "7"), ("flush", "later")];
+    let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 200_000) };
     let outcome = run(&setup(&given, "", &[]), &options);
     assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
 }
