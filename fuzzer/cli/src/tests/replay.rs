@@ -105,6 +105,8 @@ fn minimize_writes_a_schedule_that_fails_the_same_way() {
     let sandbox = Sandbox::new();
     let path = sandbox.found();
     let found = path.replace("minimized", "found");
+    // The search may have found a minimal schedule, so add two steps that do nothing.
+    sandbox.write(&found, &sandbox.read(&found).replacen("\n\n", "\n\ncut 1->2\nheal 1->2\n", 1));
     let ran = sandbox.run(&format!("minimize {found} --out small.schedule --json"));
     let object = ran.json();
     assert_eq!((ran.code, object["verdict"].as_str()), (0, Some("fail")), "{object}");
