@@ -15,7 +15,10 @@ ROWS = "document.querySelectorAll('.row[role=option]').length"
 
 
 def expect(browser, script, wanted):
-    found = browser.run(script)
+    """Waits for the value: the clipboard, dialogs and the server all answer after the click or key has returned."""
+    deadline = time.monotonic() + 20
+    while (found := browser.run(script)) != wanted and time.monotonic() < deadline:
+        time.sleep(0.05)
     assert found == wanted, f"{script}: {found!r}, expected {wanted!r}"
 
 
@@ -105,24 +108,15 @@ def live(browser, misrule):
         browser.open(explorer.stdout.readline().strip())
         for step in ("1", "2"):
             browser.click(".pick")
-            until(browser, PICKED, step)
+            expect(browser, PICKED, step)
         browser.press("ArrowUp")
         browser.click("#back")
-        until(browser, ROWS, 2)
+        expect(browser, ROWS, 2)
         expect(browser, PICKED, "1")
         expect(browser, "document.querySelector('a[download]').download", "canary-passes.schedule")
     finally:
         explorer.kill()
         explorer.wait()
-
-
-def until(browser, script, wanted):
-    """Waits for an answer of the server."""
-    for _ in range(100):
-        if browser.run(script) == wanted:
-            return
-        time.sleep(0.05)
-    expect(browser, script, wanted)
 
 
 def main():
