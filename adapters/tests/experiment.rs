@@ -204,6 +204,9 @@ fn a_report_says_what_was_found_out_and_what_is_missing() {
     );
     let median = told["cells"][2]["median"].to_string();
     assert!(read("cells.csv").contains(&median) && median != "null", "{median}");
+    assert_eq!(json(&folder.run("report r --against frontier --json"))["comparisons"][1]["arm"], "random");
+    assert!(read("report.html").contains("chosen afterwards"));
+    assert_eq!(folder.run("report r --against pct").status.code(), Some(64));
     let empty = folder.run("report nowhere");
     assert_eq!(empty.status.code(), Some(65), "{empty:?}");
 }

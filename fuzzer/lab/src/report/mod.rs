@@ -3,6 +3,7 @@
 mod coverage;
 mod csv;
 mod figures;
+mod overall;
 mod results;
 mod verdict;
 
@@ -22,10 +23,15 @@ use std::path::PathBuf;
 /// The page stands alone: no network, light and dark, it prints. It says what each comparison tells, or how many
 /// campaigns would tell.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  misrule report runs/experiment/strategies")]
+#[command(
+    after_help = "Examples:\n  misrule report runs/experiment/strategies\n  misrule report runs/experiment/strategies --against rounds"
+)]
 pub struct Arguments {
     /// The folder of the experiment
     folder: PathBuf,
+    /// Compare with this arm instead of the registered one; the page says so
+    #[arg(long, value_name = "ARM")]
+    against: Option<String>,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -42,8 +48,19 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         let place = folder.shown.join(ENVIRONMENT);
         return Err(Error::Input(format!("{}:1: empty: this experiment has not run yet", place.display())));
     };
+    let mut last = last.clone();
+    if let Some(against) = &arguments.against {
+        let arms: Vec<&str> = last.experiment.arms.iter().map(|arm| arm.name.as_str()).collect();
+        if !arms.contains(&against.as_str()) {
+            return Err(Error::Usage(format!(
+                "--against: no arm `{against}`; there are: {}",
+                arms.join(", ")
+            )));
+        }
+        last.experiment.against.clone_from(against);
+    }
     let rows = folder.rows()?;
-    with_results(&records, last, &rows, |results| {
+    with_results(&records, &last, &rows, |results| {
         let shown = folder.shown.display().to_string();
         let cells: Vec<csv::Named> = results.cells.iter().map(csv::cell).collect();
         let comparisons: Vec<csv::Named> = results.comparisons.iter().map(csv::comparison).collect();
@@ -53,6 +70,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         write(&folder.path.join("report.html"), &page)?;
         let path = folder.shown.join("report.html").display().to_string();
         if arguments.json {
+            let overall: Vec<csv::Named> = results.overall.iter().map(overall::Overall::named).collect();
             let object = json!({
                 "command": "report",
                 "question": last.experiment.question,
@@ -60,6 +78,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
                 "against": last.experiment.against,
                 "cells": csv::objects(&cells),
                 "comparisons": csv::objects(&comparisons),
+                "overall": csv::objects(&overall),
                 "page": path,
             });
             write_json(session, &object)?;
@@ -74,6 +93,9 @@ fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Res
     writeln!(session.out, "{}\n", clean(&results.last.experiment.question))?;
     for verdict in results.comparisons.iter().map(line) {
         writeln!(session.out, "{verdict}")?;
+    }
+    for overall in &results.overall {
+        writeln!(session.out, "{:<18}  {}", "all bugs", clean(&overall.sentence()))?;
     }
     let count = |kind: VerdictKind| results.comparisons.iter().filter(|c| c.kind() == kind).count();
     writeln!(

@@ -1,6 +1,7 @@
 //! The page of an experiment, filled from its folder.
 
 use super::figures::{CellFigures, Comparison, cells, comparisons};
+use super::overall::{self, Overall, overall};
 use super::verdict::{median, probability, short};
 use crate::experiment::machine::Record;
 use crate::experiment::row::{End, Row};
@@ -18,6 +19,7 @@ pub(crate) struct Results<'a> {
     pub(crate) rows: &'a [Row],
     pub(crate) cells: &'a [CellFigures<'a>],
     pub(crate) comparisons: &'a [Comparison<'a>],
+    pub(crate) overall: Vec<Overall<'a>>,
 }
 
 /// The cells and comparisons of a folder, given to `then`, since they borrow from each other.
@@ -29,17 +31,21 @@ pub(crate) fn with_results<T>(
 ) -> T {
     let cells = cells(&last.experiment, rows);
     let comparisons = comparisons(&last.experiment, &cells);
-    then(&Results { records, last, rows, cells: &cells, comparisons: &comparisons })
+    let overall = overall(&last.experiment, &comparisons);
+    then(&Results { records, last, rows, cells: &cells, comparisons: &comparisons, overall })
 }
 
 impl Results<'_> {
     /// The page.
     pub(crate) fn page(&self, program: &str, folder: &str) -> Page {
-        let mut tables = vec![self.bug_table()];
+        let mut tables = Vec::from_iter(overall::table(&self.overall));
+        tables.push(self.bug_table());
         if !self.comparisons.is_empty() {
             tables.push(self.comparison_table());
         }
         tables.push(self.effort_table());
+        let against =
+            self.replaced_against().map(|_| format!(" --against {}", quoted(&self.last.experiment.against)));
         Page {
             question: self.last.experiment.question.clone(),
             notices: self.notices(),
@@ -50,9 +56,17 @@ impl Results<'_> {
             environment: self.environment(),
             commands: vec![
                 ("goes on, or repeats it with another --out".to_owned(), self.last.command.clone()),
-                ("writes this page".to_owned(), format!("{program} report {}", quoted(folder))),
+                (
+                    "writes this page".to_owned(),
+                    format!("{program} report {}{}", quoted(folder), against.unwrap_or_default()),
+                ),
             ],
         }
+    }
+
+    /// The arm that the file compares with, if `--against` names another.
+    fn replaced_against(&self) -> Option<&String> {
+        Some(&self.records.last()?.experiment.against).filter(|arm| **arm != self.last.experiment.against)
     }
 
     /// What makes the results worth less.
@@ -60,6 +74,11 @@ impl Results<'_> {
         let mut notices = Vec::new();
         if let Some(first) = self.records.first().filter(|first| first.file_state != "committed") {
             notices.push(format!("Before the first run the experiment's file was {}.", first.file_state));
+        }
+        if let Some(registered) = self.replaced_against() {
+            notices.push(format!(
+                "The registered comparison is against `{registered}`; this one was chosen afterwards."
+            ));
         }
         let registrations: BTreeSet<&str> = self.rows.iter().map(|row| row.registration.as_str()).collect();
         if registrations.len() > 1 {

@@ -1,7 +1,7 @@
 //! Statistics of times until something is found. A campaign that found nothing is *censored* at its budget: it says
 //! that the time is longer, and not how long. Nothing here knows of campaigns, and nothing reads a file or a clock.
 //!
-//! All intervals are for 95 %. Values are compared with scipy, statsmodels and lifelines by
+//! All intervals are for 95 %. Values other than the bootstrap are compared with scipy, statsmodels and lifelines by
 //! `tests/golden/make.py`.
 //!
 //! ```
@@ -15,6 +15,7 @@
 //! ```
 
 mod a12;
+mod geometric;
 mod holm;
 mod kaplan_meier;
 mod log_rank;
@@ -25,6 +26,7 @@ mod time;
 mod wilson;
 
 pub use a12::{Effect, a12};
+pub use geometric::geometric_mean;
 pub use holm::holm;
 pub use kaplan_meier::{Point, median, median_interval, survival};
 pub use log_rank::{LogRank, log_rank};

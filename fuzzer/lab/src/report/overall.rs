@@ -1,0 +1,116 @@
+//! How each arm compares over all bugs.
+
+use super::csv::Named;
+use super::figures::Comparison;
+use super::verdict::short;
+use crate::experiment::Experiment;
+use crate::experiment::row::End;
+use crate::page::{Table, VerdictKind};
+use crate::statistics::{Interval, geometric_mean};
+use serde_json::json;
+
+/// With fewer bugs a bootstrap interval is far too narrow.
+const BUGS_MIN: usize = 5;
+
+/// The geometric mean of an arm's "times sooner".
+pub(crate) struct Overall<'a> {
+    arm: &'a str,
+    against: &'a str,
+    bugs: usize,
+    sooner: f64,
+    interval: Interval,
+    /// Campaigns of the arm, and of the other one, that found nothing. They pull the ratio towards 1.
+    censored: (usize, usize),
+}
+
+/// One for each arm that was compared on enough bugs.
+pub(crate) fn overall<'a>(experiment: &'a Experiment, comparisons: &[Comparison<'_>]) -> Vec<Overall<'a>> {
+    let of_arm = |arm: &'a str| {
+        let own = comparisons
+            .iter()
+            .filter(|it| it.first.cell.arm.name == arm && it.kind() != VerdictKind::Missing);
+        let ratios: Vec<f64> = own.clone().filter_map(|it| Some(it.sooner?.0)).collect();
+        let (sooner, interval) = geometric_mean(&ratios).filter(|_| ratios.len() >= BUGS_MIN)?;
+        let censored = own.fold((0, 0), |(first, second), it| {
+            (first + it.first.count(End::Censored), second + it.second.count(End::Censored))
+        });
+        Some(Overall { arm, against: &experiment.against, bugs: ratios.len(), sooner, interval, censored })
+    };
+    experiment.arms.iter().filter_map(|arm| of_arm(&arm.name)).collect()
+}
+
+impl Overall<'_> {
+    fn ratio(&self) -> String {
+        format!("{} [{}, {}]", short(self.sooner), short(self.interval.low), short(self.interval.high))
+    }
+
+    pub(crate) fn sentence(&self) -> String {
+        let Self { arm, against, bugs, censored: (first, second), .. } = self;
+        let ratio = self.ratio();
+        format!(
+            "`{arm}` is {ratio} times as fast as `{against}` in the geometric mean of {bugs} bugs; \
+             {first} and {second} campaigns found nothing and count as their budget."
+        )
+    }
+
+    pub(crate) fn named(&self) -> Named {
+        vec![
+            ("arm", json!(self.arm)),
+            ("against", json!(self.against)),
+            ("bugs", json!(self.bugs)),
+            ("times_sooner", json!(self.sooner)),
+            ("times_sooner_low", json!(self.interval.low)),
+            ("times_sooner_high", json!(self.interval.high)),
+            ("censored", json!(self.censored.0)),
+            ("censored_against", json!(self.censored.1)),
+        ]
+    }
+}
+
+/// The table for the page, if there is a row.
+pub(crate) fn table(overall: &[Overall<'_>]) -> Option<Table> {
+    let row = |it: &Overall<'_>| {
+        let censored = format!("{} and {}", it.censored.0, it.censored.1);
+        vec![it.arm.to_owned(), it.against.to_owned(), it.bugs.to_string(), it.ratio(), censored]
+    };
+    (!overall.is_empty()).then(|| Table {
+        title: "All bugs together".to_owned(),
+        caption: "Geometric means with 95 % intervals, bootstrapped over bugs. A campaign that found nothing counts as its budget.".to_owned(),
+        columns: ["arm", "against", "bugs", "times sooner", "found nothing"].map(str::to_owned).to_vec(),
+        rows: overall.iter().map(row).collect(),
+        words: 2,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Overall, overall};
+    use crate::experiment::file::File;
+    use crate::experiment::row::tests::row;
+    use crate::experiment::row::{End, Row};
+    use crate::report::figures::{cells, comparisons};
+
+    /// Of six bugs so many have rows: `pct` takes 5 s, and `random` finds nothing in 20 s.
+    fn sentences(measured: usize) -> Vec<String> {
+        let bugs = ["a", "b", "c", "d", "e", "f"];
+        let head = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '20s'\n[[arm]]\nguidance = ['random', 'pct']\n";
+        let text = head.to_owned() + &bugs.map(|bug| format!("[[bug]]\ntarget = '{bug}'\n")).concat();
+        let experiment = File::read("x", text).unwrap().experiment;
+        let mut rows = Vec::new();
+        for (arm, seconds, end) in [("pct", 5.0, End::Found), ("random", 20.0, End::Censored)] {
+            for bug in &bugs[..measured] {
+                rows.extend([1, 2].map(|campaign| Row { seconds, ..row(bug, arm, campaign, end) }));
+            }
+        }
+        let cells = cells(&experiment, &rows);
+        overall(&experiment, &comparisons(&experiment, &cells)).iter().map(Overall::sentence).collect()
+    }
+
+    #[test]
+    fn only_measured_bugs_count_and_four_are_too_few() {
+        let expected = "`pct` is 4.00 [4.00, 4.00] times as fast as `random` in the geometric mean of 5 bugs; \
+                        0 and 10 campaigns found nothing and count as their budget.";
+        assert_eq!(sentences(5), [expected]);
+        assert!(sentences(4).is_empty());
+    }
+}
