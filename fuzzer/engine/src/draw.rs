@@ -198,8 +198,8 @@ impl Drawer {
                 Some(Choice::Local { node, step })
             }
             ChoiceKind::Request => draw_clients::request(None, enabled, &self.operations, rng),
-            ChoiceKind::Retry => draw_clients::retry(draw_clients::any_up(enabled, rng)?, enabled, rng),
-            ChoiceKind::Crash => Some(self.crash(draw_clients::any_up(enabled, rng)?, enabled, rng)),
+            ChoiceKind::Retry => draw_clients::retry(rng.bit_of(enabled.up)?, enabled, rng),
+            ChoiceKind::Crash => Some(self.crash(rng.bit_of(enabled.up)?, enabled, rng)),
             ChoiceKind::Restart => {
                 let down = !enabled.up & enabled.all_nodes();
                 let node = rng.bit_of(down)?;
@@ -216,7 +216,7 @@ impl Drawer {
             }
             ChoiceKind::Disk => draw_disk::outcome(enabled, rng),
             ChoiceKind::Jump => {
-                let node = draw_clients::any_up(enabled, rng)?;
+                let node = rng.bit_of(enabled.up)?;
                 // As often far as near, and as often back as forward.
                 let ticks = 1 + (rng.below(enabled.contract.clock.jumps) >> rng.below(4)).cast_signed();
                 Some(Choice::Jump { node, ticks: if rng.chance(1, 2) { ticks } else { -ticks } })

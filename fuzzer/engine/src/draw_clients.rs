@@ -54,7 +54,7 @@ pub(crate) fn request(
     let client = enabled.asks(operation, |free| rng.below(free))?;
     let served = enabled.served.get(usize::from(client)).copied().flatten();
     let faithful = || served.filter(|node| enabled.is_up(*node) && rng.chance(FAITHFUL, 10));
-    let node = node.or_else(faithful).or_else(|| any_up(enabled, rng))?;
+    let node = node.or_else(faithful).or_else(|| rng.bit_of(enabled.up))?;
     let argument = draw_argument(argument, node, enabled, rng);
     Some(Choice::Request { node, operation, argument, client })
 }
@@ -67,11 +67,6 @@ pub(crate) fn retry(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Ch
 /// A waiting client gives up.
 pub(crate) fn abandon(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     Some(Choice::Abandon { client: rng.bit_of(enabled.clients_waiting)? })
-}
-
-/// A node that runs.
-pub(crate) fn any_up(enabled: &Enabled, rng: &mut Rng) -> Option<NodeId> {
-    enabled.nth_up(rng.below(enabled.up.count_ones()))
 }
 
 /// A node other than `node`.

@@ -1,7 +1,7 @@
 //! Which executions of a campaign end in a recovery, and of which core.
 
 use misrule_engine::{Execution, RecoveryEnd};
-use misrule_world::{NodeId, Recovery, Rng, Run, mix, nth_bit, whole_core};
+use misrule_world::{NodeId, Recovery, Rng, Run, mix, whole_core};
 use serde::{Deserialize, Serialize};
 
 /// When the executions of a campaign end in a recovery. Nothing does where the target promises nothing.
@@ -98,8 +98,7 @@ impl Sampler {
         let mut core = whole_core(self.nodes);
         for _ in 0..self.rng.below(u32::from(policy.may_stay_down) + 1) {
             let spare = u64::from(core & !policy.needed);
-            let number = self.rng.below(spare.count_ones().max(1));
-            core &= !nth_bit(spare, number).map_or(0, |node| 1 << node);
+            core &= !self.rng.bit_of(spare).map_or(0, |node| 1 << node);
         }
         policy.refusal(core, self.nodes).is_none().then_some(core)
     }

@@ -145,6 +145,17 @@ fn rounds_keep_to_the_contract_and_use_what_it_allows() {
 }
 
 #[test]
+fn nodes_reboot_between_deliveries_and_crash_together() {
+    use ChoiceKind::{Crash, Deliver, Restart};
+    let executions = sample("rounds", &mut *open(&small_raft(), ""), 300_000);
+    let kinds: Vec<_> = executions.iter().flat_map(|(_, choices)| choices).map(Choice::kind).collect();
+    for pattern in [[Deliver, Crash, Restart, Deliver], [Crash, Crash, Crash, Restart]] {
+        let count = kinds.windows(4).filter(|window| *window == pattern).count();
+        assert!(count > 10, "{pattern:?}: {count}");
+    }
+}
+
+#[test]
 fn long_walks_never_exceed_their_share_of_mixed() {
     let (mut walked, mut all) = (0, 0);
     for (plan, choices) in sample("mixed", &mut *open(&small_raft(), ""), 300_000) {

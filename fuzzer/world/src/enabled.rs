@@ -290,11 +290,6 @@ impl Enabled {
         ((link / nodes) as NodeId, (link % nodes) as NodeId)
     }
 
-    /// The `number`-th running node, counted from 0, or `None` when fewer run.
-    pub fn nth_up(&self, number: u32) -> Option<NodeId> {
-        nth_bit(self.up, number)
-    }
-
     #[inline]
     pub(crate) fn set_timers(&mut self, node: NodeId, timers: u32, locals: u32) {
         let at = usize::from(node);

@@ -91,11 +91,14 @@ impl FaultWeights {
     }
 
     /// The weight of all kinds of faults together that are drawn as this kind of choice.
+    #[inline]
     pub fn of_choice(&self, kind: ChoiceKind) -> u32 {
-        FaultKind::all().filter(|fault| fault.choice() == Some(kind)).map(|fault| self.of(fault)).sum()
+        let faults = [FaultKind::One(kind), FaultKind::Isolate, FaultKind::Swizzle];
+        faults.into_iter().filter(|fault| fault.choice() == Some(kind)).map(|fault| self.of(fault)).sum()
     }
 
     /// Whether choices of that kind are drawn: all but faults without weight.
+    #[inline]
     pub fn draws(&self, kind: ChoiceKind) -> bool {
         !kind.is_fault() || self.of_choice(kind) > 0
     }

@@ -63,7 +63,7 @@ pub(crate) fn pick(enabled: &Enabled, rng: &mut Rng) -> Choice {
         left -= weights[kind];
         kind += 1;
     }
-    let up = |rng: &mut Rng| enabled.nth_up(rng.below(enabled.up.count_ones())).unwrap();
+    let up = |rng: &mut Rng| rng.bit_of(enabled.up).unwrap();
     match kind {
         0 => Choice::Deliver(message(enabled, rng)),
         1 => {

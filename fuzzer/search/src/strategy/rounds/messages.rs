@@ -5,7 +5,7 @@
 
 use super::parameters::{MESSAGE_WEIGHT, Parameters};
 use misrule_engine::Drawer;
-use misrule_world::{Choice, ChoiceKind, Enabled, Rng};
+use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 
 /// A link that reorders keeps at most this many late messages.
 const LATE_MAX: u16 = 12;
@@ -19,19 +19,24 @@ pub(super) struct Messages {
     candidates: Vec<u16>,
     /// Whether a round of this execution began with a timer set.
     has_timers: bool,
+    /// The node whose local steps wait until nothing else is left.
+    slow: Option<NodeId>,
 }
 
 impl Messages {
-    /// An execution begins: no message is late.
+    /// An execution begins: no message is late, and no node is slow.
     pub(super) fn begin(&mut self, enabled: &Enabled) {
-        self.has_timers = false;
+        (self.has_timers, self.slow) = (false, None);
         self.late.clear();
         self.late.resize(enabled.deliverable.len(), 0);
         self.candidates.resize(self.late.len(), 0);
     }
 
-    /// A round begins: waiting messages become late, up to [`late_max`] on each link.
+    /// A round begins: waiting messages become late, up to [`late_max`] on each link. The slow node may change.
     pub(super) fn begin_round(&mut self, parameters: &Parameters, enabled: &Enabled, rng: &mut Rng) {
+        if rng.chance(1, 2) {
+            self.slow = parameters.slow_node.hits(rng).then(|| rng.below(enabled.nodes.into()) as NodeId);
+        }
         self.has_timers |= enabled.timers_set > 0;
         // Without timers nobody sends a message again, so progress depends on the old ones.
         let catches_up = !self.has_timers && parameters.settle.hits(rng);
@@ -49,13 +54,19 @@ impl Messages {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
+        let postponed = self.slow.map_or(0, |node| enabled.locals[usize::from(node)].count_ones());
+        let locals = enabled.locals_enabled - postponed;
         loop {
             let late =
                 if parameters.deliver_late.hits(rng) { self.count(broken, enabled, u16::min) } else { 0 };
             let messages = if late > 0 { late } else { self.count(broken, enabled, u16::saturating_sub) };
-            let weights = messages * MESSAGE_WEIGHT + enabled.locals_enabled * parameters.local_weight;
+            let weights = messages * MESSAGE_WEIGHT + locals * parameters.local_weight;
             let Some((link, at)) = self.candidate(rng.below(weights) / MESSAGE_WEIGHT) else {
-                return drawer.of_kind(ChoiceKind::Local, enabled, rng);
+                if locals == 0 && rng.chance(1, 2) {
+                    return None;
+                }
+                let mut steps = std::iter::from_fn(|| drawer.of_kind(ChoiceKind::Local, enabled, rng));
+                return steps.find(|step| locals == 0 || step.caller() != self.slow);
             };
             let first = if late > 0 { 0 } else { self.late[link] };
             if late > 0 {

@@ -53,8 +53,8 @@ enum Stage {
 /// The sampler.
 pub(super) struct Rounds {
     drawer: Drawer,
-    /// For each kind of choice, its weight as a fault in this execution and in the default profile.
-    weights: [(u32, u32); ChoiceKind::COUNT],
+    /// The default profile, for which the chances of faults are given.
+    usual: FaultWeights,
     steps_max: u32,
     /// Whether the next pick is the first of an execution.
     fresh: bool,
@@ -68,6 +68,8 @@ pub(super) struct Rounds {
     last: NodeId,
     /// The call that must follow the fault that was just aimed at it.
     interrupted: Option<Choice>,
+    /// The node that restarts as soon as it is down.
+    reboots: Option<NodeId>,
     /// Rounds after this one.
     more: u32,
     stage: Stage,
@@ -77,13 +79,9 @@ pub(super) struct Rounds {
 
 impl Rounds {
     pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
-        let (usual, mut weights) = (FaultWeights::default(), [(0, 0); ChoiceKind::COUNT]);
-        for kind in ChoiceKind::all() {
-            weights[kind as usize].1 = usual.of_choice(kind);
-        }
         Self {
             drawer: Drawer::new(faults),
-            weights,
+            usual: FaultWeights::default(),
             steps_max,
             fresh: true,
             parameters: Parameters::default(),
@@ -94,6 +92,7 @@ impl Rounds {
             actor: 0,
             last: 0,
             interrupted: None,
+            reboots: None,
             more: 0,
             stage: Stage::Crash,
             left: 0,
@@ -103,16 +102,13 @@ impl Rounds {
     /// At the first pick of an execution.
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         self.drawer.reset(enabled, rng);
-        for kind in ChoiceKind::all().filter(|kind| kind.is_fault()) {
-            self.weights[kind as usize].0 = self.drawer.faults().of_choice(kind);
-        }
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
         self.connections.open(false, enabled);
         self.messages.begin(enabled);
         self.disks.begin();
         self.actor = rng.below(enabled.nodes.into()) as NodeId;
         (self.clients, self.last, self.interrupted) = (Clients::default(), self.actor, None);
-        self.clients.last_server = self.actor;
+        (self.clients.last_server, self.reboots) = (self.actor, None);
         // Messages may wait already, sent at boot or on the way to a cell. They get their turn before the first round makes them late.
         let deliveries = if enabled.waiting > 0 { few(rng) } else { 0 };
         (self.more, self.stage, self.left) = (self.parameters.rounds, Stage::DeliverMore, deliveries);
@@ -139,7 +135,9 @@ impl Rounds {
             Stage::Timer(..) if self.parameters.settle.hits(rng) => (Stage::Deliver, DELIVERIES_MAX),
             Stage::Timer(..) => (Stage::Deliver, few(rng)),
             Stage::DeliverMore if !self.parameters.more_requests.hits(rng) => {
-                (Stage::Crash, self.happens(self.parameters.crash, ChoiceKind::Crash, rng).into())
+                let crashes = self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
+                let is_outage = crashes && self.parameters.outage.hits(rng);
+                (Stage::Crash, if is_outage { enabled.up.count_ones() } else { crashes.into() })
             }
             Stage::Deliver | Stage::DeliverMore => {
                 self.clients.guess = self.actor;
@@ -152,8 +150,11 @@ impl Rounds {
 
     /// Whether a fault happens that has this chance in the default profile. Another profile scales the chance by the fault's weight.
     fn happens(&self, chance: Chance, fault: ChoiceKind, rng: &mut Rng) -> bool {
-        let (weight, usual) = self.weights[fault as usize];
-        rng.chance(chance.0 * weight, Chance::WHOLE * usual)
+        chance.0 > 0
+            && rng.chance(
+                chance.0 * self.drawer.faults().of_choice(fault),
+                Chance::WHOLE * self.usual.of_choice(fault),
+            )
     }
 
     /// Mostly picks another node, one whose timer may fire if there is any.
@@ -187,6 +188,9 @@ impl Rounds {
 
     /// The next choice of the stage, or `None` when it has ended.
     fn choose(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if let Some(node) = self.reboots.take_if(|node| enabled.up & 1 << *node == 0) {
+            return Some(Choice::Restart { node });
+        }
         self.left = self.left.checked_sub(1)?;
         match self.stage {
             Stage::Restart if rng.chance(7, 8) => self.drawer.of_kind(ChoiceKind::Restart, enabled, rng),
@@ -210,8 +214,12 @@ impl Rounds {
         }
     }
 
-    /// A message or a local step; sometimes a timer.
+    /// A message or a local step; sometimes a reboot or a timer.
     fn deliver(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if self.happens(self.parameters.reboot, ChoiceKind::Crash, rng) && enabled.may_crash(self.last) {
+            self.reboots = Some(self.last);
+            return Some(self.drawer.crash(self.last, enabled, rng));
+        }
         if enabled.timers_set > 0 && self.parameters.stray_timer.hits(rng) {
             return self.drawer.of_kind(ChoiceKind::Timer, enabled, rng);
         }
@@ -257,11 +265,6 @@ impl Rounds {
         self.disks.watch(choice, enabled);
         choice
     }
-
-    /// Whether the fault profile of this execution allows the choice.
-    fn allows(&self, choice: Choice) -> bool {
-        !choice.kind().is_fault() || self.weights[choice.kind() as usize].0 > 0
-    }
 }
 
 impl Strategy for Rounds {
@@ -282,13 +285,15 @@ impl Strategy for Rounds {
         self.disks.observe(enabled);
         loop {
             if let Some(choice) = self.drawer.rest(enabled) {
-                if self.allows(choice) {
+                if self.drawer.faults().draws(choice.kind()) {
                     return Some(choice);
                 }
                 continue;
             }
             match self.choose(enabled, rng) {
-                Some(choice) if self.allows(choice) => return Some(self.interrupt(choice, enabled, rng)),
+                Some(choice) if self.drawer.faults().draws(choice.kind()) => {
+                    return Some(self.interrupt(choice, enabled, rng));
+                }
                 Some(_) => {}
                 None => self.next_stage(enabled, rng)?,
             }

@@ -41,6 +41,10 @@ pub(super) struct Parameters {
     pub(super) crash: Chance,
     /// That crash hits the node that ran last.
     pub(super) crash_last: Chance,
+    /// That crash hits every node, as far as the contract allows.
+    pub(super) outage: Chance,
+    /// The node that ran last crashes and restarts between two deliveries, so it gets the replies to what it sent before.
+    pub(super) reboot: Chance,
     /// A call with many disk operations gets a crash point or a disk fault.
     pub(super) interrupt: Chance,
     /// A lost or duplicated message, a disk fault or a clock jump comes before a delivery or request.
@@ -51,6 +55,8 @@ pub(super) struct Parameters {
     pub(super) delay: Chance,
     /// A delivery takes a late message.
     pub(super) deliver_late: Chance,
+    /// One node is slow for a round or more: its local steps, such as syncs, wait while it handles messages.
+    pub(super) slow_node: Chance,
     /// The weight of a local step, where a message has [`MESSAGE_WEIGHT`].
     pub(super) local_weight: u32,
 }
@@ -80,14 +86,22 @@ impl Parameters {
             more_requests: Chance(one_of([0, 0, 0, 24, 24, 48], rng)),
             crash: Chance(one_of([0, 4, 12, 12, 32, 32], rng)),
             crash_last: Chance(one_of([0, 16, 56], rng)),
+            outage: Chance(seldom(32, rng)),
+            reboot: Chance(seldom(2, rng)),
             interrupt: Chance(one_of([0, 2, 8, 32], rng)),
             disturb: Chance(one_of([0, 1, 5], rng)),
             stray_timer: Chance(one_of([0, 0, 0, 1, 1, 6], rng)),
             delay: Chance(one_of([0, 0, 4, 10], rng)),
             deliver_late: Chance(one_of([2, 12, 12], rng)),
+            slow_node: Chance(seldom(48, rng)),
             local_weight: one_of([1, 24, 24, 1_000], rng),
         }
     }
+}
+
+/// The value in one execution of eight, else 0: for faults that few bugs need, and that slow down the search for the others.
+fn seldom(value: u32, rng: &mut Rng) -> u32 {
+    one_of([0, 0, 0, 0, 0, 0, 0, value], rng)
 }
 
 fn one_of<const N: usize>(values: [u32; N], rng: &mut Rng) -> u32 {
