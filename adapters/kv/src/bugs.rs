@@ -62,10 +62,20 @@ pub enum Bug {
     SnapshotAhead,
     /// `calls-forgotten-at-restart`
     CallsForgottenAtRestart,
+    /// `torn-older-segment-refused`
+    TornOlderSegmentRefused,
+    /// `replay-skips-truncation`
+    ReplaySkipsTruncation,
+    /// `recovery-goes-by-last-index`
+    RecoveryGoesByLastIndex,
+    /// `acknowledgement-to-next-leader`
+    AcknowledgementToNextLeader,
+    /// `commit-past-match`
+    CommitPastMatch,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 16] = [
+pub const BUGS: [(Bug, &str, &str); 21] = [
     (
         Bug::AckBeforeSync,
         "ack-before-sync",
@@ -132,6 +142,36 @@ pub const BUGS: [(Bug, &str, &str); 16] = [
         Bug::CallsForgottenAtRestart,
         "calls-forgotten-at-restart",
         "A node that starts from its snapshot does not know which calls took effect, and lets one that comes again do so twice.",
+    ),
+    // https://github.com/cockroachdb/pebble/pull/1212
+    (
+        Bug::TornOlderSegmentRefused,
+        "torn-older-segment-refused",
+        "A recovery begins a new log file without cutting the torn end of the old one. After a second crash that end counts as corruption.",
+    ),
+    // https://github.com/etcd-io/etcd/pull/22443
+    (
+        Bug::ReplaySkipsTruncation,
+        "replay-skips-truncation",
+        "Replay skips entries that the snapshot covers, and with them the truncation that they caused.",
+    ),
+    // https://github.com/tikv/tikv/issues/12618
+    (
+        Bug::RecoveryGoesByLastIndex,
+        "recovery-goes-by-last-index",
+        "A recovery finishes the installation of a snapshot only if the old log is shorter. A deposed leader's longer log stays on the disk.",
+    ),
+    // https://github.com/canonical/raft/pull/367
+    (
+        Bug::AcknowledgementToNextLeader,
+        "acknowledgement-to-next-leader",
+        "An acknowledgement that waits for a sync goes to the leader of a later term.",
+    ),
+    // https://github.com/scylladb/scylladb/issues/9965
+    (
+        Bug::CommitPastMatch,
+        "commit-past-match",
+        "A follower commits up to its last entry, not up to the last one that it has compared with the leader's.",
     ),
 ];
 

@@ -163,7 +163,7 @@ impl Node {
 
     /// Promises something: nobody is told before it is on the disk.
     pub(crate) fn make(&mut self, promise: Promise, cx: &mut Context<Message>) -> Result<(), Trouble> {
-        if promise.term > self.promise.term {
+        if promise.term > self.promise.term && self.bug != Bug::AcknowledgementToNextLeader {
             self.owed = 0;
         }
         self.promise = promise;

@@ -58,7 +58,12 @@ pub(crate) fn open(
         let (log, promise) = (Log::default(), Promise::default());
         return Ok((wal, Recovered { machine, log, promise, is_unfinished: false }));
     };
-    if file.len()? > scan.end as u64 {
+    let is_strict = options.bug == Bug::TornOlderSegmentRefused;
+    if is_strict && segments.last() != Some(&segment) && file.len()? > scan.end as u64 {
+        return Err(Trouble::Contradiction("an older log file is torn"));
+    }
+    let will_roll = is_strict && scan.log.base().index < machine.at.index;
+    if file.len()? > scan.end as u64 && !will_roll {
         file.set_len(scan.end as u64)?;
     }
     // The process may have died and not the machine: what was read need not be durable.
@@ -102,11 +107,17 @@ fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, T
     if base.index > machine.at.index {
         return Err(Trouble::Contradiction("the log begins behind the snapshot"));
     }
-    let is_unfinished = base.index < machine.at.index;
+    let mut is_unfinished = base.index < machine.at.index;
     if is_unfinished {
         let known = log.term(machine.at.index);
+        is_unfinished = known.is_none() || options.bug != Bug::RecoveryGoesByLastIndex;
         let keeps = known.is_some() && options.bug == Bug::CutEntriesComeBack;
         log.rebase_where(known == Some(machine.at.term) || keeps, machine.at);
+        if known == Some(machine.at.term) && log.entries().is_empty() {
+            for entry in scan.truncated {
+                log.push(entry);
+            }
+        }
     } else if base != machine.at {
         return Err(Trouble::Contradiction("the log begins at another entry than the snapshot ends with"));
     }

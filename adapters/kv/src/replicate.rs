@@ -1,5 +1,6 @@
 //! Replication of the log.
 
+use crate::bugs::Bug;
 use crate::entry::Entry;
 use crate::machine::Machine;
 use crate::message::{Batch, Message};
@@ -69,7 +70,8 @@ impl Node {
             }
             self.write(index, &entries[(index - first) as usize..], cx)?;
         }
-        self.commit = self.commit.max(commit.min(matched));
+        let known = if self.bug == Bug::CommitPastMatch { self.log.last() } else { matched };
+        self.commit = self.commit.max(commit.min(known));
         self.apply(cx);
         self.owe(matched, cx);
         Ok(())

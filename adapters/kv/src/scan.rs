@@ -23,11 +23,14 @@ pub(crate) struct Scan {
     pub(crate) end: usize,
     /// The number of the next record.
     pub(crate) next: u64,
+    /// For a bug: the entries that the last write truncated without replacing them.
+    pub(crate) truncated: Vec<Entry>,
 }
 
 /// Reads a segment. Nothing where not even its first record is whole: it was never begun.
 pub(crate) fn scan(bytes: &[u8], segment: u32, options: &Options) -> Result<Option<Scan>, Trouble> {
-    let mut scan = Scan { promise: Promise::default(), log: Log::default(), end: 0, next: 1 };
+    let mut scan =
+        Scan { promise: Promise::default(), log: Log::default(), end: 0, next: 1, truncated: Vec::new() };
     let mut zeros = Vec::new();
     while scan.end < bytes.len() {
         let rest = &bytes[scan.end..];
@@ -98,6 +101,9 @@ impl Scan {
         let (from, count) = (reader.u64()?, reader.u32()?);
         if from <= self.log.base().index || from > self.log.last() + 1 {
             return None;
+        }
+        if options.bug == Bug::ReplaySkipsTruncation {
+            self.truncated = self.log.from(from + u64::from(count)).to_vec();
         }
         self.log.truncate(from);
         for _ in 0..count {

@@ -140,6 +140,9 @@ impl Store {
 
     /// Begins the next segment and removes the one before. Until the new one has a durable name, the old one stays.
     fn roll(&mut self, promise: Promise, log: &Log) -> Result<(), Trouble> {
+        if self.options.bug == Bug::TornOlderSegmentRefused {
+            self.sync()?;
+        }
         let old = self.wal.segment;
         let content = (log.base(), promise, log.entries());
         self.wal = Wal::create(self.disk, old + 1, content, &mut self.buffer, &self.options)?;

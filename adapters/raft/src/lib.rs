@@ -51,7 +51,7 @@ use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, System, Target};
 
 /// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one place.
-pub const BUGS: [(&str, &str); 9] = [
+pub const BUGS: [(&str, &str); 10] = [
     (
         "vote-not-synced",
         "Term and vote are written before they are told, but synced only with the next entries.",
@@ -70,6 +70,11 @@ pub const BUGS: [(&str, &str); 9] = [
     (
         "read-asked-again",
         "A read that a client asks again looks as it did before, and a late answer to an older heartbeat confirms it.",
+    ),
+    // https://github.com/tikv/tikv/pull/7995
+    (
+        "reads-share-an-index",
+        "A leader answers all waiting reads with the index of the first one that is confirmed.",
     ),
 ];
 

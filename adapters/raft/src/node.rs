@@ -2,7 +2,7 @@
 
 use crate::compat;
 use crate::image::{Change, SharedImage, Store};
-use crate::machine::Machine;
+use crate::machine::{Machine, number};
 use crate::message::{Wire, node};
 use crate::own::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, UNFOUNDED};
 use crate::steps::Turn;
@@ -349,6 +349,9 @@ impl Node {
 
     /// A read that the crate has confirmed is answered once the index is applied.
     pub(crate) fn confirm(&mut self, index: u64, context: &[u8]) {
+        if self.options.bug == Some("reads-share-an-index") && self.raft.raft.state == StateRole::Leader {
+            self.confirmed.extend(self.waiting.iter().map(|(call, _)| (index, number(*call))));
+        }
         if let Some(call) = context.first_chunk() {
             self.confirmed.push((index, u32::from_le_bytes(*call)));
         }

@@ -74,10 +74,14 @@ pub enum Bug {
     NewLeaderIgnoresMembers,
     /// `removed-leader-confirms-reads`
     RemovedLeaderConfirmsReads,
+    /// `vote-torn`
+    VoteTorn,
+    /// `removed-leader-reads-alone`
+    RemovedLeaderReadsAlone,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 32] = [
+pub const BUGS: [(Bug, &str, &str); 34] = [
     (Bug::VoteBeforeSync, "vote-before-sync", "Votes leave before term and vote are synced."),
     (
         Bug::VoteNotDurable,
@@ -220,6 +224,18 @@ pub const BUGS: [(Bug, &str, &str); 32] = [
         Bug::RemovedLeaderConfirmsReads,
         "removed-leader-confirms-reads",
         "A leader that removes itself still counts itself among those who confirm a read (membership=on).",
+    ),
+    // https://github.com/hashicorp/raft/issues/661
+    (
+        Bug::VoteTorn,
+        "vote-torn",
+        "A vote takes two writes, so a crash can pair the new term with the old candidate; a repeated vote skips the log check.",
+    ),
+    // https://github.com/RedisLabs/raft/pull/13
+    (
+        Bug::RemovedLeaderReadsAlone,
+        "removed-leader-reads-alone",
+        "A leader skips the heartbeats for a read if one voter is left, even if that is another server (membership=on).",
     ),
 ];
 

@@ -56,6 +56,7 @@ impl Server {
         let up_to_date = match self.bug {
             Bug::VoteIgnoresLog => true,
             Bug::VoteByLength => last.1 >= mine.1,
+            Bug::VoteTorn if self.vote == Some(from) => true,
             _ => last >= mine,
         };
         let free = self.vote.is_none_or(|vote| vote == from);

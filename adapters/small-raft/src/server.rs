@@ -239,6 +239,9 @@ impl Server {
         if self.bug == Bug::VoteNotDurable || (self.bug == Bug::VoteLostInLongLog && long) {
             return self.write_vote_late(cx);
         }
+        if self.bug == Bug::VoteTorn && self.vote.is_some() {
+            self.write(&record::hard(self.term, self.written.1), cx)?;
+        }
         self.written = (self.term, self.vote);
         self.write(&record::hard(self.term, self.vote), cx)
     }
