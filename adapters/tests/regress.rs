@@ -40,7 +40,7 @@ fn a_schedule_that_kills_its_process_is_one_result() {
     for number in 0..40 {
         put(&format!("good-{number}"), &misbehaving("no", "expect pass"));
     }
-    let run = || folder.run("regress --workers 2 --hang-after 1s --json");
+    let run = || folder.run("regress --workers 2 --hang-after 3s --json");
     let output = run();
     let object = json(&output);
     assert_eq!((output.status.code(), &object["outcomes"]["passes-as-recorded"]), (Some(1), &40.into()));

@@ -22,7 +22,7 @@
 //! Weakest means: the presets before it, in the order of `misrule list`, do not permit the loss, and all behind it
 //! but for the contradiction of `torn-prefix` and `reorder-writes` (one tears and keeps order, the other way round)
 //! do. `sync-error-ignored` needs syncs that fail, which only `fsync-keeps` and `fsyncgate` have. The table test
-//! `tests/matrix.rs` holds every cell.
+//! `tests/matrix.rs` holds every cell. `docs/ladder.md` describes the bugs that this table lacks.
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -153,7 +153,7 @@ pub const BUGS: [(Bug, &str, &str); 21] = [
     (
         Bug::ReplaySkipsTruncation,
         "replay-skips-truncation",
-        "Replay skips entries that the snapshot covers, and with them the truncation that they caused.",
+        "If the snapshot covers the log's last write, replay skips it, and the entries that it had truncated come back.",
     ),
     // https://github.com/tikv/tikv/issues/12618
     (

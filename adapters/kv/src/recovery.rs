@@ -113,7 +113,10 @@ fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, T
         is_unfinished = known.is_none() || options.bug != Bug::RecoveryGoesByLastIndex;
         let keeps = known.is_some() && options.bug == Bug::CutEntriesComeBack;
         log.rebase_where(known == Some(machine.at.term) || keeps, machine.at);
-        if known == Some(machine.at.term) && log.entries().is_empty() {
+        if options.bug == Bug::ReplaySkipsTruncation
+            && known == Some(machine.at.term)
+            && log.entries().is_empty()
+        {
             for entry in scan.truncated {
                 log.push(entry);
             }

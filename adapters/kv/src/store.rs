@@ -140,6 +140,7 @@ impl Store {
 
     /// Begins the next segment and removes the one before. Until the new one has a durable name, the old one stays.
     fn roll(&mut self, promise: Promise, log: &Log) -> Result<(), Trouble> {
+        // An engine that refuses a torn older segment syncs each one before it begins the next.
         if self.options.bug == Bug::TornOlderSegmentRefused {
             self.sync()?;
         }

@@ -61,7 +61,7 @@ impl Server {
             cx.answer(call, Answer::Failed);
             return;
         }
-        if self.bug == Bug::StaleRead || self.bug == Bug::RemovedLeaderReadsAlone && self.quorum() == 1 {
+        if self.bug == Bug::StaleRead || (self.bug == Bug::RemovedLeaderReadsAlone && self.quorum() == 1) {
             cx.answer(call, Answer::Number(self.commit));
             return;
         }

@@ -67,6 +67,8 @@ def keys(browser, page):
     expect(browser, "document.getElementById('help').open", True)
     browser.press("Escape")
     expect(browser, "document.getElementById('help').open", False)
+    # Playback must not end by itself between the two keys.
+    browser.run("void (window.setInterval = () => -1)")
     for word in ("Pause", "Play"):
         browser.press(" ")
         expect(browser, "document.getElementById('play').textContent", word)

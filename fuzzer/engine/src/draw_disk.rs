@@ -11,20 +11,33 @@ const UNITS_GUESSED: u32 = 8;
 
 /// A crash of the node: now, or at a point of its next call; now and then of all nodes.
 pub(crate) fn crash(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &mut Pending) -> Choice {
-    let unsynced = |node: NodeId| u32::from(enabled.unsynced[usize::from(node)]);
     if !has_files(node, enabled) {
-        return Choice::Crash { node, keep: Keep::prefix(rng.below(unsynced(node) + 1) as u16) };
+        return draw_power_loss(node, enabled, rng);
     }
     match rng.below(16) {
         0 => {
             for other in (0..enabled.nodes).filter(|other| *other != node && enabled.is_up(*other)) {
-                pending.push(Choice::Crash { node: other, keep: draw_keep(unsynced(other), rng) });
+                pending.push(Choice::Crash {
+                    node: other,
+                    keep: draw_keep(enabled.unsynced[usize::from(other)].into(), rng),
+                });
             }
         }
         1..12 => return crash_point(node, enabled, rng),
         _ => {}
     }
-    Choice::Crash { node, keep: draw_keep(unsynced(node), rng) }
+    draw_power_loss(node, enabled, rng)
+}
+
+/// A crash of this node right now, between two calls.
+pub fn draw_power_loss(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
+    let unsynced = u32::from(enabled.unsynced[usize::from(node)]);
+    let keep = if has_files(node, enabled) {
+        draw_keep(unsynced, rng)
+    } else {
+        Keep::prefix(rng.below(unsynced + 1) as u16)
+    };
+    Choice::Crash { node, keep }
 }
 
 /// A start of the node, often after one that crashes on the way: a repair keeps things too, and nothing else leads

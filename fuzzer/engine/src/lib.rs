@@ -24,7 +24,7 @@ pub use classify::{Class, classify};
 pub use crash_states::{BrokenStates, CrashCounts, CrashOptions, CrashReport, crash_states};
 pub use draw::Drawer;
 pub use draw_clients::draw_argument;
-pub use draw_disk::{draw_keep, draw_outcome};
+pub use draw_disk::{draw_keep, draw_outcome, draw_power_loss};
 pub use execute::{
     Chooser, Execution, Misfit, Mode, TailChooser, Unwatched, Watcher, apart, execute, execute_explicit,
     resume,

@@ -146,13 +146,18 @@ fn rounds_keep_to_the_contract_and_use_what_it_allows() {
 
 #[test]
 fn nodes_reboot_between_deliveries_and_crash_together() {
-    use ChoiceKind::{Crash, Deliver, Restart};
-    let executions = sample("rounds", &mut *open(&small_raft(), ""), 300_000);
-    let kinds: Vec<_> = executions.iter().flat_map(|(_, choices)| choices).map(Choice::kind).collect();
-    for pattern in [[Deliver, Crash, Restart, Deliver], [Crash, Crash, Crash, Restart]] {
-        let count = kinds.windows(4).filter(|window| *window == pattern).count();
-        assert!(count > 10, "{pattern:?}: {count}");
-    }
+    let executions = sample("rounds", &mut *open(&one_server(), "reorder,posix-min"), 300_000);
+    let choices: Vec<_> = executions.into_iter().flat_map(|(_, choices)| choices).collect();
+    let is_outage = |run: &&[Choice]| run.iter().all(|choice| matches!(choice, Choice::Crash { .. }));
+    let outages = choices.windows(5).filter(is_outage).count();
+    let is_reboot = |run: &&[Choice]| {
+        matches!(
+            run,
+            [Choice::Crash { node: SERVER, .. }, Choice::Restart { node: SERVER }, Choice::Deliver(_)]
+        )
+    };
+    let reboots = choices.windows(3).filter(is_reboot).count();
+    assert!(outages > 9999 && reboots > 9999, "{outages} outages, {reboots} reboots");
 }
 
 #[test]

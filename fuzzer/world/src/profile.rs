@@ -23,10 +23,13 @@ impl FaultKind {
     /// How many there can be.
     const COUNT: usize = ChoiceKind::COUNT + 3;
 
+    /// Those that are not a single choice.
+    const COMPOUND: [Self; 3] = [Self::Isolate, Self::Swizzle, Self::Slow];
+
     /// All that a profile weighs.
     pub fn all() -> impl Iterator<Item = Self> + Clone {
         let one = ChoiceKind::all().filter(|kind| kind.is_fault()).map(Self::One);
-        one.chain([Self::Isolate, Self::Swizzle, Self::Slow])
+        one.chain(Self::COMPOUND)
     }
 
     /// Its name in profiles.
@@ -93,8 +96,8 @@ impl FaultWeights {
     /// The weight of all kinds of faults together that are drawn as this kind of choice.
     #[inline]
     pub fn of_choice(&self, kind: ChoiceKind) -> u32 {
-        let faults = [FaultKind::One(kind), FaultKind::Isolate, FaultKind::Swizzle];
-        faults.into_iter().filter(|fault| fault.choice() == Some(kind)).map(|fault| self.of(fault)).sum()
+        let faults = std::iter::once(FaultKind::One(kind)).chain(FaultKind::COMPOUND);
+        faults.filter(|fault| fault.choice() == Some(kind)).map(|fault| self.of(fault)).sum()
     }
 
     /// Whether choices of that kind are drawn: all but faults without weight.

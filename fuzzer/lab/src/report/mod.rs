@@ -29,7 +29,7 @@ use std::path::PathBuf;
 pub struct Arguments {
     /// The folder of the experiment
     folder: PathBuf,
-    /// Compare with this arm instead of the registered one; the page says so
+    /// Compare with this arm instead of the registered one; the report says so
     #[arg(long, value_name = "ARM")]
     against: Option<String>,
     /// Print one JSON object
@@ -76,6 +76,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
                 "question": last.experiment.question,
                 "registration": last.registration,
                 "against": last.experiment.against,
+                "against_is_registered": results.registered_against().is_none(),
                 "cells": csv::objects(&cells),
                 "comparisons": csv::objects(&comparisons),
                 "overall": csv::objects(&overall),
@@ -91,6 +92,9 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
 
 fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Result<(), Error> {
     writeln!(session.out, "{}\n", clean(&results.last.experiment.question))?;
+    if let Some(arm) = results.registered_against() {
+        writeln!(session.out, "The registered comparison is against `{}`.\n", clean(arm))?;
+    }
     for verdict in results.comparisons.iter().map(line) {
         writeln!(session.out, "{verdict}")?;
     }

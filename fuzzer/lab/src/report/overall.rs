@@ -19,16 +19,17 @@ pub(crate) struct Overall<'a> {
     bugs: usize,
     sooner: f64,
     interval: Interval,
-    /// Campaigns of the arm, and of the other one, that found nothing. They pull the ratio towards 1.
+    /// Campaigns of the arm, and of the other one, that found nothing.
     censored: (usize, usize),
 }
 
-/// One for each arm that was compared on enough bugs.
+/// One for each arm that was compared on enough bugs. A bug that neither arm found says nothing about their ratio.
 pub(crate) fn overall<'a>(experiment: &'a Experiment, comparisons: &[Comparison<'_>]) -> Vec<Overall<'a>> {
     let of_arm = |arm: &'a str| {
-        let own = comparisons
-            .iter()
-            .filter(|it| it.first.cell.arm.name == arm && it.kind() != VerdictKind::Missing);
+        let own = comparisons.iter().filter(|it| {
+            let is_found = it.first.count(End::Found) + it.second.count(End::Found) > 0;
+            it.first.cell.arm.name == arm && it.kind() != VerdictKind::Missing && is_found
+        });
         let ratios: Vec<f64> = own.clone().filter_map(|it| Some(it.sooner?.0)).collect();
         let (sooner, interval) = geometric_mean(&ratios).filter(|_| ratios.len() >= BUGS_MIN)?;
         let censored = own.fold((0, 0), |(first, second), it| {
@@ -48,8 +49,8 @@ impl Overall<'_> {
         let Self { arm, against, bugs, censored: (first, second), .. } = self;
         let ratio = self.ratio();
         format!(
-            "`{arm}` is {ratio} times as fast as `{against}` in the geometric mean of {bugs} bugs; \
-             {first} and {second} campaigns found nothing and count as their budget."
+            "`{arm}` finds {bugs} bugs {ratio} times sooner than `{against}` (geometric mean); \
+             {first} of its campaigns and {second} of the other's found nothing and count as their budget."
         )
     }
 
@@ -90,15 +91,17 @@ mod tests {
     use crate::experiment::row::{End, Row};
     use crate::report::figures::{cells, comparisons};
 
-    /// Of six bugs so many have rows: `pct` takes 5 s, and `random` finds nothing in 20 s.
-    fn sentences(measured: usize) -> Vec<String> {
+    /// `pct` finds the first `found` of six bugs in 5 s. `random` finds nothing in 20 s.
+    fn sentences(found: usize) -> Vec<String> {
         let bugs = ["a", "b", "c", "d", "e", "f"];
         let head = "question = 'q'\nseed = 1\ncampaigns = 2\nbudget = '20s'\n[[arm]]\nguidance = ['random', 'pct']\n";
         let text = head.to_owned() + &bugs.map(|bug| format!("[[bug]]\ntarget = '{bug}'\n")).concat();
         let experiment = File::read("x", text).unwrap().experiment;
         let mut rows = Vec::new();
-        for (arm, seconds, end) in [("pct", 5.0, End::Found), ("random", 20.0, End::Censored)] {
-            for bug in &bugs[..measured] {
+        for arm in ["pct", "random"] {
+            for (at, bug) in bugs.iter().enumerate() {
+                let (seconds, end) =
+                    if arm == "pct" && at < found { (5.0, End::Found) } else { (20.0, End::Censored) };
                 rows.extend([1, 2].map(|campaign| Row { seconds, ..row(bug, arm, campaign, end) }));
             }
         }
@@ -107,9 +110,9 @@ mod tests {
     }
 
     #[test]
-    fn only_measured_bugs_count_and_four_are_too_few() {
-        let expected = "`pct` is 4.00 [4.00, 4.00] times as fast as `random` in the geometric mean of 5 bugs; \
-                        0 and 10 campaigns found nothing and count as their budget.";
+    fn only_found_bugs_count_and_four_are_too_few() {
+        let expected = "`pct` finds 5 bugs 4.00 [4.00, 4.00] times sooner than `random` (geometric mean); \
+                        0 of its campaigns and 10 of the other's found nothing and count as their budget.";
         assert_eq!(sentences(5), [expected]);
         assert!(sentences(4).is_empty());
     }

@@ -44,8 +44,9 @@ impl Results<'_> {
             tables.push(self.comparison_table());
         }
         tables.push(self.effort_table());
-        let against =
-            self.replaced_against().map(|_| format!(" --against {}", quoted(&self.last.experiment.against)));
+        let against = self
+            .registered_against()
+            .map(|_| format!(" --against {}", quoted(&self.last.experiment.against)));
         Page {
             question: self.last.experiment.question.clone(),
             notices: self.notices(),
@@ -65,7 +66,7 @@ impl Results<'_> {
     }
 
     /// The arm that the file compares with, if `--against` names another.
-    fn replaced_against(&self) -> Option<&String> {
+    pub(crate) fn registered_against(&self) -> Option<&String> {
         Some(&self.records.last()?.experiment.against).filter(|arm| **arm != self.last.experiment.against)
     }
 
@@ -75,7 +76,7 @@ impl Results<'_> {
         if let Some(first) = self.records.first().filter(|first| first.file_state != "committed") {
             notices.push(format!("Before the first run the experiment's file was {}.", first.file_state));
         }
-        if let Some(registered) = self.replaced_against() {
+        if let Some(registered) = self.registered_against() {
             notices.push(format!(
                 "The registered comparison is against `{registered}`; this one was chosen afterwards."
             ));

@@ -19,7 +19,7 @@ pub(super) struct Messages {
     candidates: Vec<u16>,
     /// Whether a round of this execution began with a timer set.
     has_timers: bool,
-    /// The node whose local steps wait until nothing else is left.
+    /// The node whose local steps wait until nothing else is left, and then half of the time for a later stage.
     slow: Option<NodeId>,
 }
 
@@ -45,7 +45,7 @@ impl Messages {
         self.late.extend(enabled.links.all().iter().map(|link| link.len().min(max.into()) as u16));
     }
 
-    /// A delivery on a link that is not broken, or a local step. `None` if the round has nothing left to deliver.
+    /// A delivery on a link that is not broken, or a local step. `None` ends the stage.
     pub(super) fn next(
         &mut self,
         parameters: &Parameters,
@@ -116,5 +116,34 @@ fn late_max(enabled: &Enabled) -> u16 {
         0
     } else {
         LATE_MAX.min(contract.reach() - 1).min(contract.capacity / 2)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Drawer, Messages, Parameters};
+    use misrule_world::{Choice, FaultProfile, Report, Rng, Watch};
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn the_slow_node_syncs_last_or_in_a_later_stage() {
+        let target = misrule_small_raft::small_raft();
+        let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
+        let (mut report, mut rng) = (Report::default(), Rng::new(1));
+        run.reset(1, Watch::default(), &mut report);
+        let (mut messages, mut drawer) = (Messages::default(), Drawer::new(FaultProfile::Default));
+        messages.begin(run.enabled());
+        drawer.reset(run.enabled(), &mut rng);
+        messages.slow = Some(0);
+        let parameters = Parameters { local_weight: 1, ..Parameters::default() };
+        // One node after the other campaigns, and waits for its sync.
+        for (node, expected) in [(0, BTreeSet::from([None, Some(0)])), (1, BTreeSet::from([Some(1)]))] {
+            for _ in 0..4 {
+                run.step(Choice::Timer { node, timer: 0 }, &mut report);
+            }
+            let next =
+                |_| messages.next(&parameters, &[false; 9], &mut drawer, run.enabled(), &mut rng)?.caller();
+            assert_eq!((0..50).map(next).collect::<BTreeSet<_>>(), expected);
+        }
     }
 }

@@ -16,7 +16,7 @@ use clients::Clients;
 use connections::Connections;
 use disks::Disks;
 use messages::Messages;
-use misrule_engine::{Drawer, Execution};
+use misrule_engine::{Drawer, Execution, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
 use parameters::{Chance, Parameters};
 use std::ops::ControlFlow;
@@ -48,6 +48,8 @@ enum Stage {
     Request,
     DeliverMore,
     Crash,
+    /// Replaces `Crash`: all nodes lose power.
+    Outage,
 }
 
 /// The sampler.
@@ -66,10 +68,8 @@ pub(super) struct Rounds {
     actor: NodeId,
     /// The node whose code ran last.
     last: NodeId,
-    /// The call that must follow the fault that was just aimed at it.
-    interrupted: Option<Choice>,
-    /// The node that restarts as soon as it is down.
-    reboots: Option<NodeId>,
+    /// The choice that must come next: the call that a fault was just aimed at, or the restart of a reboot.
+    follow_up: Option<Choice>,
     /// Rounds after this one.
     more: u32,
     stage: Stage,
@@ -91,8 +91,7 @@ impl Rounds {
             disks: Disks::new(),
             actor: 0,
             last: 0,
-            interrupted: None,
-            reboots: None,
+            follow_up: None,
             more: 0,
             stage: Stage::Crash,
             left: 0,
@@ -107,8 +106,8 @@ impl Rounds {
         self.messages.begin(enabled);
         self.disks.begin();
         self.actor = rng.below(enabled.nodes.into()) as NodeId;
-        (self.clients, self.last, self.interrupted) = (Clients::default(), self.actor, None);
-        (self.clients.last_server, self.reboots) = (self.actor, None);
+        (self.clients, self.last, self.follow_up) = (Clients::default(), self.actor, None);
+        self.clients.last_server = self.actor;
         // Messages may wait already, sent at boot or on the way to a cell. They get their turn before the first round makes them late.
         let deliveries = if enabled.waiting > 0 { few(rng) } else { 0 };
         (self.more, self.stage, self.left) = (self.parameters.rounds, Stage::DeliverMore, deliveries);
@@ -117,7 +116,7 @@ impl Rounds {
     /// Goes on to the next stage; `None` after the last round.
     fn next_stage(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
         (self.stage, self.left) = match self.stage {
-            Stage::Crash => {
+            Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
                 (Stage::Restart, enabled.nodes.into())
             }
@@ -136,8 +135,11 @@ impl Rounds {
             Stage::Timer(..) => (Stage::Deliver, few(rng)),
             Stage::DeliverMore if !self.parameters.more_requests.hits(rng) => {
                 let crashes = self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
-                let is_outage = crashes && self.parameters.outage.hits(rng);
-                (Stage::Crash, if is_outage { enabled.up.count_ones() } else { crashes.into() })
+                if crashes && self.parameters.outage.hits(rng) {
+                    (Stage::Outage, enabled.nodes.into())
+                } else {
+                    (Stage::Crash, crashes.into())
+                }
             }
             Stage::Deliver | Stage::DeliverMore => {
                 self.clients.guess = self.actor;
@@ -188,9 +190,6 @@ impl Rounds {
 
     /// The next choice of the stage, or `None` when it has ended.
     fn choose(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if let Some(node) = self.reboots.take_if(|node| enabled.up & 1 << *node == 0) {
-            return Some(Choice::Restart { node });
-        }
         self.left = self.left.checked_sub(1)?;
         match self.stage {
             Stage::Restart if rng.chance(7, 8) => self.drawer.of_kind(ChoiceKind::Restart, enabled, rng),
@@ -207,6 +206,10 @@ impl Rounds {
                 self.disturb(enabled, rng).or_else(|| self.deliver(enabled, rng))
             }
             Stage::Request => self.disturb(enabled, rng).or_else(|| self.request(enabled, rng)),
+            Stage::Outage => {
+                let node = rng.bit_of(enabled.up).filter(|node| enabled.may_crash(*node))?;
+                Some(draw_power_loss(node, enabled, rng))
+            }
             Stage::Crash if enabled.may_crash(self.last) && self.parameters.crash_last.hits(rng) => {
                 Some(self.drawer.crash(self.last, enabled, rng))
             }
@@ -217,8 +220,9 @@ impl Rounds {
     /// A message or a local step; sometimes a reboot or a timer.
     fn deliver(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if self.happens(self.parameters.reboot, ChoiceKind::Crash, rng) && enabled.may_crash(self.last) {
-            self.reboots = Some(self.last);
-            return Some(self.drawer.crash(self.last, enabled, rng));
+            let restarts = self.drawer.faults().draws(ChoiceKind::Restart);
+            self.follow_up = restarts.then_some(Choice::Restart { node: self.last });
+            return Some(draw_power_loss(self.last, enabled, rng));
         }
         if enabled.timers_set > 0 && self.parameters.stray_timer.hits(rng) {
             return self.drawer.of_kind(ChoiceKind::Timer, enabled, rng);
@@ -259,7 +263,7 @@ impl Rounds {
         if let Some(fault) = self.disks.fault(choice, node, enabled, rng)
             && self.happens(self.parameters.interrupt, fault.kind(), rng)
         {
-            self.interrupted = Some(choice);
+            self.follow_up = Some(choice);
             return fault;
         }
         self.disks.watch(choice, enabled);
@@ -278,8 +282,8 @@ impl Strategy for Rounds {
         if std::mem::take(&mut self.fresh) {
             self.begin(enabled, rng);
         }
-        if let Some(call) = self.interrupted.take() {
-            return Some(call);
+        if let Some(choice) = self.follow_up.take() {
+            return Some(choice);
         }
         self.clients.observe(enabled, rng);
         self.disks.observe(enabled);
