@@ -8,19 +8,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// The folders below `checkers/` and the checker that each is about.
-const PAIRS: [(&str, &str); 55] = [
+const PAIRS: [(&str, &str); 47] = [
     ("atomicity", "atomicity"),
     ("boot", "boot"),
     ("checker", "checker"),
     ("conformance", "conformance"),
     ("durability", "durability"),
-    ("kv-calls-forgotten-at-restart", "history"),
-    ("kv-cut-entries-come-back", "replication"),
     ("kv-disk-readable", "durability"),
     ("kv-linearizable", "history"),
     ("kv-ring-intact", "history"),
-    ("kv-snapshot-ahead", "history"),
-    ("kv-snapshot-cuts-newer", "replication"),
     ("model", "model"),
     ("model-property", "model-property"),
     ("omnipaxos-decided-index-lowered", "replication"),
@@ -36,7 +32,6 @@ const PAIRS: [(&str, &str); 55] = [
     ("progress", "progress"),
     ("raft-linearizable", "history"),
     ("raft-pre-vote-quorum", "invariant"),
-    ("raft-read-asked-again", "history"),
     ("raft-reads-never-stale", "model-property"),
     ("rate-disk", "rate"),
     ("rate-messages", "rate"),
@@ -56,10 +51,7 @@ const PAIRS: [(&str, &str); 55] = [
     ("replication-one-vote-per-term", "replication"),
     ("replication-promises-are-durable", "replication"),
     ("replication-restart-forgets-nothing", "replication"),
-    ("small-raft-members-forgotten-at-restart", "replication"),
-    ("small-raft-new-leader-ignores-members", "replication"),
     ("small-raft-reads", "stale-read"),
-    ("small-raft-removed-leader-confirms-reads", "stale-read"),
     ("step-budget-disk", "step-budget"),
     ("step-budget-sends", "step-budget"),
     ("unknown-receiver", "unknown-receiver"),
@@ -174,6 +166,30 @@ fn checkers_pass_what_they_must() {
             (Some(0), &Value::from([""; 0])),
             "{shown:#}"
         );
+    }
+}
+
+/// A search takes too long for these planted bugs, so a schedule proves that each can do harm.
+#[test]
+fn schedules_of_hard_bugs_fail_only_with_their_bug() {
+    let (planted, copy) =
+        (folder().join("../planted"), Path::new(env!("CARGO_TARGET_TMPDIR")).join("fixed.schedule"));
+    for line in include_str!("../../benches/experiments/hard.toml").lines() {
+        let Some((bug, _)) = line.strip_prefix("set = { bug = \"").and_then(|rest| rest.split_once('"'))
+        else {
+            continue;
+        };
+        assert!(planted.join(format!("{bug}.schedule")).exists(), "{bug} has no schedule");
+    }
+    for entry in std::fs::read_dir(planted).unwrap() {
+        let schedule = entry.unwrap().path();
+        let shown = replay(&schedule);
+        assert_eq!((&shown["verdict"], &shown["skipped"]), (&"fail".into(), &0.into()), "{shown:#}");
+        let setting = format!("set bug={}\n", schedule.file_stem().unwrap().display());
+        std::fs::write(&copy, std::fs::read_to_string(&schedule).unwrap().replace(&setting, "")).unwrap();
+        // Without the bug, a message that the schedule delivers may never be sent.
+        let fixed = replay(&copy);
+        assert!(matches!(fixed["verdict"].as_str(), Some("pass" | "drift")), "{fixed:#}");
     }
 }
 

@@ -115,6 +115,14 @@ fn clients_find_the_node_that_acts_on_requests() {
 }
 
 #[test]
+fn clients_retry_more_often_than_they_give_up() {
+    let choices = rounds(&small_raft(), "").concat();
+    let [retried, abandoned] = [ChoiceKind::Retry, ChoiceKind::Abandon]
+        .map(|kind| choices.iter().filter(|it| it.kind() == kind).count());
+    assert!(retried > abandoned && abandoned > 0, "{retried} retried, {abandoned} abandoned");
+}
+
+#[test]
 fn crash_points_hit_the_calls_that_write_including_the_first() {
     let executions = rounds(&one_server(), "reorder,posix-min");
     let interrupted = |choices: &[Choice], wanted: u8| -> Vec<bool> {

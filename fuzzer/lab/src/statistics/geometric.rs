@@ -3,7 +3,7 @@
 use super::Interval;
 use misrule_world::Rng;
 
-const RESAMPLES: usize = 4_000;
+const RESAMPLES: usize = 20_000;
 
 /// The geometric mean with a 95 % percentile bootstrap interval. The same ratios give the same interval.
 ///

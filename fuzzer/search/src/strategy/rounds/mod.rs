@@ -238,7 +238,7 @@ impl Rounds {
         if happens { self.drawer.of_kind(fault, enabled, rng) } else { None }
     }
 
-    /// A request or a retry. If all clients wait, an operator asks or a client gives up.
+    /// A request or a retry. If all clients wait, an operator asks or a client retries or gives up.
     fn request(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if enabled.clients_waiting != 0 && !enabled.asks_once && self.parameters.retry.hits(rng) {
             self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng)
@@ -248,6 +248,9 @@ impl Rounds {
                 && let Some(request) = self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
             {
                 return Some(request);
+            }
+            if !enabled.asks_once && !self.parameters.give_up.hits(rng) {
+                return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
             }
             self.left += 1;
             self.drawer.of_kind(ChoiceKind::Abandon, enabled, rng)

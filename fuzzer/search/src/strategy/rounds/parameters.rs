@@ -35,6 +35,8 @@ pub(super) struct Parameters {
     pub(super) requests: u32,
     /// A request is the retry of a waiting client.
     pub(super) retry: Chance,
+    /// When all clients wait, one gives up instead of retrying. History checkers never see the answer to such a call.
+    pub(super) give_up: Chance,
     /// Requests and their deliveries are followed by more of them in the same round.
     pub(super) more_requests: Chance,
     /// A round ends with a crash.
@@ -83,6 +85,7 @@ impl Parameters {
             settle: Chance(one_of([16, 40, 60, 60, 60], rng)),
             requests: one_of([2, 4, 8, 8, 16, 16], rng),
             retry: Chance(one_of([0, 8, 8, 32], rng)),
+            give_up: Chance(one_of([2, 8, 8, 24, 24, 48], rng)),
             more_requests: Chance(one_of([0, 0, 0, 24, 24, 48], rng)),
             crash: Chance(one_of([0, 4, 12, 12, 32, 32], rng)),
             crash_last: Chance(one_of([0, 16, 56], rng)),
