@@ -154,18 +154,16 @@ fn rounds_keep_to_the_contract_and_use_what_it_allows() {
 
 #[test]
 fn nodes_reboot_between_deliveries_and_crash_together() {
-    let executions = sample("rounds", &mut *open(&one_server(), "reorder,posix-min"), 300_000);
-    let choices: Vec<_> = executions.into_iter().flat_map(|(_, choices)| choices).collect();
-    let is_outage = |run: &&[Choice]| run.iter().all(|choice| matches!(choice, Choice::Crash { .. }));
-    let outages = choices.windows(5).filter(is_outage).count();
-    let is_reboot = |run: &&[Choice]| {
-        matches!(
-            run,
-            [Choice::Crash { node: SERVER, .. }, Choice::Restart { node: SERVER }, Choice::Deliver(_)]
-        )
+    use ChoiceKind::{Crash, Deliver, Restart};
+    let count = |target: Target, pattern: &[ChoiceKind]| {
+        let executions = sample("rounds", &mut *open(&target, "reorder,posix-min"), 300_000);
+        let kinds: Vec<_> = executions.iter().flat_map(|(_, choices)| choices).map(Choice::kind).collect();
+        kinds.windows(pattern.len()).filter(|window| *window == pattern).count()
     };
-    let reboots = choices.windows(3).filter(is_reboot).count();
-    assert!(outages > 9999 && reboots > 9999, "{outages} outages, {reboots} reboots");
+    let outages = count(one_server(), &[Crash; 5]);
+    let reboots = count(small_raft(), &[Deliver, Crash, Restart, Deliver]);
+    // Without these two faults the counts are 25 and 0.
+    assert!(outages > 80 && reboots > 80, "{outages} outages, {reboots} reboots");
 }
 
 #[test]

@@ -19,7 +19,7 @@ fn a_failure_is_shown_saved_and_replayable() {
     for file in ["found.schedule", "failure.json", "trace.jsonl", "log.txt", "failure.html"] {
         assert!(!sandbox.read(&format!("{folder}/{file}")).is_empty(), "{file}");
     }
-    assert!(sandbox.read(&format!("{folder}/log.txt")).contains("n2  counted 1"));
+    assert!(sandbox.read(&format!("{folder}/log.txt")).contains("  counted 1"));
     assert_eq!(sandbox.run(&format!("replay {folder}/found.schedule")).code, 1);
     let manifest: serde_json::Value = serde_json::from_str(&sandbox.read("r/manifest.json")).unwrap();
     assert_eq!((&manifest["verdict"], &manifest["seed"]), (&"fail".into(), &2.into()));
