@@ -14,7 +14,7 @@ pub(crate) struct Record {
     pub(crate) start: String,
     pub(crate) command: String,
     pub(crate) file: String,
-    /// What git says of the file: `committed`, `changed since its commit`, `not committed`, `unknown: no git`.
+    /// What git says of the file: `committed`, `changed since its commit`, `not committed`, `not in a git repository`.
     pub(crate) file_state: String,
     /// The commit that last changed the file.
     pub(crate) file_commit: Option<String>,
@@ -112,7 +112,7 @@ fn committed(file: &Path) -> (String, Option<String>) {
         String::from_utf8(output.stdout).ok()
     };
     let Some(changes) = git(&["status", "--porcelain"]) else {
-        return ("unknown: no git".to_owned(), None);
+        return ("not in a git repository".to_owned(), None);
     };
     let commit = git(&["log", "-1", "--format=%H"]).map(|text| text.trim().to_owned());
     match (commit.filter(|commit| !commit.is_empty()), changes.trim().is_empty()) {

@@ -41,15 +41,18 @@ pub(crate) fn overall<'a>(experiment: &'a Experiment, comparisons: &[Comparison<
 }
 
 impl Overall<'_> {
-    fn ratio(&self) -> String {
-        format!("{} [{}, {}]", short(self.sooner), short(self.interval.low), short(self.interval.high))
-    }
-
     pub(crate) fn sentence(&self) -> String {
         let Self { arm, against, bugs, censored: (first, second), .. } = self;
-        let ratio = self.ratio();
+        let Interval { low, high } = self.interval;
+        let (word, factors) = if self.sooner >= 1.0 {
+            ("sooner", [self.sooner, low, high])
+        } else {
+            ("later", [self.sooner, high, low].map(f64::recip))
+        };
+        let [mean, least, most] = factors.map(short);
+        let doubt = if (low..=high).contains(&1.0) { ", which may be chance" } else { "" };
         format!(
-            "`{arm}` finds {bugs} bugs {ratio} times sooner than `{against}` (geometric mean); \
+            "`{arm}` against `{against}`: {mean} [{least}, {most}] times {word} in the geometric mean of {bugs} bugs{doubt}; \
              {first} of its campaigns and {second} of the other's found nothing and count as their budget."
         )
     }
@@ -71,8 +74,9 @@ impl Overall<'_> {
 /// The table for the page, if there is a row.
 pub(crate) fn table(overall: &[Overall<'_>]) -> Option<Table> {
     let row = |it: &Overall<'_>| {
+        let ratio = format!("{} [{}, {}]", short(it.sooner), short(it.interval.low), short(it.interval.high));
         let censored = format!("{} and {}", it.censored.0, it.censored.1);
-        vec![it.arm.to_owned(), it.against.to_owned(), it.bugs.to_string(), it.ratio(), censored]
+        vec![it.arm.to_owned(), it.against.to_owned(), it.bugs.to_string(), ratio, censored]
     };
     (!overall.is_empty()).then(|| Table {
         title: "All bugs together".to_owned(),
@@ -85,7 +89,7 @@ pub(crate) fn table(overall: &[Overall<'_>]) -> Option<Table> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Overall, overall};
+    use super::{Interval, Overall, overall};
     use crate::experiment::file::File;
     use crate::experiment::row::tests::row;
     use crate::experiment::row::{End, Row};
@@ -110,8 +114,16 @@ mod tests {
     }
 
     #[test]
+    fn a_slower_arm_is_later_and_an_interval_around_1_may_be_chance() {
+        let interval = Interval { low: 0.25, high: 1.25 };
+        let text =
+            Overall { arm: "a", against: "b", bugs: 5, sooner: 0.5, interval, censored: (0, 0) }.sentence();
+        assert!(text.contains("2.00 [0.800, 4.00] times later") && text.contains("may be chance"), "{text}");
+    }
+
+    #[test]
     fn only_found_bugs_count_and_four_are_too_few() {
-        let expected = "`pct` finds 5 bugs 4.00 [4.00, 4.00] times sooner than `random` (geometric mean); \
+        let expected = "`pct` against `random`: 4.00 [4.00, 4.00] times sooner in the geometric mean of 5 bugs; \
                         0 of its campaigns and 10 of the other's found nothing and count as their budget.";
         assert_eq!(sentences(5), [expected]);
         assert!(sentences(4).is_empty());

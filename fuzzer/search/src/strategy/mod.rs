@@ -112,7 +112,7 @@ pub const STRATEGIES: [StrategyEntry; 6] = [
     },
     StrategyEntry {
         name: "random",
-        about: "enabled choices by weight, lengths from a ladder of 30 to 30,000 with equal steps a rung",
+        about: "picks enabled choices by weight, in executions of 30 to 30,000 steps",
         learns: false,
         is_whole: false,
         make: |faults, _, steps_max| Box::new(random::Random::new(faults, steps_max)),
