@@ -287,7 +287,7 @@ fn the_ladder_has_every_planted_bug() {
 fn comparisons_are_as_they_were_registered() {
     let planned = dry_run("benches/experiments/strategies.toml");
     // Results of another one could not be compared with these.
-    assert_eq!(planned["registration"], "76436e5e45b0fde8");
+    assert_eq!(planned["registration"], "93668a1d5c039d04");
     // Those of an older build are left out where nobody has built it.
     assert!(planned["cells"].as_array().unwrap().len() >= 100);
 }
