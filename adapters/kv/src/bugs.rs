@@ -72,10 +72,14 @@ pub enum Bug {
     AcknowledgementToNextLeader,
     /// `commit-past-match`
     CommitPastMatch,
+    /// `received-snapshot-unsynced`
+    ReceivedSnapshotUnsynced,
+    /// `recovery-without-dir-sync`
+    RecoveryWithoutDirSync,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 21] = [
+pub const BUGS: [(Bug, &str, &str); 23] = [
     (
         Bug::AckBeforeSync,
         "ack-before-sync",
@@ -172,6 +176,18 @@ pub const BUGS: [(Bug, &str, &str); 21] = [
         Bug::CommitPastMatch,
         "commit-past-match",
         "A follower commits up to its last entry, not up to the last one that it has compared with the leader's.",
+    ),
+    // https://github.com/etcd-io/etcd/issues/22340
+    (
+        Bug::ReceivedSnapshotUnsynced,
+        "received-snapshot-unsynced",
+        "A follower renames a leader's snapshot into place and begins a log file behind it without syncing the directory.",
+    ),
+    // https://github.com/facebook/rocksdb/pull/14780
+    (
+        Bug::RecoveryWithoutDirSync,
+        "recovery-without-dir-sync",
+        "A recovery that begins a new log file removes the old one before it syncs the directory.",
     ),
 ];
 

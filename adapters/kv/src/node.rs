@@ -261,6 +261,7 @@ impl Node {
             self.machine.clients = calls;
         }
         self.commit = machine.at.index;
+        self.store.skips_dir_sync = self.bug == Bug::ReceivedSnapshotUnsynced;
         self.store_snapshot(cx)
     }
 

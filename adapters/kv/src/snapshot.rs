@@ -18,7 +18,7 @@ pub(crate) const UNFINISHED: &str = "snapshot.tmp";
 /// What stands for the segment and the number in a snapshot's checksums.
 const SEED: (u32, u64) = (u32::MAX, 1);
 
-/// Writes a snapshot and makes it durable, its name included.
+/// Writes a snapshot and makes its content durable. The caller syncs the directory.
 pub(crate) fn write(
     disk: DiskHandle,
     machine: &Machine,
@@ -35,8 +35,7 @@ pub(crate) fn write(
             result?;
         }
     }
-    disk.rename(UNFINISHED, SNAPSHOT)?;
-    options.sync_names(disk)
+    disk.rename(UNFINISHED, SNAPSHOT)
 }
 
 /// Reads the snapshot; the state before all entries where there is none.

@@ -74,6 +74,8 @@ pub struct Store {
     options: Options,
     wal: Wal,
     buffer: Vec<u8>,
+    /// For two bugs: leave out the next sync of the directory.
+    pub(crate) skips_dir_sync: bool,
 }
 
 impl Store {
@@ -84,9 +86,10 @@ impl Store {
     pub fn open(disk: DiskHandle, options: Options) -> Result<(Self, Recovered), Trouble> {
         let mut buffer = Vec::new();
         let (wal, recovered) = recovery::open(disk, &mut buffer, &options)?;
-        let mut store = Self { disk, options, wal, buffer };
+        let mut store = Self { disk, options, wal, buffer, skips_dir_sync: false };
         // A crash came between the snapshot and the segment that begins at it.
         if recovered.is_unfinished {
+            store.skips_dir_sync = options.bug == Bug::RecoveryWithoutDirSync;
             store.roll(recovered.promise, &recovered.log)?;
         }
         Ok((store, recovered))
@@ -135,7 +138,12 @@ impl Store {
     /// As for [`promise`](Self::promise).
     pub fn compact(&mut self, machine: &Machine, promise: Promise, log: &Log) -> Result<(), Trouble> {
         snapshot::write(self.disk, machine, &mut self.buffer, &self.options)?;
+        self.sync_names()?;
         self.roll(promise, log)
+    }
+
+    fn sync_names(&mut self) -> Result<(), DiskError> {
+        if std::mem::take(&mut self.skips_dir_sync) { Ok(()) } else { self.options.sync_names(self.disk) }
     }
 
     /// Begins the next segment and removes the one before. Until the new one has a durable name, the old one stays.
@@ -148,10 +156,10 @@ impl Store {
         let content = (log.base(), promise, log.entries());
         self.wal = Wal::create(self.disk, old + 1, content, &mut self.buffer, &self.options)?;
         if self.options.bug != Bug::PrefixOrder {
-            self.options.sync_names(self.disk)?;
+            self.sync_names()?;
         }
         self.disk.remove(&segment_name(old))?;
-        Ok(self.options.sync_names(self.disk)?)
+        Ok(self.sync_names()?)
     }
 }
 
