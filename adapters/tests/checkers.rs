@@ -157,6 +157,13 @@ fn failures_are_explained_by_steps_that_matter() {
 }
 
 #[test]
+fn an_explanation_shows_the_call_that_a_crash_interrupts() {
+    let told = replay(&folder().join("../planted/recovery-without-dir-sync.schedule"));
+    // Step 15 sets a crash point, and step 16 writes the snapshot.
+    assert!(told["explanation"]["steps"].as_array().unwrap().contains(&16.into()), "{told:#}");
+}
+
+#[test]
 fn checkers_pass_what_they_must() {
     for (name, _) in PAIRS {
         let shown = replay(&folder().join(name).join("passes.schedule"));

@@ -23,7 +23,7 @@ pub fn event(step: &Step) -> String {
         "retry" => format!("{} asks again", rest.replace("client=", "c")),
         "abandon" => format!("{} gives up", first.replace("client=", "c")),
         "crash" => match rest.split_once("at=") {
-            Some((_, at)) => format!("crashes soon: after {at} disk operations"),
+            Some((_, at)) => format!("will crash after {at} disk operations"),
             None => with("crashes", &rest),
         },
         "restart" => "starts again".to_owned(),

@@ -31,6 +31,7 @@ pub(super) fn of_failure(
 ) -> Vec<usize> {
     let last = trace.steps.len() - 1;
     let mut found = BTreeSet::from([last]);
+    found.extend((1..last).filter_map(|at| call_hit_by(trace, at)));
     if ["progress", "rate"].contains(&violation.checker) {
         // What led to the stall lies before the recovery: what went wrong there, and who became what.
         let begins = |step: &Step| matches!(step.choice, Some(Choice::Recover { .. }));
@@ -66,6 +67,15 @@ pub(super) fn of_failure(
 
 fn is_fault(step: &Step) -> bool {
     step.choice.is_some_and(|choice| matches!(choice.kind().row().role, Role::Fault | Role::Undoes(_)))
+}
+
+/// If step `at` is a crash point or a disk fault: the node's next call, in which it takes effect.
+fn call_hit_by(trace: &Trace, at: usize) -> Option<usize> {
+    let (Choice::CrashAt { node, .. } | Choice::Disk { node, .. }) = trace.steps[at].choice? else {
+        return None;
+    };
+    let runs_node = |step: &Step| step.choice.is_some_and(|choice| choice.caller() == Some(node));
+    trace.steps[at..].iter().position(runs_node).map(|offset| at + offset)
 }
 
 fn changes_role(step: &Step) -> bool {
