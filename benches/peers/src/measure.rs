@@ -161,7 +161,7 @@ fn median(runs: &[Run], seeds: usize) -> String {
         runs.iter().map(|run| if run.found { run.seconds } else { f64::MAX }).collect();
     seconds.sort_by(f64::total_cmp);
     match seconds.get(seeds / 2) {
-        Some(seconds) if *seconds < f64::MAX => format!("{seconds:.*}", if *seconds < 0.1 { 3 } else { 1 }),
+        Some(seconds) if *seconds < f64::MAX => format!("{seconds:.*}", if *seconds < 0.1 { 4 } else { 2 }),
         _ => "not found".to_owned(),
     }
 }

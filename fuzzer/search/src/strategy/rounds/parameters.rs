@@ -35,7 +35,7 @@ pub(super) struct Parameters {
     pub(super) requests: u32,
     /// A request is the retry of a waiting client.
     pub(super) retry: Chance,
-    /// When all clients wait, one gives up instead of retrying. History checkers never see the answer to such a call.
+    /// When all clients wait, one gives up instead of retrying. History checkers never see the answer to an abandoned call.
     pub(super) give_up: Chance,
     /// Requests and their deliveries are followed by more of them in the same round.
     pub(super) more_requests: Chance,
