@@ -86,6 +86,7 @@ pub const BUGS: [(Bug, &str, &str); 23] = [
         "Entries count as stored as soon as they are written, before they are synced.",
     ),
     (Bug::NoDirSync, "no-dir-sync", "The directory is never synced: new files may lose their names."),
+    // https://github.com/apache/kafka/pull/14162
     (
         Bug::RenameBeforeData,
         "rename-before-data",
