@@ -43,7 +43,7 @@ fn every_campaign_leaves_a_row() {
     for row in &rows {
         assert_eq!((&row["end"], &row["registration"]), (&"found".into(), &told["registration"]), "{row}");
         assert!(row["seconds"].as_f64().unwrap() < 20.0 && row["steps"].as_u64().unwrap() > 0, "{row}");
-        assert!(row["cpu_seconds"].is_number() || !cfg!(target_os = "linux"), "{row}");
+        assert!(row["cpu_seconds"].as_f64().is_some_and(|seconds| seconds > 0.0), "{row}");
     }
     // A row's command shows what the row has.
     let row = &rows[3];

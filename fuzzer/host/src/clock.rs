@@ -1,5 +1,6 @@
 //! The one place that reads the clock.
 
+use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant, SystemTime};
 
 /// Measures time since it was made.
@@ -19,10 +20,10 @@ impl Stopwatch {
     }
 }
 
-/// Seconds of processor time of this thread, as Linux counts them; none elsewhere.
-pub fn busy_seconds() -> Option<f64> {
-    let text = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
-    text.split(' ').next()?.parse::<f64>().ok().map(|nanoseconds| nanoseconds / 1e9)
+/// Processor time that all threads of this process have used since it started.
+pub fn cpu_seconds() -> f64 {
+    let time = clock_gettime(ClockId::ProcessCPUTime);
+    time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 
 /// Lets other processes run.
@@ -60,8 +61,16 @@ fn date(days: u64) -> (u64, u64, u64) {
 
 #[cfg(test)]
 mod tests {
-    use super::utc;
+    use super::{cpu_seconds, utc};
     use std::time::Duration;
+
+    #[test]
+    #[expect(clippy::disallowed_methods, reason = "some targets run on a thread of their own")]
+    fn processor_time_includes_other_threads() {
+        let end = cpu_seconds() + 0.02;
+        std::thread::spawn(move || while cpu_seconds() < end {}).join().unwrap();
+        assert!(cpu_seconds() >= end);
+    }
 
     #[test]
     fn dates_are_gregorian() {

@@ -222,7 +222,7 @@ impl Results<'_> {
             row.push(if any.lens.is_empty() { "none".to_owned() } else { any.lens.join(", ") });
             row.push(effort.steps.map_or_else(|| "-".to_owned(), whole));
             row.push(effort.executions.map_or_else(|| "-".to_owned(), whole));
-            row.push(effort.cpu_seconds.map_or_else(|| "-".to_owned(), processor_time));
+            row.push(effort.cpu_seconds.map_or_else(|| "-".to_owned(), short));
             row.push(effort.steps_per_second.map_or_else(|| "-".to_owned(), whole));
             row.push(
                 effort.returning.map_or_else(|| "-".to_owned(), |share| format!("{:.0} %", share * 100.0)),
@@ -350,11 +350,6 @@ fn curve(cell: &CellFigures<'_>, look: usize) -> Curve {
 fn found(cell: &CellFigures<'_>) -> String {
     let all = format!("{} of {}", cell.count(End::Found), cell.times.len());
     if cell.rows.len() < cell.planned { format!("{all}, {} planned", cell.planned) } else { all }
-}
-
-/// Processor time is told by the clock tick of the kernel.
-fn processor_time(seconds: f64) -> String {
-    if seconds < 0.01 { "under 0.01".to_owned() } else { short(seconds) }
 }
 
 /// The median with its interval, an end of which may be beyond the budget.

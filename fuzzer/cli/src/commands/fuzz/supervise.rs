@@ -4,7 +4,7 @@ use super::plan::Plan;
 use super::summary;
 use super::view::View;
 use super::worker::Said;
-use crate::clock::{Stopwatch, busy_seconds};
+use crate::clock::{Stopwatch, cpu_seconds};
 use crate::exit::Error;
 use crate::failures::{AS_FOUND, Earlier, MINIMIZED, Saved, Saver};
 use crate::interrupt;
@@ -20,7 +20,7 @@ use std::time::Duration;
 /// After the time of a campaign, minimizing may go on for a tenth of it, and for so long at least.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// Time and processor time since the start.
+/// Wall time of the session, and processor time of the process.
 #[derive(Clone, Copy)]
 pub(super) struct Moment {
     pub(super) seconds: f64,
@@ -61,7 +61,6 @@ pub(super) struct Supervisor<'m, 's> {
     pub(super) stopwatch: Stopwatch,
     /// Time that earlier sessions took.
     pub(super) before: Duration,
-    busy: Option<f64>,
     /// What each worker does.
     pub(super) running: BTreeMap<usize, Running>,
     /// How often the process of a worker was started again.
@@ -123,8 +122,6 @@ impl<'m, 's> Supervisor<'m, 's> {
             view,
             stopwatch: Stopwatch::start(),
             before: Duration::ZERO,
-            // That of workers cannot be told.
-            busy: busy_seconds().filter(|_| plan.workers == 0),
             running: BTreeMap::new(),
             restarts: BTreeMap::new(),
             known,
@@ -221,8 +218,9 @@ impl<'m, 's> Supervisor<'m, 's> {
     }
 
     pub(super) fn now(&self) -> Moment {
-        let busy = busy_seconds().zip(self.busy).map(|(now, start)| now - start);
-        Moment { seconds: self.stopwatch.elapsed().as_secs_f64(), cpu_seconds: busy }
+        // Workers are other processes, which this clock does not count.
+        let cpu_seconds = (self.plan.workers == 0).then(cpu_seconds);
+        Moment { seconds: self.stopwatch.elapsed().as_secs_f64(), cpu_seconds }
     }
 
     /// Time of all sessions.
