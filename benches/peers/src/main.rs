@@ -1,7 +1,7 @@
 //! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule: docs/peers.md.
 //!
 //! ```sh
-//! cargo run --release                                   # five seeds a bug and tool, and the table
+//! cargo run --release                                   # 21 seeds a bug and tool, and the table
 //! cargo build --release --bins && cargo run --release -- --service   # the same for a service on tokio, which misrule has
 //!                                                       # if it was built with `--features misrule-adapters/tokio`
 //! cargo run --release -- --quick                        # an easy bug once with each tool
@@ -68,8 +68,8 @@ fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
-        [] => measure::table(&measure::library(), 5),
-        ["--service"] => measure::table(&measure::service(), 5),
+        [] => measure::table(&measure::library(), 21),
+        ["--service"] => measure::table(&measure::service(), 21),
         ["--quick"] => return measure::quick(),
         [tool, bug, seed] => {
             let peer = PEERS.iter().find(|(name, _)| *name == tool);

@@ -155,14 +155,16 @@ fn runs(contest: &Contest, tool: &Tool, bug: &str, seeds: usize) -> Vec<Run> {
     runs
 }
 
-/// The median in seconds.
-fn median(runs: &[Run], seeds: usize) -> String {
-    let mut seconds: Vec<f64> =
-        runs.iter().map(|run| if run.found { run.seconds } else { f64::MAX }).collect();
-    seconds.sort_by(f64::total_cmp);
-    match seconds.get(seeds / 2) {
-        Some(seconds) if *seconds < f64::MAX => format!("{seconds:.*}", if *seconds < 0.1 { 4 } else { 2 }),
-        _ => "not found".to_owned(),
+/// The median seconds and steps until the bug is found.
+fn medians(runs: &[Run], seeds: usize) -> String {
+    let median = |of: fn(&Run) -> f64| {
+        let mut values: Vec<f64> = runs.iter().filter(|run| run.found).map(of).collect();
+        values.sort_by(f64::total_cmp);
+        values.get(seeds / 2).copied()
+    };
+    match median(|run| run.seconds).zip(median(|run| run.steps)) {
+        Some((seconds, steps)) => format!("{seconds:.*} ({steps})", if seconds < 0.1 { 4 } else { 2 }),
+        None => "not found".to_owned(),
     }
 }
 
@@ -185,7 +187,7 @@ pub fn table(contest: &Contest, seeds: usize) {
             .flatten()
             .filter(|run| run.steps > 0.0)
             .fold((0.0, 0.0), |sum, run| (sum.0 + run.seconds, sum.1 + run.steps));
-        let medians: Vec<String> = cells.iter().map(|runs| median(runs, seeds)).collect();
+        let medians: Vec<String> = cells.iter().map(|runs| medians(runs, seeds)).collect();
         println!("| {} | {} | {:.0} | {} |", tool.name, medians.join(" | "), steps / seconds, tool.lines);
     }
 }
