@@ -171,6 +171,7 @@ fn medians(runs: &[Run], seeds: usize) -> String {
 /// Runs every tool on every bug with so many seeds, and prints one row a tool.
 pub fn table(contest: &Contest, seeds: usize) {
     let bugs = contest.bugs;
+    println!("Medians until the bug is found: processor seconds (steps)\n");
     println!("| tool | {} | steps a second | lines |", bugs.join(" | "));
     println!("|{}", " --- |".repeat(bugs.len() + 3));
     for tool in &contest.tools {

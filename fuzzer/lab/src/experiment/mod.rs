@@ -168,7 +168,7 @@ impl<'a> Cell<'a> {
         for name in &bug.until {
             words.extend(["--until".to_owned(), name.clone()]);
         }
-        // One thread whose processor time can be told.
+        // One process, so that it can measure its processor time.
         words.extend(["--workers", "0", "--no-minimize", "--stop-after", "1"].map(str::to_owned));
         words
     }
