@@ -56,6 +56,9 @@ const BUGS: [&str; 6] = [
     "acknowledges-own-length",
 ];
 
+/// Selects the correct code where a command wants a bug.
+const NO_BUG: &str = "none";
+
 /// A tool other than misrule: its name, and how it looks for a bug. It ends the process.
 const PEERS: [(&str, fn(Bug, u64)); 4] = [
     ("stateright", stateright::run),
@@ -71,11 +74,11 @@ fn main() -> ExitCode {
         [] => measure::table(&measure::library(), 21),
         ["--service"] => measure::table(&measure::service(), 21),
         ["--quick"] => return measure::quick(),
-        [tool, bug, seed] => {
-            let peer = PEERS.iter().find(|(name, _)| *name == tool);
+        [tool, name, seed] => {
+            let peer = PEERS.iter().find(|(peer, _)| *peer == tool);
             let (Some((_, run)), Ok(seed)) = (peer, seed.parse()) else { return usage() };
-            let bug = Bug::named(bug);
-            if bug == Bug::None {
+            let bug = Bug::named(name);
+            if bug == Bug::None && name != NO_BUG {
                 return usage();
             }
             run(bug, seed);

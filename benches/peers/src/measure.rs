@@ -1,7 +1,7 @@
 //! Runs every tool as a process of its own, and prints how long each took.
 
-use crate::BUGS;
 use crate::meter::cap;
+use crate::{BUGS, NO_BUG};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::thread;
@@ -102,21 +102,10 @@ fn misrule(tool: &str, target: &str, bug: &str, seed: u64) -> Command {
     let out = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("target/runs/{tool}-{bug}-{seed}"));
     // misrule wants a new folder.
     let _ = std::fs::remove_dir_all(&out);
-    let mut command = Command::new("sh");
-    // misrule has no limit of processor time, so the shell sets it.
-    let limited = format!("ulimit -t {}; exec \"$0\" \"$@\"", cap().ceil() as u64 + 1);
-    command.args(["-c", &limited]).arg(program());
-    command.args([
-        "fuzz",
-        target,
-        "--json",
-        "--quiet",
-        "--workers",
-        "0",
-        "--no-minimize",
-        "--seed",
-        &seed.to_string(),
-    ]);
+    let mut command = Command::new(program());
+    command.args(["fuzz", target, "--json", "--quiet", "--workers", "0", "--no-minimize"]);
+    // This limits wall time, so on a busy machine misrule gets less processor time than the other tools.
+    command.args(["--time", &format!("{}s", cap().ceil()), "--seed", &seed.to_string()]);
     command.args(["--set", &format!("bug={bug}"), "--out"]).arg(out);
     command
 }
@@ -135,7 +124,8 @@ fn run(contest: &Contest, tool: &Tool, bug: &str, seed: u64) -> Run {
     assert!(output.status.code() != Some(64), "{} does not have this target", tool.name);
     let text = String::from_utf8_lossy(&output.stdout);
     let number = |key: &str| {
-        let (_, rest) = text.split_once(&format!("\"{key}\": "))?;
+        // misrule's parts count their own `steps`; the total comes last.
+        let (_, rest) = text.rsplit_once(&format!("\"{key}\": "))?;
         rest.split([',', '\n', '}']).next()?.parse::<f64>().ok()
     };
     let found = number("cpu_seconds_found").filter(|seconds| *seconds <= cap());
@@ -183,13 +173,12 @@ pub fn table(contest: &Contest, seeds: usize) {
             let right = half(right);
             [left.join().expect("runs do not panic"), right].concat()
         });
-        let (seconds, steps) = cells
-            .iter()
-            .flatten()
-            .filter(|run| run.steps > 0.0)
-            .fold((0.0, 0.0), |sum, run| (sum.0 + run.seconds, sum.1 + run.steps));
+        // Runs that end within milliseconds would measure startup, so the rate comes from a run without a bug.
+        let sound = run(contest, tool, NO_BUG, 1);
+        assert!(!sound.found, "{} reports a failure without a bug", tool.name);
         let medians: Vec<String> = cells.iter().map(|runs| medians(runs, seeds)).collect();
-        println!("| {} | {} | {:.0} | {} |", tool.name, medians.join(" | "), steps / seconds, tool.lines);
+        let rate = sound.steps / sound.seconds;
+        println!("| {} | {} | {rate:.0} | {} |", tool.name, medians.join(" | "), tool.lines);
     }
 }
 
