@@ -53,6 +53,15 @@ fn every_campaign_leaves_a_row() {
 }
 
 #[test]
+fn until_may_name_a_checker() {
+    let folder = Folder::new("until");
+    write(&folder, "tiny.toml", &TINY.replace("tier = ", "until = \"model\"\ntier = "));
+    folder.run("experiment tiny.toml --out r --tier seconds");
+    let rows = lines(&folder, "r/results.jsonl");
+    assert_eq!(rows.iter().map(|row| &row["end"]).collect::<Vec<_>>(), ["found"; 6], "{rows:?}");
+}
+
+#[test]
 fn what_has_a_row_is_not_run_again() {
     let folder = Folder::new("resume");
     write(&folder, "tiny.toml", TINY);

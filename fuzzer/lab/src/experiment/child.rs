@@ -160,7 +160,8 @@ fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
     let number = |value: &Value| value.as_u64().unwrap_or_default();
     let is_bug = |failure: &&Value| {
         let named = |field: &str| bug.until.iter().any(|name| failure[field] == name.as_str());
-        bug.until.is_empty() || named("property") || named("fingerprint")
+        // The same fields as for `fuzz --until`, which ends the campaign.
+        bug.until.is_empty() || ["checker", "property", "fingerprint"].into_iter().any(named)
     };
     let failures = said["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
     let within = |failure: &&Value| match bug.budget {

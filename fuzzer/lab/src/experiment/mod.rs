@@ -52,7 +52,7 @@ pub(crate) struct Bug {
     pub(crate) program: Option<String>,
     pub(crate) contract: Option<String>,
     pub(crate) set: BTreeMap<String, String>,
-    /// Properties or fingerprints that show the bug; any failure does where there are none.
+    /// Properties, checkers or fingerprints that show the bug. If empty, any failure does.
     pub(crate) until: Vec<String>,
     pub(crate) budget: Budget,
     /// How long strong random needs: a word of the ladder.
