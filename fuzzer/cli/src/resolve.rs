@@ -139,12 +139,17 @@ pub(crate) fn properties(target: &Target) -> Vec<&'static str> {
 
 /// Checks that each name is one that a failure can have, or the 16 hex digits of a fingerprint.
 pub(crate) fn until(target: &Target, names: &[String]) -> Result<(), Error> {
-    let is_fingerprint = |name: &str| name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    let is_fingerprint = |name: &str| name.len() == 16 && name.bytes().all(is_digit);
     let known = properties(target);
-    match names.iter().find(|name| !is_fingerprint(name) && !known.contains(&name.as_str())) {
-        Some(name) => Err(Error::unknown("property", name, known.into_iter().chain(["FINGERPRINT"]))),
-        None => Ok(()),
-    }
+    let Some(name) = names.iter().find(|name| !is_fingerprint(name) && !known.contains(&name.as_str()))
+    else {
+        return Ok(());
+    };
+    let unknown = Error::unknown("property", name, known);
+    Err(Error::Usage(format!(
+        "{unknown}. For any other failure, such as one of the model, give all 16 lowercase digits of its fingerprint"
+    )))
 }
 
 /// The lenses that the target can have with these settings.
