@@ -38,6 +38,7 @@ impl Call {
 
 /// The answer to a call.
 #[derive(Clone, Copy, Debug)]
+#[expect(dead_code, reason = "the checks read logs, not answers")]
 pub enum Answer {
     Number(u32),
     Failed,

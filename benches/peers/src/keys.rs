@@ -66,7 +66,7 @@ impl Node {
         let peers = s.peers.map(|peer| (peer.next, peer.matched, peer.confirmed));
         let held: Vec<_> = s.held.iter().map(|(to, message)| (*to, Said(*message))).collect();
         let log = (self.log.len(), self.log.last().map(|slot| slot.hash));
-        (flags, numbers, peers, held, log, self.cx.disk.clone(), self.acknowledged, self.asked)
+        (flags, numbers, peers, held, log, self.cx.disk.clone(), self.committed.last().copied(), self.asked)
     }
 }
 
@@ -87,6 +87,6 @@ impl Clone for Node {
         let mut server = Server::default();
         server.copy(&self.server);
         let (cx, log) = (self.cx.clone(), self.log.clone());
-        Self { server, cx, log, acknowledged: self.acknowledged, asked: self.asked }
+        Self { server, cx, log, committed: self.committed.clone(), asked: self.asked }
     }
 }

@@ -113,7 +113,7 @@ fn misrule(tool: &str, target: &str, bug: &str, seed: u64) -> Command {
 fn small_raft(tool: &str, bug: &str, seed: u64) -> Command {
     let mut command = misrule(tool, "small-raft", bug, seed);
     if tool != "misrule" {
-        command.args(["--recovery", "never", "--set", WITHOUT]);
+        command.args(["--recovery", "never", "--set", "reads=off", "--set", WITHOUT]);
     }
     command
 }
@@ -130,7 +130,10 @@ fn run(contest: &Contest, tool: &Tool, bug: &str, seed: u64) -> Run {
     };
     let found = number("cpu_seconds_found").filter(|seconds| *seconds <= cap());
     let steps = [contest.steps, "steps_found", "steps"].into_iter().find_map(number).unwrap_or(0.0);
-    Run { found: found.is_some(), seconds: found.or_else(|| number("cpu_seconds")).unwrap_or(cap()), steps }
+    // A harness that crashes must not count as one that missed the bug.
+    let seconds = number("cpu_seconds_found").or_else(|| number("cpu_seconds"));
+    let seconds = seconds.unwrap_or_else(|| panic!("{command:?} gave no result: {}", output.status));
+    Run { found: found.is_some(), seconds, steps }
 }
 
 /// Runs with all seeds, but no more once most have not found the bug.

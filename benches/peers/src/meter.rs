@@ -4,6 +4,11 @@ use nix::sys::resource::{UsageWho, getrusage};
 use std::process::exit;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+#[cfg(not(tokio_unstable))]
+compile_error!(
+    "build inside benches/peers and without RUSTFLAGS: turmoil needs the flag in .cargo/config.toml"
+);
+
 /// Processor seconds that a run may use: 20, or what `PEERS_SECONDS` says.
 pub fn cap() -> f64 {
     std::env::var("PEERS_SECONDS").ok().and_then(|seconds| seconds.parse().ok()).unwrap_or(20.0)

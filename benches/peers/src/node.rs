@@ -1,6 +1,6 @@
-//! A server of small-raft with its disk, and the property that every tool checks.
+//! A server of small-raft with its disk, and the properties that every tool checks.
 
-use crate::host::{Answer, Call, Context, Disk, Input, NodeId};
+use crate::host::{Call, Context, Disk, Input, NodeId};
 use crate::log::Slot;
 use crate::message::Message;
 use crate::server::{Role, Server};
@@ -8,11 +8,11 @@ use crate::{Bug, meter};
 
 pub const NODES: NodeId = 3;
 
-/// The last write that a server acknowledged to a client.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Acknowledged {
+/// An entry that a server has committed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Committed {
+    /// The server's term at that time.
     term: u32,
-    index: usize,
     hash: u64,
 }
 
@@ -24,7 +24,7 @@ pub struct Node {
     /// Its log, with a hash of all entries up to each.
     pub log: Vec<Slot>,
     /// For the check only; a crash does not change it.
-    pub acknowledged: Acknowledged,
+    pub committed: Vec<Committed>,
     /// How many writes it was asked for.
     pub asked: u32,
 }
@@ -35,7 +35,7 @@ impl Node {
         server.start(NODES, bug, &mut cx).expect("the disk can be read");
         let mut log = Vec::new();
         server.log.mirror(&mut log);
-        Self { server, cx, log, acknowledged: Acknowledged::default(), asked: 0 }
+        Self { server, cx, log, committed: Vec::new(), asked: 0 }
     }
 
     /// Takes an input; returns what is to be sent.
@@ -48,12 +48,10 @@ impl Node {
         }
         self.server.handle(&input, &mut self.cx).expect("the disk works");
         self.server.log.mirror(&mut self.log);
-        for (_, answer) in self.cx.answers.drain(..) {
-            if let Answer::Number(index) = answer {
-                let (term, index) = (self.server.term, index as usize);
-                self.acknowledged = Acknowledged { term, index, hash: self.log[index - 1].hash };
-            }
+        for at in self.committed.len()..self.commit() {
+            self.committed.push(Committed { term: self.server.term, hash: self.log[at].hash });
         }
+        self.cx.answers.clear();
         std::mem::take(&mut self.cx.sent)
     }
 
@@ -68,8 +66,12 @@ impl Node {
     pub fn restart(&mut self) {
         let mut disk = std::mem::take(&mut self.cx.disk);
         disk.crash();
-        let (acknowledged, asked) = (self.acknowledged, self.asked);
-        *self = Self { acknowledged, asked, ..Self::boot(self.cx.me, self.server.bug, disk) };
+        let (committed, asked) = (std::mem::take(&mut self.committed), self.asked);
+        *self = Self { committed, asked, ..Self::boot(self.cx.me, self.server.bug, disk) };
+    }
+
+    fn commit(&self) -> usize {
+        self.log.len().min(self.server.commit as usize)
     }
 
     /// Whether something waits for a sync.
@@ -78,22 +80,21 @@ impl Node {
     }
 }
 
-/// Committed logs agree, and acknowledged writes survive: each leader of a later term has them.
+/// misrule's `committed-logs-agree` and `leader-has-committed`: no server commits another entry at the same index, and leaders of
+/// later terms have every committed entry.
 pub fn check<'a>(nodes: impl Iterator<Item = &'a Node> + Clone) -> Result<(), String> {
     for a in nodes.clone() {
         for b in nodes.clone() {
-            let both = a.server.commit.min(b.server.commit) as usize;
-            if both > 0 && a.log[both - 1].hash != b.log[both - 1].hash {
-                return Err(format!("n{} and n{} committed different logs", a.cx.me + 1, b.cx.me + 1));
+            let lacks = |at: usize| a.log.get(at).is_none_or(|slot| slot.hash != b.committed[at].hash);
+            let (me, other) = (a.cx.me + 1, b.cx.me + 1);
+            if a.commit().min(b.committed.len()).checked_sub(1).is_some_and(lacks) {
+                return Err(format!("n{me} and n{other} committed different logs"));
             }
-            let Acknowledged { term, index, hash } = b.acknowledged;
-            let leads = a.server.role == Role::Leader && a.server.term > term;
-            if leads && index > 0 && a.log.get(index - 1).is_none_or(|slot| slot.hash != hash) {
-                return Err(format!(
-                    "leader n{} lacks entry {index}, which n{} acknowledged",
-                    a.cx.me + 1,
-                    b.cx.me + 1
-                ));
+            if a.server.role == Role::Leader
+                && let Some(at) = b.committed.iter().rposition(|entry| entry.term < a.server.term)
+                && lacks(at)
+            {
+                return Err(format!("leader n{me} lacks entry {}, which n{other} committed", at + 1));
             }
         }
     }

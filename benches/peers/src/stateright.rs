@@ -3,7 +3,7 @@
 use crate::host::{Disk, Input, NodeId};
 use crate::keys::Said;
 use crate::message::Message;
-use crate::node::{Acknowledged, NODES, Node, check};
+use crate::node::{Committed, NODES, Node, check};
 use crate::server::Role;
 use crate::{Bug, meter};
 use rand::rngs::SmallRng;
@@ -41,7 +41,7 @@ impl Raft {
         ] {
             if set { out.set_timer(timer, model_timeout()) } else { out.cancel_timer(timer) }
         }
-        out.save((node.cx.disk.clone(), node.acknowledged, node.asked));
+        out.save((node.cx.disk.clone(), node.committed.clone(), node.asked));
     }
 }
 
@@ -49,13 +49,13 @@ impl Actor for Raft {
     type Msg = Said;
     type Timer = Timer;
     type State = Node;
-    type Storage = (Disk, Acknowledged, u32);
+    type Storage = (Disk, Vec<Committed>, u32);
     type Random = ();
 
     fn on_start(&self, id: Id, storage: &Option<Self::Storage>, out: &mut Out<Self>) -> Node {
-        let (mut disk, acknowledged, asked) = storage.clone().unwrap_or_default();
+        let (mut disk, committed, asked) = storage.clone().unwrap_or_default();
         disk.crash();
-        let node = Node { acknowledged, asked, ..Node::boot(usize::from(id) as NodeId, self.0, disk) };
+        let node = Node { committed, asked, ..Node::boot(usize::from(id) as NodeId, self.0, disk) };
         Self::act(&node, Vec::new(), out);
         node
     }
