@@ -137,7 +137,7 @@ pub(crate) fn properties(target: &Target) -> Vec<&'static str> {
     all
 }
 
-/// Checks that each name is one that a failure can have, or the 16 hex digits of a fingerprint.
+/// Checks that each name is among [`properties`], or is the 16 hex digits of a fingerprint.
 pub(crate) fn until(target: &Target, names: &[String]) -> Result<(), Error> {
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
     let is_fingerprint = |name: &str| name.len() == 16 && name.bytes().all(is_digit);
@@ -148,7 +148,7 @@ pub(crate) fn until(target: &Target, names: &[String]) -> Result<(), Error> {
     };
     let unknown = Error::unknown("property", name, known);
     Err(Error::Usage(format!(
-        "{unknown}. For any other failure, such as one of the model, give all 16 lowercase digits of its fingerprint"
+        "{unknown}. Use `model` for any step that the model refuses, or give all 16 lowercase digits of a fingerprint"
     )))
 }
 

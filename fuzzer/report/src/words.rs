@@ -23,6 +23,7 @@ pub fn event(step: &Step) -> String {
         "retry" => format!("{} asks again", rest.replace("client=", "c")),
         "abandon" => format!("{} gives up", first.replace("client=", "c")),
         "crash" => match rest.split_once("at=") {
+            Some((_, "1")) => "will crash after 1 disk operation".to_owned(),
             Some((_, at)) => format!("will crash after {at} disk operations"),
             None => with("crashes", &rest),
         },

@@ -82,7 +82,7 @@ pub(super) struct Arguments {
     /// Stop after N new failures (0: keep going)
     #[arg(long, value_name = "N", default_value_t = 1)]
     stop_after: usize,
-    /// Stop only for this property, checker or fingerprint; can be repeated
+    /// Stop only for this property (see `list TARGET`) or fingerprint; can be repeated
     #[arg(long, value_name = "NAME")]
     until: Vec<String>,
     /// Keep failures as found
