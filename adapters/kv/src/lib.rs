@@ -94,8 +94,9 @@ const TIMER_ROUNDS: [u32; 2] = [5, 3];
 pub fn open(setup: &Setup) -> Result<(Kv, Replication<Kv>), SetupError> {
     let (kv, settings, disk) = (Kv::new(setup)?, &setup.settings, setup.contract.disk);
     let policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
-    // Entries that are still on their way reach the disks after clients have stopped.
-    let disk_bytes_max = policy.disk_bytes_max.max(100 * settings.integer("value"));
+    // Entries that are still on their way reach the disks after clients have stopped. Each fills at least one block.
+    let entry_bytes = settings.integer("value").max(disk.tear.unit.into());
+    let disk_bytes_max = policy.disk_bytes_max.max(100 * entry_bytes);
     let policy = Recovery { timers: TIMER_ROUNDS.to_vec(), disk_bytes_max, ..policy };
     let mut checker = Replication::new(setup)?.recovers(policy);
     if !disk.lies && disk.media.outcomes().next().is_none() {
