@@ -106,6 +106,7 @@ fn a_file_that_is_no_extension_is_refused() {
             "bug `canary-fails`: `budget` was {\"milliseconds\":20000} and is {\"milliseconds\":21000}",
         ),
         ("\n[[arm]]\nguidance = \"frontier\"\n", "", "arm `frontier` is gone"),
+        ("\"frontier\"", "\"frontier\"\nprogram = \"other\"", "`program` was null and is \"other\""),
     ] {
         write(&folder, "tiny.toml", &TINY.replace(from, to));
         let output = folder.run(line);
@@ -184,7 +185,7 @@ fn a_report_says_what_was_found_out_and_what_is_missing() {
     let out = text(&output.stdout);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     for expected in [
-        "missing             canary-fails: `frontier` against `random`: 0 and 0 of 3 campaigns have been run.",
+        "missing             canary-fails: `frontier` against `random`: 0 and 0 of 3 campaigns have a result; 0 were lost.",
         "not enough to tell  commit-on-first-yes: `frontier` against `random`: 3 and 3 campaigns are too few for a test (",
         "comparisons=2 sooner=0 later=0 unknown=1 missing=1 campaigns=6 page=r/report.html",
     ] {

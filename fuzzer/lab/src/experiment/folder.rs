@@ -169,9 +169,9 @@ fn value(of: &impl Serialize) -> Value {
     serde_json::to_value(of).unwrap_or_default()
 }
 
-/// The first field in which two objects differ.
+/// The first field in which two objects differ. A missing field counts as null.
 fn difference(before: &Value, now: &Value) -> Option<String> {
-    let (Some(before), Some(now)) = (before.as_object(), now.as_object()) else { return None };
-    let (name, old) = before.iter().find(|(name, old)| now.get(*name) != Some(old))?;
-    Some(format!("`{name}` was {old} and is {}", now.get(name).unwrap_or(&Value::Null)))
+    let mut names = before.as_object()?.keys().chain(now.as_object()?.keys());
+    let name = names.find(|name| before[name] != now[name])?;
+    Some(format!("`{name}` was {} and is {}", before[name], now[name]))
 }

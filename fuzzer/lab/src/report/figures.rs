@@ -84,8 +84,9 @@ impl CellFigures<'_> {
         restricted_mean(&self.times, self.cell.bug.budget.horizon())
     }
 
-    /// The median of another figure of the same campaigns; censored where they are.
+    /// The median of another figure of the same campaigns; censored where they are. `None` if fewer than half found the bug.
     pub(crate) fn median_of(&self, figure: impl Fn(&Row) -> Option<f64>) -> Option<f64> {
+        self.median()?;
         let times: Vec<Time> = self.rows.iter().filter_map(|row| time(row, figure(row)?)).collect();
         median(&times)
     }

@@ -28,10 +28,11 @@ impl Comparison<'_> {
         let (arm, against) = (&first.cell.arm.name, &second.cell.arm.name);
         let text = match kind {
             VerdictKind::Missing => format!(
-                "`{arm}` against `{against}`: {} and {} of {} campaigns have been run.",
+                "`{arm}` against `{against}`: {} and {} of {} campaigns have a result; {} were lost.",
                 first.times.len(),
                 second.times.len(),
-                first.planned
+                first.planned,
+                first.count(End::Lost) + second.count(End::Lost)
             ),
             VerdictKind::Sooner | VerdictKind::Later => format!(
                 "`{arm}` finds it {} than `{against}`: {}{}; {}.",
@@ -81,16 +82,16 @@ impl Comparison<'_> {
         format!("median {} {unit} against {} {unit}", median(self.first), median(self.second))
     }
 
-    /// `, 5.1 times sooner`: the ratio of the medians.
+    /// ` (5.1 times shorter)`: the ratio of the medians. The tables use "times sooner" for the ratio of the means.
     fn times(&self) -> String {
         let horizon = self.first.cell.bug.budget.horizon();
         let (one, other) = (self.first.median(), self.second.median());
         let at_least = if one.is_none() || other.is_none() { "at least " } else { "" };
         let (one, other) = (one.unwrap_or(horizon), other.unwrap_or(horizon));
         if one < other {
-            format!(", {at_least}{} times sooner", short(other / one))
+            format!(" ({at_least}{} times shorter)", short(other / one))
         } else if one > other {
-            format!(", {at_least}{} times later", short(one / other))
+            format!(" ({at_least}{} times longer)", short(one / other))
         } else {
             String::new()
         }
@@ -171,10 +172,10 @@ mod tests {
     fn a_clear_difference_is_told() {
         let (kind, text) = verdict(&around(8.0), &around(1.0));
         assert_eq!(kind, VerdictKind::Sooner);
-        assert!(text.starts_with("`frontier` finds it sooner than `random`: median 0.950 s against 7.60 s, 8.00 times sooner; A12 1.00 ["), "{text}");
+        assert!(text.starts_with("`frontier` finds it sooner than `random`: median 0.950 s against 7.60 s (8.00 times shorter); A12 1.00 ["), "{text}");
         let (kind, text) = verdict(&around(1.0), &[None; 20]);
         assert_eq!(kind, VerdictKind::Later);
-        assert!(text.contains("median over 20.0 s against 0.950 s, at least 21.1 times later"), "{text}");
+        assert!(text.contains("median over 20.0 s against 0.950 s (at least 21.1 times longer)"), "{text}");
     }
 
     #[test]
@@ -194,7 +195,16 @@ mod tests {
         assert!(text.contains("none of 20 and 20 campaigns found it within 20 s; a larger budget"), "{text}");
         let (kind, text) = verdict(&around(1.0), &[]);
         assert_eq!(kind, VerdictKind::Missing);
-        assert!(text.contains("0 and 20 of 20 campaigns have been run"), "{text}");
+        assert!(text.contains("0 and 20 of 20 campaigns have a result; 0 were lost"), "{text}");
+    }
+
+    #[test]
+    fn no_figure_has_a_median_if_most_campaigns_found_nothing() {
+        let experiment = File::read("x", FILE.to_owned()).unwrap().experiment;
+        let miss = |campaign| Row { seconds: 20.0, steps: 10, ..row("b", "random", campaign, End::Censored) };
+        let rows = [Row { seconds: 1.0, steps: 99, ..row("b", "random", 1, End::Found) }, miss(2), miss(3)];
+        let steps = |rows| cells(&experiment, rows)[0].median_of(|row| Some(f64::from(row.steps as u32)));
+        assert_eq!((steps(&rows[..1]), steps(&rows)), (Some(99.0), None));
     }
 
     #[test]
