@@ -9,7 +9,8 @@ fn main() {
     let ours = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
     let commit = if ours { git(&["rev-parse", "--short=12", "HEAD"]) } else { None };
     // The log of HEAD changes with every commit and checkout.
-    for file in ["HEAD", "logs/HEAD"] {
+    let is_release = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");
+    for file in ["HEAD", "logs/HEAD"].into_iter().filter(|_| is_release) {
         if let Some(path) = git(&["rev-parse", "--git-path", file]).filter(|path| Path::new(path).exists()) {
             println!("cargo:rerun-if-changed={path}");
         }

@@ -1,0 +1,114 @@
+//! Campaigns: silent without a bug under every honest disk, loud with each bug under the weakest disk that permits it.
+
+use crate::campaigns::{options, run, setup};
+use misrule_engine::check;
+use misrule_kv::{BUGS, kv};
+use misrule_search::{Options, RecoveryWhen};
+use misrule_world::{ChoiceKind, DiskOutcome, DiskPreset, FaultProfile};
+
+const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "durable@impl"];
+
+#[test]
+fn nothing_is_found_without_a_bug() {
+    let presets = DiskPreset::ALL.into_iter().filter(|(preset, _)| *preset != DiskPreset::LyingDisk);
+    for (preset, disk) in presets {
+        for (guidance, given) in
+            [("random", [].as_slice()), ("frontier", &[("nodes", "5"), ("snapshot-every", "2")])]
+        {
+            // Calls that were given up stay open for ever, and each may take effect at any later time: what long
+            // executions show of clients cannot always be decided.
+            let options = Options { steps_max: 3_000, ..options(guidance, 100_000) };
+            let outcome = run(&setup(given, disk, &LENSES), &options);
+            let found = outcome.failures.first().map(|failure| &failure.violation);
+            assert_eq!(found, None, "{disk} {guidance}");
+            let summary = &outcome.summary;
+            let met = |kind: ChoiceKind| summary.choices[kind as usize].applied;
+            assert!(met(ChoiceKind::Crash) > 100, "{disk} {guidance}");
+            let fails = preset.fields().allows(DiskOutcome::SyncFails);
+            assert_eq!(met(ChoiceKind::Disk) > 100, fails, "{disk} {guidance}");
+            let undecided = summary.tally.undecided[0].1;
+            assert!(undecided * 20 < summary.executions, "{disk} {guidance}: {undecided}");
+            let calls = &summary.calls;
+            assert!(calls.answered > 200 && calls.retried > 50 && calls.abandoned > 10, "{calls:?}");
+        }
+    }
+}
+
+/// Errors that a disk reports are survived: the node stops, and starts again.
+#[test]
+fn reported_errors_are_survived() {
+    let media = "fsyncgate,media=write-error+no-space+short-write+read-error+short-read,media-budget=200";
+    let outcome = run(&setup(&[], media, &[]), &options("random", 200_000));
+    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+    assert!(outcome.summary.choices[ChoiceKind::Disk as usize].applied > 500);
+}
+
+/// A disk that lies loses what it had promised to keep, and no implementation can help that.
+#[test]
+fn a_disk_that_lies_is_found_out() {
+    let outcome = run(&setup(&[], "lying-disk", &[]), &options("random", 500_000));
+    assert_eq!(outcome.failures.len(), 1);
+}
+
+/// Recoveries make progress, whatever happened before.
+#[test]
+fn every_recovery_makes_progress() {
+    for disk in ["posix-min", "fsyncgate", "posix-min,clock=within-10%,delay=5"] {
+        let options = Options { recovery: RecoveryWhen::Always, ..options("random", 50_000) };
+        let outcome = run(&setup(&[], disk, &[]), &options);
+        assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None, "{disk}");
+        let recovery = &outcome.summary.recovery;
+        assert!(recovery.progressed > 50 && recovery.stalled == 0, "{disk}: {recovery:?}");
+    }
+}
+
+#[test]
+fn large_values_do_not_count_as_a_disk_that_keeps_growing() {
+    let options = Options { recovery: RecoveryWhen::Always, ..options("rounds", 100_000) };
+    let outcome = run(&setup(&[("value", "8192"), ("snapshot-every", "1000")], "tcp", &[]), &options);
+    assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
+}
+
+/// For each bug the weakest disk that permits it, in how many steps it is found at most, and what may be wrong first.
+const FOUND: [(&str, &str, u64, &[&str]); 11] = [
+    ("ack-before-sync", "explicit-sync", 500_000, &["promises-are-durable"]),
+    ("no-dir-sync", "explicit-sync", 500_000, &["restart-forgets-nothing", "disk-readable"]),
+    ("rename-before-data", "explicit-sync", 500_000, &["disk-readable"]),
+    ("vote-not-durable", "explicit-sync", 500_000, &["promises-are-durable"]),
+    ("torn-tail", "torn-prefix", 500_000, &["logs-match", "disk-readable"]),
+    ("prefix-order", "reorder-writes", 20_000_000, &["disk-readable"]),
+    ("atomic-multi-block", "posix-min", 3_000_000, &["logs-match", "disk-readable"]),
+    ("sync-error-ignored", "fsync-keeps", 1_000_000, &["restart-forgets-nothing", "disk-readable"]),
+    ("no-reelection", "explicit-sync", 1_000_000, &["recovers-after-heal"]),
+    ("stale-read", "explicit-sync", 500_000, &["linearizable"]),
+    ("validated-before-commit", "explicit-sync", 500_000, &["ring-intact"]),
+];
+
+#[test]
+fn each_bug_is_found() {
+    for ((bug, disk, steps, properties), (_, known, _)) in FOUND.into_iter().zip(BUGS) {
+        assert_eq!(bug, known, "in the order of the bugs");
+        let mut given = vec![("bug", bug)];
+        match bug {
+            // More snapshots make a crash in the middle of one likelier.
+            "prefix-order" => given.push(("snapshot-every", "1")),
+            "validated-before-commit" => given.extend([("workload", "cycle"), ("keys", "5")]),
+            _ => {}
+        }
+        let outcome = run(&setup(&given, disk, &[]), &options("random", steps));
+        let found = outcome.failures.first().map(|failure| failure.violation.property.as_str());
+        let found = found.unwrap_or_else(|| panic!("{bug} is not found in {steps} steps"));
+        assert!(properties.contains(&found), "{bug}: {found}");
+    }
+}
+
+#[test]
+fn the_same_choices_give_the_same_trace() {
+    let target = kv();
+    for disk in ["posix-min", "no-powersafe-overwrite", "fsyncgate"] {
+        let setup = setup(&[], disk, &LENSES);
+        let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
+        let digest = check(one.as_mut(), other.as_mut(), 1, 20, 500, FaultProfile::Heavy);
+        assert!(digest.is_ok(), "{disk}: {digest:?}");
+    }
+}

@@ -1,0 +1,5 @@
+//! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
+
+mod allocation;
+mod model;
+mod target;

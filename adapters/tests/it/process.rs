@@ -1,0 +1,112 @@
+//! Programs in several languages, each a node with a planted bug: `misrule fuzz` finds it, and nothing in the program without
+//! it.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+#![expect(clippy::disallowed_methods, reason = "a test that waits for processes")]
+
+use crate::common::{Folder, json};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+fn program(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("process").join(name)
+}
+
+/// What a campaign shows whose nodes are started by `node`.
+fn fuzz(folder: &Folder, workload: &str, node: &str, executions: u32) -> Value {
+    // A message that one neighbor gets and the other one does not needs three nodes and a link that is cut.
+    let more = if workload == "broadcast" { "--faults cut=300,heal=100" } else { "--set nodes=2" };
+
+    let limits = format!("--seed 1 --executions {executions} --steps-max 60 --no-minimize");
+    let mut command = folder.command(&format!("fuzz {workload} {limits} {more} --json"));
+    json(&command.args(["--set", &format!("node={node}")]).output().unwrap())
+}
+
+/// A campaign that finds `property` with the bug, and one that finds nothing without it.
+fn finds(workload: &str, node: &str, property: &str) {
+    let folder = Folder::new(workload);
+    let told = fuzz(&folder, workload, &format!("{node} --bug"), 300);
+    assert_eq!(told["failures"][0]["property"], property, "{told:#}");
+    let told = fuzz(&folder, workload, node, 4);
+    assert_eq!((&told["verdict"], &told["failures"]), (&"pass".into(), &Value::from([""; 0])), "{told:#}");
+    assert!(told["calls"]["answered"].as_u64() > Some(5), "{told:#}");
+}
+
+#[test]
+fn rust_reads_from_a_cache() {
+    let binary = Path::new(env!("CARGO_BIN_EXE_misrule")).with_file_name("examples").join("lin-kv-node");
+    finds("lin-kv", binary.to_str().unwrap(), "linearizable");
+}
+
+#[test]
+fn c_believes_others_about_its_own_count() {
+    let folder = Folder::new("gcc");
+    let binary = folder.path().join("g-counter");
+    let built = Command::new("gcc").arg("-O1").arg(program("g-counter.c")).arg("-o").arg(&binary).status();
+    assert!(built.unwrap().success());
+    finds("g-counter", binary.to_str().unwrap(), "recovers-after-heal");
+}
+
+#[test]
+fn python_stops_repeating_too_early() {
+    finds("broadcast", &format!("python3 {}", program("broadcast.py").display()), "recovers-after-heal");
+}
+
+#[test]
+fn a_new_project_has_a_corpus_and_a_bug() {
+    let folder = Folder::new("new");
+    assert!(folder.run("new My-Nodes --kind process").status.success());
+    let run = |line: &str| folder.command(line).current_dir(folder.path().join("My-Nodes")).output().unwrap();
+    assert!(run("regress").status.success());
+    let told = json(&run("fuzz store --seed 2 --executions 300 --faults none --no-minimize --json"));
+    assert_eq!(told["failures"][0]["property"], "linearizable", "{told:#}");
+}
+
+/// How many processes have this word in their command line.
+fn count(word: &str) -> usize {
+    let all = std::fs::read_dir("/proc").unwrap().flatten();
+    let lines = all.filter_map(|entry| std::fs::read(entry.path().join("cmdline")).ok());
+    lines.filter(|line| String::from_utf8_lossy(line).contains(word)).count()
+}
+
+/// Waits until something holds. Returns false if it does not within a minute.
+fn until(holds: impl Fn() -> bool) -> bool {
+    let begun = Instant::now();
+    while !holds() {
+        if begun.elapsed() > Duration::from_mins(1) {
+            return false;
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    true
+}
+
+#[test]
+fn a_killed_campaign_leaves_no_process() {
+    let folder = Folder::new("killed");
+    let mark = format!("--mark-{}", std::process::id());
+    let mut command = folder.command("fuzz broadcast --workers 1 --stop-after 0 --quiet --set");
+    command.arg(format!("node=python3 {} {mark}", program("broadcast.py").display()));
+    let mut campaign = command.stdout(Stdio::null()).spawn().unwrap();
+    // The campaign itself, its three nodes, and those of the next execution.
+    let has_nodes = until(|| count(&mark) >= 5);
+    campaign.kill().unwrap();
+    campaign.wait().unwrap();
+    assert!(has_nodes, "the campaign has started its nodes");
+    assert!(until(|| count(&mark) == 0), "no process is left");
+}
+
+/// Languages that not every machine has.
+#[test]
+fn others_where_they_are_installed() {
+    for (language, workload, file, property) in [
+        ("perl", "unique-ids", "unique-ids.pl", "ids-are-unique"),
+        ("node", "txn-rw-register", "txn-rw-register.js", "transactions-are-serializable"),
+    ] {
+        if Command::new(language).arg("--version").output().is_ok_and(|output| output.status.success()) {
+            finds(workload, &format!("{language} {}", program(file).display()), property);
+        }
+    }
+}

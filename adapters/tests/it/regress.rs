@@ -1,0 +1,140 @@
+//! `regress` on worker processes, and the page about CI.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+/// A schedule in which the canary does this to its process: it needs 150 repeats of a count.
+fn misbehaving(misdeed: &str, expect: &str) -> String {
+    let mut text = format!(
+        "misrule schedule 1\ntarget canary-passes 0.1.0\nset misbehaves={misdeed}\ncontract reorder\nseed 1\n{expect}\n\n"
+    );
+    for count in 1..=150 {
+        writeln!(text, "timer 2 resend\ndeliver 2->1 Count {count}").unwrap();
+    }
+    text
+}
+
+#[test]
+fn a_schedule_that_kills_its_process_is_one_result() {
+    let folder = Folder::new("regress");
+    let corpus = folder.path().join("corpus");
+    std::fs::create_dir_all(&corpus).unwrap();
+    let put = |name: &str, text: &str| std::fs::write(corpus.join(format!("{name}.schedule")), text).unwrap();
+    let misdeeds = [
+        ("aborts", "process-survives"),
+        ("overflows-stack", "stack-bounded"),
+        ("hangs", "execution-ends"),
+        ("starts-thread", "no-panic"),
+    ];
+    for (misdeed, _) in misdeeds {
+        put(misdeed, &misbehaving(misdeed, "expect pass"));
+    }
+    for number in 0..40 {
+        put(&format!("good-{number}"), &misbehaving("no", "expect pass"));
+    }
+    let run = || folder.run("regress --workers 2 --hang-after 3s --json");
+    let output = run();
+    let object = json(&output);
+    assert_eq!((output.status.code(), &object["outcomes"]["passes-as-recorded"]), (Some(1), &40.into()));
+    let results = object["results"].as_array().unwrap();
+    let texts: BTreeMap<&str, &str> =
+        results.iter().map(|one| (one["file"].as_str().unwrap(), one["text"].as_str().unwrap())).collect();
+    for (misdeed, property) in misdeeds {
+        let text = texts[&*format!("corpus/{misdeed}.schedule")];
+        let (_, found) = text.split_once(": fails otherwise: ").unwrap_or_else(|| panic!("{text}"));
+        assert!(found.starts_with(property), "{text}");
+        let fingerprint = &found[property.len() + 2..][..16];
+        put(misdeed, &misbehaving(misdeed, &format!("expect fail {property} {fingerprint}")));
+    }
+    let output = run();
+    let outcomes = &json(&output)["outcomes"];
+    assert_eq!((output.status.code(), &outcomes["fails-as-recorded"]), (Some(0), &4.into()), "{outcomes}");
+}
+
+/// A schedule whose comment names a planted bug must fail with it, or it guards nothing.
+#[test]
+fn guards_fail_with_the_bugs_that_they_name() {
+    let folder = Folder::new("guards");
+    let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("corpus");
+    let mut guards = 0;
+    for target in
+        std::fs::read_dir(corpus).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir())
+    {
+        for file in std::fs::read_dir(target).unwrap() {
+            let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
+            let Some((_, bug)) = text.split_once("`bug=") else { continue };
+            let bug = bug.split('`').next().unwrap();
+            guards += 1;
+            let text = text.replace("\ncontract ", &format!("\nset bug={bug}\ncontract "));
+            std::fs::write(folder.path().join(format!("{guards}-{bug}.schedule")), text).unwrap();
+        }
+    }
+    assert!(guards >= 6, "only {guards} guards found");
+    let object = json(&folder.run("regress . --json"));
+    assert_eq!(object["outcomes"]["fails-otherwise"], guards, "{object:#}");
+}
+
+/// The scripts of a workflow's steps. Enough of YAML for the file on our page, whose schema is checked by hand.
+fn scripts(workflow: &str) -> Vec<String> {
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let lines: Vec<&str> = workflow.lines().collect();
+    let starts = lines.iter().enumerate().filter_map(|(at, line)| {
+        let (before, script) = line.split_once("run: ")?;
+        before.trim_start_matches([' ', '-']).is_empty().then_some((at, script))
+    });
+    let script = |(at, script): (usize, &str)| match script {
+        "|" => lines[at + 1..]
+            .iter()
+            .take_while(|line| indent(line) > indent(lines[at]))
+            .fold(String::new(), |script, line| script + line + "\n"),
+        line => line.to_owned(),
+    };
+    starts.map(script).collect()
+}
+
+/// Runs the workflow's steps for two nights, with hours made short and `cargo run` replaced by the program.
+#[test]
+fn the_workflow_on_the_page_about_ci_works() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let page = std::fs::read_to_string(root.join("docs/ci.md")).unwrap();
+    let (_, workflow) = page.split_once("```yaml .github/workflows/misrule.yml\n").unwrap();
+    let mut scripts = scripts(workflow.split_once("```").unwrap().0);
+    // Needs the network.
+    scripts.retain(|script| !script.starts_with("git clone "));
+    assert_eq!(scripts.len(), 5, "{scripts:?}");
+
+    let folder = Folder::new("workflow");
+    let corpus = folder.path().join("corpus/canary-passes");
+    std::fs::create_dir_all(&corpus).unwrap();
+    std::fs::copy(root.join("corpus/canary-passes/starts-again.schedule"), corpus.join("a.schedule"))
+        .unwrap();
+    let cargo = folder.path().join("cargo");
+    let program = env!("CARGO_BIN_EXE_misrule");
+    let shim = format!(
+        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\nexec {program} $(echo \"$@\" | sed 's/0s /0ms /; s/h /0ms /')\n"
+    );
+    std::fs::write(&cargo, shim).unwrap();
+    std::fs::set_permissions(&cargo, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let path = format!("{}:{}", folder.path().display(), std::env::var("PATH").unwrap());
+    let run = |script: &str| {
+        let mut shell = Command::new("bash");
+        shell.args(["-e", "-c", script]).current_dir(folder.path());
+        shell.env("PATH", &path).env("TARGET", "canary-passes").env("GITHUB_RUN_ID", "1");
+        let output = shell.output().unwrap();
+        assert!(output.status.success(), "{script}\n{output:?}");
+        text(&output.stdout)
+    };
+    run("git init -q && git -c user.name=x -c user.email=x commit -q --allow-empty -m x");
+    for script in &scripts {
+        run(script);
+    }
+    assert!(folder.path().join("junit.xml").exists());
+    let second = run(scripts.last().unwrap());
+    assert!(second.contains("stop_after  0.1 s"), "{second}");
+}

@@ -1,0 +1,7 @@
+//! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
+
+mod allocation;
+mod driver;
+mod projection;
+mod random;
+mod scripts;

@@ -1,0 +1,254 @@
+//! Clients in the engine: what is drawn, found and minimized, and that it allocates nothing.
+
+use crate::common::{found, setup};
+use allocation_counter::measure;
+use misrule_engine::Drawer;
+use misrule_history::specifications::Cell;
+use misrule_world::histories::Linearizable;
+use misrule_world::text::choice_line;
+use misrule_world::{
+    Answer, Argument, BootError, Checker, Choice, ChoiceKind, Context, Effect, FaultProfile, Fields, Input,
+    Keyed, KeyedValues, NO_CLIENT, Operation, Report, Rng, Run, Seen, Setting, System, Target, Vocabulary,
+    Watch, target,
+};
+use std::fmt::Display;
+
+const GET: u8 = 0;
+const PUT: u8 = 1;
+
+/// A store on one node, which does each call once; the other passes calls on to it. With the bug, a comparison that held is answered with true
+/// and then forgotten, unless nothing was there.
+struct Store {
+    vocabulary: Vocabulary,
+    forgets: bool,
+}
+
+struct Node {
+    held: [u16; 2],
+    /// For each client its last call and the answer.
+    last: [(u32, Answer); 64],
+}
+
+#[derive(Clone, Default)]
+struct Held([u16; 2]);
+
+impl Fields for Held {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        visit("first", &self.0[0]);
+        visit("second", &self.0[1]);
+    }
+}
+
+type Pass = (u8, u32, Option<misrule_world::Call>);
+
+impl System for Store {
+    type Node = Node;
+    type Message = Pass;
+    type View = Held;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, _cx: &mut Context<Pass>) -> Result<Node, BootError> {
+        Ok(Node { held: [0; 2], last: [(0, Answer::Nothing); 64] })
+    }
+
+    fn handle(&self, node: &mut Node, input: Input<Pass>, cx: &mut Context<Pass>) {
+        let (operation, argument, call) = match input {
+            Input::Request { operation, argument, call, .. } if cx.me() == 1 => {
+                return cx.send(0, (operation, argument, call));
+            }
+            Input::Request { operation, argument, call, .. } => (operation, argument, call),
+            Input::Message { message, .. } => message,
+            Input::Timer(_) | Input::Local(_) => return,
+        };
+        let Keyed { key, from, value } = Keyed::of(argument);
+        let Some(call) = call else { return };
+        let last = &mut node.last[usize::from(call.client())];
+        if call.number() <= last.0 {
+            if call.number() == last.0 {
+                cx.answer(call, last.1);
+            }
+            return;
+        }
+        let held = &mut node.held[usize::from(key)];
+        let answer = match operation {
+            GET if *held == 0 => Answer::Nothing,
+            GET => Answer::Number(u32::from(*held)),
+            PUT => {
+                *held = value;
+                Answer::Nothing
+            }
+            _ if *held != from => Answer::Bool(false),
+            _ => {
+                if !self.forgets || from == 0 {
+                    *held = value;
+                }
+                Answer::Bool(true)
+            }
+        };
+        *last = (call.number(), answer);
+        cx.answer(call, answer);
+    }
+
+    fn view(&self, node: &Node, out: &mut Held) {
+        out.0 = node.held;
+    }
+
+    fn kind(&self, _message: &Pass) -> u8 {
+        0
+    }
+}
+
+struct Watched(Linearizable<Cell>);
+
+impl Checker<Store> for Watched {
+    fn reset(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {
+        self.0.reset();
+    }
+
+    fn after(&mut self, seen: &Seen<'_, Store>, report: &mut Report) {
+        self.0.after(seen.clients, report);
+    }
+}
+
+fn store() -> Target {
+    target("store", |setup| {
+        let operation =
+            |name, values| Operation { name, argument: Argument::Keyed { keys: 2, values }, weight: 1 };
+        let vocabulary = Vocabulary {
+            nodes: 2,
+            kinds: vec!["Pass"],
+            operations: vec![
+                operation("get", KeyedValues::None),
+                operation("put", KeyedValues::Fresh),
+                operation("cas", KeyedValues::FromTo),
+            ],
+            clients: setup.settings.integer("clients") as u8,
+            ..Vocabulary::default()
+        };
+        let checker = Linearizable::new(&vocabulary, Cell::key_value());
+        Ok((Store { vocabulary, forgets: setup.settings.word("bug") == "forgets" }, Watched(checker)))
+    })
+    .setting(Setting::integer("clients", 0, 64, 4, "clients"))
+    .bugs(&[("forgets", "a comparison that held is forgotten")])
+    .contract("reorder")
+}
+
+fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
+    let target = store();
+    target.open(&setup(&target, settings, &[])).expect("a setup")
+}
+
+/// A walk of drawn choices, each of which applies.
+fn walk(run: &mut dyn Run, seed: u64, steps: usize) -> Vec<Choice> {
+    let (mut rng, mut report) = (Rng::new(seed), Report::default());
+    let mut drawer = Drawer::new(FaultProfile::None);
+    run.reset(1, Watch::default(), &mut report);
+    drawer.reset(run.enabled(), &mut rng);
+    let mut choices = Vec::with_capacity(steps);
+    while choices.len() < steps {
+        let choice = drawer.pick(run.enabled(), &mut rng).expect("something can happen");
+        run.step(choice, &mut report);
+        assert_eq!((report.effect, &report.violation), (Effect::Applied, &None), "{choice:?}");
+        choices.push(report.choice);
+    }
+    choices
+}
+
+#[test]
+fn what_clients_do_is_drawn_where_it_can_happen() {
+    let mut run = open(&[]);
+    let mut choices = walk(&mut *run, 1, 3_000);
+    // What is still open was neither answered nor given up.
+    let (calls, open) = (run.about().calls, u64::from(run.enabled().clients_waiting.count_ones()));
+    assert_eq!(calls.asked, calls.answered + calls.abandoned + open);
+    // Rates differ between walks.
+    choices.extend((2..=32).flat_map(|seed| walk(&mut *run, seed, 3_000)));
+    let count = |kind| choices.iter().filter(|choice| choice.kind() == kind).count();
+    for kind in [ChoiceKind::Request, ChoiceKind::Retry, ChoiceKind::Abandon, ChoiceKind::Deliver] {
+        assert!(count(kind) > 15, "{kind:?}: {}", count(kind));
+    }
+    let (mut clients, mut keys, mut held, mut compared) = ([0; 4], [0; 2], 0, 0);
+    let mut last_put = [0; 2];
+    for choice in choices {
+        let Choice::Request { operation, argument, client, .. } = choice else { continue };
+        let Keyed { key, from, value } = Keyed::of(argument);
+        clients[usize::from(client)] += 1;
+        keys[usize::from(key)] += 1;
+        if operation > PUT {
+            compared += 1;
+            held += u32::from(from == last_put[usize::from(key)]);
+        }
+        if operation >= PUT {
+            last_put[usize::from(key)] = value;
+        }
+    }
+    assert!(clients.iter().chain(&keys).all(|count| *count > 500), "{clients:?} {keys:?}");
+    assert!(held * 10 > compared * 7, "{held} of {compared} compare with what was last asked for");
+    let calls = run.about().calls;
+    assert!(calls.answered > 1_000 && calls.ignored > 10, "{calls:?}");
+}
+
+#[test]
+fn without_clients_requests_are_nobodys() {
+    let mut run = open(&[("clients", "0")]);
+    for choice in walk(&mut *run, 1, 2_000) {
+        match choice {
+            Choice::Request { client, .. } => assert_eq!(client, NO_CLIENT),
+            other => assert_eq!(other.kind(), ChoiceKind::Deliver),
+        }
+    }
+}
+
+#[test]
+fn what_is_found_is_minimized_to_one_client_one_key_and_small_values() {
+    let mut run = open(&[("bug", "forgets")]);
+    let vocabulary = run.about().vocabulary.clone();
+    for seed in 1..=3 {
+        let seeds = seed * 1_000..(seed + 1) * 1_000;
+        let failure = found(&mut *run, &[], FaultProfile::None, seeds, 300).expect("the bug is found");
+        assert_eq!(failure.violation.property, "linearizable");
+        let lines: Vec<String> = failure
+            .minimized
+            .iter()
+            .map(|choice| choice_line(&vocabulary, *choice))
+            // Node 2 only passes on.
+            .filter_map(|line| line.strip_prefix("request ").map(|line| line[2..].to_owned()))
+            .collect();
+        // Something is put there, in either way.
+        let first = ["put k0=1 client=1", "cas k0=0->1 client=1"];
+        assert!(first.contains(&lines[0].as_str()), "seed {seed}: {lines:?}");
+        assert_eq!((lines.len(), lines[1].as_str()), (3, "cas k0=1->2 client=1"), "seed {seed}");
+        // Then it is asked whether that is there.
+        let last = ["get k0 client=1", "cas k0=2->3 client=1"];
+        assert!(last.contains(&lines[2].as_str()), "seed {seed}: {lines:?}");
+        assert!(failure.minimal);
+    }
+}
+
+#[test]
+fn without_the_bug_nothing_is_found() {
+    let mut run = open(&[]);
+    assert_eq!(found(&mut *run, &[], FaultProfile::None, 0..500, 300), None);
+    let calls = run.about().calls;
+    assert!(calls.answered > 1_000, "{calls:?}");
+}
+
+#[test]
+fn clients_and_their_checker_allocate_nothing_once_buffers_have_grown() {
+    let mut run = open(&[]);
+    let choices = walk(&mut *run, 7, 5_000);
+    let mut report = Report::default();
+    let mut again = || {
+        run.reset(1, Watch::default(), &mut report);
+        for choice in &choices {
+            run.step(*choice, &mut report);
+        }
+        assert_eq!(report.violation, None);
+    };
+    again();
+    let info = measure(again);
+    assert_eq!(info.count_total, 0, "{info:?}");
+}

@@ -1,0 +1,10 @@
+//! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
+
+mod check;
+mod clients;
+mod common;
+mod disk;
+mod explain;
+mod jumps;
+mod network;
+mod recovery;

@@ -1,0 +1,10 @@
+//! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
+
+mod brute;
+mod common;
+mod format;
+mod large;
+mod online;
+mod online_cost;
+mod operations;
+mod published;

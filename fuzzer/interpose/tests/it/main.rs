@@ -1,0 +1,4 @@
+//! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
+
+mod fixed;
+mod random;

@@ -1,0 +1,16 @@
+//! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
+
+mod allocations;
+mod campaign;
+mod common;
+mod contract;
+mod exhaustive;
+mod minimizing;
+mod mutators;
+mod needs;
+mod network;
+mod random;
+mod recovery;
+mod rounds;
+mod snapshots;
+mod tasks;

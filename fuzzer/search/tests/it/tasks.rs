@@ -1,0 +1,126 @@
+//! Tasks: the result of a campaign depends neither on who runs them nor on when, and a campaign goes on from what is left
+//! of it.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{run, setup, two_phase_commit};
+use misrule_engine::Budget;
+use misrule_search::{Campaign, Checkpoint, Done, Options, Place, Tasks, Work};
+use misrule_world::{Rng, Setup, Target};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// What tells two campaigns apart.
+type Told = (u64, u64, Vec<(String, u64, usize)>);
+
+fn told(tasks: &Tasks<'_>) -> Told {
+    let outcome = tasks.outcome(false);
+    let failures = outcome.failures.iter();
+    let failures = failures.map(|one| (one.fingerprint.to_string(), one.count, one.minimized.len()));
+    (outcome.summary.corpus_digest, outcome.summary.executions, failures.collect())
+}
+
+/// As a worker does it: all that goes in and comes out is bytes.
+fn done(campaign: &Campaign<'_>, tasks: &mut Tasks<'_>, work: Work) -> Vec<u8> {
+    let job = postcard::to_allocvec(&tasks.job(work).unwrap()).unwrap();
+    let job: misrule_search::Job = postcard::from_bytes(&job).unwrap();
+    postcard::to_allocvec(&job.run(campaign, &mut ()).unwrap()).unwrap()
+}
+
+/// Runs a campaign with so many workers that finish in random order, and now and then loses all but what was stored.
+fn with_workers(campaign: &Campaign<'_>, workers: usize, seed: u64, kills: bool) -> Told {
+    let mut rng = Rng::new(seed);
+    let mut stored: BTreeMap<Work, Vec<u8>> = BTreeMap::new();
+    let mut checkpoint: Option<Vec<u8>> = None;
+    let mut tasks = Tasks::new(*campaign);
+    let mut running = Vec::new();
+    loop {
+        while running.len() < workers {
+            let Some(work) = tasks.next_work() else { break };
+            running.push(work);
+        }
+        if running.is_empty() {
+            return told(&tasks);
+        }
+        let work = running.swap_remove(rng.below(running.len() as u32) as usize);
+        let bytes = done(campaign, &mut tasks, work);
+        tasks.put(work, postcard::from_bytes(&bytes).unwrap(), Duration::ZERO);
+        stored.insert(work, bytes);
+        if rng.chance(1, 4) {
+            checkpoint = tasks.checkpoint().map(|one| postcard::to_allocvec(&one).unwrap());
+        }
+        if kills && rng.chance(1, 6) {
+            running.clear();
+            tasks = match &checkpoint {
+                Some(bytes) => Tasks::resume(*campaign, postcard::from_bytes::<Checkpoint>(bytes).unwrap()),
+                None => Tasks::new(*campaign),
+            };
+            // In the order of names, as a folder gives them.
+            for (work, bytes) in &stored {
+                if !tasks.has(*work) {
+                    tasks.put(*work, postcard::from_bytes::<Done>(bytes).unwrap(), Duration::ZERO);
+                }
+            }
+        }
+    }
+}
+
+fn options(executions: u64) -> Options {
+    Options {
+        shards: 4,
+        steps_max: 300,
+        minimize: Budget { stop_after_executions: 100, ..Budget::default() },
+        stop_after_executions: Some(executions),
+        stop_after_failures: 0,
+        ..Options::default()
+    }
+}
+
+fn failing(target: &Target) -> Setup {
+    setup(target, &[("bug", "stale-vote-counted")], &["pairs@model", "trace"])
+}
+
+#[test]
+fn workers_and_kills_do_not_change_the_result() {
+    let target = two_phase_commit();
+    let (setup, options) = (failing(&target), options(2_500));
+    let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
+    let alone = run(&target, &setup, &options);
+    assert!(!alone.failures.is_empty() && alone.summary.executions == 2_500, "{:?}", alone.summary);
+    let one = with_workers(&campaign, 1, 1, false);
+    assert_eq!((one.0, one.1), (alone.summary.corpus_digest, 2_500));
+    for seed in 0..4 {
+        assert_eq!(with_workers(&campaign, 1 + seed as usize % 4, seed, seed % 2 == 1), one, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_campaign_ends_with_the_first_failure_in_the_order_of_tasks() {
+    let target = two_phase_commit();
+    let (setup, options) = (failing(&target), Options { stop_after_failures: 1, ..options(100_000) });
+    let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
+    let one = with_workers(&campaign, 1, 1, false);
+    assert!(one.1 < 100_000 && one.2.len() == 1, "{one:?}");
+    for workers in 2..=4 {
+        assert_eq!(with_workers(&campaign, workers, 7, false), one);
+    }
+}
+
+#[test]
+fn no_worker_waits_for_the_slowest() {
+    let target = two_phase_commit();
+    let (setup, options) = (setup(&target, &[], &["pairs@model"]), options(100_000));
+    let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
+    let mut tasks = Tasks::new(campaign);
+    let first: Vec<Work> = std::iter::from_fn(|| tasks.next_work()).collect();
+    let place = |generation, shard| Work::Task(Place { generation, shard });
+    assert_eq!(first, (0..4).map(|shard| place(1, shard)).collect::<Vec<_>>());
+    // Shard 0 still runs; the others begin the next generation, and then wait.
+    for work in &first[1..] {
+        let bytes = done(&campaign, &mut tasks, *work);
+        tasks.put(*work, postcard::from_bytes(&bytes).unwrap(), Duration::ZERO);
+    }
+    let second: Vec<Work> = std::iter::from_fn(|| tasks.next_work()).collect();
+    assert_eq!(second, (1..4).map(|shard| place(2, shard)).collect::<Vec<_>>());
+    assert_eq!(tasks.next_place(), Place { generation: 1, shard: 0 });
+}
