@@ -1,6 +1,6 @@
 //! Objects and histories for tests, written without the crate's specifications.
 
-#![allow(clippy::cast_possible_wrap, dead_code, reason = "small numbers; not every test uses everything")]
+#![allow(clippy::cast_possible_wrap, clippy::unwrap_used, reason = "small numbers, and a test may panic")]
 
 use misrule_history::specifications::Named;
 use misrule_history::{History, Operation, Outcome, Value};
