@@ -9,10 +9,10 @@ use std::io;
 pub const OK: u8 = 0;
 /// At least one failure: a checker failed, a model's property does not hold, or a history is not allowed.
 pub const FOUND: u8 = 1;
-/// Unknown: `--strict` was not satisfied, a model or history was too large to decide, a recovery refutes nothing, or
-/// campaigns of an experiment were lost.
+/// Inconclusive: `--strict` was not satisfied, a model or history was too large to decide, a liveness check was
+/// inconclusive, or campaigns of an experiment were lost.
 pub const UNKNOWN: u8 = 2;
-/// A replay diverged: the target is not deterministic, or another version behaves otherwise.
+/// A replay diverged: the target is not deterministic, or this version of it behaves differently.
 pub const DIVERGED: u8 = 3;
 /// Bad command line.
 pub const USAGE: u8 = 64;
@@ -30,13 +30,13 @@ pub const HELP: &str = "\
 Exit codes:
     0  finished, nothing found
     1  at least one failure
-    2  unknown: --strict was not satisfied, a model or history was too large to decide, a core of
-       nodes made no progress to which none is promised, or campaigns of an experiment were lost
-    3  a replay diverged: nondeterminism, or another version behaves otherwise
+    2  unknown: --strict was not satisfied, a model or history was too large to decide, a liveness
+       check was inconclusive, or campaigns of an experiment were lost
+    3  a replay diverged: the target is nondeterministic, or its code has changed
    64  bad command line
    65  bad input file, with position
    70  internal error, please report it
-   74  something could not be written; what was written before stays
+   74  a write failed; earlier results are kept
   130  interrupted, results saved";
 
 /// Longer errors are cut.
@@ -47,16 +47,16 @@ const CHARS_MAX: usize = 2_000;
 pub enum Error {
     /// The command line asks for something that does not exist. Nothing was run.
     Usage(String),
-    /// A file cannot be read; the text begins with its place. Nothing was run.
+    /// A file cannot be read; the message begins with the position. Nothing was run.
     Input(String),
-    /// Writing failed; what was written before stays.
+    /// Writing failed; earlier results are kept.
     Write(String),
     /// A bug of misrule.
     Internal(String),
 }
 
 impl Error {
-    /// The exit code of a command that ends so.
+    /// The exit code for this error.
     pub fn code(&self) -> u8 {
         match self {
             Self::Usage(_) => USAGE,
@@ -66,7 +66,7 @@ impl Error {
         }
     }
 
-    /// What is wrong with the text of a file, behind its place.
+    /// A parse error as `FILE:LINE:COLUMN: PROBLEM`.
     pub fn parse(file: &str, error: &ParseError) -> Self {
         let text = error.to_string();
         let text = text.split_once(": ").map_or(text.as_str(), |(_, text)| text);

@@ -1,52 +1,101 @@
-//! Files written whole or not at all, and their names.
+//! Reads input files, and writes output files atomically.
 
 use crate::exit::Error;
 use crate::session::Session;
+pub use crate::text::place;
+use crate::text::{decode, unfenced};
 use misrule_world::text::TEXT_BYTES_MAX;
-use std::fs;
-use std::io::Read;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
-/// The bytes of an input file. What is larger than any file of ours is not read.
+/// An input file as UTF-8, in whichever encoding it was saved (see [`decode`]).
 ///
 /// # Errors
-/// The file cannot be read, or is too large.
+/// The file cannot be read, is too large, or is not text.
 pub fn read(session: &Session<'_>, shown: &Path) -> Result<Vec<u8>, Error> {
+    decoded(session, shown).map(String::into_bytes)
+}
+
+/// Like [`read`], and without a Markdown fence around the text.
+///
+/// # Errors
+/// The file cannot be read, is too large, or is not text.
+pub fn read_text(session: &Session<'_>, shown: &Path) -> Result<String, Error> {
+    decoded(session, shown).map(unfenced)
+}
+
+fn decoded(session: &Session<'_>, shown: &Path) -> Result<String, Error> {
     let problem = |text: String| Error::Input(format!("{}: {text}", shown.display()));
     let mut bytes = Vec::new();
-    let file = fs::File::open(session.at(shown)).map_err(|error| problem(error.to_string()))?;
+    let file = File::open(session.at(shown)).map_err(|error| problem(error.to_string()))?;
     let read = file.take(TEXT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
     read.map_err(|error| problem(error.to_string()))?;
     if bytes.len() > TEXT_BYTES_MAX {
         return Err(problem(format!("larger than {} MiB", TEXT_BYTES_MAX >> 20)));
     }
-    Ok(bytes)
+    decode(bytes).map_err(|error| Error::Input(format!("{}:{error}", shown.display())))
 }
 
-/// Line and column of a byte of a text, both counted from 1, columns in characters.
-pub fn place(text: &str, byte: usize) -> (usize, usize) {
-    let before = &text[..text.floor_char_boundary(byte)];
-    let line_start = before.rfind('\n').map_or(0, |at| at + 1);
-    (1 + before.matches('\n').count(), 1 + before[line_start..].chars().count())
-}
-
-/// Writes `text` to `path`, whole or not at all.
+/// Replaces `path` with `text`, atomically and durably: after a power failure the file has the old text or the new one.
 ///
 /// # Errors
-/// Writing failed; what was there before stays.
+/// Writing failed. The file is never left half written.
 pub fn write(path: &Path, text: &str) -> Result<(), Error> {
-    let part = part(path);
-    fs::write(&part, text).and_then(|()| fs::rename(&part, path)).map_err(|error| {
-        // On a full disk the rest of it may be what the next file needs.
-        let _ = fs::remove_file(&part);
-        Error::Write(format!("cannot write {}: {error}", path.display()))
-    })
+    replace(path, text, &mut File::sync_all).map_err(|error| unwritten(path, &error))
 }
 
-/// The temporary name of a file.
+/// Like [`write()`] without the syncs, for files that are rewritten every second. A power failure may leave the file empty.
+///
+/// # Errors
+/// Writing failed; the old text stays.
+pub fn write_unsynced(path: &Path, text: &str) -> Result<(), Error> {
+    replace(path, text, &mut |_| Ok(())).map_err(|error| unwritten(path, &error))
+}
+
+fn unwritten(path: &Path, error: &io::Error) -> Error {
+    Error::Write(format!("cannot write {}: {error}", path.display()))
+}
+
+/// Writes a temporary file, syncs it, renames it to `path`, and syncs the directory.
+fn replace(path: &Path, text: &str, sync: &mut dyn FnMut(&File) -> io::Result<()>) -> io::Result<()> {
+    // Some network and FUSE file systems cannot sync.
+    let mut sync = |file: &File| match sync(file) {
+        Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::Unsupported) => Ok(()),
+        result => result,
+    };
+    let (part, mut file) = create_part(path)?;
+    let written = file.write_all(text.as_bytes()).and_then(|()| sync(&file));
+    drop(file);
+    written.and_then(|()| fs::rename(&part, path)).inspect_err(|_| {
+        // On a full disk, the next file may need the space.
+        let _ = fs::remove_file(&part);
+    })?;
+    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+    match File::open(directory.unwrap_or(Path::new("."))) {
+        // A write-only directory cannot be opened. On Windows, none can.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => Ok(()),
+        opened => sync(&opened?),
+    }
+}
+
+/// Creates a temporary file beside `path`. Processes in two containers may have the same id, so the name may be taken.
+fn create_part(path: &Path) -> io::Result<(PathBuf, File)> {
+    loop {
+        let part = part(path);
+        match File::create_new(&part) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            created => return Ok((part, created?)),
+        }
+    }
+}
+
+/// A temporary name beside `path`: `NAME.PID-N.part`. Each call returns a new one.
 pub fn part(path: &Path) -> PathBuf {
+    static COUNT: AtomicU64 = AtomicU64::new(0);
     let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(".part");
+    name.push(format!(".{}-{}.part", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed)));
     path.with_file_name(name)
 }
 
@@ -54,19 +103,21 @@ pub fn part(path: &Path) -> PathBuf {
 /// work is lost.
 ///
 /// # Errors
-/// It exists, or its folder does not, or cannot be written to.
+/// It exists, or its directory is missing or not writable.
 pub fn check_new(session: &Session<'_>, shown: &Path) -> Result<(), Error> {
     let path = session.at(shown);
     let problem = |text: String| Error::Usage(format!("output file {}: {text}", shown.display()));
     if fs::symlink_metadata(&path).is_ok() {
         return Err(problem("it exists; name another file with --out".to_owned()));
     }
-    let part = part(&path);
-    fs::write(&part, "").and_then(|()| fs::remove_file(&part)).map_err(|error| problem(error.to_string()))
+    create_part(&path).and_then(|(part, _)| fs::remove_file(part)).map_err(|error| problem(error.to_string()))
 }
 
-/// A path as a shell takes it.
+/// A path quoted for a shell.
 pub fn quoted(path: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+=:@".contains(c);
     if path.chars().all(plain) { path.to_owned() } else { format!("'{}'", path.replace('\'', "'\\''")) }
 }
+
+#[cfg(test)]
+mod tests;

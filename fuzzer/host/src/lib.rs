@@ -1,5 +1,5 @@
-//! What a command runs in: its streams and targets, the clock, Ctrl-C, whole files, numbers as people write them, exit codes, and
-//! what was built. The one place that reads the clock.
+//! What every command needs: streams and targets, the clock, Ctrl-C, input and output files, flag values, exit codes, and
+//! the build's version.
 
 pub mod build;
 pub mod clock;
@@ -8,3 +8,5 @@ pub mod files;
 pub mod interrupt;
 pub mod numbers;
 pub mod session;
+pub mod text;
+pub mod toml_file;

@@ -1,170 +1,210 @@
-//! Numbers, seeds and times as people write them. Errors are sentences for people.
+//! Counts, seeds, durations and sizes as people type them, or copy them from a report. Errors are messages for users.
 
 use misrule_world::STEPS_MAX;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// A count: `1000000`, `1_000_000`, `1e6`, `10M`, `2k`.
-///
-/// # Errors
-/// What is wrong with the text.
-pub fn count(text: &str) -> Result<u64, String> {
-    let error = || format!("`{text}` is not a count; write 1000000, 1_000_000, 1e6 or 1M");
-    let text = text.replace('_', "");
-    let (digits, zeros) = match text.char_indices().find(|(_, c)| !c.is_ascii_digit()) {
-        None => (text.as_str(), 0),
-        Some((at, letter)) => {
-            let rest = &text[at + letter.len_utf8()..];
-            let zeros = match (letter, rest) {
-                ('k' | 'K', "") => 3,
-                ('M', "") => 6,
-                ('G', "") => 9,
-                ('e' | 'E', rest) if rest.bytes().all(|byte| byte.is_ascii_digit()) => {
-                    rest.parse::<u32>().map_err(|_| error())?
-                }
-                _ => return Err(error()),
-            };
-            (&text[..at], zeros)
+/// The memory limits that a worker can have, in MiB.
+const MEMORY_MIB: RangeInclusive<u64> = 64..=1 << 24;
+/// `humantime` and `parse-size` can panic on values near `u64::MAX`. No duration or size needs more digits than this.
+const DIGITS_MAX: usize = 18;
+
+/// Removes surrounding space, a leading `+`, underscores, and thousands separators (`1,000`, `1 000`, `1'000`).
+/// Returns `None` for any other separator between digits: `1,5` is not 15.
+fn ungrouped(text: &str) -> Option<String> {
+    let text = text.trim();
+    let chars = text.strip_prefix('+').unwrap_or(text).chars().filter(|c| *c != '_');
+    let chars: Vec<char> = chars.map(|c| if c.is_whitespace() { ' ' } else { c }).collect();
+    let mut out = String::new();
+    // The digits since the last separator, and whether they follow a decimal point.
+    let (mut before, mut is_fraction) = (0, false);
+    for (at, c) in chars.iter().enumerate() {
+        let after = || chars[at + 1..].iter().take_while(|c| c.is_ascii_digit()).count();
+        if c.is_ascii_digit() {
+            before += 1;
+            out.push(*c);
+            continue;
         }
-    };
-    let number: u64 = digits.parse().map_err(|_| error())?;
-    let factor = 10_u64.checked_pow(zeros).ok_or_else(|| format!("`{text}` is too large"))?;
-    number.checked_mul(factor).ok_or_else(|| format!("`{text}` is too large"))
+        if before == 0 || !", '’".contains(*c) || after() == 0 {
+            out.push(*c);
+        } else if before > 3 || after() != 3 || is_fraction || out.starts_with('0') {
+            return None;
+        }
+        (before, is_fraction) = (0, *c == '.');
+    }
+    (!out.contains("  ")).then_some(out)
 }
 
-/// A count that is not 0: a budget of nothing would end without a result.
+/// The error for `1,500k`, which means 1.5k in much of the world.
+fn ambiguous_comma(text: &str) -> String {
+    format!("`{text}` is ambiguous; use a decimal point, or leave out the comma")
+}
+
+fn digits(text: &str) -> usize {
+    text.bytes().filter(u8::is_ascii_digit).count()
+}
+
+/// A count: `1000000`, `1,000,000`, `1_000_000`, `1e6`, `1.5M`, `2k`.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a whole number from 0, or is ambiguous.
+pub fn count(text: &str) -> Result<u64, String> {
+    let error = || format!("`{text}` is not a count; write a whole number such as 1500000, 1.5e6 or 1.5M");
+    let too_large = || format!("`{text}` is too large");
+    let plain = ungrouped(text).ok_or_else(error)?.to_ascii_lowercase();
+    let (number, suffix) =
+        plain.split_at(plain.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(plain.len()));
+    let zeros = match suffix.trim_start() {
+        "" => 0,
+        "k" => 3,
+        "m" => 6,
+        "g" => 9,
+        "t" => 12,
+        _ => suffix.strip_prefix('e').and_then(|power| power.parse::<u32>().ok()).ok_or_else(error)?,
+    };
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    if whole.is_empty() || fraction.contains('.') {
+        return Err(error());
+    }
+    if suffix.is_empty() && fraction.len() == 3 && whole.len() <= 3 {
+        return Err(format!(
+            "`{text}` is ambiguous; if the point separates thousands, write {whole}{fraction}"
+        ));
+    }
+    if !suffix.is_empty() && text.matches(',').count() == 1 {
+        return Err(ambiguous_comma(text));
+    }
+    let fraction = fraction.trim_end_matches('0');
+    let zeros = zeros.checked_sub(fraction.len() as u32).ok_or_else(error)?;
+    let number: u64 = format!("{whole}{fraction}").parse().map_err(|_| too_large())?;
+    10_u64.checked_pow(zeros).and_then(|factor| number.checked_mul(factor)).ok_or_else(too_large)
+}
+
+/// A count that fits into `T`, for flags such as `--workers`.
+///
+/// # Errors
+/// The text is not a count, or is out of range.
+pub fn amount<T: TryFrom<u64>>(text: &str) -> Result<T, String> {
+    T::try_from(count(text)?).map_err(|_| format!("`{text}` is out of range"))
+}
+
+/// A count that is not 0: an empty budget would end without a result.
+///
+/// # Errors
+/// The text is not a count, or is 0.
 pub fn some_count(text: &str) -> Result<u64, String> {
     count(text).and_then(|number| if number == 0 { Err("must be at least 1".to_owned()) } else { Ok(number) })
 }
 
-/// A count that must fit into 32 bits and not be 0.
+/// A count that fits into 32 bits and is not 0.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a count, or is out of range.
 pub fn steps(text: &str) -> Result<u32, String> {
-    u32::try_from(some_count(text)?).map_err(|_| format!("`{text}` is out of range"))
+    some_count(text).and_then(|_| amount(text))
 }
 
 /// The length of an execution.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a count, or is out of range.
 pub fn length(text: &str) -> Result<u32, String> {
     let number = some_count(text)?;
     let fits = u32::try_from(number).ok().filter(|number| *number <= STEPS_MAX);
     fits.ok_or_else(|| format!("an execution has at most {STEPS_MAX} steps"))
 }
 
-/// A seed: a number, or 40 hex digits as git writes a commit, so that each commit tests another seed.
+/// A seed: a number, decimal or `0x` hex, or a full commit hash, so that each commit tests another seed.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is neither.
 pub fn seed(text: &str) -> Result<u64, String> {
-    if text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        return u64::from_str_radix(&text[..16], 16).map_err(|error| error.to_string());
-    }
-    text.replace('_', "")
-        .parse()
+    let plain = ungrouped(text).unwrap_or_default().to_ascii_lowercase();
+    let is_commit = [40, 64].contains(&plain.len()) && plain.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let hex = if is_commit { Some(&plain[..16]) } else { plain.strip_prefix("0x") };
+    hex.map_or_else(|| plain.parse(), |hex| u64::from_str_radix(hex, 16))
         .map_err(|_| format!("`{text}` is not a seed; write a number or the 40 hex digits of a commit"))
 }
 
-/// A time: `500ms`, `30s`, `5m`, `2h`; a bare number is seconds.
+/// A duration in whole milliseconds: `500ms`, `30 s`, `1.5h`, `1h30m`, `4 min 5 s`, `7d`. A bare number is seconds.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a duration, or is ambiguous.
 pub fn time(text: &str) -> Result<Duration, String> {
-    let error = || format!("`{text}` is not a time; write 500ms, 30s, 5m or 2h");
-    let at = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let number: u64 = text[..at].parse().map_err(|_| error())?;
-    let factor = match &text[at..] {
-        "ms" => 1,
-        "" | "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        _ => return Err(error()),
-    };
-    number.checked_mul(factor).map(Duration::from_millis).ok_or_else(error)
+    let error = || format!("`{text}` is not a time; write 500ms, 30s, 5m, 1h30m or 7d");
+    let plain = ungrouped(text).ok_or_else(error)?;
+    let unit = plain.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.' || c == ' ');
+    if unit == "M" && digits(&plain) > 0 {
+        return Err(format!("`{text}` could be minutes or months; write m or min for minutes"));
+    }
+    if text.matches(',').count() == 1 && !unit.eq_ignore_ascii_case("ms") {
+        return Err(if plain.contains(',') { error() } else { ambiguous_comma(text) });
+    }
+    // `campaign.toml` has this form. `humantime` counts it in nanoseconds, which overflow much sooner.
+    if let Some(Ok(milliseconds)) = plain.strip_suffix("ms").map(str::parse) {
+        return Ok(Duration::from_millis(milliseconds));
+    }
+    if digits(&plain) > DIGITS_MAX {
+        return Err(format!("`{text}` has too many digits"));
+    }
+    let plain = if unit.is_empty() { format!("{plain}s") } else { plain.to_ascii_lowercase() };
+    let time = humantime::parse_duration(&plain).map_err(|_| error())?;
+    if !time.subsec_nanos().is_multiple_of(1_000_000) {
+        return Err(format!("`{text}` is not a whole number of milliseconds"));
+    }
+    u64::try_from(time.as_millis()).map(|_| time).map_err(|_| format!("`{text}` is too long"))
 }
 
-/// A time that is not 0.
+/// A duration that is not 0.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a duration, or is 0.
 pub fn some_time(text: &str) -> Result<Duration, String> {
     time(text).and_then(|time| if time.is_zero() { Err("must be more than 0".to_owned()) } else { Ok(time) })
 }
 
-/// A time after which a silent process hangs. Workers say something five times a second.
+/// How long a worker may stay silent before it counts as hung. Workers report five times a second.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a duration, or is too short.
 pub fn patience(text: &str) -> Result<Duration, String> {
     time(text).and_then(|time| {
         if time < Duration::from_millis(500) { Err("must be at least 500ms".to_owned()) } else { Ok(time) }
     })
 }
 
-/// `KEY=VALUE`.
+/// A memory limit in MiB, rounded down: `4G`, `1.5 GB`, `512MiB`. A bare number is MiB. All units are powers of 1024.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// The text is not a size, or is not between 64 MiB and 16 TiB.
+pub fn memory(text: &str) -> Result<u64, String> {
+    let error = || format!("`{text}` is not a size; write 512M, 4G or a number of MiB");
+    let plain = ungrouped(text).filter(|plain| digits(plain) <= DIGITS_MAX).ok_or_else(error)?;
+    if text.matches(',').count() == 1 && plain.contains(['g', 'G', 't', 'T']) {
+        return Err(ambiguous_comma(text));
+    }
+    let config = parse_size::Config::new().with_binary().with_default_factor(1 << 20);
+    let mib = config.parse_size(plain).map_err(|_| error())? >> 20;
+    if MEMORY_MIB.contains(&mib) {
+        Ok(mib)
+    } else {
+        Err(format!("`{text}` is not between 64 MiB and 16 TiB; a number without a unit is MiB"))
+    }
+}
+
+/// `KEY=VALUE`, with or without spaces on both sides of the `=`.
+///
+/// # Errors
+/// The `=` or the key is missing.
 pub fn setting(text: &str) -> Result<(String, String), String> {
     match text.split_once('=') {
-        Some((name, value)) if !name.is_empty() => Ok((name.to_owned(), value.to_owned())),
+        Some((name, value)) if !name.trim().is_empty() => {
+            let value = if name.ends_with(' ') { value.trim_start() } else { value };
+            Ok((name.trim().to_owned(), value.to_owned()))
+        }
         _ => Err(format!("`{text}` is not KEY=VALUE")),
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::{count, length, seed, setting, some_count, some_time, steps, time};
-    use std::time::Duration;
-
-    #[test]
-    fn counts_are_read_as_people_write_them() {
-        for (text, number) in [
-            ("0", 0),
-            ("1000000", 1_000_000),
-            ("1_000_000", 1_000_000),
-            ("1e6", 1_000_000),
-            ("25E2", 2500),
-            ("10M", 10_000_000),
-            ("2k", 2000),
-            ("3G", 3_000_000_000),
-        ] {
-            assert_eq!(count(text), Ok(number), "{text}");
-        }
-        for text in ["", "e6", "1e", "M", "1.5M", "-1", "1e30", "99999999999G", "1Mi", "1é", "1e-3"] {
-            assert!(count(text).is_err(), "{text}");
-        }
-        assert_eq!(steps("30k"), Ok(30_000));
-        assert!(steps("0").is_err() && steps("5G").is_err());
-        assert!(some_count("0").is_err() && some_time("0ms").is_err());
-        assert!(length("1M").is_ok() && length("1000001").is_err());
-    }
-
-    #[test]
-    fn seeds_are_numbers_or_commits() {
-        assert_eq!(seed("7"), Ok(7));
-        assert_eq!(seed("0123456789abcdef0123456789abcdef01234567"), Ok(0x0123_4567_89ab_cdef));
-        assert!(seed("0123456789abcdef").is_err() && seed("x").is_err() && seed("").is_err());
-    }
-
-    #[test]
-    fn times_have_units() {
-        assert_eq!(time("500ms"), Ok(Duration::from_millis(500)));
-        assert_eq!(time("30s"), Ok(Duration::from_secs(30)));
-        assert_eq!(time("5m"), Ok(Duration::from_mins(5)));
-        assert_eq!(time("2h"), Ok(Duration::from_hours(2)));
-        assert_eq!(time("10"), Ok(Duration::from_secs(10)));
-        assert!(time("s").is_err() && time("1d").is_err() && time("1é").is_err());
-    }
-
-    #[test]
-    fn settings_have_a_key() {
-        assert_eq!(setting("a=b=c"), Ok(("a".to_owned(), "b=c".to_owned())));
-        assert!(setting("=b").is_err() && setting("a").is_err());
-    }
-}
+mod tests;

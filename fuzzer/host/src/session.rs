@@ -1,4 +1,4 @@
-//! What a command runs in: targets, streams, folder, style. Tests make their own.
+//! What a command runs in: targets, streams, working directory, style. Tests make their own.
 
 use crate::exit::Error;
 use misrule_report::Style;
@@ -35,7 +35,7 @@ impl Screen<'_> {
         self.0.write_all(text.as_bytes())
     }
 
-    /// Writes over the line that stands on the terminal.
+    /// Overwrites the current line of the terminal.
     ///
     /// # Errors
     /// The stream cannot be written.
@@ -87,7 +87,7 @@ impl<'a> Session<'a> {
             .ok_or_else(|| Error::unknown("target", name, known))
     }
 
-    /// The target of that name, or the only one where none is named.
+    /// The target of that name, or the only target if none is named.
     ///
     /// # Errors
     /// There is no such target, or none is named and there are several.
@@ -102,7 +102,7 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Where a path given by the user is.
+    /// Resolves a path that the user gave.
     pub fn at(&self, path: &Path) -> PathBuf {
         self.folder.join(path)
     }

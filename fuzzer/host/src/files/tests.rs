@@ -1,0 +1,70 @@
+use super::{part, replace, write, write_unsynced};
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// A new directory that holds `file` with the text `old`.
+struct Directory(PathBuf);
+
+impl Directory {
+    fn new() -> (Self, PathBuf) {
+        let directory = part(&std::env::temp_dir().join("misrule-files"));
+        fs::create_dir(&directory).unwrap();
+        let file = directory.join("file");
+        fs::write(&file, "old").unwrap();
+        (Self(directory), file)
+    }
+
+    fn files(&self) -> usize {
+        fs::read_dir(&self.0).unwrap().count()
+    }
+}
+
+impl Drop for Directory {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+fn text(path: &Path) -> String {
+    fs::read_to_string(path).unwrap()
+}
+
+#[test]
+#[cfg(unix)]
+fn the_data_is_synced_before_the_rename_and_the_directory_after_it() {
+    let (_directory, path) = Directory::new();
+    let mut syncs = Vec::new();
+    let mut sync = |file: &fs::File| {
+        let data = file.metadata()?;
+        syncs.push((data.is_file().then_some(data.len()), text(&path)));
+        Ok(())
+    };
+    replace(&path, "newer", &mut sync).unwrap();
+    assert_eq!(syncs, [(Some(5), "old".to_owned()), (None, "newer".to_owned())]);
+}
+
+#[test]
+fn a_failed_sync_keeps_the_old_file_and_leaves_no_other() {
+    let (directory, path) = Directory::new();
+    assert!(replace(&path, "new", &mut |_| Err(io::ErrorKind::StorageFull.into())).is_err());
+    assert_eq!((text(&path), directory.files()), ("old".to_owned(), 1));
+}
+
+#[test]
+fn concurrent_writers_never_mix_their_texts() {
+    let (directory, path) = Directory::new();
+    let texts = ["a".repeat(50_000), "b".repeat(10), "c".repeat(9_000)];
+    write(&path, &texts[0]).unwrap();
+    std::thread::scope(|scope| {
+        for own in &texts {
+            scope.spawn(|| {
+                for _ in 0..100 {
+                    write_unsynced(&path, own).unwrap();
+                    assert!(texts.contains(&text(&path)));
+                }
+            });
+        }
+    });
+    assert_eq!(directory.files(), 1);
+}
