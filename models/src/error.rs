@@ -29,7 +29,7 @@ pub enum ModelError {
         meaning: &'static str,
     },
     /// The graph is larger than the caller wants it; the part built so far is dropped.
-    #[error("the graph has more than {limit} states; take a smaller size or raise the limit")]
+    #[error("the graph has more than {limit} states; use a smaller model or raise the limit")]
     TooManyStates {
         /// The limit given.
         limit: u32,
@@ -46,8 +46,7 @@ pub enum ModelError {
     /// A state was reached and the way to it cannot be found again: an error of the model. The verdicts would
     /// have no evidence, so there are none.
     #[error(
-        "the way to a state cannot be found again: the model steps differently the second time (look for the \
-         iteration of a hash map)"
+        "the path to a state cannot be found again: the model is not deterministic (does it iterate over a hash map?)"
     )]
     PathLost,
 }

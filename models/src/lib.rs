@@ -3,7 +3,7 @@
 //!
 //! What lives where: [`Model`] is the trait; [`Lens`] and [`Key`] are the granularity; [`Walk`] follows an
 //! implementation through a model and counts the six outcomes; [`explore`] counts and checks all states of a
-//! model; [`registry`] has the models by name.
+//! model; [`registry`] has the built-in models by name.
 //!
 //! Two nodes that pass a token, explored and followed:
 //!
@@ -60,6 +60,7 @@
 //! # Ok::<(), ModelError>(())
 //! ```
 
+mod any_model;
 mod error;
 #[cfg(test)]
 mod fixtures;
@@ -68,6 +69,7 @@ mod key;
 mod lens;
 mod log;
 mod model;
+mod model_lens;
 mod pick;
 pub mod presets;
 pub mod raft;
@@ -76,12 +78,14 @@ pub mod sequence_paxos;
 pub mod two_phase_commit;
 mod walk;
 
+pub use any_model::AnyModel;
 pub use error::ModelError;
 pub use graph::{Bound, Checked, Exploration, Limits, StateGraph, Verdict, explore, state_graph, to_dot};
 pub use key::{FacetId, Key, KeyWriter, StableHasher, relation, stable_hash};
 pub use lens::{Lens, LensSet, ProjectionLenses};
 pub use log::Log;
 pub use model::{Fields, Kind, Model, NodeId, Property, Refusal, Step};
+pub use model_lens::{ModelLens, at_model, model_lens_name};
 pub use pick::{Path, Stop};
 pub use presets::{LogRelation, Replica, Replicas};
 pub use walk::{Event, Outcome, Outcomes, Position, Walk, Walked};

@@ -1,5 +1,7 @@
 //! The trait that every model implements.
 
+use crate::model_lens::WholeState;
+use crate::{Lens, ModelLens};
 use std::fmt::{Debug, Display};
 use std::hash::Hash;
 
@@ -41,8 +43,7 @@ macro_rules! fields {
 
 /// An abstract protocol: a labelled transition system.
 ///
-/// Every model's module has a section "What this model leaves out", and its reachable state count for small
-/// bounds is a test.
+/// `Target::model` attaches one to a target.
 pub trait Model: 'static {
     /// All variables of the protocol.
     type State: Clone + Eq + Hash + Fields + 'static;
@@ -73,6 +74,26 @@ pub trait Model: 'static {
     /// The position of `action` among the [`transitions`](Self::transitions); beyond them where it is left out.
     fn transition(&self, _action: &Self::Action) -> usize {
         0
+    }
+
+    /// The lenses over its state. `Target::model` offers each as `NAME@model`.
+    ///
+    /// The default is one lens, `state`: all [fields](Fields), with numbers above 3 reduced to how they compare with each
+    /// other. A state that holds a growing list, or has many thousand values, needs a coarser lens.
+    fn lenses() -> Vec<ModelLens<Self::State>>
+    where
+        Self: Sized,
+    {
+        vec![ModelLens::of("state", WholeState)]
+    }
+
+    /// A lens that [`lenses`](Self::lenses) does not list because its name has parameters, such as the
+    /// [facets](crate::presets::Facets) `role+commit` of `pairs`.
+    fn unlisted_lens(_name: &str) -> Option<Box<dyn Lens<Self::State>>>
+    where
+        Self: Sized,
+    {
+        None
     }
 }
 

@@ -1,10 +1,10 @@
-//! The models by name, for the command line: `model list`, `model check`, `model graph`. Nothing here has a
-//! type parameter of a model, numbers and text come out.
+//! The built-in models by name and size, for `model list`, `model check` and `model graph`. A target registers its own model
+//! with `Target::model`.
 
 use crate::raft::{self, Raft};
 use crate::sequence_paxos::{Bounds, Network, Rules, SequencePaxos};
 use crate::two_phase_commit::{RESOURCE_MANAGERS_MAX, Switches, TwoPhaseCommit};
-use crate::{Bound, Checked, Exploration, Limits, Model, ModelError, Path, explore, state_graph, to_dot};
+use crate::{AnyModel, Bound, Exploration, Limits, Model, ModelError, Path};
 
 /// The models of this crate, in the order of `model list`.
 pub fn models() -> Vec<Box<dyn Entry>> {
@@ -41,13 +41,13 @@ pub trait Entry {
     /// Explores the model.
     ///
     /// # Errors
-    /// [`ModelError::SizeOutOfRange`], and those of [`explore`].
+    /// [`ModelError::SizeOutOfRange`], and those of [`explore`](crate::explore).
     fn check(&self, size: u8, limits: Limits) -> Result<CheckReport, ModelError>;
 
     /// The state graph as DOT.
     ///
     /// # Errors
-    /// [`ModelError::SizeOutOfRange`], and those of [`state_graph`].
+    /// [`ModelError::SizeOutOfRange`], and those of [`state_graph`](crate::state_graph).
     fn graph(&self, size: u8, states_max: u32) -> Result<String, ModelError>;
 
     /// The path with these picks, as positions in [`Path::next`]; `None` if one of them does not exist.
@@ -129,35 +129,16 @@ impl<M: Model> Entry for Registered<M> {
     }
 
     fn check(&self, size: u8, limits: Limits) -> Result<CheckReport, ModelError> {
-        let found = text(explore(&self.make(size)?, limits)?);
+        let found = self.make(size)?.check_all(limits)?;
         Ok(CheckReport { model: self.about.name, size, found })
     }
 
     fn graph(&self, size: u8, states_max: u32) -> Result<String, ModelError> {
-        Ok(to_dot(&state_graph(&self.make(size)?, states_max)?))
+        self.make(size)?.dot(states_max)
     }
 
     fn path(&self, size: u8, picks: &[usize]) -> Result<Option<Path>, ModelError> {
-        Ok(crate::pick::path(&self.make(size)?, picks))
-    }
-}
-
-/// The same with actions as text.
-fn text<A: std::fmt::Debug>(found: Exploration<A>) -> Exploration<String> {
-    let action = |action: &A| format!("{action:?}");
-    let checked = |Checked { name, kind, verdict, path }: Checked<A>| Checked {
-        name,
-        kind,
-        verdict,
-        path: path.iter().map(action).collect(),
-    };
-    Exploration {
-        initial: found.initial,
-        states: found.states,
-        transitions: found.transitions,
-        depth: found.depth,
-        bound: found.bound,
-        properties: found.properties.into_iter().map(checked).collect(),
+        Ok(self.make(size)?.picked(picks))
     }
 }
 

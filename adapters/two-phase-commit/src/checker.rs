@@ -1,25 +1,21 @@
-//! The checker: checkers over views, the model that follows, and the lenses.
+//! The checker: properties of the views, and the lenses at the implementation.
 
-use crate::mapping::Steps;
-use crate::model::{EachInstance, State, Transactions};
 use crate::projection::{Each, NODES_MAX, Projection};
 use crate::properties::Properties;
 use crate::recovery::Begun;
+use crate::state::LANES_MAX;
 use crate::system::TwoPhaseCommit;
 use misrule_models::LensSet;
 use misrule_models::presets::{Delivery, Facets, Pairs, Waiting};
-use misrule_world::{Checker, Choice, Followed, Follower, NodeId, Recovers, Report, Seen, SetupError, Tally};
+use misrule_world::{Checker, Choice, NodeId, Recovers, Report, Seen, SetupError};
 use std::any::Any;
-use std::fmt::Display;
 
 /// The lenses that the checker computes.
-pub(crate) const LENSES: [&str; 5] =
-    ["pairs@model", "pairs@impl", "waiting@model", "waiting@impl", "delivery@impl"];
+pub(crate) const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "delivery@impl"];
 
 /// Checks two-phase commit.
 pub struct TwoPhaseChecker {
     checkers: Properties,
-    follower: Follower<TwoPhaseCommit, Steps>,
     projection: Projection,
     lenses: LensSet<Projection>,
     pub(crate) begun: Begun,
@@ -28,7 +24,6 @@ pub struct TwoPhaseChecker {
 /// What the checker remembers of an execution.
 struct Saved {
     checkers: Properties,
-    followed: Followed<Steps, State>,
     projection: Projection,
 }
 
@@ -36,32 +31,27 @@ impl TwoPhaseChecker {
     /// A checker for `managers` and `transactions` at once, computing `lenses`; keys carry the position in it.
     ///
     /// # Errors
-    /// Sizes that the model does not have, or a lens that does not exist.
+    /// Sizes out of range, or a lens that does not exist.
     pub fn new(managers: NodeId, transactions: u8, lenses: &[String]) -> Result<Self, SetupError> {
-        let size = usize::from(managers) < NODES_MAX;
-        let model = Transactions::new(managers, transactions).filter(|_| size).ok_or_else(|| {
-            SetupError(format!("no checker for {managers} managers and {transactions} at once"))
-        })?;
-        let (mut at_model, mut at_impl) = (LensSet::<State>::default(), LensSet::default());
+        if !(1..NODES_MAX).contains(&managers.into()) || usize::from(transactions) > LANES_MAX {
+            return Err(SetupError(format!("no checker for {managers} managers and {transactions} at once")));
+        }
+        let mut at_impl = LensSet::default();
         for (position, lens) in lenses.iter().enumerate() {
             let position = position as u8;
             match lens.as_str() {
-                "pairs@model" => at_model.push(position, Box::new(EachInstance(Pairs))),
-                "waiting@model" => at_model.push(position, Box::new(EachInstance(Waiting))),
                 "pairs@impl" => at_impl.push(position, Box::new(Each::node(Pairs))),
                 "waiting@impl" => at_impl.push(position, Box::new(Each::inbox(Waiting))),
                 "delivery@impl" => at_impl.push(position, Box::new(Each::node(Delivery))),
-                other => match (Facets::at(other, "impl"), Facets::at(other, "model")) {
-                    (Some(facets), _) => at_impl.push(position, Box::new(Each::node(facets))),
-                    (_, Some(facets)) => at_model.push(position, Box::new(EachInstance(facets))),
-                    _ => return Err(SetupError(format!("two-phase-commit has no lens `{lens}`"))),
+                other => match Facets::at(other, "impl") {
+                    Some(facets) => at_impl.push(position, Box::new(Each::node(facets))),
+                    None => return Err(SetupError(format!("two-phase-commit has no lens `{lens}`"))),
                 },
             }
         }
         let reads = lenses.iter().any(|lens| lens == "waiting@impl");
         Ok(Self {
             checkers: Properties::new(managers),
-            follower: Follower::new(model, Steps::default(), at_model),
             projection: Projection::new(transactions, reads),
             lenses: at_impl,
             begun: Begun::new(managers),
@@ -82,7 +72,6 @@ impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
     fn reset(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
         self.checkers.reset();
         self.look(seen, report);
-        self.follower.reset(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, TwoPhaseCommit>, report: &mut Report) {
@@ -91,36 +80,21 @@ impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
             self.begun.take(seen.views);
         }
         self.look(seen, report);
-        // Also where a checker has failed: whether the model's own property broke decides the failure's class.
-        self.follower.after(seen, report);
     }
 
     fn save(&self) -> Option<Box<dyn Any>> {
-        Some(Box::new(Saved {
-            checkers: self.checkers.clone(),
-            followed: self.follower.save(),
-            projection: self.projection,
-        }))
+        Some(Box::new(Saved { checkers: self.checkers.clone(), projection: self.projection }))
     }
 
     fn load(&mut self, saved: &dyn Any) {
         if let Some(saved) = saved.downcast_ref::<Saved>() {
             self.checkers.clone_from(&saved.checkers);
-            self.follower.load(&saved.followed);
             self.projection = saved.projection;
         }
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<TwoPhaseCommit>> {
         Some(self)
-    }
-
-    fn tally(&self) -> Tally {
-        self.follower.tally()
-    }
-
-    fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        self.follower.fields(visit);
     }
 }
 

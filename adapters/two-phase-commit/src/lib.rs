@@ -7,7 +7,7 @@
 //! any node.
 //!
 //! What lives where: `state` is what nodes say and know, `coordinator` and `manager` the protocol; [`model`] the
-//! abstract protocol, `mapping` what joins the two; `checkers` what must hold without a model, `projection`
+//! abstract protocol, `mapping` what joins the two; `properties` what must hold without a model, `projection`
 //! what lenses see, `recovery` what is promised once faults have stopped; [`BUGS`] what can be planted.
 //!
 //! What this implementation leaves out: clients are told nothing; the log is never cut; a manager never
@@ -50,14 +50,25 @@ pub use mapping::Steps;
 pub use state::{LANES_MAX, Lane, Message, Node, Phase, Record, Txn, View};
 pub use system::TwoPhaseCommit;
 
-use misrule_world::{Control, Setting, Target, target};
+use misrule_world::{Control, Setting, Setup, SetupError, Target, target};
+use model::Transactions;
+
+/// The number of managers, and of transactions at once.
+fn sizes(setup: &Setup) -> (u8, u8) {
+    (setup.settings.integer("managers") as u8, setup.settings.integer("transactions") as u8)
+}
+
+fn model(setup: &Setup) -> Result<Transactions, SetupError> {
+    let (managers, transactions) = sizes(setup);
+    Transactions::new(managers, transactions)
+        .ok_or_else(|| SetupError(format!("no model of {managers} managers and {transactions} at once")))
+}
 
 /// The target `two-phase-commit`.
 pub fn two_phase_commit() -> Target {
     let bugs = BUGS.map(|(_, name, sentence)| (name, sentence));
     target("two-phase-commit", |setup| {
-        let managers = setup.settings.integer("managers") as u8;
-        let transactions = setup.settings.integer("transactions") as u8;
+        let (managers, transactions) = sizes(setup);
         let bug = Bug::named(setup.settings.word("bug"));
         let checker = TwoPhaseChecker::new(managers, transactions, &setup.lenses)?;
         Ok((TwoPhaseCommit::new(managers, transactions, bug), checker))
@@ -74,6 +85,7 @@ pub fn two_phase_commit() -> Target {
         ("prepared-kept", "A manager that has voted yes stays prepared until it knows the outcome."),
     ])
     .contract("reorder+loss+dup,ordered")
+    .model(model, Steps::default())
     .lenses(&checker::LENSES)
     .controls(&[Control::Disk, Control::Draws])
 }

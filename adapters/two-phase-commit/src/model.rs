@@ -13,10 +13,11 @@
 //! - Messages about older transactions of a lane: nobody may act on them.
 
 use crate::state::LANES_MAX;
+use misrule_models::presets::{Facets, Pairs, Waiting};
 use misrule_models::two_phase_commit::{
     self, Action as One, Coordinator, ResourceManager, State as Instance, Switches, TwoPhaseCommit,
 };
-use misrule_models::{Fields, Key, Kind, Lens, Model, NodeId, Property, Refusal, Step};
+use misrule_models::{Fields, Key, Kind, Lens, Model, ModelLens, NodeId, Property, Refusal, Step};
 use std::fmt::{Debug, Display, Formatter};
 
 /// The transaction that a lane's instance stands for: lane, counted from 0, and round; 0 before the first.
@@ -204,6 +205,14 @@ impl Model for Transactions {
             Action::Restart(node) => One::Restart(node).index(),
             Action::Begin(..) => One::NAMES.len(),
         }
+    }
+
+    fn lenses() -> Vec<ModelLens<State>> {
+        vec![ModelLens::of("pairs", EachInstance(Pairs)), ModelLens::of("waiting", EachInstance(Waiting))]
+    }
+
+    fn unlisted_lens(name: &str) -> Option<Box<dyn Lens<State>>> {
+        Some(Box::new(EachInstance(Facets::named(name)?)))
     }
 }
 

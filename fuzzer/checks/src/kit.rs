@@ -5,7 +5,7 @@ use crate::lenses::{LENSES, Lenses};
 use crate::progress::Progress;
 use crate::safety::{PROPERTIES, Safe, Safety, violation};
 use crate::{Promise, Replicated};
-use misrule_models::{NodeId, Replica, Replicas};
+use misrule_models::{NodeId, Replica, Replicas, model_lens_name};
 use misrule_world::{
     Checker, Choice, Control, Recovers, Recovery, Report, Seen, Setting, Setup, SetupError, Tally, Target,
     target,
@@ -36,7 +36,7 @@ pub fn replicated<S: Replicated>(
     let words = std::iter::once(ALL).chain(PROPERTIES.iter().map(|(name, _)| *name)).collect();
     let make = move |setup: &Setup| {
         let (system, checker) = make(setup)?;
-        let at_model = setup.lenses.iter().find(|lens| lens.ends_with("@model"));
+        let at_model = setup.lenses.iter().find(|lens| model_lens_name(lens).is_some());
         match at_model.filter(|_| !checker.has_model) {
             Some(lens) => Err(SetupError(format!(
                 "no model follows {name} with these settings, which `{lens}` needs; take lenses such as pairs@impl"
@@ -57,7 +57,7 @@ impl<S: Replicated> Replication<S> {
     pub fn new(setup: &Setup) -> Result<Self, SetupError> {
         let mut lenses = Lenses::default();
         for (position, name) in setup.lenses.iter().enumerate() {
-            if !name.ends_with("@model") && !lenses.push(position as u8, name) {
+            if model_lens_name(name).is_none() && !lenses.push(position as u8, name) {
                 return Err(SetupError(format!("there is no lens `{name}`")));
             }
         }

@@ -5,13 +5,11 @@ use crate::folder;
 use crate::session::Session;
 use misrule_engine::PROPERTIES;
 use misrule_models::presets::Facets;
+use misrule_models::{at_model, model_lens_name};
 use misrule_search::{RecoveryWhen, SIGNALS, STRATEGIES, StrategyEntry};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, Target};
 use std::path::Path;
-
-/// How the names of lenses at the model end.
-const AT_MODEL: &str = "@model";
 
 /// The target's settings with `given` over the defaults.
 pub(crate) fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings, Error> {
@@ -113,23 +111,19 @@ pub(crate) fn guidance(given: Option<&str>) -> Result<&'static str, Error> {
 
 /// Whether the target has a model that does not follow it with these settings.
 pub(crate) fn is_unfollowed(target: &Target, settings: &Settings) -> bool {
-    has_model(target) && !(target.modelled)(settings)
+    target.has_model() && !target.is_modelled(settings)
 }
 
 /// Whether a model follows the target with these settings.
 pub(crate) fn is_followed(target: &Target, settings: &Settings) -> bool {
-    has_model(target) && (target.modelled)(settings)
-}
-
-fn has_model(target: &Target) -> bool {
-    target.lenses.iter().any(|name| name.ends_with(AT_MODEL))
+    target.is_modelled(settings)
 }
 
 /// What a failure of the target can be called: its properties, then the checkers and properties of every target.
 pub(crate) fn properties(target: &Target) -> Vec<&'static str> {
     let common = PROPERTIES.iter().flat_map(|(checker, names)| std::iter::once(checker).chain(*names));
     let mut all: Vec<_> = target.properties.iter().map(|(name, _)| *name).collect();
-    for name in common {
+    for name in target.model_properties().iter().chain(common.collect::<Vec<_>>()) {
         if !all.contains(name) {
             all.push(name);
         }
@@ -155,7 +149,7 @@ pub(crate) fn until(target: &Target, names: &[String]) -> Result<(), Error> {
 /// The lenses that the target can have with these settings.
 pub(crate) fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
     let unfollowed = is_unfollowed(target, settings);
-    target.lenses.iter().copied().filter(|name| !unfollowed || !name.ends_with(AT_MODEL)).collect()
+    target.lenses.iter().copied().filter(|name| !unfollowed || model_lens_name(name).is_none()).collect()
 }
 
 /// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows the target
@@ -175,8 +169,8 @@ pub(crate) fn lenses(
         Some(names) => {
             for name in names.split(',').map(str::trim) {
                 let known = || target.lenses.iter().copied().chain(SIGNALS.iter().map(|(name, _)| *name));
-                let full = [name.to_owned(), format!("{name}{AT_MODEL}"), format!("{name}@impl")];
-                let can = |full: &str| full == name || !unfollowed || !full.ends_with(AT_MODEL);
+                let full = [name.to_owned(), at_model(name), format!("{name}@impl")];
+                let can = |full: &str| full == name || !unfollowed || model_lens_name(full).is_none();
                 let has = |full: &str| known().any(|known| known == full) || has_facets(target, full);
                 let Some(full) = full.into_iter().find(|full| can(full) && has(full)) else {
                     return Err(Error::unknown("lens", name, known()));

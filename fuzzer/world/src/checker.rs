@@ -65,12 +65,13 @@ pub trait Checker<S: System>: 'static {
         true
     }
 
-    /// A copy of what the checker remembers of the execution, for snapshots; `None`, always, where it offers none.
+    /// A copy of what the checker remembers of the execution, for snapshots. `None` turns snapshots off. That is the default,
+    /// unless the checker has no fields and therefore nothing to copy.
     fn save(&self) -> Option<Box<dyn Any>> {
-        None
+        (size_of_val(self) == 0).then(|| Box::new(()) as Box<dyn Any>)
     }
 
-    /// Takes up what [`save`](Self::save) returned.
+    /// Restores what [`save`](Self::save) returned.
     fn load(&mut self, _saved: &dyn Any) {}
 
     /// What was counted since the checker was made.
@@ -80,6 +81,17 @@ pub trait Checker<S: System>: 'static {
 
     /// Shows the model's state field by field, for traces.
     fn model_fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
+}
+
+/// Checks nothing: for a target that only its [model](crate::Target::model) checks.
+impl<S: System> Checker<S> for () {
+    fn reset(&mut self, _: &Seen<'_, S>, _: &mut Report) {}
+
+    fn after(&mut self, _: &Seen<'_, S>, _: &mut Report) {}
+
+    fn reads_input(&self) -> bool {
+        false
+    }
 }
 
 /// What a checker counts over all executions.

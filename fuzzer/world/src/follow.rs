@@ -1,13 +1,14 @@
 //! Joins a model to a world: a mapping turns steps into actions, and the model follows.
 
-use crate::checker::{Seen, Tally};
+use crate::checker::{Checker, Seen, Tally};
 use crate::choice::Choice;
 use crate::report::{Report, Violation};
 use crate::system::System;
 use misrule_models::{Event, Fields, Kind, LensSet, Model, NodeId, Position, Walk, Walked};
+use std::any::Any;
 use std::fmt::{Debug, Display};
 
-/// How steps of a system read as actions of a model.
+/// A refinement mapping: translates steps of a system into actions of a model.
 pub trait Mapping<S: System>: 'static {
     /// The model.
     type Model: Model;
@@ -15,46 +16,65 @@ pub trait Mapping<S: System>: 'static {
     /// A new execution: all nodes have started. A mapping that remembers views takes them here.
     fn reset(&mut self, _seen: &Seen<'_, S>) {}
 
-    /// Appends what the step did, in order. A step that does nothing the model speaks of appends nothing or
-    /// an [`Event::Ignored`]. Where the node [died](Seen::died) at a crash point, it appends what the model does
-    /// when the node stops before the call (nothing, where the call is a start); what the call did to the disk is taken over when it starts again, as
-    /// the deviation [`CRASH_POINT`], and then nothing counts that is appended.
+    /// Appends the step's events, in order. For a step that the model does not describe, append nothing or an
+    /// [`Event::Ignored`].
+    ///
+    /// If the node [died](Seen::died) at a crash point, append the model's actions for a crash before the call; nothing if the
+    /// call was a start. The node's next start is the deviation [`CRASH_POINT`], and its events are discarded.
     fn events(&mut self, seen: &Seen<'_, S>, out: &mut Vec<Event<<Self::Model as Model>::Action>>);
 
-    /// Takes back the events of the last step, for the space they hold, and leaves none.
+    /// Clears the events of the last step. Override it to reuse their memory.
     fn recycle(&mut self, events: &mut Vec<Event<<Self::Model as Model>::Action>>) {
         events.clear();
     }
 
-    /// Sets the model's state from the implementation's views, after a declared deviation. Where it was the
-    /// [`CRASH_POINT`] of one node, what the model knows of the others still holds: `only` is that node, and what
-    /// the views do not show of others is better left as it is.
+    /// Sets the model's state from the views, after any event but an action or [`Event::Ignored`]. After a [`CRASH_POINT`],
+    /// `only` is the restarted node; the model's state of the other nodes is still right and can stay.
     fn project(&self, seen: &Seen<'_, S>, state: &mut <Self::Model as Model>::State, only: Option<NodeId>);
 
-    /// Names the first thing in which the model's state after the events and the implementation differ. With
-    /// `full` every variable that the views show is compared; otherwise only what the model must say for its
-    /// verdicts to be sound, such as the messages sent in this step.
+    /// Describes the first difference between the model's state and the implementation, as `VARIABLE: TEXT`; [`differ`] writes
+    /// that. The part before the colon becomes the failure's property and enters its fingerprint, so keep values out of it.
+    ///
+    /// With `full`, compare every variable that the views show. Otherwise compare only what the model's verdicts depend on,
+    /// such as the messages sent in this step. The default compares nothing.
     fn compare(
         &self,
-        seen: &Seen<'_, S>,
-        state: &<Self::Model as Model>::State,
-        full: bool,
-    ) -> Option<String>;
+        _seen: &Seen<'_, S>,
+        _state: &<Self::Model as Model>::State,
+        _full: bool,
+    ) -> Option<String> {
+        None
+    }
+
+    /// A copy for snapshots, usually `Some(self.clone())`. Only a [`Follower`] inside a checker needs it, and only if the mapping
+    /// has fields: without a copy, executions that run the model are replayed instead of saved.
+    /// [`Target::model`](crate::Target::model) clones the mapping itself.
+    fn fork(&self) -> Option<Self>
+    where
+        Self: Sized,
+    {
+        None
+    }
 }
 
-/// What [`Mapping::compare`] says of a variable of a node: nothing where `theirs`, the implementation's, is the model's.
+/// The result of [`Mapping::compare`] for one variable of a node. `theirs` is the implementation's value, `ours` the model's.
 pub fn differ<T: PartialEq + Debug>(node: NodeId, variable: &str, theirs: &T, ours: &T) -> Option<String> {
     let text = || format!("{variable}: n{} has {theirs:?}, the model {ours:?}", node + 1);
     (theirs != ours).then(text)
 }
 
-/// The deviation that every follower declares: a node starts after it stopped in the middle of a call. What the call
-/// had done by then, and what its disk keeps of that, no action says: the walk goes on from the node's view.
+/// The deviation that every follower declares: a node starts after it crashed in the middle of a call. No model action
+/// describes a partial call, so the model continues from the node's view.
 pub const CRASH_POINT: &str = "a node starts after it stopped in the middle of a call";
 
-/// Follows a system with a model and checks it by the model: refusals, differences, properties, keys.
+/// Checks a system against a model: refusals, differences, properties, keys. [`Target::model`](crate::Target::model) makes one;
+/// a checker can also hold its own.
 pub struct Follower<S: System, M: Mapping<S>> {
     mapping: M,
+    /// Copies the mapping for a snapshot.
+    fork: fn(&M) -> Option<M>,
+    /// Whether the model runs in this execution.
+    is_watched: bool,
     walk: Walk<M::Model>,
     lenses: LensSet<<M::Model as Model>::State>,
     events: Vec<Event<<M::Model as Model>::Action>>,
@@ -76,20 +96,60 @@ pub struct Followed<M, State> {
 impl<S: System, M: Mapping<S> + Clone> Follower<S, M> {
     /// A copy of what it remembers of the execution.
     pub fn save(&self) -> Followed<M, <M::Model as Model>::State> {
-        Followed {
-            mapping: self.mapping.clone(),
-            walk: self.walk.position(),
-            cut_short: self.cut_short,
-            seen_now: self.seen_now.clone(),
+        self.saved(self.mapping.clone())
+    }
+
+    /// Restores what [`save`](Self::save) returned.
+    pub fn load(&mut self, saved: &Followed<M, <M::Model as Model>::State>) {
+        self.mapping.clone_from(&saved.mapping);
+        self.restore(saved);
+    }
+
+    /// Copies the mapping by `Clone`, not by [`Mapping::fork`].
+    pub(crate) fn cloning(self) -> Self {
+        Self { fork: |mapping| Some(mapping.clone()), ..self }
+    }
+}
+
+impl<S: System, M: Mapping<S>> Checker<S> for Follower<S, M> {
+    fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
+        Follower::reset(self, seen, report);
+    }
+
+    fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
+        Follower::after(self, seen, report);
+    }
+
+    fn reads_input(&self) -> bool {
+        false
+    }
+
+    fn save(&self) -> Option<Box<dyn Any>> {
+        // A snapshot without the model is never restored into an execution with it.
+        if !self.is_watched {
+            return Some(Box::new(()));
+        }
+        let mapping = (self.fork)(&self.mapping);
+        (mapping.is_some() || size_of::<M>() == 0).then(|| Box::new(self.saved(mapping)) as Box<dyn Any>)
+    }
+
+    fn load(&mut self, saved: &dyn Any) {
+        let saved = saved.downcast_ref::<Followed<Option<M>, <M::Model as Model>::State>>();
+        self.is_watched = saved.is_some();
+        if let Some(saved) = saved {
+            if let Some(mapping) = saved.mapping.as_ref().and_then(self.fork) {
+                self.mapping = mapping;
+            }
+            self.restore(saved);
         }
     }
 
-    /// Goes on from what [`save`](Self::save) returned.
-    pub fn load(&mut self, saved: &Followed<M, <M::Model as Model>::State>) {
-        self.mapping.clone_from(&saved.mapping);
-        self.walk.go_to(&saved.walk);
-        self.cut_short = saved.cut_short;
-        self.seen_now.clone_from(&saved.seen_now);
+    fn tally(&self) -> Tally {
+        Follower::tally(self)
+    }
+
+    fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        self.fields(visit);
     }
 }
 
@@ -103,11 +163,34 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         let sometimes = walk.model().properties().iter().filter(|p| p.kind == Kind::Sometimes);
         let tally = Tally { sometimes: sometimes.map(|p| (p.name, 0)).collect(), ..Tally::default() };
         let seen_now = vec![false; tally.sometimes.len()];
-        Self { mapping, walk, lenses, events: Vec::new(), tally, cut_short: 0, seen_now }
+        Self {
+            mapping,
+            fork: M::fork,
+            is_watched: false,
+            walk,
+            lenses,
+            events: Vec::new(),
+            tally,
+            cut_short: 0,
+            seen_now,
+        }
+    }
+
+    fn saved<T>(&self, mapping: T) -> Followed<T, <M::Model as Model>::State> {
+        let (walk, seen_now) = (self.walk.position(), self.seen_now.clone());
+        Followed { mapping, walk, cut_short: self.cut_short, seen_now }
+    }
+
+    /// Restores all but the mapping.
+    fn restore<T>(&mut self, saved: &Followed<T, <M::Model as Model>::State>) {
+        self.walk.go_to(&saved.walk);
+        self.cut_short = saved.cut_short;
+        self.seen_now.clone_from(&saved.seen_now);
     }
 
     /// A new execution. Call it from the checker's `reset`.
     pub fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
+        self.is_watched = seen.watch.model;
         if seen.watch.model {
             self.walk.reset();
             self.mapping.reset(seen);
@@ -193,8 +276,8 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         }
     }
 
-    /// Checks the model's state. Where it has not moved, properties are what they were. It is compared with the
-    /// implementation where the mapping has told all of the step.
+    /// Checks the model's state. Properties are skipped if the state is unchanged. The comparison with the implementation
+    /// is skipped if the mapping could not describe the whole step.
     fn inspect(&mut self, seen: &Seen<'_, S>, moved: bool, told: bool, report: &mut Report) {
         let mut difference = None;
         // Narrowing may settle which state it is.

@@ -1,5 +1,7 @@
 //! Targets: systems packed with checker, settings, contract and lenses, registered under a name.
 
+mod model;
+
 use crate::checker::Checker;
 use crate::contract::Contract;
 use crate::run::Run;
@@ -8,6 +10,8 @@ use crate::system::System;
 use crate::world::World;
 use misrule_history::specifications::Named;
 use misrule_interpose::{CHECKER, execution, inside, seed};
+use model::Attached;
+use std::any::{TypeId, type_name};
 use std::sync::Arc;
 
 /// What a target is opened with. Values are checked against the target before it is opened.
@@ -21,7 +25,7 @@ pub struct Setup {
     pub lenses: Vec<String>,
 }
 
-/// Settings that each are valid but together are not.
+/// Settings that are valid one by one, but not together.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct SetupError(pub String);
@@ -58,7 +62,7 @@ impl Control {
     ];
 }
 
-type Open = dyn Fn(&Setup) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
+type Open = dyn Fn(&Setup, Option<&Attached>) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
 
 /// A registered target. Made by [`target`], completed by the methods here.
 #[derive(Clone)]
@@ -90,6 +94,9 @@ pub struct Target {
     pub modelled: fn(&Settings) -> bool,
     /// Whether nodes are processes of their own. Then a worker may start processes, and replays may differ.
     pub processes: bool,
+    /// The type of its system, and the name of that type.
+    system: (TypeId, &'static str),
+    model: Option<Attached>,
     open: Arc<Open>,
 }
 
@@ -97,13 +104,13 @@ pub struct Target {
 ///
 /// The function is called once for each campaign, replay or minimization; it returns an error for settings
 /// that do not go together.
-pub fn target<S, J>(
+pub fn target<S, C>(
     name: &'static str,
-    make: impl Fn(&Setup) -> Result<(S, J), SetupError> + Send + Sync + 'static,
+    make: impl Fn(&Setup) -> Result<(S, C), SetupError> + Send + Sync + 'static,
 ) -> Target
 where
     S: System,
-    J: Checker<S>,
+    C: Checker<S>,
 {
     Target {
         name,
@@ -119,13 +126,18 @@ where
         steps_max: 30_000,
         modelled: |_| true,
         processes: false,
-        open: Arc::new(move |setup| {
+        system: (TypeId::of::<S>(), type_name::<S>()),
+        model: None,
+        open: Arc::new(move |setup, model| {
             // What it makes may hold hash maps, or the time when it was made.
-            let (system, checker) = execution(|| {
+            let ((system, checker), beside) = execution(|| {
                 seed(0);
-                inside(CHECKER, || make(setup))
+                inside(CHECKER, || {
+                    let (beside, own) = model.map(|model| model.open::<S>(setup)).transpose()?.unzip();
+                    Ok((make(own.as_ref().unwrap_or(setup))?, beside))
+                })
             })?;
-            Ok(Box::new(World::new(system, checker, setup.contract)))
+            Ok(Box::new(World::new(system, checker, setup.contract).with_model(beside)))
         }),
     }
 }
@@ -261,7 +273,7 @@ impl Target {
         wrap: impl Fn(Box<dyn Run>) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
     ) -> Self {
         let open = Arc::clone(&self.open);
-        Self { open: Arc::new(move |setup| wrap(open(setup)?)), ..self.clone() }
+        Self { open: Arc::new(move |setup, model| wrap(open(setup, model)?)), ..self.clone() }
     }
 
     /// The target in its world.
@@ -269,6 +281,6 @@ impl Target {
     /// # Errors
     /// Settings that do not go together.
     pub fn open(&self, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-        (self.open)(setup)
+        (self.open)(setup, self.attached(setup)?)
     }
 }

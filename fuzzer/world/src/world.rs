@@ -5,6 +5,7 @@ mod clients;
 mod disks;
 mod finish;
 mod messages;
+mod model;
 mod recover;
 mod snapshot;
 mod time;
@@ -27,6 +28,7 @@ use crate::system::{BootError, Context, Draws, Input, System};
 use crate::trace::Recorder;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
+pub(crate) use model::Beside;
 use recover::Ongoing;
 use violations::violation;
 
@@ -34,6 +36,7 @@ use violations::violation;
 pub struct World<S: System, J> {
     system: S,
     checker: J,
+    model: Option<Beside<S>>,
     vocabulary: Vocabulary,
     nodes: Vec<Option<S::Node>>,
     disks: Vec<Option<Box<Disk>>>,
@@ -108,6 +111,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             recovery: None,
             system,
             checker,
+            model: None,
             vocabulary,
         }
     }
@@ -450,7 +454,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             .map_or((self.faults, self.overflow), |begun| (begun.faults, begun.overflow));
         About {
             vocabulary: &self.vocabulary,
-            tally: self.checker.tally(),
+            tally: self
+                .model
+                .iter()
+                .fold(self.checker.tally(), |own, model| model.follower.tally().joined(own)),
             faults,
             overflow,
             calls: self.clients.counts,

@@ -39,7 +39,7 @@ impl Settings {
             draw_seed: mix(options.seed),
             faults: options.faults,
             conformance: options.conformance,
-            model_guides: setup.lenses.iter().any(|lens| lens.ends_with("@model")),
+            model_guides: setup.lenses.iter().any(|lens| misrule_models::model_lens_name(lens).is_some()),
             steps_max: options.steps_max,
             keys: !setup.lenses.is_empty(),
             recovery: options.recovery,

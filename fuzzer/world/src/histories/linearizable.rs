@@ -45,6 +45,8 @@ pub struct Linearizable<S: Specification> {
     processes: Processes,
     /// For each client.
     open: Vec<Open>,
+    /// What clients did and saw in this execution, for snapshots.
+    events: Vec<ClientEvent>,
     undecided: u64,
 }
 
@@ -76,6 +78,7 @@ impl<S: Specification> Linearizable<S> {
             online: Online::new(specification, configurations_max),
             processes: Processes::new(vocabulary),
             open: (0..vocabulary.clients).map(|_| Open::default()).collect(),
+            events: Vec::new(),
             undecided: 0,
         }
     }
@@ -83,6 +86,7 @@ impl<S: Specification> Linearizable<S> {
     /// A new execution.
     pub fn reset(&mut self) {
         self.online.reset();
+        self.events.clear();
         self.processes.reset();
         for open in &mut self.open {
             open.call = None;
@@ -92,6 +96,7 @@ impl<S: Specification> Linearizable<S> {
     /// Looks at what clients did and saw in a step, and puts a violation into the report if there is none yet. Operations
     /// that the specification does not have fail too.
     pub fn after(&mut self, clients: &[ClientEvent], report: &mut Report) {
+        self.events.extend_from_slice(clients);
         for event in clients {
             match self.saw(*event) {
                 Ok(None) => {}
@@ -108,6 +113,18 @@ impl<S: Specification> Linearizable<S> {
     /// [`Tally::undecided`](crate::Tally::undecided).
     pub fn undecided(&self) -> (&'static str, u64) {
         ("linearizable", self.undecided)
+    }
+
+    pub(super) fn events(&self) -> &[ClientEvent] {
+        &self.events
+    }
+
+    /// Returns to the state after `events` by checking them again: a specification cannot be copied.
+    pub(super) fn restore(&mut self, events: &[ClientEvent]) {
+        let undecided = self.undecided;
+        self.reset();
+        self.after(events, &mut Report::default());
+        self.undecided = undecided;
     }
 
     fn saw(&mut self, event: ClientEvent) -> Result<Option<Violation>, Misfit> {

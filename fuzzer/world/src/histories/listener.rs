@@ -1,10 +1,13 @@
 //! What a checker needs of the clients of its target.
 
 use super::Linearizable;
+use crate::checker::{Checker, Seen, Tally};
 use crate::choice::Choice;
 use crate::clients::ClientEvent;
 use crate::report::Report;
+use crate::system::System;
 use misrule_history::Specification;
+use std::any::Any;
 
 /// Listens to clients: counts their calls, and hands what they saw to a checker, if there is one.
 pub struct Listener<S: Specification> {
@@ -65,6 +68,44 @@ impl<S: Specification> Listener<S> {
         if let Some(checker) = &mut self.checker {
             checker.after(clients, report);
         }
+    }
+}
+
+/// A listener's part of a snapshot.
+struct Saved {
+    events: Vec<ClientEvent>,
+    calls: u32,
+    calls_before: u32,
+}
+
+impl<S: System, P: Specification + 'static> Checker<S> for Listener<P> {
+    fn reset(&mut self, _: &Seen<'_, S>, _: &mut Report) {
+        Listener::reset(self);
+    }
+
+    fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
+        Listener::after(self, seen.choice, seen.clients, report);
+    }
+
+    fn reads_input(&self) -> bool {
+        false
+    }
+
+    fn save(&self) -> Option<Box<dyn Any>> {
+        let events = self.checker.as_ref().map_or_else(Vec::new, |checker| checker.events().to_vec());
+        Some(Box::new(Saved { events, calls: self.calls, calls_before: self.calls_before }))
+    }
+
+    fn load(&mut self, saved: &dyn Any) {
+        let Some(saved) = saved.downcast_ref::<Saved>() else { return };
+        (self.calls, self.calls_before) = (saved.calls, saved.calls_before);
+        if let Some(checker) = &mut self.checker {
+            checker.restore(&saved.events);
+        }
+    }
+
+    fn tally(&self) -> Tally {
+        Tally { undecided: self.undecided(), ..Tally::default() }
     }
 }
 

@@ -40,10 +40,17 @@ impl<S: System, J: Checker<S>> World<S, J> {
             touched: self.touched,
             links: Messages { links: &self.enabled.links, contents: &self.cx.contents },
         };
-        let checker = &mut self.checker;
+        let (checker, model) = (&mut self.checker, &mut self.model);
         if report.violation.is_none() {
             let result = guard(CHECKER, || {
-                if first { checker.reset(&seen, report) } else { checker.after(&seen, report) }
+                if first {
+                    checker.reset(&seen, report);
+                } else {
+                    checker.after(&seen, report);
+                }
+                if watched && let Some(model) = model {
+                    model.look(&seen, first, report);
+                }
             });
             if let Err(unwound) = result {
                 checker_failed(*unwound, report);
@@ -63,7 +70,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
                 self.recorder.view(at, &self.views[usize::from(at)]);
             }
         }
-        let checker = &self.checker;
+        let checker = self.model.as_ref().map_or(&self.checker as &dyn Checker<S>, |model| &*model.follower);
         self.recorder.model(|visit| checker.model_fields(visit));
         self.recorder.step.clients.clone_from(&self.clients.events);
         self.recorder.step.log = log::take();

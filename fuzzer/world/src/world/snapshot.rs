@@ -24,6 +24,7 @@ struct Saved<S: System> {
     enabled: Enabled,
     clock: Option<Box<Clock>>,
     checker: Box<dyn Any>,
+    model: Option<Box<dyn Any>>,
 }
 
 impl<S: System, J: Checker<S>> World<S, J> {
@@ -39,6 +40,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         };
         Some(Snapshot::new(Saved::<S> {
             checker: self.checker.save()?,
+            model: self.model.as_ref().map_or(Some(None), |model| model.follower.save().map(Some))?,
             nodes: self.nodes.iter().map(fork).collect::<Option<_>>()?,
             watch: self.watch,
             disks: self.disks.clone(),
@@ -77,6 +79,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.enabled.clone_from(&saved.enabled);
         self.clock.clone_from(&saved.clock);
         self.checker.load(&*saved.checker);
+        if let (Some(model), Some(saved)) = (&mut self.model, &saved.model) {
+            model.follower.load(&**saved);
+        }
         true
     }
 }

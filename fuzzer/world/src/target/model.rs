@@ -1,0 +1,166 @@
+//! `Target::model`: a model and its mapping beside any checker.
+
+use super::{Setup, SetupError, Target};
+use crate::checker::Checker;
+use crate::follow::{Follower, Mapping};
+use crate::names;
+use crate::settings::Settings;
+use crate::system::System;
+use crate::world::Beside;
+use misrule_models::{AnyModel, LensSet, Model, ModelLens, at_model, model_lens_name};
+use std::any::{Any, TypeId, type_name};
+use std::sync::Arc;
+
+/// What [`Target::model`] takes as a model: a value that is `Clone`, a function `Fn(&Setup) -> M`, or a function
+/// `Fn(&Setup) -> Result<M, SetupError>`. The compiler infers `Form`; it only keeps the three apart.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is neither the model `{M}` nor a function that makes it",
+    note = "pass a model that derives `Clone`, or a closure `|setup: &Setup| ...` that returns one"
+)]
+pub trait MakeModel<M, Form>: Send + Sync + 'static {
+    /// The model for this setup.
+    ///
+    /// # Errors
+    /// The model does not support the settings.
+    fn make(&self, setup: &Setup) -> Result<M, SetupError>;
+}
+
+impl<M: Model + Clone + Send + Sync> MakeModel<M, ()> for M {
+    fn make(&self, _: &Setup) -> Result<M, SetupError> {
+        Ok(self.clone())
+    }
+}
+
+impl<M: Model, F: Fn(&Setup) -> M + Send + Sync + 'static> MakeModel<M, fn()> for F {
+    fn make(&self, setup: &Setup) -> Result<M, SetupError> {
+        Ok(self(setup))
+    }
+}
+
+impl<M: Model, F> MakeModel<M, SetupError> for F
+where
+    F: Fn(&Setup) -> Result<M, SetupError> + Send + Sync + 'static,
+{
+    fn make(&self, setup: &Setup) -> Result<M, SetupError> {
+        self(setup)
+    }
+}
+
+type Make<T> = Arc<dyn Fn(&Setup) -> Result<T, SetupError> + Send + Sync>;
+
+/// A target's model and mapping, without their types.
+#[derive(Clone)]
+pub(super) struct Attached {
+    model: Make<Box<dyn AnyModel>>,
+    /// Makes a `Box<dyn Checker<S>>` for the target's system `S`.
+    follower: Make<Box<dyn Any>>,
+}
+
+impl Attached {
+    /// The follower, and the setup for the target's own checker: that one never sees the model's lenses.
+    pub(super) fn open<S: System>(&self, setup: &Setup) -> Result<(Beside<S>, Setup), SetupError> {
+        let follower = (self.follower)(setup)?.downcast::<Box<dyn Checker<S>>>();
+        let follower = *follower.expect("`Target::model` has checked the type of the system");
+        let own = (0..).zip(&setup.lenses).filter(|(_, name)| model_lens_name(name).is_none());
+        let (positions, lenses) = own.map(|(position, name): (u8, _)| (position, name.clone())).unzip();
+        Ok((Beside { follower, positions }, Setup { lenses, ..setup.clone() }))
+    }
+}
+
+impl Target {
+    /// Checks the system against a model. `mapping` translates each step into actions of the model. A refused action, a
+    /// state that differs and a broken `always` property are failures. The model's [lenses](Model::lenses) become
+    /// `NAME@model`, and `model check`, `model graph` and `explore --model` find the model under the target's name.
+    ///
+    /// `model` is a value, or a function of the setup if it depends on settings: `|setup: &Setup| Ring::new(setup)`.
+    /// The mapping is cloned for each run and each snapshot; it can read options from [`Seen::system`](crate::Seen::system).
+    /// The target's checker runs first and needs no change. Use `()` as the checker if the model is all you need.
+    ///
+    /// # Panics
+    /// When the mapping is for another system than the target's, or the target already has a model: errors of the adapter.
+    #[must_use]
+    pub fn model<S, M, Form>(mut self, model: impl MakeModel<M::Model, Form>, mapping: M) -> Self
+    where
+        S: System,
+        M: Mapping<S> + Clone + Send + Sync,
+    {
+        let (name, (system, system_name)) = (self.name, self.system);
+        assert!(
+            system == TypeId::of::<S>(),
+            "target {name} runs {system_name}, but its mapping is for {}",
+            type_name::<S>()
+        );
+        assert!(self.model.is_none(), "target {name} already has a model");
+        let model = Arc::new(model);
+        let alone = Arc::clone(&model);
+        self.model = Some(Attached {
+            model: Arc::new(move |setup| Ok(Box::new(alone.make(setup)?))),
+            follower: Arc::new(move |setup| {
+                let follower = Follower::new(model.make(setup)?, mapping.clone(), lenses::<M::Model>(setup)?);
+                Ok(Box::new(Box::new(follower.cloning()) as Box<dyn Checker<S>>))
+            }),
+        });
+        let declared = M::Model::lenses();
+        self.lenses(&declared.iter().map(|lens| names::kept(&at_model(lens.name()))).collect::<Vec<_>>())
+    }
+
+    /// Whether the target has a model: one given to [`model`](Self::model), or one inside its checker that it names a lens
+    /// for.
+    pub fn has_model(&self) -> bool {
+        self.model.is_some() || self.lenses.iter().any(|lens| model_lens_name(lens).is_some())
+    }
+
+    /// Whether a model follows the target with these settings.
+    pub fn is_modelled(&self, settings: &Settings) -> bool {
+        self.has_model() && (self.modelled)(settings)
+    }
+
+    /// The model given to [`model`](Self::model), by itself; `None` if there is none.
+    ///
+    /// # Errors
+    /// The model does not support the settings.
+    pub fn open_model(&self, setup: &Setup) -> Result<Option<Box<dyn AnyModel>>, SetupError> {
+        let Some(attached) = &self.model else { return Ok(None) };
+        if !self.is_modelled(&setup.settings) {
+            return Err(SetupError(format!("the model of {} does not support these settings", self.name)));
+        }
+        (attached.model)(setup).map(Some)
+    }
+
+    /// Whether [`open_model`](Self::open_model) has a model to open.
+    pub fn exposes_model(&self) -> bool {
+        self.model.is_some()
+    }
+
+    /// The `always` properties of the model given to [`model`](Self::model), with the default settings.
+    pub fn model_properties(&self) -> Vec<&'static str> {
+        let Some(attached) = &self.model else { return Vec::new() };
+        let model = self.setup(&[], "", &[]).and_then(|setup| (attached.model)(&setup));
+        model.map(|model| model.invariants()).unwrap_or_default()
+    }
+
+    /// The model that follows a run with this setup.
+    pub(super) fn attached(&self, setup: &Setup) -> Result<Option<&Attached>, SetupError> {
+        if self.model.is_none() || self.is_modelled(&setup.settings) {
+            return Ok(self.model.as_ref());
+        }
+        setup.lenses.iter().find(|lens| model_lens_name(lens).is_some()).map_or(Ok(None), |lens| {
+            Err(SetupError(format!(
+                "no model follows {} with these settings, which `{lens}` needs",
+                self.name
+            )))
+        })
+    }
+}
+
+/// The model's lenses that the setup asks for, each with its position there.
+fn lenses<M: Model>(setup: &Setup) -> Result<LensSet<M::State>, SetupError> {
+    let mut lenses = LensSet::default();
+    for (position, full) in (0..).zip(&setup.lenses) {
+        let Some(name) = model_lens_name(full) else { continue };
+        let listed = M::lenses().into_iter().find(|lens| lens.name() == name).map(ModelLens::into_lens);
+        let lens = listed.or_else(|| M::unlisted_lens(name));
+        lenses.push(position, lens.ok_or_else(|| SetupError(format!("there is no lens `{full}`")))?);
+    }
+    Ok(lenses)
+}
