@@ -110,7 +110,7 @@ pub(crate) fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -
     let violation = replay.violation.as_ref()?;
     let seed = loaded.file.header.seed;
     let shown = replayed(loaded.target, &loaded.setup, &*loaded.run, seed, replay);
-    let (class, evidence) = classify(&mut *loaded.run, seed, violation.checker, &replay.choices);
+    let (class, evidence) = classify(&mut *loaded.run, seed, violation, &replay.choices);
     Some(report::Failure {
         meaning: meaning(loaded.target, &violation.property).to_owned(),
         class: class.name().to_owned(),

@@ -1,9 +1,9 @@
 //! Classes of failures, by rule, with their evidence.
 
-use crate::execute::Execution;
-use crate::execute::{Misfit, Mode, Unwatched, Watcher, execute};
+use crate::execute::{Chooser, Execution, Misfit, Mode, Unwatched, Watcher, execute};
+use crate::failure::{FULL, PLAIN, Source};
 use misrule_models::Outcome;
-use misrule_world::{Choice, Report, Run, Watch};
+use misrule_world::{Choice, Report, Run, Violation};
 use serde::{Deserialize, Serialize};
 
 /// Whose fault a failure is.
@@ -17,6 +17,8 @@ pub enum Class {
     Implementation,
     /// The implementation or the adapter: nothing tells them apart.
     Unsure,
+    /// Only the model objects. The implementation is wrong, or the mapping misreports what it did.
+    ImplementationOrMapping,
 }
 
 impl Class {
@@ -27,6 +29,7 @@ impl Class {
             Self::Adapter => "adapter",
             Self::Implementation => "implementation",
             Self::Unsure => "not sure",
+            Self::ImplementationOrMapping => "implementation or mapping",
         }
     }
 }
@@ -47,59 +50,90 @@ impl Watcher for PropertyWatch {
     }
 }
 
-/// Classifies a minimized failure by executing it twice more. Returns the class and one sentence of evidence.
-pub fn classify(run: &mut dyn Run, seed: u64, checker: &str, choices: &[Choice]) -> (Class, String) {
-    let all = Watch { keys: false, model: true, conformance: true, trace: false };
+/// Delivers the oldest waiting message, at most this many times.
+struct Drain(u32);
+
+/// Enough for the messages in flight to have their effect. More would start to find unrelated bugs.
+const DRAINED_MAX: u32 = 32;
+
+impl Chooser for Drain {
+    fn next(&mut self, run: &dyn Run) -> Option<Choice> {
+        self.0 = self.0.checked_sub(1)?;
+        let enabled = run.enabled();
+        let links = (0..enabled.deliverable.len()).map(|link| enabled.ends(link));
+        let first = links
+            .filter(|(from, to)| enabled.reach(*from, *to) > 0)
+            .filter_map(|(from, to)| enabled.links.waiting(from, to).next());
+        first.min_by_key(|(_, sent_at)| *sent_at).map(|(message, _)| Choice::Deliver(message))
+    }
+}
+
+/// Classifies a minimized failure by executing it three more times. Returns the class and one sentence of evidence.
+pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[Choice]) -> (Class, String) {
+    let source = Source::of(violation);
+    if source == Some(Source::CheckerPanic) {
+        return (Class::Adapter, "the target's checker, model or mapping panicked".to_owned());
+    }
     let before = run.about().tally;
     let mut watch = PropertyWatch::default();
     let (mut first, mut second) = (Execution::default(), Execution::default());
     let mut report = Report::default();
-    let mode = Mode { seed, watch: all, misfit: Misfit::Skip };
+    let mode = Mode { seed, watch: FULL, misfit: Misfit::Skip };
     execute(run, mode, choices, None, &mut watch, &mut report, &mut first);
     let after = run.about().tally;
     execute(run, mode, choices, None, &mut Unwatched, &mut report, &mut second);
-    if checker == "checker" {
-        return (Class::Adapter, "the target's checker panicked".to_owned());
-    }
     if first.choices != second.choices || first.violation != second.violation {
         return (Class::Adapter, "two replays in a row differ".to_owned());
     }
-    let unmapped = after.events.count(Outcome::Unmapped) - before.events.count(Outcome::Unmapped);
     let followed = after.steps_followed - before.steps_followed;
     let walked = after.steps_walked - before.steps_walked;
-    if unmapped > 0 {
+    if after.events.count(Outcome::Unmapped) > before.events.count(Outcome::Unmapped) {
         let text = "the implementation takes a step that the mapping does not know: either it must not, or the mapping lacks it";
         return (Class::Unsure, text.to_owned());
     }
-    match watch.broken {
-        Some(property) if followed == walked => (
-            Class::Protocol,
-            format!(
-                "its model takes the same {walked} steps and breaks `{property}`; either the protocol is wrong, or it needs \
-                 more than this contract promises"
-            ),
-        ),
-        _ if followed == 0 => (
-            Class::Unsure,
-            "implementation or adapter; there is no model here that could tell them apart".to_owned(),
-        ),
-        _ if checker == "conformance" => (
-            Class::Implementation,
-            "it takes steps that the protocol's model knows, and ends in another state".to_owned(),
-        ),
-        None if checker == "panic" => (
-            Class::Implementation,
-            format!(
-                "it panics; the protocol's model takes the {walked} steps before that and breaks no rule"
-            ),
-        ),
-        None if followed == walked => (
-            Class::Implementation,
-            format!("the protocol's model takes the same {walked} steps and breaks no rule"),
-        ),
-        _ => (
-            Class::Implementation,
-            format!("the protocol's model takes {walked} of the {followed} steps, and not the others"),
-        ),
+    if let Some(property) = watch.broken.filter(|_| followed == walked) {
+        let text = format!(
+            "its model takes the same {walked} steps and breaks `{property}`; either the protocol is wrong, or it needs \
+             more than this contract promises"
+        );
+        return (Class::Protocol, text);
     }
+    if matches!(source, Some(Source::Refusal | Source::Conformance | Source::ModelProperty)) {
+        // A recovery ends a schedule, so nothing can be delivered after it.
+        let mut drain = Drain(if first.recovery.is_some() { 0 } else { DRAINED_MAX });
+        let mode = Mode { watch: PLAIN, ..mode };
+        execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut report, &mut second);
+        // If it fails alike without the model, it is a checker of the target that has the name of one of ours.
+        if second.violation.as_ref() != Some(violation) {
+            return by_model(second.violation.as_ref(), second.steps().saturating_sub(first.steps()));
+        }
+    }
+    if followed == 0 {
+        let text = "implementation or adapter; there is no model here that could tell them apart";
+        return (Class::Unsure, text.to_owned());
+    }
+    let text = match source {
+        Some(Source::Panic) if watch.broken.is_none() => {
+            format!("it panics; the protocol's model takes the {walked} steps before that and breaks no rule")
+        }
+        _ if followed == walked => {
+            format!("the protocol's model takes the same {walked} steps and breaks no rule")
+        }
+        _ => format!("the protocol's model takes {walked} of the {followed} steps, and not the others"),
+    };
+    (Class::Implementation, text)
+}
+
+/// The class of a failure that the model reports. `independent` is what fails without the model, `later` steps after it.
+fn by_model(independent: Option<&Violation>, later: u32) -> (Class, String) {
+    let Some(independent) = independent.filter(|it| Source::of(it) != Some(Source::CheckerPanic)) else {
+        let text = "only the model objects; check that the mapping reports the last step correctly";
+        return (Class::ImplementationOrMapping, text.to_owned());
+    };
+    let when = match later {
+        0 => "in the same steps".to_owned(),
+        1 => "one delivery later".to_owned(),
+        _ => format!("{later} deliveries later"),
+    };
+    (Class::Implementation, format!("without the model, `{}` fails {when}", independent.property))
 }

@@ -1,5 +1,10 @@
 //! Failures: a failed checker with what is needed to show it again.
 
+mod source;
+
+pub use source::PROPERTIES;
+pub(crate) use source::Source;
+
 use crate::classify::{Class, classify};
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
 use crate::fingerprint::Fingerprint;
@@ -44,35 +49,11 @@ pub(crate) const WATCHES: [Watch; 3] = {
     [plain, Watch { model: true, ..plain }, Watch { model: true, conformance: true, ..plain }]
 };
 
+/// Only the target's own checkers.
+pub(crate) const PLAIN: Watch = WATCHES[0];
+
 /// Everything that can show a violation.
 pub(crate) const FULL: Watch = WATCHES[2];
-
-/// What every target can fail, by checker. The properties of a model are not listed: they are what the model refuses
-/// (`model`), where it differs from the implementation (`conformance`), and its own (`model-property`).
-pub const PROPERTIES: [(&str, &[&str]); 13] = [
-    ("panic", &["no-panic"]),
-    ("step-budget", &["sends-per-step", "disk-operations-per-step", "disk-bytes-per-node"]),
-    ("process", &["process-survives", "stack-bounded", "memory-bounded", "execution-ends"]),
-    ("unknown-receiver", &["receiver-exists"]),
-    ("boot", &["node-starts"]),
-    ("progress", &["recovers-after-heal"]),
-    ("rate", &["messages-bounded", "disk-bounded"]),
-    ("checker", &["no-panic"]),
-    ("model", &[]),
-    ("conformance", &[]),
-    ("model-property", &[]),
-    ("regression", &["behaves-as-recorded"]),
-    (
-        "history",
-        &[
-            "linearizable",
-            "fits-specification",
-            "acknowledged-writes-survive",
-            "writes-were-asked-for",
-            "writes-are-not-repeated",
-        ],
-    ),
-];
 
 impl Failure {
     /// The kinds of faults in its schedule. Once that is minimal, it does not fail without them.
@@ -131,7 +112,7 @@ impl Failure {
         let mode = Mode { seed, watch, misfit: Misfit::Skip };
         execute_explicit(run, mode, &minimized.choices, &mut execution);
         let violation = execution.violation.unwrap_or(violation);
-        let (class, evidence) = classify(run, seed, violation.checker, &minimized.choices);
+        let (class, evidence) = classify(run, seed, &violation, &minimized.choices);
         Self {
             minimal: minimized.minimal,
             executions_minimize: minimized.executions,

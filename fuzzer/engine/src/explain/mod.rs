@@ -34,7 +34,7 @@ pub struct Explanation {
     pub needs: Vec<String>,
 }
 
-/// Among so many of the last steps of the violating node a late message counts as the cause.
+/// A late message counts as the cause if it is among this many last steps of the violating node.
 const RECENT: usize = 3;
 
 /// Explains the failure that a replay shows; its steps must have been kept.

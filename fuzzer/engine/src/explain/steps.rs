@@ -2,11 +2,12 @@
 
 use super::fields::{is_digest, is_role};
 use super::{FieldOf, Late};
+use crate::failure::Source;
 use crate::replay::{Step, Trace};
 use misrule_world::{Choice, NodeId, Role, Violation};
 use std::collections::BTreeSet;
 
-/// Where nothing says which fields matter, so many of the node's last steps do that changed something.
+/// If the violation names no field, this many of the node's last state changes are shown.
 const LAST: usize = 3;
 
 /// The steps that wrote last, before `at`, what step `at` changed or took, and `at` itself.
@@ -32,7 +33,7 @@ pub(super) fn of_failure(
     let last = trace.steps.len() - 1;
     let mut found = BTreeSet::from([last]);
     found.extend((1..last).filter_map(|at| call_hit_by(trace, at)));
-    if ["progress", "rate"].contains(&violation.checker) {
+    if matches!(Source::of(violation), Some(Source::Progress | Source::Rate)) {
         // What led to the stall lies before the recovery: what went wrong there, and who became what.
         let begins = |step: &Step| matches!(step.choice, Some(Choice::Recover { .. }));
         let tells = |step: &Step| is_fault(step) || changes_role(step) || begins(step);
@@ -55,7 +56,7 @@ pub(super) fn of_failure(
     found
         .extend(late.into_iter().flat_map(|late| [late.sent, late.newer_sent, late.newer_taken, late.taken]));
     found.extend((1..last).filter(|at| is_fault(&trace.steps[*at])));
-    if violation.checker == "history" || !trace.steps[last].told.clients.is_empty() {
+    if Source::of(violation) == Some(Source::History) || !trace.steps[last].told.clients.is_empty() {
         // Clients notice late: who led whom in between decides.
         let tells = |step: &Step| !step.told.clients.is_empty() || changes_role(step);
         found.extend((1..last).filter(|at| tells(&trace.steps[*at])));

@@ -34,6 +34,6 @@ fn a_late_message_is_the_cause() {
     assert!(told.steps.len() < 16 && told.fields.contains(&(0, "log".to_owned())), "{:?}", told.fields);
 
     let violation = shown.violation.unwrap();
-    let (class, evidence) = classify(&mut *run, seed, violation.checker, &shown.choices);
+    let (class, evidence) = classify(&mut *run, seed, &violation, &shown.choices);
     assert_eq!(class, Class::Protocol, "{evidence}");
 }

@@ -1,0 +1,104 @@
+//! Which part of misrule reported a violation.
+
+use misrule_world::Violation;
+
+/// One of misrule's own checkers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Source {
+    /// A node panicked.
+    Panic,
+    /// A node did too much in one step.
+    StepBudget,
+    /// The worker process ended or hung.
+    Process,
+    /// A message went to a node that does not exist.
+    UnknownReceiver,
+    /// A node did not start.
+    Boot,
+    /// No progress after faults stopped.
+    Progress,
+    /// Messages or disks kept growing after progress.
+    Rate,
+    /// The target's checker, model or mapping panicked.
+    CheckerPanic,
+    /// The model refused an action.
+    Refusal,
+    /// The model's state differs from the implementation's.
+    Conformance,
+    /// An `always` property of the model broke.
+    ModelProperty,
+    /// A corpus entry does not behave as recorded.
+    Regression,
+    /// A check of what clients saw.
+    History,
+}
+
+/// Each source with its checker name and its properties. Those of a model are not known in advance.
+const TABLE: [(Source, &str, &[&str]); 13] = [
+    (Source::Panic, "panic", &["no-panic"]),
+    (
+        Source::StepBudget,
+        "step-budget",
+        &["sends-per-step", "disk-operations-per-step", "disk-bytes-per-node"],
+    ),
+    (Source::Process, "process", &["process-survives", "stack-bounded", "memory-bounded", "execution-ends"]),
+    (Source::UnknownReceiver, "unknown-receiver", &["receiver-exists"]),
+    (Source::Boot, "boot", &["node-starts"]),
+    (Source::Progress, "progress", &["recovers-after-heal"]),
+    (Source::Rate, "rate", &["messages-bounded", "disk-bounded"]),
+    (Source::CheckerPanic, "checker", &["no-panic"]),
+    (Source::Refusal, "model", &[]),
+    (Source::Conformance, "conformance", &[]),
+    (Source::ModelProperty, "model-property", &[]),
+    (Source::Regression, "regression", &["behaves-as-recorded"]),
+    (
+        Source::History,
+        "history",
+        &[
+            "linearizable",
+            "fits-specification",
+            "acknowledged-writes-survive",
+            "writes-were-asked-for",
+            "writes-are-not-repeated",
+        ],
+    ),
+];
+
+/// What every target can fail, by checker. The properties of a model are not listed: they are what the model refuses
+/// (`model`), where it differs from the implementation (`conformance`), and its own (`model-property`).
+pub const PROPERTIES: [(&str, &[&str]); TABLE.len()] = {
+    let mut properties: [(&str, &[&str]); TABLE.len()] = [("", &[]); TABLE.len()];
+    let mut at = 0;
+    while at < TABLE.len() {
+        properties[at] = (TABLE[at].1, TABLE[at].2);
+        at += 1;
+    }
+    properties
+};
+
+impl Source {
+    /// The source of a violation; `None` for a checker of the target. A target may give its checker any name, so the property
+    /// must match too. That cannot work for the three sources of a model: to be sure of those, replay without the model, as
+    /// [`classify`](crate::classify) does.
+    pub(crate) fn of(violation: &Violation) -> Option<Self> {
+        let (source, _, properties) = TABLE.iter().find(|(_, checker, _)| *checker == violation.checker)?;
+        (properties.is_empty() || properties.contains(&violation.property.as_str())).then_some(*source)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Source, TABLE};
+    use misrule_world::Violation;
+
+    #[test]
+    fn a_name_alone_does_not_make_a_checker_one_of_ours() {
+        for (source, checker, properties) in TABLE {
+            for property in properties {
+                assert_eq!(Source::of(&Violation::new(checker, *property, "")), Some(source));
+                assert_eq!(Source::of(&Violation::new(checker, "my-own", "")), None);
+                assert_eq!(Source::of(&Violation::new("mine", *property, "")), None);
+            }
+        }
+    }
+}
