@@ -137,3 +137,18 @@ fn a_model_is_explored_alone() {
     let output = folder.run("explore --model rafd");
     assert!(text(&output.stderr).contains("unknown model `rafd`"), "{output:?}");
 }
+
+#[test]
+fn the_model_of_a_target_is_explored_and_the_url_comes_as_json() {
+    let folder = Folder::new("own-model");
+    let line = "explore --model target:two-phase-commit --set transactions=3 --json";
+    let mut child = folder.command(line).stdout(Stdio::piped()).spawn().unwrap();
+    let mut objects =
+        serde_json::Deserializer::from_reader(child.stdout.take().unwrap()).into_iter::<Value>();
+    let object = objects.next().unwrap().unwrap();
+    let (host, token) =
+        object["url"].as_str().unwrap().strip_prefix("http://").unwrap().split_once('/').unwrap();
+    let explorer = Explorer { child, host: host.to_owned(), token: token.trim_end_matches('/').to_owned() };
+    let start = explorer.take("0");
+    assert!(start["choices"].as_array().unwrap().contains(&"Begin(t3.1)".into()), "{start}");
+}

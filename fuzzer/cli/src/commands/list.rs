@@ -11,7 +11,7 @@ use misrule_world::{Contract, Control, SettingKind, Target};
 use serde_json::{Value, json};
 use std::fmt::Write;
 
-/// Lists the targets, or everything about one: guarantees, settings, lenses, properties, planted bugs
+/// Lists the targets, or one target's fault model, settings, lenses, properties and planted bugs
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule list\n  misrule list omnipaxos\n  misrule list --json")]
 pub(super) struct Arguments {
@@ -66,7 +66,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(OK)
 }
 
-/// What guides, whatever the target.
+/// The strategies and coverage signals that every target has.
 fn guidance(out: &mut String) {
     let mut table = |title: &str, rows: &mut dyn Iterator<Item = (&str, &str)>| {
         let _ = writeln!(out, "\n{title}");
@@ -157,6 +157,7 @@ fn as_json(target: &Target) -> Value {
         "version": target.version,
         "description": target.description,
         "processes": target.processes,
+        "has_model": target.has_model(),
         "contract": target.contract.to_string(),
         "contract_words": contract_words,
         "settings": settings,

@@ -1,17 +1,21 @@
 //! `model`: the models by themselves.
 
+mod chosen;
+
+pub(super) use chosen::{Chosen, Instance};
+
 use super::{word, write_json};
 use crate::exit::{Error, FOUND, OK, UNKNOWN};
 use crate::folder;
 use crate::numbers;
 use crate::session::Session;
 use clap::{Args, Subcommand};
-use misrule_models::registry::{self, CheckReport, Entry};
-use misrule_models::{Kind, Limits, ModelError, Verdict};
+use misrule_models::registry::{self, Entry};
+use misrule_models::{Bound, Exploration, Kind, Limits, Verdict};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
-/// Lists, checks and draws the models
+/// Lists, checks and draws models: those of targets, and the built-in ones
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule model list\n  misrule model check two-phase-commit --size 5\n  \
@@ -24,25 +28,24 @@ pub(super) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Lists the models with their sizes
+    /// Lists the models
     List {
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Checks the properties of a model in all its states
+    /// Checks a model's properties in every reachable state
     Check(Check),
-    /// Draws the state graph of a model for Graphviz
+    /// Writes a model's state graph in Graphviz's DOT format
     Graph(Graph),
 }
 
 #[derive(Debug, Args)]
 struct Check {
-    /// The model
-    name: String,
-    /// Size of the model; `misrule model list` explains it
-    #[arg(long)]
-    size: Option<u8>,
+    /// A name from `misrule model list` [default: the model of the only target]
+    name: Option<String>,
+    #[command(flatten)]
+    instance: Instance,
     /// Stop after N states
     #[arg(long, value_name = "N", value_parser = numbers::steps, default_value = "4000000")]
     states_max: u32,
@@ -53,17 +56,19 @@ struct Check {
 
 #[derive(Debug, Args)]
 struct Graph {
-    /// The model
-    name: String,
-    /// Size of the model; `misrule model list` explains it
-    #[arg(long)]
-    size: Option<u8>,
-    /// Refuse larger graphs
+    /// A name from `misrule model list` [default: the model of the only target]
+    name: Option<String>,
+    #[command(flatten)]
+    instance: Instance,
+    /// Refuse graphs with more than N states
     #[arg(long, value_name = "N", value_parser = numbers::steps, default_value = "10000")]
     states_max: u32,
     /// New file for the graph [default: standard output]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
+    /// Print one JSON object; without --out, the graph is its field `dot`
+    #[arg(long)]
+    json: bool,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -74,21 +79,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
 }
 
-pub(super) fn find(name: &str) -> Result<Box<dyn Entry>, Error> {
-    let models = registry::models();
-    let known = models.iter().map(|entry| entry.about().name);
-    registry::find(name).map_err(|_| Error::unknown("model", name, known))
-}
-
-pub(super) fn usage_or_bug(error: &ModelError) -> Error {
-    match error {
-        ModelError::EnabledRefused { .. } | ModelError::PathLost => Error::Internal(error.to_string()),
-        _ => Error::Usage(error.to_string()),
-    }
-}
-
 fn list(json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
-    let models = registry::models();
+    let (models, of_targets) = (registry::models(), chosen::of_targets(session));
     if json {
         let one = |entry: &dyn Entry| {
             let about = entry.about();
@@ -103,11 +95,14 @@ fn list(json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
                 },
             })
         };
-        write_json(
-            session,
-            &json!({ "models": models.iter().map(|entry| one(&**entry)).collect::<Vec<_>>() }),
-        )?;
+        let models: Vec<Value> = models.iter().map(|entry| one(&**entry)).collect();
+        let of_targets: Vec<Value> =
+            of_targets.iter().map(|(name, target)| json!({ "model": name, "target": target.name })).collect();
+        write_json(session, &json!({ "models": models, "target_models": of_targets }))?;
         return Ok(OK);
+    }
+    for (name, target) in &of_targets {
+        writeln!(session.out, "{name}\n  the model of target {}; takes its settings (--set)", target.name)?;
     }
     for entry in &models {
         let about = entry.about();
@@ -119,38 +114,34 @@ fn list(json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
             sizes.min, sizes.max, sizes.default, sizes.meaning
         )?;
     }
-    writeln!(session.out, "models={}", models.len())?;
+    writeln!(session.out, "models={}", of_targets.len() + models.len())?;
     Ok(OK)
 }
 
 fn run_check(check: &Check, session: &mut Session<'_>) -> Result<u8, Error> {
-    let entry = find(&check.name)?;
-    let size = check.size.unwrap_or(entry.about().sizes.default);
-    let limits = Limits { stop_after_states: check.states_max, ..Limits::default() };
-    let report = entry.check(size, limits).map_err(|error| usage_or_bug(&error))?;
-    let code = code(&report);
+    let model = Chosen::find(session, check.name.as_deref(), &check.instance)?;
+    let found = model.check(Limits { stop_after_states: check.states_max, ..Limits::default() })?;
     if check.json {
-        write_json(session, &as_json(&report))?;
+        write_json(session, &model.json(as_json(&found)))?;
     } else {
-        in_words(&report, session)?;
+        in_words(&model, &found, session)?;
     }
-    Ok(code)
+    Ok(code(&found))
 }
 
-fn code(report: &CheckReport) -> u8 {
-    let any = |verdict| report.found.properties.iter().any(|property| property.verdict == verdict);
+fn code(found: &Exploration<String>) -> u8 {
+    let any = |verdict| found.properties.iter().any(|property| property.verdict == verdict);
     if any(Verdict::Violated) {
         FOUND
-    } else if any(Verdict::NotSeen) || report.found.bound.is_some() {
+    } else if any(Verdict::NotSeen) || found.bound.is_some() {
         UNKNOWN
     } else {
         OK
     }
 }
 
-fn as_json(report: &CheckReport) -> Value {
-    let properties: Vec<Value> = report
-        .found
+fn as_json(found: &Exploration<String>) -> Value {
+    let properties: Vec<Value> = found
         .properties
         .iter()
         .map(|property| {
@@ -163,18 +154,16 @@ fn as_json(report: &CheckReport) -> Value {
         })
         .collect();
     json!({
-        "model": report.model,
-        "size": report.size,
-        "states": report.found.states,
-        "transitions": report.found.transitions,
-        "depth": report.found.depth,
-        "bound": report.bound(),
+        "states": found.states,
+        "transitions": found.transitions,
+        "depth": found.depth,
+        "bound": found.bound.map(Bound::name),
         "properties": properties,
     })
 }
 
-fn in_words(report: &CheckReport, session: &mut Session<'_>) -> Result<(), Error> {
-    for property in &report.found.properties {
+fn in_words(model: &Chosen, found: &Exploration<String>, session: &mut Session<'_>) -> Result<(), Error> {
+    for property in &found.properties {
         let (kind, verdict) = (property.kind.name(), property.verdict.name());
         writeln!(session.out, "{kind:<9} {:<32} {verdict}", property.name)?;
         if property.kind == Kind::Always && property.verdict == Verdict::Violated {
@@ -183,41 +172,48 @@ fn in_words(report: &CheckReport, session: &mut Session<'_>) -> Result<(), Error
             }
         }
     }
-    if let Some(bound) = report.bound() {
-        session.warn(&format!("states beyond the limit of {bound} were left out"))?;
+    if let Some(bound) = found.bound {
+        session.warn(&format!("states beyond the limit of {} were left out", bound.name()))?;
     }
-    let verdict = match code(report) {
+    let verdict = match code(found) {
         FOUND => "fail",
         UNKNOWN => "unknown",
         _ => "pass",
     };
+    let Exploration { states, transitions, depth, .. } = found;
+    let model = last_line(model);
     writeln!(
         session.out,
-        "model={} size={} states={} transitions={} depth={} verdict={verdict}",
-        word(report.model),
-        report.size,
-        report.found.states,
-        report.found.transitions,
-        report.found.depth
+        "{model} states={states} transitions={transitions} depth={depth} verdict={verdict}"
     )?;
     Ok(())
 }
 
+/// The start of a command's last line.
+fn last_line(model: &Chosen) -> String {
+    let size = model.size().map_or_else(String::new, |size| format!(" size={size}"));
+    format!("model={}{size}", word(model.name()))
+}
+
 fn run_graph(graph: &Graph, session: &mut Session<'_>) -> Result<u8, Error> {
-    let entry = find(&graph.name)?;
+    let model = Chosen::find(session, graph.name.as_deref(), &graph.instance)?;
     if let Some(path) = &graph.out {
         folder::check_new(session, path)?;
     }
-    let size = graph.size.unwrap_or(entry.about().sizes.default);
-    let dot = entry.graph(size, graph.states_max).map_err(|error| usage_or_bug(&error))?;
-    let last = format!("model={} size={size} bytes={}", entry.about().name, dot.len());
-    match &graph.out {
-        Some(path) => {
-            folder::write(&session.at(path), &dot)?;
-            writeln!(session.out, "{last}")?;
+    let dot = model.dot(graph.states_max)?;
+    if let Some(path) = &graph.out {
+        folder::write(&session.at(path), &dot)?;
+    }
+    let last = format!("{} bytes={}", last_line(&model), dot.len());
+    match (&graph.out, graph.json) {
+        (path, true) => {
+            let (path, inline) =
+                (path.as_ref().map(|path| path.to_string_lossy()), path.is_none().then_some(&dot));
+            write_json(session, &model.json(json!({ "bytes": dot.len(), "path": path, "dot": inline })))?;
         }
-        // A comment, so that what is piped into Graphviz stays valid.
-        None => writeln!(session.out, "{dot}// {last}")?,
+        (Some(_), false) => writeln!(session.out, "{last}")?,
+        // A comment, so that the output can be piped into Graphviz.
+        (None, false) => writeln!(session.out, "{dot}// {last}")?,
     }
     Ok(OK)
 }

@@ -9,6 +9,7 @@ mod fuzz;
 mod generate;
 mod history;
 mod lens;
+mod model;
 mod new;
 mod recovery;
 mod regress;

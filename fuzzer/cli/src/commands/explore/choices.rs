@@ -4,7 +4,7 @@ use misrule_world::{
     Argument, Choice, ChoiceKind, DiskOutcome, Enabled, Keep, Keyed, KeyedValues, MessageId, NodeId, bits,
 };
 
-/// Of a number below a bound, so many values are offered.
+/// At most this many values are offered for a bounded argument.
 const VALUES_MAX: u32 = 8;
 
 /// The enabled choices: what the protocol does first, then clients, then faults. Crashes inside a call and clock jumps are

@@ -1,11 +1,12 @@
-//! `explore`: a page on which people pick each next step of a target or a model.
+//! `explore`: step through a target or a model in the browser.
 
 mod choices;
 mod exploration;
 mod of_model;
 
+use super::model::{Chosen, Instance};
+use super::write_json;
 use crate::exit::{Error, OK};
-use crate::numbers;
 use crate::resolve;
 use crate::schedules;
 use crate::session::Session;
@@ -15,45 +16,41 @@ use misrule_campaign::http::{self, Request, Response};
 use misrule_report::{Failure, live_data, live_page};
 use misrule_world::Setup;
 use of_model::OfModel;
+use serde_json::json;
 use std::hash::{BuildHasher, RandomState};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::sync::mpsc;
 
-/// Opens a page on which you pick each next step
+/// Steps through a target or a model in the browser
 ///
-/// The page shows what can happen next: messages, timers, requests and faults. A click executes one. You can go back to any
-/// step, and save the steps as a schedule. Only this machine can reach the page, and only with the address printed. Ctrl-C
-/// ends the command.
+/// The page lists the enabled choices: messages, timers, requests and faults. Click one to execute it. You can go back to any
+/// step and save the steps as a schedule. The page opens only on this machine, with the printed URL. Press Ctrl-C to stop.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule explore omnipaxos\n  misrule explore 63b7d7bb\n  \
                   misrule explore small-raft --set nodes=5 --port 8080\n  \
                   misrule explore --model raft --size 3")]
 pub(super) struct Arguments {
-    /// The target; or a schedule or the first digits of a failure's fingerprint, to start from its last step
+    /// A target, or a schedule or fingerprint prefix to continue from; with --model, a model [default: the only target]
     #[arg(value_name = "TARGET|FAILURE")]
-    start: String,
-    /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
-    set: Vec<(String, String)>,
-    /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
-    #[arg(long, value_name = "WORDS")]
-    contract: Option<String>,
-    /// Explore a model alone; `misrule model list` shows all
-    #[arg(long, conflicts_with_all = ["set", "contract"])]
+    start: Option<String>,
+    #[command(flatten)]
+    instance: Instance,
+    /// Explore a model by itself; `misrule model list` shows all
+    #[arg(long)]
     model: bool,
-    /// Size of the model [default: set by the model]
-    #[arg(long, requires = "model")]
-    size: Option<u8>,
-    /// Port of the page; 0 takes any that is free
+    /// Port to listen on; 0 picks a free one
     #[arg(long, default_value = "0")]
     port: u16,
+    /// Print one JSON object with the URL, then serve
+    #[arg(long)]
+    json: bool,
 }
 
 /// The headline as long as nothing has failed.
 const PICK: &str = "Pick what happens next";
 
-/// What somebody walks through on the page.
+/// The execution or the model path on the page.
 trait Explored {
     /// Goes back to a step, if there is one.
     fn back(&mut self, step: usize) -> Option<()>;
@@ -67,7 +64,9 @@ trait Explored {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let mut explored: Box<dyn Explored + '_> = if arguments.model {
-        Box::new(OfModel::start(&arguments.start, arguments.size)?)
+        Box::new(OfModel::start(Chosen::find(session, arguments.start.as_deref(), &arguments.instance)?)?)
+    } else if arguments.instance.size.is_some() {
+        return Err(Error::Usage("--size needs --model".to_owned()));
     } else {
         Box::new(open(arguments, session)?)
     };
@@ -75,9 +74,14 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Error::Usage(format!("port {}: {error}; choose another with --port, or 0 for any", arguments.port))
     })?;
     let door = Door { host: listener.local_addr()?.to_string(), token: token() };
-    writeln!(session.out, "http://{}/{}/", door.host, door.token)?;
+    let url = format!("http://{}/{}/", door.host, door.token);
+    if arguments.json {
+        write_json(session, &json!({ "url": url }))?;
+    } else {
+        writeln!(session.out, "{url}")?;
+    }
     session.out.flush()?;
-    // A target stays in this thread; those of connections hand over what they are asked.
+    // The target stays on this thread; connection threads forward their requests to it.
     let (ask, asked) = mpsc::channel::<(Request, mpsc::Sender<Response>)>();
     http::serve(listener, move |request| {
         door.refusal(&request).unwrap_or_else(|| {
@@ -95,16 +99,21 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 }
 
 fn open<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Exploration<'a>, Error> {
-    let (start, path) = (&arguments.start, Path::new(&arguments.start));
+    let Instance { set, contract, .. } = &arguments.instance;
+    let start = match &arguments.start {
+        Some(start) => start.as_str(),
+        None => session.target_or_only(None)?.name,
+    };
+    let path = Path::new(start);
     let is_target = session.targets.iter().any(|target| target.name == start);
-    // What else could be meant is a misspelled target, and the answer then lists the known ones.
+    // Anything else counts as a misspelled target, and the error lists the known ones.
     let is_name =
         start.starts_with(|c: char| c.is_ascii_digit()) || start.chars().all(|c| c.is_ascii_hexdigit());
     if !is_target && (is_name || path.extension().is_some() || session.at(path).exists()) {
         let mut loaded = schedules::load(session, path, None)?;
         loaded.check_survives(&session.name)?;
-        if !arguments.set.is_empty() || arguments.contract.is_some() {
-            loaded.reopen(&arguments.set, arguments.contract.as_deref())?;
+        if !set.is_empty() || contract.is_some() {
+            loaded.reopen(set, contract.as_deref())?;
         }
         for note in loaded.replay(false, &mut |_, _| {}).notes {
             session.warn(&note)?;
@@ -112,20 +121,20 @@ fn open<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Explorat
         return Ok(Exploration::of(loaded));
     }
     let target = session.target(start)?;
-    let settings = resolve::settings(target, &arguments.set)?;
-    let contract = resolve::contract(target.contract, arguments.contract.as_deref())?;
+    let settings = resolve::settings(target, set)?;
+    let contract = resolve::contract(target.contract, contract.as_deref())?;
     Exploration::start(target, Setup { settings, contract, lenses: Vec::new() })
 }
 
-/// Who may come in: who knows the token, from this machine and from this page.
+/// Admits only requests that have the token and come from this page on this machine.
 struct Door {
     host: String,
     token: String,
 }
 
 impl Door {
-    /// Why a request gets no answer. A page of somebody else can make a browser send requests here, but not with the token;
-    /// a name of somebody else that leads here is not our host.
+    /// The response that refuses a request, if any. The token stops cross-site requests, and the host check stops DNS
+    /// rebinding.
     fn refusal(&self, request: &Request) -> Option<Response> {
         let port = self.host.rsplit(':').next().unwrap_or_default();
         let is_here = |host: &str| host == self.host || host.strip_prefix("localhost:") == Some(port);
@@ -141,7 +150,7 @@ impl Door {
     }
 }
 
-/// 128 bits that nobody can guess: the system gives every hasher other keys.
+/// 128 unguessable bits: every `RandomState` has its own random keys.
 fn token() -> String {
     let half = || RandomState::new().hash_one(std::process::id());
     format!("{:016x}{:016x}", half(), half())

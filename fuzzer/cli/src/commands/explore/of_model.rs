@@ -1,31 +1,27 @@
 //! A model alone, action by action.
 
 use super::{Explored, PICK};
-use crate::commands::model::{find, usage_or_bug};
+use crate::commands::model::Chosen;
 use crate::exit::Error;
 use misrule_models::Path;
-use misrule_models::registry::Entry;
 use misrule_report::{Failure, Field, Step};
 use std::fmt::Write;
 
 /// The actions picked so far, by their positions among those that were offered.
 pub(super) struct OfModel {
-    entry: Box<dyn Entry>,
-    size: u8,
+    model: Chosen,
     picks: Vec<usize>,
     path: Path,
 }
 
 impl OfModel {
-    pub(super) fn start(name: &str, size: Option<u8>) -> Result<Self, Error> {
-        let entry = find(name)?;
-        let size = size.unwrap_or(entry.about().sizes.default);
-        let path = entry.path(size, &[]).map_err(|error| usage_or_bug(&error))?.unwrap_or_default();
-        Ok(Self { entry, size, picks: Vec::new(), path })
+    pub(super) fn start(model: Chosen) -> Result<Self, Error> {
+        let path = model.path(&[])?.unwrap_or_default();
+        Ok(Self { model, picks: Vec::new(), path })
     }
 
     fn go(&mut self, picks: Vec<usize>) -> Option<()> {
-        self.path = self.entry.path(self.size, &picks).ok()??;
+        self.path = self.model.path(&picks).ok()??;
         self.picks = picks;
         Some(())
     }
@@ -62,12 +58,7 @@ impl Explored for OfModel {
             property: broken.unwrap_or_default().to_owned(),
             message: broken
                 .map_or_else(|| PICK.to_owned(), |property| format!("The model breaks {property}")),
-            target: format!(
-                "{} (model), {} {}",
-                self.entry.about().name,
-                self.size,
-                self.entry.about().sizes.meaning
-            ),
+            target: self.model.title(),
             steps: states.iter().enumerate().map(step).collect(),
             violates: broken.map(|_| states.len() - 1),
             ..Failure::default()
@@ -78,12 +69,10 @@ impl Explored for OfModel {
     /// The actions, a line each.
     fn file(&self) -> String {
         let actions = self.path.states.iter().skip(1).map(|state| &state.action);
-        actions.fold(
-            format!("# model {}, size {}\n", self.entry.about().name, self.size),
-            |mut out, action| {
-                let _ = writeln!(out, "{action}");
-                out
-            },
-        )
+        let size = self.model.size().map(|size| format!("model {}, size {size}", self.model.name()));
+        actions.fold(format!("# {}\n", size.unwrap_or_else(|| self.model.title())), |mut out, action| {
+            let _ = writeln!(out, "{action}");
+            out
+        })
     }
 }
