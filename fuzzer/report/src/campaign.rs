@@ -1,4 +1,4 @@
-//! The page of a campaign: its failures first, then whether it is worth going on, and what it never did.
+//! The page of a campaign: its failures first, then whether to continue, and what it never did.
 
 use crate::chart::{self, Chart};
 use crate::html::{escape, page_start, prose};
@@ -22,9 +22,9 @@ pub struct Campaign {
     pub notices: Vec<String>,
     /// Figures, and what each counts.
     pub figures: Vec<(String, String)>,
-    /// Failures, those first that nobody knows yet.
+    /// Failures, new ones first.
     pub failures: Vec<FailureEntry>,
-    /// Whether it is worth going on, the answer first.
+    /// Whether to continue, the answer first.
     pub advice: Vec<Advice>,
     /// How it went.
     pub charts: Vec<Chart>,
@@ -32,7 +32,7 @@ pub struct Campaign {
     pub exercised: Vec<Exercised>,
     /// What each worker does; empty after the end.
     pub workers: Vec<[String; 4]>,
-    /// The command that goes on from where it ended; empty if none can.
+    /// The command that resumes it; empty if it cannot be resumed.
     pub resume: String,
     /// All options, as a file has them, and the command that runs the campaign in that file.
     pub settings: (String, String),
@@ -59,7 +59,7 @@ pub struct FailureEntry {
     pub known: bool,
 }
 
-/// An answer to "is it worth going on?".
+/// An answer to "is it worth continuing?".
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Advice {
     /// Whether all is well; otherwise somebody should do something.
@@ -79,19 +79,19 @@ pub struct Exercised {
     pub counts: Vec<(String, u64, String)>,
 }
 
-/// A page that stands alone: no network, light and dark, and all data escaped.
+/// One self-contained HTML file, with all data escaped.
 pub fn campaign_page(campaign: &Campaign) -> String {
     let mut out = page_start(&campaign.title, &[chart::STYLE, STYLE].concat());
     out.push_str("<main>\n");
     head(campaign, &mut out);
     failures(campaign, &mut out);
-    out.push_str("<h2>Is it worth going on?</h2>\n<div class=\"charts\">\n<div>\n");
+    out.push_str("<h2>Is it worth continuing?</h2>\n<div class=\"charts\">\n<div>\n");
     for Advice { is_good, answer, reason } in &campaign.advice {
         let class = if *is_good { "advice good" } else { "advice" };
         let _ = writeln!(out, "<p class=\"{class}\"><b>{}</b> {}</p>", prose(answer), prose(reason));
     }
     if !campaign.resume.is_empty() {
-        let _ = writeln!(out, "<p>To go on from where it ended:</p>{}", command(&campaign.resume));
+        let _ = writeln!(out, "<p>To resume it:</p>{}", command(&campaign.resume));
     }
     out.push_str("</div>\n");
     campaign.charts.iter().for_each(|chart| chart::draw(chart, &mut out));
@@ -137,7 +137,7 @@ fn failures(campaign: &Campaign, out: &mut String) {
         }
         let _ = writeln!(
             out,
-            "<h2>{title}</h2>\n<p class=\"hint\">Each name leads to the steps that broke it. The command replays them.</p>\n\
+            "<h2>{title}</h2>\n<p class=\"hint\">Each name links to the failure's steps. The command replays them.</p>\n\
              <ol class=\"failures\">"
         );
         for entry in entries {
@@ -197,7 +197,7 @@ fn workers(campaign: &Campaign, out: &mut String) {
     if campaign.workers.is_empty() {
         return;
     }
-    out.push_str("<h2>Workers</h2>\n<table class=\"workers\">\n<tr><th>worker</th><th>speed</th><th>does</th><th>restarts</th></tr>\n");
+    out.push_str("<h2>Workers</h2>\n<table class=\"workers\">\n<tr><th>worker</th><th>speed</th><th>task</th><th>restarts</th></tr>\n");
     for worker in &campaign.workers {
         let cells: Vec<String> = worker.iter().map(|cell| format!("<td>{}</td>", escape(cell))).collect();
         let _ = writeln!(out, "<tr>{}</tr>", cells.concat());

@@ -1,4 +1,4 @@
-//! Two traces beside each other: where they part, and how they go on.
+//! Two traces side by side, from the step where they diverge.
 
 use crate::terminal::{DIM, RED, Style, clean};
 use crate::values::{Field, Step};
@@ -10,7 +10,7 @@ const HALF: usize = 37;
 /// Columns of a field's name, and of a value.
 const NAME: usize = 20;
 const VALUE: usize = 17;
-/// So many steps of each trace are shown from where they part.
+/// At most this many steps of each trace are shown after they diverge.
 const STEPS_MAX: usize = 200;
 
 /// How many steps from the start are the same in both, the start included.
@@ -18,7 +18,7 @@ pub fn common(a: &[Step], b: &[Step]) -> usize {
     a.iter().zip(b).take_while(|(a, b)| a.choice == b.choice && does_same(a, b)).count()
 }
 
-/// The first step that differs, field by field, then the rest of both traces beside each other.
+/// The first step that differs, field by field, then the rest of both traces side by side.
 pub fn compare(a: &[Step], b: &[Step], style: Style) -> String {
     let mut out = String::new();
     let at = common(a, b);
@@ -29,8 +29,8 @@ pub fn compare(a: &[Step], b: &[Step], style: Style) -> String {
     match (a.first(), b.first()) {
         (None, None) => return "All steps are the same.\n".to_owned(),
         (Some(a), Some(b)) => difference(a, b, style, &mut out),
-        (Some(_), None) => out.push_str("b ends here, a goes on.\n"),
-        (None, Some(_)) => out.push_str("a ends here, b goes on.\n"),
+        (Some(_), None) => out.push_str("b ends here, a continues.\n"),
+        (None, Some(_)) => out.push_str("a ends here, b continues.\n"),
     }
     let _ = writeln!(out, "\n{:<HALF$}   b", "a");
     for (left, right) in align(&a[..a.len().min(STEPS_MAX)], &b[..b.len().min(STEPS_MAX)]) {
@@ -113,7 +113,7 @@ fn fields<'a>(prefix: &'a str, a: &'a [Field], b: &'a [Field]) -> impl Iterator<
     })
 }
 
-/// `text` from that character on, in at most so many columns.
+/// `text` from that character on, in at most `width` columns.
 fn cut(text: &str, from: usize, width: usize) -> String {
     let length = text.chars().count();
     let from = from.min(length.saturating_sub(width));
@@ -127,9 +127,10 @@ fn cut(text: &str, from: usize, width: usize) -> String {
     shown.into_iter().collect()
 }
 
-/// Puts steps with the same choice beside each other, as many as possible in order (the longest common subsequence).
+/// Puts steps with the same choice side by side, as many as possible in order (the longest common subsequence).
 fn align<'a>(a: &'a [Step], b: &'a [Step]) -> Vec<(Option<&'a Step>, Option<&'a Step>)> {
-    // A message is named by the step that sent it, and those numbers move.
+    // A message is named by the step that sent it, and those numbers move. This compares text, because
+    // a `trace.jsonl` has nothing else.
     let name = |step: &'a Step| step.choice.rsplit_once('@').map_or(&step.choice[..], |(name, _)| name);
     let same = |i: usize, j: usize| name(&a[i]) == name(&b[j]);
     // How many pairs there are from here on.
@@ -173,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn traces_part_where_a_field_differs() {
+    fn traces_diverge_where_a_field_differs() {
         let first = step(0, "start", ["", "0"]);
         let mut a = vec![first.clone(), step(1, "deliver 1->2 Append@0", ["0", "1"])];
         let mut b = vec![first, step(1, "deliver 1->2 Append@0", ["0", "2"])];
@@ -199,7 +200,7 @@ a                                       b
 ";
         assert_eq!(compare(&a, &b, Style::Plain), expected);
         assert_eq!(compare(&a, &a, Style::Plain), "All steps are the same.\n");
-        assert!(compare(&a, &a[..2], Style::Plain).contains("\nb ends here, a goes on.\n"));
+        assert!(compare(&a, &a[..2], Style::Plain).contains("\nb ends here, a continues.\n"));
     }
 
     #[test]

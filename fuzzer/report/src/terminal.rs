@@ -35,7 +35,7 @@ const WIDTH: usize = 118;
 const CHOICE_WIDTH_MAX: usize = 44;
 /// Longer values are cut with [`Detail::Short`].
 const VALUE_CHARS_MAX: usize = 48;
-/// Longer traces lose their middle with [`Detail::Short`]: so many steps are kept at either end.
+/// Longer traces lose their middle with [`Detail::Short`]: this many steps are kept at each end.
 const HEAD: usize = 12;
 const TAIL: usize = 28;
 

@@ -1,6 +1,7 @@
 //! What reports are made of.
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 /// A failure as reports show it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -128,6 +129,24 @@ impl Step {
     /// The choice as tables show it: a step of a recovery is marked with `~`.
     pub fn shown_choice(&self) -> String {
         if self.recovery { format!("~ {}", self.choice) } else { self.choice.clone() }
+    }
+
+    /// The step as a line of `trace.jsonl` and in the output of `--json`. Nodes count from 1 there.
+    pub fn json(&self) -> Value {
+        let fields = |fields: &[Field]| -> Value {
+            let one =
+                |field: &Field| json!({ "field": field.name, "before": field.before, "after": field.after });
+            fields.iter().map(one).collect()
+        };
+        json!({
+            "step": self.number,
+            "node": self.node.map(|node| u32::from(node) + 1),
+            "choice": self.choice,
+            "recovery": self.recovery,
+            "effects": self.effects,
+            "changes": fields(&self.changes),
+            "model": fields(&self.model),
+        })
     }
 
     /// The step that sent the message that the choice is about: `deliver 1->2 Vote@7` names it.
