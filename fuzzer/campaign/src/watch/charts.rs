@@ -9,6 +9,7 @@ const POINTS_MAX: f64 = 400.0;
 const RATES_MAX: f64 = 40.0;
 
 /// States and speed over time. `samples` are ordered by time; `found` are the moments of failures in seconds, with labels.
+/// A chart is left out if it would show no line: the campaign was too short, or the figure stayed 0.
 pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> {
     let end = samples.last().map_or(0.0, |last| last.seconds);
     let units = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];
@@ -30,7 +31,12 @@ pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> 
     };
     let states = thin(samples, end / POINTS_MAX);
     let states = states.iter().map(|sample| (sample.seconds, float(sample.cells))).collect();
-    vec![chart("States seen", states), chart("Executions per second", rates(&thin(samples, end / RATES_MAX)))]
+    let all = [("States seen", states), ("Executions per second", rates(&thin(samples, end / RATES_MAX)))];
+    let has_line = |points: &[(f64, f64)]| points.len() > 1 && points.iter().any(|(_, y)| *y > 0.0);
+    all.into_iter()
+        .filter(|(_, points)| has_line(points))
+        .map(|(title, points)| chart(title, points))
+        .collect()
 }
 
 /// The samples without those that follow another one closely, but with the last one.
@@ -71,8 +77,12 @@ mod tests {
 
     #[test]
     fn a_long_campaign_has_small_charts() {
-        let sample =
-            |second: u32| Sample { seconds: second.into(), cells: second.into(), ..Sample::default() };
+        let sample = |second: u32| Sample {
+            seconds: second.into(),
+            cells: second.into(),
+            executions: second.into(),
+            ..Sample::default()
+        };
         let page = page(&(0..=3_600).map(sample).collect::<Vec<_>>());
         assert_eq!(
             (page.matches("<figure>").count(), page.matches("<path class=\"moment\"").count()),
@@ -84,7 +94,21 @@ mod tests {
     }
 
     #[test]
-    fn hardly_anything_is_still_a_chart() {
+    fn no_chart_is_empty() {
+        let titles = |count: u32, cells: u64| {
+            let sample =
+                |at: u32| Sample { seconds: at.into(), executions: at.into(), cells, ..Sample::default() };
+            let charts = charts(&(1..=count).map(sample).collect::<Vec<_>>(), &[]);
+            charts.into_iter().map(|chart| chart.title).collect::<Vec<_>>()
+        };
+        assert!(titles(0, 5).is_empty() && titles(1, 5).is_empty());
+        assert_eq!(titles(2, 5), ["States seen"]);
+        assert_eq!(titles(3, 0), ["Executions per second"]);
+        assert_eq!(titles(3, 5).len(), 2);
+    }
+
+    #[test]
+    fn odd_samples_still_give_a_page() {
         let odd = Sample { seconds: -1e300, executions: u64::MAX, ..Sample::default() };
         let late = Sample { seconds: 1e300, cells: u64::MAX, ..Sample::default() };
         for samples in [&[][..], &[Sample::default()], &[odd], &[odd, late]] {

@@ -3,7 +3,7 @@
 use super::Status;
 use std::fmt::{Display, Write};
 
-/// Failures beyond this number have no metric of their own: each label value is a time series that somebody stores.
+/// Failures beyond this number have no metric of their own: each label value is a time series that Prometheus stores.
 const FAILURES_MAX: usize = 100;
 
 /// The metrics of a status. Each has the label `target`.

@@ -1,4 +1,4 @@
-//! What people see of a campaign while it runs: a block of text on the terminal, files in the run folder, metrics for
+//! What people see of a campaign while it runs: a block of text on the terminal, files in the run directory, metrics for
 //! Prometheus, and a page. All of them show a [`Status`].
 
 mod charts;
@@ -26,7 +26,7 @@ use std::time::Duration;
 /// A running campaign writes its status each second.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// How a campaign stands. The supervisor fills it in a few times a second.
+/// The current state of a campaign. The supervisor fills it in a few times a second.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Status {

@@ -1,4 +1,4 @@
-//! Whether it is worth going on with a campaign.
+//! Whether a campaign is worth continuing.
 
 use super::text::{count, duration, moment, short};
 use super::{Sample, Status};
@@ -11,7 +11,7 @@ const FEW: u64 = 20;
 /// If more percent of all executions end in a failure, it hides what lies behind it.
 const PERCENT_MAX: u64 = 10;
 
-/// Whether it is worth going on, the answer first. What the campaign warns of follows. `samples` are ordered by time.
+/// Whether to continue, the answer first. What the campaign warns of follows. `samples` are ordered by time.
 pub fn outlook(status: &Status, samples: &[Sample]) -> Vec<Advice> {
     let warning = |text: &String| {
         let (first, rest) = text.split_at(text.chars().next().map_or(0, char::len_utf8));
@@ -29,7 +29,8 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
     let failing = status.failures.iter().fold(0_u64, |sum, failure| sum.saturating_add(failure.count));
     let percent = failing.saturating_mul(100) / status.executions.max(1);
 
-    let short_time = format!("Yes: it has run for only {}.", duration(last.seconds));
+    let ran = if last.seconds < 1.0 { "a moment".to_owned() } else { duration(last.seconds) };
+    let short_time = format!("Yes: it has run for only {ran}.");
     let (is_good, answer, next) = if status.exhausted {
         (
             false,
@@ -41,12 +42,12 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
     } else if last.seconds < SECONDS_MIN {
         (true, short_time.as_str(), "Give it ten minutes at least.")
     } else if last.cells == 0 {
-        (false, "That cannot be told: without a lens it counts no states.", "Choose one with `--lens`.")
+        (false, "Unknown: without a lens it counts no states.", "Choose one with `--lens`.")
     } else if failures > 0 || cells >= last.cells / FEW {
         (true, "Yes: it still finds something new.", "")
     } else {
         let next = "Another seed, lens or contract is likely to find more than more time.";
-        (false, "Hardly: it finds next to nothing new.", next)
+        (false, "Hardly: it finds almost nothing new.", next)
     };
     let share =
         (percent > 0).then(|| format!("{percent} % of all executions end in a failure, and get no further."));
@@ -58,6 +59,8 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
         short(cells),
         short(last.cells)
     );
+    // One sample does not tell the halves apart.
+    let found = if samples.len() > 1 { found } else { String::new() };
     let reason = [share.unwrap_or_default(), found, latest(status), next.to_owned()];
     let reason: Vec<String> = reason.into_iter().filter(|part| !part.is_empty()).collect();
     Advice { is_good, answer: answer.to_owned(), reason: reason.join(" ") }
@@ -102,7 +105,7 @@ mod tests {
             (3_600, 1_800, &[10, 2_000], "Yes: it still", "found 1 new failure and 0 of 1,800 states."),
             (3_600, 1_850, &[10], "Hardly: ", "Another seed, lens or contract is likely"),
             (9, 9, &[], "Yes: it has run for only", "Give it ten minutes"),
-            (3_600, 0, &[], "That cannot be told", "`--lens`"),
+            (3_600, 0, &[], "Unknown", "`--lens`"),
             (0, 0, &[], "Yes: it has run for only", ""),
         ] {
             let told = first(&Status::default(), &samples(seconds, states_until, failures_at));

@@ -1,4 +1,4 @@
-//! The pages of a run folder: that of the campaign, and those of its failures.
+//! The pages of a run directory: that of the campaign, and those of its failures.
 
 use super::charts::charts;
 use super::outlook::{SECONDS_MIN, outlook};
@@ -12,16 +12,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The page of the campaign, in its run folder.
+/// The page of the campaign, in its run directory.
 pub const REPORT: &str = "report.html";
-/// The page of a failure, in its folder.
+/// The page of a failure, in its directory.
 const FAILURE: &str = "failure.html";
-/// The folder of all failures.
+/// The directory of all failures.
 const FAILURES: &str = "failures";
 /// What `failure.json` has as the checker if the target ended its process.
 const PROCESS: &str = "process";
 
-/// A run folder, for people.
+/// A run directory, for people.
 #[derive(Clone, Debug)]
 pub struct Pages {
     /// Where it is.
@@ -33,11 +33,11 @@ pub struct Pages {
 }
 
 impl Pages {
-    /// The page of the campaign, made from the files in the folder. It says which of them it cannot read. A `live` page
+    /// The page of the campaign, made from the files in the directory. It says which of them it cannot read. A `live` page
     /// follows the campaign.
     ///
     /// # Errors
-    /// This is no run folder: it has no folder for failures.
+    /// This is no run directory: it has no directory for failures.
     pub fn campaign(&self, live: bool) -> io::Result<String> {
         let mut notices = Vec::new();
         let (status, age) = read_status(&self.folder).unwrap_or_else(|error| {
@@ -66,7 +66,7 @@ impl Pages {
         let mut found: Vec<_> = new.map(|(failure, at)| (*at, failure.number.to_string())).collect();
         found.sort_by(|a, b| a.0.total_cmp(&b.0));
         let failures: Vec<FailureEntry> = failures.into_iter().map(|(failure, _)| failure).collect();
-        // Without workers nothing is kept to go on from.
+        // Without workers nothing is kept to resume from.
         let is_kept = !settings.is_empty() && self.folder.join("state").exists();
         let can_resume = is_kept && !status.exhausted && !status.is_running(age);
         Ok(campaign_page(&Campaign {
@@ -79,7 +79,7 @@ impl Pages {
             failures,
             advice: outlook(&status, &samples),
             charts: charts(&samples, &found),
-            workers: workers(&status),
+            workers: if status.ended.is_some() { Vec::new() } else { workers(&status) },
             exercised: status.exercised,
             settings: (
                 String::from_utf8_lossy(&settings).into_owned(),
@@ -89,7 +89,7 @@ impl Pages {
         }))
     }
 
-    /// The page of a failure; none if no folder of a failure has that name.
+    /// The page of a failure; none if no directory of a failure has that name.
     pub fn failure(&self, name: &str) -> Option<String> {
         let page = Path::new(FAILURES).join(name).join(FAILURE);
         let path = self.folder.canonicalize().ok()?.join(page);
@@ -120,7 +120,7 @@ impl Pages {
         )
     }
 
-    /// All failures that have a folder, by number, and how many seconds after the start each was found.
+    /// All failures that have a directory, by number, and how many seconds after the start each was found.
     fn failures(&self, status: &Status) -> io::Result<Vec<(FailureEntry, f64)>> {
         let path = self.folder.join(FAILURES);
         let names = fs::read_dir(&path).map_err(|error| about("read", &path, &error))?;
@@ -144,7 +144,7 @@ impl Pages {
         Ok(failures)
     }
 
-    /// A failure as its folder shows it and, as long as the campaign runs, as the status has `told`.
+    /// A failure as its directory shows it and, as long as the campaign runs, as the status has `told`.
     fn entry(&self, name: &str, told: &FailureStatus, is_over: bool) -> (FailureEntry, f64) {
         let within = format!("{FAILURES}/{name}");
         let has_page = self.folder.join(&within).join(FAILURE).exists();
@@ -180,7 +180,7 @@ impl Pages {
         (entry, seconds)
     }
 
-    /// The command that goes on with the campaign, with limits that let it.
+    /// The command that resumes the campaign, with larger budgets where they ran out.
     fn resume(&self, status: &Status, has_failed: bool) -> String {
         let mut words = vec![format!("{} fuzz --resume {}", self.program, self.shown)];
         if has_failed {
@@ -199,7 +199,7 @@ impl Pages {
     }
 }
 
-/// Whether this can be the name of a failure's folder: it leads nowhere else, and needs no quotes.
+/// Whether this can be the name of a failure's directory: it leads nowhere else, and needs no quotes.
 fn is_name(name: &str) -> bool {
     !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_')
 }
@@ -232,9 +232,9 @@ fn state(status: &Status, age: Duration) -> String {
 
 fn figures(status: &Status, samples: &[Sample]) -> Vec<(String, String)> {
     let speed = rate(status.executions, status.seconds).map_or_else(String::new, |rate| format!(", {rate}"));
-    // A campaign that has ended has no workers any more.
+    // The last status may list fewer workers than the campaign had.
     let most = |of: fn(&Sample) -> u64| samples.iter().map(of).max().unwrap_or(0);
-    let workers = most(|sample| sample.workers);
+    let workers = most(|sample| sample.workers).max(status.workers.len() as u64);
     let restarts = match most(|sample| sample.restarts) {
         0 => String::new(),
         restarts => format!(", {}", count(restarts, "restart")),
@@ -243,9 +243,11 @@ fn figures(status: &Status, samples: &[Sample]) -> Vec<(String, String)> {
         (status.executions, format!("executions{speed}")),
         (status.steps, "steps".to_owned()),
         (status.cells, "states".to_owned()),
-        (workers, format!("worker{}{restarts}", if workers == 1 { "" } else { "s" })),
     ];
-    figures.into_iter().map(|(figure, what)| (short(figure), what)).collect()
+    // A campaign that runs inside one process has no workers.
+    let workers =
+        (workers > 0).then(|| (workers, format!("worker{}{restarts}", if workers == 1 { "" } else { "s" })));
+    figures.into_iter().chain(workers).map(|(figure, what)| (short(figure), what)).collect()
 }
 
 fn workers(status: &Status) -> Vec<[String; 4]> {
@@ -258,4 +260,20 @@ fn workers(status: &Status) -> Vec<[String; 4]> {
         ]
     };
     status.workers.iter().map(row).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::figures;
+    use crate::watch::{Sample, Status, WorkerStatus};
+
+    #[test]
+    fn a_page_never_says_0_workers() {
+        let workers = |listed: usize, sampled: u64| {
+            let status = Status { workers: vec![WorkerStatus::default(); listed], ..Status::default() };
+            let figures = figures(&status, &[Sample { workers: sampled, ..Sample::default() }]);
+            figures.into_iter().find(|(_, what)| what.starts_with("worker")).map(|(count, _)| count)
+        };
+        assert_eq!([workers(0, 0), workers(2, 0), workers(0, 3)], [None, Some("2".into()), Some("3".into())]);
+    }
 }

@@ -1,6 +1,8 @@
-//! The files of the run folder that tell how a campaign goes: `stats.jsonl` over time, `status.json` now.
+//! The files of the run directory that tell how a campaign goes: `stats.jsonl` over time, `status.json` now.
 
 use super::Status;
+use misrule_host::exit::Error;
+use misrule_host::files;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -9,7 +11,7 @@ use std::time::Duration;
 
 /// How the campaign went: one [`Sample`] a line.
 pub const STATS: &str = "stats.jsonl";
-/// How the campaign stands: the whole [`Status`].
+/// The current state: the whole [`Status`].
 pub const STATUS: &str = "status.json";
 
 /// Samples are a second apart at first, then this part of the time so far: about 4,000 lines in a week.
@@ -55,6 +57,9 @@ impl From<&Status> for Sample {
     }
 }
 
+/// Replaces a file, with or without syncs.
+type Writer = fn(&Path, &str) -> Result<(), Error>;
+
 /// Writes both files.
 #[derive(Debug)]
 pub struct Recorder {
@@ -66,7 +71,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Goes on with the files in this folder, or begins them.
+    /// Continues the files in this directory, or starts them.
     ///
     /// # Errors
     /// There is a `stats.jsonl` that cannot be read.
@@ -85,7 +90,7 @@ impl Recorder {
     /// A file cannot be written. The next call tries again.
     pub fn tell(&mut self, status: &Status) -> io::Result<()> {
         if self.written.is_none_or(|written| (status.seconds - written).abs() >= 1.0) {
-            self.write_status(status)?;
+            self.write_status(status, files::write_unsynced)?;
         }
         let sample = Sample::from(status);
         if self.is_due(&sample) { self.write_sample(sample) } else { Ok(()) }
@@ -96,7 +101,7 @@ impl Recorder {
     /// # Errors
     /// A file cannot be written.
     pub fn end(mut self, status: &Status) -> io::Result<()> {
-        self.write_status(status)?;
+        self.write_status(status, files::write)?;
         let sample = Sample::from(status);
         if self.last == Some(sample) { Ok(()) } else { self.write_sample(sample) }
     }
@@ -105,7 +110,7 @@ impl Recorder {
         self.last.is_none_or(|last| {
             let passed = sample.seconds - last.seconds;
             let found = last.failures < sample.failures && sample.failures <= FAILURES_MARKED;
-            // A campaign that was killed goes on from an earlier moment.
+            // A campaign that was killed resumes from an earlier moment.
             found || passed < 0.0 || passed >= (sample.seconds * PART_BETWEEN).max(1.0)
         })
     }
@@ -117,14 +122,9 @@ impl Recorder {
         Ok(())
     }
 
-    fn write_status(&mut self, status: &Status) -> io::Result<()> {
-        let path = self.folder.join(STATUS);
-        let part = self.folder.join(format!("{STATUS}.part"));
+    fn write_status(&mut self, status: &Status, write: Writer) -> io::Result<()> {
         let text = serde_json::to_string_pretty(status)? + "\n";
-        fs::write(&part, text).and_then(|()| fs::rename(&part, &path)).map_err(|error| {
-            let _ = fs::remove_file(&part);
-            about("write", &path, &error)
-        })?;
+        write(&self.folder.join(STATUS), &text).map_err(|error| io::Error::other(error.to_string()))?;
         self.written = Some(status.seconds);
         Ok(())
     }
@@ -151,7 +151,7 @@ pub struct Samples {
     pub damaged: usize,
 }
 
-/// Reads `stats.jsonl` in a run folder.
+/// Reads `stats.jsonl` in a run directory.
 ///
 /// # Errors
 /// The file cannot be read. A damaged line is no error.
@@ -163,7 +163,7 @@ pub fn read_samples(folder: &Path) -> io::Result<Samples> {
             read.damaged += 1;
             continue;
         };
-        // A campaign that was killed goes on from an earlier moment. What it did after that moment is lost.
+        // A campaign that was killed resumes from an earlier moment. What it did after that moment is lost.
         while read.samples.last().is_some_and(|last| last.seconds >= sample.seconds) {
             read.samples.pop();
         }
@@ -172,7 +172,7 @@ pub fn read_samples(folder: &Path) -> io::Result<Samples> {
     Ok(read)
 }
 
-/// Reads `status.json` in a run folder, and tells how old it is: a running campaign writes it each second.
+/// Reads `status.json` in a run directory, and tells how old it is: a running campaign writes it each second.
 ///
 /// # Errors
 /// The file cannot be read, or is damaged.

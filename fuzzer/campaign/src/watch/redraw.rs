@@ -26,7 +26,7 @@ impl Size {
 
 /// The status block on a terminal. The methods return what to write there, escape sequences included.
 ///
-/// The cursor waits at the start of the block. A terminal that changes its size may break lines anew, but the whole block stays
+/// The cursor waits at the start of the block. A terminal that changes its size may rewrap lines, but the whole block stays
 /// behind the cursor, and that is what is cleared.
 #[derive(Debug, Default)]
 pub struct Redraw {

@@ -69,7 +69,7 @@ impl Server {
 
     /// Serves these pages from now on.
     pub fn show(&self, pages: Pages) {
-        // There is one run folder for each process.
+        // There is one run directory for each process.
         let _ = self.shared.pages.set(pages);
     }
 }

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// A folder of its own, removed at the end.
+/// A directory of its own, removed at the end.
 struct Folder(PathBuf);
 
 impl Folder {
@@ -29,7 +29,7 @@ fn status(seconds: u32) -> Status {
     Status { seconds: f64::from(seconds), executions: 100 * u64::from(seconds), ..Status::default() }
 }
 
-/// The whole seconds of all samples in the folder, and the number of damaged lines.
+/// The whole seconds of all samples in the directory, and the number of damaged lines.
 #[expect(clippy::cast_sign_loss, reason = "time does not go back here")]
 fn read(folder: &Folder) -> (Vec<u32>, usize) {
     let read = read_samples(&folder.0).unwrap();

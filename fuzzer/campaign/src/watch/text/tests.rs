@@ -253,3 +253,15 @@ fn every_line_fits() {
         }
     }
 }
+
+#[test]
+fn printed_counts_and_durations_are_accepted_as_flags() {
+    use misrule_host::numbers;
+    for number in [0, 999, 182_995, 1_000_000, 12_300_000, 1_920_000_000, 5_000_000_000_000] {
+        assert_eq!(numbers::count(&super::short(number)), Ok(number));
+    }
+    for seconds in [12_u32, 245, 8_040, 273_600] {
+        let time = numbers::time(&super::duration(f64::from(seconds)));
+        assert_eq!(time.map(|time| time.as_secs()), Ok(u64::from(seconds)));
+    }
+}
