@@ -110,7 +110,7 @@ fn a_file_that_is_no_extension_is_refused() {
         let output = folder.run(line);
         let error = text(&output.stderr);
         assert_eq!(output.status.code(), Some(65), "{error}");
-        assert!(error.contains(expected) && error.contains("name another folder with --out"), "{error}");
+        assert!(error.contains(expected) && error.contains("name another directory with --out"), "{error}");
     }
     assert_eq!(lines(&folder, "r/results.jsonl").len(), 6);
 }
@@ -124,7 +124,7 @@ fn a_dry_run_writes_nothing() {
     // 12 campaigns of 20 seconds.
     assert!(out.contains("12 campaigns to go: at most 0.07 CPU hours, 0.07 hours on this machine"), "{out}");
     assert!(out.contains("verdict=planned cells=4 campaigns=0 left=12"), "{out}");
-    assert!(text(&output.stderr).contains("commit it before the first run"), "{output:?}");
+    assert!(text(&output.stderr).contains("is not preregistered"), "{output:?}");
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1, "only the file itself");
 }
 
@@ -135,20 +135,20 @@ fn what_no_program_understands_is_refused_with_its_place() {
         (
             "two-phase-commit",
             "two-phase-comit",
-            "tiny.toml: line 10, column 1: bug `commit-on-first-yes`, arm `random`: unknown target `two-phase-comit` (did you mean `two-phase-commit`?)",
+            "tiny.toml:10:1: bug `commit-on-first-yes`, arm `random`: unknown target `two-phase-comit` (did you mean `two-phase-commit`?)",
         ),
         (
             "\"frontier\"",
             "\"fronteir\"",
-            "line 18, column 1: bug `canary-fails`, arm `fronteir`: unknown guidance `fronteir`",
+            "tiny.toml:18:1: bug `canary-fails`, arm `fronteir`: unknown guidance `fronteir`",
         ),
-        ("commit-on-first-yes", "no-such", "line 10, column 1: bug `no-such`, arm `random`: "),
+        ("commit-on-first-yes", "no-such", "tiny.toml:10:1: bug `no-such`, arm `random`: "),
         (
             "tier = ",
             "version = \"9.9.9\"\ntier = ",
-            "line 10, column 1: bug `commit-on-first-yes`: `version` is 9.9.9, and two-phase-commit is 0.1.0",
+            "tiny.toml:10:1: bug `commit-on-first-yes`: `version` is 9.9.9, and two-phase-commit is 0.1.0",
         ),
-        ("seed = 7", "sed = 7", "line 2, column 1: unknown key `sed` (did you mean `seed`?)"),
+        ("seed = 7", "sed = 7", "tiny.toml:2:1: unknown key `sed` (did you mean `seed`?)"),
     ] {
         write(&folder, "tiny.toml", &TINY.replace(from, to));
         let output = folder.run("experiment tiny.toml --dry-run");
@@ -368,6 +368,6 @@ fn an_interrupt_leaves_what_is_there() {
     let mut out = String::new();
     std::io::Read::read_to_string(&mut child.stdout.take().unwrap(), &mut out).unwrap();
     assert_eq!(code, Some(130), "{out}");
-    assert!(out.contains("interrupted; goes on with\n  misrule experiment tiny.toml --out r\n"), "{out}");
+    assert!(out.contains("interrupted; resume with\n  misrule experiment tiny.toml --out r\n"), "{out}");
     assert!(lines(&folder, "r/results.jsonl").iter().all(|row| row["end"] == "found"));
 }

@@ -1,4 +1,4 @@
-//! The laboratory: which way of looking finds bugs sooner, and whether a lens tells executions apart.
+//! The laboratory: which search strategy finds bugs sooner, and whether a lens tells executions apart.
 //!
 //! [`experiment`] runs campaigns of several strategies and lenses as child processes and keeps a row for each, [`report`] says what
 //! the rows tell, [`lens`] what a run tells of its lenses. Each is a command of `misrule`: its arguments and a function that

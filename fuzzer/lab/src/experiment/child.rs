@@ -14,7 +14,7 @@ use std::time::Duration;
 
 /// A campaign with a budget of time is lost when it takes this much longer, and half of its budget.
 const GRACE: Duration = Duration::from_secs(30);
-/// A campaign with a budget of executions is lost after so much time.
+/// A campaign with a budget of executions is lost after this time.
 const TIME_MAX: Duration = Duration::from_hours(1);
 
 /// Which campaign of which cell.
@@ -51,7 +51,7 @@ impl<'a> Running<'a> {
             None => Command::new(program),
         };
         command.args(words(&planned)).args(["--json", "--quiet", "--out", "run"]);
-        // Files, so that nobody has to read while it runs.
+        // Files, because a pipe would need a reader while it runs.
         command.stdin(Stdio::null()).current_dir(&folder);
         command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
         let (start, load) = (clock::utc(clock::since_1970()), machine::load());
@@ -137,7 +137,7 @@ impl<'a> Running<'a> {
     }
 }
 
-/// What `fuzz` is asked, but for the folder.
+/// What `fuzz` is asked, but for the directory.
 fn words(planned: &Planned<'_>) -> Vec<String> {
     let mut words = planned.cell.cell.words();
     words.extend(["--seed".to_owned(), planned.seed.to_string()]);

@@ -1,4 +1,4 @@
-//! `experiment`: compares ways of looking for bugs over many campaigns.
+//! `experiment`: compares search strategies over many campaigns.
 
 use super::told::{Told, counts, shown_time};
 use crate::experiment::Cell;
@@ -13,9 +13,9 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::{Error, INTERRUPTED, OK, UNKNOWN};
 use misrule_host::files::{self, quoted};
 use misrule_host::interrupt;
+use misrule_host::numbers;
 use misrule_host::session::Session;
 use misrule_host::session::write_json;
-use misrule_world::text::utf8;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -24,35 +24,34 @@ use std::time::Duration;
 const REWRITE_EVERY: Duration = Duration::from_millis(500);
 const LINE_EVERY: Duration = Duration::from_secs(30);
 
-/// Runs the campaigns of an experiment file, and appends one row for each to DIR/results.jsonl
+/// Runs the campaigns of an experiment file, and appends one row per campaign to DIR/results.jsonl
 ///
-/// Each campaign is a process of its own, bound to a core, with a seed that comes from the experiment's. The first
-/// campaign of every cell comes first, then the second of every cell, and so on. What has a row is not run again: after
-/// Ctrl-C the same command goes on, and with more campaigns, bugs or arms in the file it adds rows. Any other change of
-/// the file needs another folder. Exit code 2 when campaigns were lost.
+/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. Cells (one bug and one
+/// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
+/// bugs and arms to the file; any other change needs a new directory. Exits with 2 if campaigns were lost.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
                   misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
                   misrule experiment benches/ladder.toml --tier seconds")]
 pub struct Arguments {
-    /// The experiment
+    /// The experiment file
     file: PathBuf,
-    /// Folder of the results, made when it does not exist [default: runs/experiment/NAME]
+    /// Directory for the results; created if missing [default: runs/experiment/NAME]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Only bugs of this tier
     #[arg(long, value_name = "TIER", value_parser = TIERS)]
     tier: Option<String>,
-    /// Campaigns at the same time, at most one for each core [default: one for each core]
-    #[arg(long, value_name = "N")]
+    /// Campaigns to run in parallel, at most one per core [default: one per core]
+    #[arg(long, value_name = "N", value_parser = numbers::amount::<usize>)]
     workers: Option<usize>,
-    /// Print cells, campaigns and the processor time that they may take, and run nothing
+    /// Print the cells, the campaigns and their maximum CPU time, and run nothing
     #[arg(long)]
     dry_run: bool,
-    /// Print one JSON object at the end and nothing else on standard output
+    /// Print one JSON object
     #[arg(long)]
     json: bool,
-    /// No progress on standard error
+    /// Show no progress
     #[arg(long)]
     quiet: bool,
 }
@@ -64,9 +63,7 @@ pub struct Arguments {
 pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let path = session.at(&arguments.file);
     let name = arguments.file.display().to_string();
-    let bytes = files::read(session, &arguments.file)?;
-    let text = utf8(&bytes).map_err(|error| Error::parse(&name, &error))?.to_owned();
-    let file = File::read(&name, text)?;
+    let file = File::read(&name, files::read_text(session, &arguments.file)?)?;
     let folder = folder(arguments, session)?;
     let base = path.parent().unwrap_or(Path::new("")).to_owned();
     let cells = cells(arguments, &file, &base, session)?;
@@ -110,7 +107,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     })
 }
 
-/// A folder for what children write, removed at the end.
+/// A directory for what children write, removed at the end.
 struct Scratch(PathBuf);
 
 impl Scratch {
@@ -178,7 +175,7 @@ fn workers(arguments: &Arguments) -> Result<Vec<Option<usize>>, Error> {
     Ok(cores.into_iter().take(count).map(|core| pin.then_some(core)).collect())
 }
 
-/// The command that goes on with it.
+/// The command that resumes it.
 fn command(arguments: &Arguments, session: &Session<'_>) -> String {
     let mut words = vec![session.name.clone(), "experiment".to_owned()];
     words.push(arguments.file.display().to_string());

@@ -1,4 +1,4 @@
-//! The folder of an experiment: rows, and what was registered. Both only grow.
+//! The directory of an experiment: rows, and what was registered. Both only grow.
 
 use super::Experiment;
 use super::machine::Record;
@@ -18,7 +18,7 @@ pub(crate) const RESULTS: &str = "results.jsonl";
 /// What each invocation registered and where it ran, one a line.
 pub(crate) const ENVIRONMENT: &str = "environment.jsonl";
 
-/// The folder of an experiment.
+/// The directory of an experiment.
 pub(crate) struct ExperimentFolder {
     /// As shown to people.
     pub(crate) shown: PathBuf,
@@ -45,9 +45,10 @@ impl ExperimentFolder {
         Ok(self.read(ENVIRONMENT)?.into_iter().map(|(_, record)| record).collect())
     }
 
-    /// Makes the folder and keeps other experiments out of it until the returned file is dropped or the process ends.
+    /// Makes the directory and keeps other experiments out of it until the returned file is dropped or the process ends.
     pub(crate) fn take(&self) -> Result<File, Error> {
-        let problem = |text: String| Error::Usage(format!("output folder {}: {text}", self.shown.display()));
+        let problem =
+            |text: String| Error::Usage(format!("output directory {}: {text}", self.shown.display()));
         fs::create_dir_all(&self.path).map_err(|error| problem(error.to_string()))?;
         let file = OpenOptions::new().create(true).append(true).open(self.path.join(ENVIRONMENT));
         let file = file.map_err(|error| problem(error.to_string()))?;
@@ -71,7 +72,7 @@ impl ExperimentFolder {
             None => Some(format!("{shown} holds results, and nothing says of which experiment")),
         };
         text.map_or(Ok(()), |text| {
-            Err(Error::Input(format!("{name}: {text}: name another folder with --out")))
+            Err(Error::Input(format!("{name}: {text}: name another directory with --out")))
         })
     }
 
@@ -90,10 +91,15 @@ impl ExperimentFolder {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(Error::Input(format!("{}: {error}", self.shown.join(name).display()))),
         };
-        let text = utf8(&bytes)
+        // The torn line may end inside a character.
+        let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+        let text = utf8(&bytes[..end])
             .map_err(|error| Error::parse(&self.shown.join(name).display().to_string(), &error))?;
-        let whole = text.rfind('\n').map_or("", |end| &text[..end]);
-        let lines = whole.lines().enumerate().filter(|(_, line)| !line.is_empty());
+        let lines = text
+            .trim_start_matches('\u{feff}')
+            .lines()
+            .enumerate()
+            .filter(|(_, line)| !line.trim().is_empty());
         lines
             .map(|(at, line)| {
                 let place = || format!("{}: line {}", self.shown.join(name).display(), at + 1);

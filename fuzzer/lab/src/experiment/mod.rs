@@ -1,4 +1,4 @@
-//! Experiments: bugs by ways of looking for them, so many campaigns each, all rows in one file.
+//! Experiments: bugs by search strategies, N campaigns each, all rows in one file.
 //!
 //! `file` reads what a person wrote, `place` says where it is wrong. `probe` resolves each cell by asking the program that
 //! will run it. `pool` runs campaigns as child processes, `child` is one of them, `row` what is known of it afterwards.
@@ -59,16 +59,16 @@ pub(crate) struct Bug {
     pub(crate) tier: Option<String>,
     #[serde(flatten)]
     pub(crate) options: Options,
-    /// Where it stands in the file.
+    /// Its position in the file.
     #[serde(skip)]
     pub(crate) at: Range<usize>,
 }
 
-/// A way of looking.
+/// A search strategy with its options.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Arm {
     pub(crate) name: String,
-    /// Another program that looks, such as an older build, relative to the experiment's file. It stands instead of the bug's.
+    /// Another program to run, such as an older build, relative to the experiment's file. It replaces the bug's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) program: Option<String>,
     pub(crate) guidance: String,
@@ -78,7 +78,7 @@ pub(crate) struct Arm {
     /// Instead of the bug's.
     #[serde(flatten)]
     pub(crate) options: Options,
-    /// Where it stands in the file.
+    /// Its position in the file.
     #[serde(skip)]
     pub(crate) at: Range<usize>,
 }
@@ -95,9 +95,9 @@ pub(crate) struct Options {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Budget {
-    /// So much wall time.
+    /// Wall time.
     Milliseconds(u64),
-    /// So many executions.
+    /// This many executions.
     Executions(u64),
 }
 
@@ -145,7 +145,7 @@ impl<'a> Cell<'a> {
         mix(mix(experiment ^ cell).wrapping_add(u64::from(campaign))) >> 32
     }
 
-    /// What `fuzz` is asked, but for seed, budget and folder.
+    /// What `fuzz` is asked, but for seed, budget and directory.
     pub(crate) fn words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
         let mut words =
@@ -168,7 +168,7 @@ impl<'a> Cell<'a> {
         for name in &bug.until {
             words.extend(["--until".to_owned(), name.clone()]);
         }
-        // One process, so that it can measure its processor time.
+        // One process, so that it can measure its CPU time.
         words.extend(["--workers", "0", "--no-minimize", "--stop-after", "1"].map(str::to_owned));
         words
     }
@@ -183,7 +183,7 @@ impl Budget {
         }
     }
 
-    /// The most time that a campaign takes; none where nobody knows.
+    /// The most time that a campaign takes; none if unknown.
     pub(crate) fn time(self) -> Option<Duration> {
         match self {
             Self::Milliseconds(time) => Some(Duration::from_millis(time)),

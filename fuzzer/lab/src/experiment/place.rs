@@ -1,26 +1,11 @@
-//! Tables of a TOML file, read with the place of what is wrong.
+//! Typed access to the tables of an experiment file, with a position for each error.
 
 use misrule_host::exit::Error;
-use misrule_host::files::place;
+pub(super) use misrule_host::toml_file::Source;
+use misrule_host::toml_file::{self, Value, scalar};
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
-
-/// A file that is being read.
-#[derive(Clone, Copy)]
-pub(super) struct Source<'a> {
-    /// Its name, for messages.
-    pub(super) name: &'a str,
-    pub(super) text: &'a str,
-}
-
-impl Source<'_> {
-    /// `NAME: line 3, column 1: TEXT`; both count from 1, columns in characters.
-    pub(super) fn error(&self, at: &Range<usize>, text: &str) -> Error {
-        let (line, column) = place(self.text, at.start);
-        Error::Input(format!("{}: line {line}, column {column}: {text}", self.name))
-    }
-}
 
 /// A table all of whose keys are known.
 pub(super) struct Table<'a> {
@@ -30,7 +15,10 @@ pub(super) struct Table<'a> {
     values: &'a DeTable<'a>,
 }
 
-type Value<'a> = Spanned<DeValue<'a>>;
+/// Whether a key of the file is a spelling of `known`.
+fn is_key(written: &str, known: &str) -> bool {
+    toml_file::key(written) == toml_file::key(known)
+}
 
 impl<'a> Table<'a> {
     /// Refuses a key that is not among `known`.
@@ -40,7 +28,8 @@ impl<'a> Table<'a> {
         table: &'a DeTable<'a>,
         known: &[&str],
     ) -> Result<Self, Error> {
-        let unknown = table.keys().filter(|key| !known.contains(&key.get_ref().as_ref()));
+        source.check_keys(table)?;
+        let unknown = table.keys().filter(|key| !known.iter().any(|known| is_key(key.get_ref(), known)));
         if let Some(key) = unknown.min_by_key(|key| key.span().start) {
             let name = key.get_ref();
             let near = misrule_world::nearest(name, known.iter().copied())
@@ -52,7 +41,7 @@ impl<'a> Table<'a> {
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&'a Value<'a>> {
-        self.values.iter().find(|(known, _)| known.get_ref() == key).map(|(_, value)| value)
+        self.values.iter().find(|(written, _)| is_key(written.get_ref(), key)).map(|(_, value)| value)
     }
 
     /// An error at a value.
@@ -69,7 +58,7 @@ impl<'a> Table<'a> {
         match value.get_ref().as_str() {
             Some("") => Err(self.wrong(value, &format!("`{key}` is empty"))),
             Some(text) => Ok(text.to_owned()),
-            None => Err(self.wrong(value, &format!("`{key}` must be a text, in quotes"))),
+            None => Err(self.wrong(value, &format!("`{key}` must be a string, in quotes"))),
         }
     }
 
@@ -79,7 +68,7 @@ impl<'a> Table<'a> {
         Ok(self.text(key)?.unwrap_or_default())
     }
 
-    /// Refuses where the key is not there.
+    /// Refuses a table without the key.
     pub(super) fn must_have(&self, key: &str, why: &str) -> Result<(), Error> {
         let missing = || self.source.error(&self.at, &format!("`{key}` is missing: {why}"));
         self.get(key).map(|_| ()).ok_or_else(missing)
@@ -98,16 +87,13 @@ impl<'a> Table<'a> {
         Ok(Some((texts, true)))
     }
 
-    /// A whole number, also as a text such as `"1e6"`.
+    /// A whole number, also as `1e6` or as a string such as `"1.5M"`.
     pub(super) fn count(&self, key: &str) -> Result<Option<(u64, &'a Value<'a>)>, Error> {
         let Some(value) = self.get(key) else { return Ok(None) };
         let wrong = |text: &str| self.wrong(value, &format!("`{key}`: {text}"));
-        let number = match value.get_ref() {
-            DeValue::Integer(number) => u64::from_str_radix(number.as_str(), number.radix())
-                .map_err(|_| wrong("must be a whole number from 0"))?,
-            DeValue::String(text) => misrule_host::numbers::count(text).map_err(|error| wrong(&error))?,
-            _ => return Err(wrong("must be a whole number")),
-        };
+        let text = scalar(value.get_ref()).filter(|text| !text.starts_with('-'));
+        let text = text.ok_or_else(|| wrong("must be a whole number from 0"))?;
+        let number = misrule_host::numbers::count(&text).map_err(|error| wrong(&error))?;
         Ok(Some((number, value)))
     }
 
@@ -137,5 +123,41 @@ impl<'a> Table<'a> {
             Ok((std::borrow::Cow::to_string(name.get_ref()), text))
         };
         table.iter().map(one).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::experiment::file::File;
+
+    const CLEAN: &str = "question = \"q\"\nseed = 1\ncampaigns = 20\nexecutions = 1500000\n\
+        [[bug]]\ntarget = \"toy\"\nbudget = \"5400s\"\n[[bug]]\ntarget = \"other\"\n[[arm]]\nguidance = \"random\"\n";
+
+    fn registration(text: String) -> Result<String, String> {
+        let file = File::read("x.toml", text).map_err(|error| error.to_string())?;
+        Ok(file.experiment.registration())
+    }
+
+    #[test]
+    fn other_spellings_are_the_same_experiment() {
+        let clean = registration(CLEAN.to_owned()).unwrap();
+        for (from, to) in [
+            ("\n", "\r\n"),
+            ("target", "Target"),
+            ("[[bug]]", "[[BUG]]"),
+            ("1500000", "1.5e6"),
+            ("1500000", "\"1.5M\""),
+            ("1500000", "\"1,500,000\""),
+            ("5400s", "1h30m"),
+            ("5400s", "1.5 H"),
+        ] {
+            assert_eq!(registration(CLEAN.replace(from, to)).as_ref(), Ok(&clean), "{to}");
+        }
+    }
+
+    #[test]
+    fn a_key_in_two_spellings_is_refused() {
+        let error = registration(CLEAN.replacen("[[bug]]", "[[Bug]]", 1)).unwrap_err();
+        assert_eq!(error, "x.toml:8:3: duplicate key: `bug` is the same as `Bug`");
     }
 }

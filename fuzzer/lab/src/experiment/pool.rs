@@ -43,7 +43,7 @@ pub(crate) fn plan<'a>(
 pub(crate) struct Pool<'a> {
     /// The cores, one for each worker; none where campaigns cannot be bound.
     pub(crate) cores: &'a [Option<usize>],
-    /// Each worker has a folder in it.
+    /// Each worker has a directory in it.
     pub(crate) scratch: &'a Path,
     pub(crate) folder: &'a ExperimentFolder,
     pub(crate) registration: &'a str,

@@ -19,7 +19,7 @@ pub(crate) struct Resolved<'a> {
     pub(crate) lens: Vec<String>,
 }
 
-/// Resolves all cells in `scratch`, a folder for what the probes write.
+/// Resolves all cells in `scratch`, a directory for what the probes write.
 pub(crate) fn resolve<'a>(
     file: &'a File,
     cells: &[Cell<'a>],

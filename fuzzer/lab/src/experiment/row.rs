@@ -37,7 +37,7 @@ pub(crate) struct Row {
     pub(crate) reason: Option<String>,
     /// Wall time until the bug was found, or until the end.
     pub(crate) seconds: f64,
-    /// Processor time until then, including startup.
+    /// CPU time until then, including startup.
     pub(crate) cpu_seconds: Option<f64>,
     pub(crate) executions: u64,
     pub(crate) steps: u64,

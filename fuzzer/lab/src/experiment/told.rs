@@ -48,7 +48,7 @@ impl Told<'_> {
         if self.record.file_state != "committed" {
             let (name, state) = (&self.file.name, &self.record.file_state);
             session.warn(&format!(
-                "{name} is {state}: commit it before the first run, so that nobody can doubt it"
+                "{name} is {state}, so this experiment is not preregistered; commit the file before the first run"
             ))?;
         }
         if !self.record.pinned {
@@ -149,7 +149,7 @@ impl Told<'_> {
             writeln!(session.out, "lost: {} {} campaign {}: {reason}", row.bug, row.arm, row.campaign)?;
         }
         if verdict == "interrupted" {
-            writeln!(session.out, "\ninterrupted; goes on with\n  {}", record.command)?;
+            writeln!(session.out, "\ninterrupted; resume with\n  {}", record.command)?;
         } else if verdict == "complete" {
             writeln!(
                 session.out,

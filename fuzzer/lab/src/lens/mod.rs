@@ -1,4 +1,4 @@
-//! `lens`: what runs tell of their lenses.
+//! `lens`: how well the lenses of a run fit.
 
 mod record;
 mod verdict;
@@ -21,13 +21,13 @@ const COLUMNS: [(u64, &str); 5] =
 
 /// Shows whether the lenses of a run were too coarse or too fine, and what the run never reached
 ///
-/// A lens is too fine with more than 5,000 cells, or where cells still grow as good as linearly after a million steps. It
-/// is too coarse where half of its keys were each seen by half of the executions that lenses looked at.
+/// A lens (a coverage signal) is too fine if it has more than 5,000 coverage points, or if coverage still grows almost linearly
+/// after a million steps. It is too coarse if half of its points were each reached by half of the measured executions.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule lens runs/omnipaxos/latest\n  \
                   misrule lens --json runs/first runs/second")]
 pub struct Arguments {
-    /// Folders of runs that have ended
+    /// Directories of finished runs
     #[arg(required = true, value_name = "RUN")]
     runs: Vec<PathBuf>,
     /// Print one JSON object

@@ -6,7 +6,7 @@ use super::record::{Facet, Record};
 pub(crate) const CELLS_FINE: u64 = 5_000;
 /// Shorter runs do not tell whether a lens saturates.
 pub(crate) const STEPS_TO_TELL: u64 = 1_000_000;
-/// Cells that grow with the steps to this power or a higher one grow as good as linearly. Ours, not measured.
+/// Cells that grow with the steps to this power or a higher one grow almost linearly. Ours, not measured.
 pub(crate) const GROWTH_LINEAR: f64 = 0.75;
 /// Growth is taken over the last steps of a run: from this part of all steps to the end.
 const GROWTH_FROM: f64 = 0.25;
@@ -16,9 +16,9 @@ const GROWTH_FROM: f64 = 0.25;
 pub(crate) enum Verdict {
     /// It made no key.
     Never,
-    /// It has more than [`CELLS_FINE`] cells: so many.
+    /// It has more than [`CELLS_FINE`] cells: this many.
     Many(u64),
-    /// Its cells still grow as good as linearly: the power.
+    /// Its cells still grow almost linearly: the power.
     Growing(f64),
     /// Half of its keys were each seen by half of the executions that lenses looked at, so that they tell few executions apart: the median.
     Coarse(u64),
@@ -77,12 +77,12 @@ impl Checked {
         self.over_time.last().map_or(0, |(_, cells)| *cells)
     }
 
-    /// Cells after so many steps.
+    /// Cells after this many steps.
     pub(crate) fn cells_at(&self, steps: u64) -> u64 {
         self.over_time.iter().rev().find(|(at, _)| *at <= steps).map_or(0, |(_, cells)| *cells)
     }
 
-    /// The steps by which so many percent of the cells were there.
+    /// The steps by which this percentage of the cells were there.
     pub(crate) fn steps_until(&self, percent: u64) -> Option<u64> {
         let cells = self.cells();
         let reached = |(_, now): &&(u64, u64)| *now > 0 && *now * 100 >= cells * percent;
@@ -143,7 +143,7 @@ mod tests {
     use super::{Verdict, lens};
     use crate::lens::record::{Facet, Record, Run, Sample};
 
-    /// A run of which each sample has these steps and cells, and whose median key was seen by so many of 100 executions.
+    /// A run of which each sample has these steps and cells, and whose median key was seen by this many of 100 executions.
     fn run(over_time: &[(u64, u32)], median: u64) -> Record {
         let sample = |(steps, cells): &(u64, u32)| Sample {
             steps: *steps,

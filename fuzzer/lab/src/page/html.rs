@@ -1,4 +1,4 @@
-//! One page for an experiment, that stands alone: no network, no script, data escaped, light and dark, prints. Bugs
+//! An experiment as one self-contained HTML file: no network, no script, data escaped, light and dark, prints. Bugs
 //! come first, coverage after: what guides is never the measure of success.
 
 use super::{Experiment, MISSING, Table, Verdict, VerdictKind};

@@ -74,9 +74,9 @@ pub(crate) struct Table {
     pub(crate) columns: Vec<String>,
     /// Rows, as long as the heads. A row is faint where a cell of it is [`MISSING`].
     pub(crate) rows: Vec<Vec<String>>,
-    /// So many columns at the left are words; the others are numbers.
+    /// This many columns at the left are words; the others are numbers.
     pub(crate) words: usize,
 }
 
-/// What stands where something has not been run.
+/// The placeholder for what has not run.
 pub(crate) const MISSING: &str = "missing";

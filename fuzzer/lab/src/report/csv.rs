@@ -104,12 +104,23 @@ pub(crate) fn csv(rows: &[Named]) -> String {
 fn field(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) if text.contains([',', '"', '\n', '\r']) => {
-            format!("\"{}\"", text.replace('"', "\"\""))
-        }
-        Value::String(text) => text.clone(),
+        Value::String(text) => text_field(text),
         other => other.to_string(),
     }
+}
+
+/// A text that no spreadsheet evaluates: an apostrophe precedes whatever could start a formula. Spreadsheets in some locales
+/// split lines at semicolons or tabs, and then ignore the quotes, so a cell can also start after one of those.
+fn text_field(text: &str) -> String {
+    let mut safe = String::with_capacity(text.len());
+    for cell in text.split_inclusive([';', '\t', '\r', '\n']) {
+        let start = cell.trim_start_matches(|c: char| c.is_whitespace() || c.is_control() || c == '"');
+        if start.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']) {
+            safe.push('\'');
+        }
+        safe.push_str(cell);
+    }
+    if safe.contains([',', '"', '\n', '\r']) { format!("\"{}\"", safe.replace('"', "\"\"")) } else { safe }
 }
 
 #[cfg(test)]
@@ -123,5 +134,23 @@ mod tests {
         assert_eq!(csv(&rows), "a,b,c\n\"x,\"\"y\"\"\",1.5,\n");
         assert_eq!(objects(&rows)[0]["b"], 1.5);
         assert_eq!(csv(&[]), "");
+    }
+
+    #[test]
+    fn text_is_never_a_formula_and_numbers_stay_numbers() {
+        for (value, cell) in [
+            (json!("=HYPERLINK(\"x\",\"y\")"), "\"'=HYPERLINK(\"\"x\"\",\"\"y\"\")\""),
+            (json!("@SUM(1)"), "'@SUM(1)"),
+            (json!("+1+1"), "'+1+1"),
+            (json!("-2+3,x"), "\"'-2+3,x\""),
+            (json!(" =1"), "' =1"),
+            (json!("a;=1\t=2"), "a;'=1\t'=2"),
+            (json!("no-dir-sync; a=1"), "no-dir-sync; a=1"),
+            (json!(-1.5), "-1.5"),
+        ] {
+            let rows = [vec![("a", value.clone())]];
+            assert_eq!(csv(&rows), format!("a\n{cell}\n"));
+            assert_eq!(objects(&rows)[0]["a"], value, "JSON has the value as it is");
+        }
     }
 }

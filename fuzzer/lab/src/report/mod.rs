@@ -1,4 +1,4 @@
-//! `report`: what an experiment has found out, as a page.
+//! `report`: the results of an experiment, as an HTML report.
 
 mod coverage;
 mod csv;
@@ -18,16 +18,17 @@ use misrule_report::terminal::clean;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Writes the page of an experiment: report.html, and its figures as cells.csv and comparisons.csv
+/// Writes an experiment's report.html, cells.csv and comparisons.csv
 ///
-/// The page stands alone: no network, light and dark, it prints. It says what each comparison tells, or how many
-/// campaigns would tell.
+/// The report is one self-contained HTML file. For each comparison it gives a verdict, or the number of campaigns that a
+/// verdict would need. For the report of a single campaign, see `plot`.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule report runs/experiment/strategies\n  misrule report runs/experiment/strategies --against rounds"
 )]
 pub struct Arguments {
-    /// The folder of the experiment
+    /// The experiment's directory
+    #[arg(value_name = "DIR")]
     folder: PathBuf,
     /// Compare with this arm instead of the registered one; the report says so
     #[arg(long, value_name = "ARM")]
@@ -134,7 +135,7 @@ mod tests {
     const ASKED: &str = "question = \"?\"\nseed = 1\ncampaigns = 12\nbudget = \"20s\"\n\
         [[bug]]\ntarget = \"t\"\n[[arm]]\nguidance = [\"random\", \"frontier\"]\n";
 
-    /// A folder's files, a line each: what was asked, and a row for each campaign.
+    /// A directory's files, a line each: what was asked, and a row for each campaign.
     fn folder() -> Vec<String> {
         let asked = File::read("x.toml", ASKED.to_owned()).unwrap_or_else(|error| panic!("{error}"));
         let record = serde_json::json!({

@@ -1,4 +1,4 @@
-//! The page of an experiment, filled from its folder.
+//! The page of an experiment, filled from its directory.
 
 use super::figures::{CellFigures, Comparison, cells, comparisons};
 use super::overall::{self, Overall, overall};
@@ -12,7 +12,7 @@ use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 use misrule_report::terminal::grouped;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What a folder holds, and what it adds up to.
+/// What a directory holds, and what it adds up to.
 pub(crate) struct Results<'a> {
     pub(crate) records: &'a [Record],
     pub(crate) last: &'a Record,
@@ -22,7 +22,7 @@ pub(crate) struct Results<'a> {
     pub(crate) overall: Vec<Overall<'a>>,
 }
 
-/// The cells and comparisons of a folder, given to `then`, since they borrow from each other.
+/// The cells and comparisons of a directory, given to `then`, since they borrow from each other.
 pub(crate) fn with_results<T>(
     records: &[Record],
     last: &Record,
@@ -56,7 +56,7 @@ impl Results<'_> {
             coverage: super::coverage::charts(&self.last.experiment, self.cells),
             environment: self.environment(),
             commands: vec![
-                ("goes on, or repeats it with another --out".to_owned(), self.last.command.clone()),
+                ("resumes it, or repeats it with another --out".to_owned(), self.last.command.clone()),
                 (
                     "writes this page".to_owned(),
                     format!("{program} report {}{}", quoted(folder), against.unwrap_or_default()),
