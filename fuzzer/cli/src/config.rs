@@ -1,60 +1,65 @@
-//! Named campaigns: each table of `misrule.toml` is one, with the flags of `fuzz` as keys. A run folder has such a file with
+//! Named campaigns: each table of `misrule.toml` is one, with the flags of `fuzz` as keys. A run directory has such a file with
 //! its own campaign, to resume it.
 //!
 //! A table is turned into arguments, which clap parses like any others. So a new flag is a new key without a change here.
 
+mod secret;
+
 use crate::commands::Cli;
 use crate::exit::Error;
-use crate::folder;
 use crate::session::{Session, plain, write_json};
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory};
-use misrule_host::files::place;
-use misrule_world::text::utf8;
+use misrule_host::files::{place, read_text};
+use misrule_host::toml_file::{self, Source, scalar};
 use serde_json::{Map, Value, json};
 use std::ffi::{OsStr, OsString};
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::slice;
 use toml::de::{DeTable, DeValue};
 
-/// The file, in the folder that also has `corpus/`.
+/// The file, in the directory that also has `corpus/`.
 const FILE: &str = "misrule.toml";
 
 /// The command that runs campaigns.
 const FUZZ: &str = "fuzz";
 
+/// The flag whose value may hold a password.
+const JOIN: &str = "join";
+
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 6] = ["help", "version", "print-config", "resume", "worker", "pull"];
 
-/// The campaign of a run folder.
+/// The campaign of a run directory.
 pub(crate) const CAMPAIGN: &str = "campaign.toml";
-
-/// A file with campaigns.
-struct Source {
-    name: String,
-    text: String,
-}
 
 /// Replaces the name of a campaign in `arguments` with the campaign's options. With `--print-config`, prints all options
 /// and returns true: nothing is left to run.
 pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<bool, Error> {
+    expand_or_print(session, arguments).map_err(|error| match error {
+        Error::Usage(text) => Error::Usage(secret::message(&text)),
+        Error::Input(text) => Error::Input(secret::message(&text)),
+        other => other,
+    })
+}
+
+fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> Result<bool, Error> {
     let mut command = Cli::command();
     // The caller parses the arguments too, and reports what is wrong with them.
     let Ok(mut matches) = command.try_get_matches_from_mut(arguments.iter()) else { return Ok(false) };
     let Some(mut given) = matches.subcommand_matches(FUZZ).cloned() else { return Ok(false) };
     let folder = ["resume", "worker"].iter().find_map(|flag| given.get_one::<PathBuf>(flag));
-    let source = match folder {
-        Some(folder) => Source::read(session, &folder.join(CAMPAIGN))?,
-        None if session.at(Path::new(FILE)).exists() => Source::read(session, Path::new(FILE))?,
-        None => Source { name: FILE.to_owned(), text: String::new() },
-    };
-    let file = source.parse()?;
+    let path = folder.map_or_else(|| PathBuf::from(FILE), |folder| folder.join(CAMPAIGN));
+    let is_there = folder.is_some() || session.at(&path).exists();
+    let text = if is_there { read_text(session, &path)? } else { String::new() };
+    let source = Source { name: &path.display().to_string(), text: &text };
+    let file = parse(&source)?;
     let campaign = match (folder, given.get_one::<String>("target")) {
         (Some(folder), Some(target)) => {
             let text = format!(
-                "`{target}`: the target of the campaign in {} is that of its folder",
+                "`{target}`: the target of the campaign in {} is already in its campaign.toml",
                 folder.display()
             );
             return Err(Error::Usage(text));
@@ -79,34 +84,14 @@ pub(crate) fn expand(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -
     Ok(true)
 }
 
-impl Source {
-    fn read(session: &Session<'_>, path: &Path) -> Result<Self, Error> {
-        let bytes = folder::read(session, path)?;
-        let name = path.display().to_string();
-        let text = utf8(&bytes).map(str::to_owned).map_err(|error| Error::parse(&name, &error))?;
-        Ok(Self { name, text })
+/// The campaigns of a file.
+fn parse<'a>(source: &Source<'a>) -> Result<DeTable<'a>, Error> {
+    let file = source.parse()?;
+    if let Some((key, _)) = file.iter().find(|(_, value)| !value.get_ref().is_table()) {
+        let problem = format!("`{}` is not in a campaign; put it below a line like [nightly]", key.get_ref());
+        return Err(source.error(&key.span(), &problem));
     }
-
-    /// The campaigns of the file.
-    fn parse(&self) -> Result<DeTable<'_>, Error> {
-        let file = DeTable::parse(&self.text).map_err(|error| {
-            let problem = error.message().trim_end().replace('\n', "; ");
-            self.wrong(&error.span().unwrap_or_default(), &problem)
-        })?;
-        let file = file.into_inner();
-        if let Some((key, _)) = file.iter().find(|(_, value)| !value.get_ref().is_table()) {
-            let problem =
-                format!("`{}` is not in a campaign; put it below a line like [nightly]", key.get_ref());
-            return Err(self.wrong(&key.span(), &problem));
-        }
-        Ok(file)
-    }
-
-    /// An error at a place of the file.
-    fn wrong(&self, at: &Range<usize>, problem: &str) -> Error {
-        let (line, column) = place(&self.text, at.start);
-        Error::Input(format!("{}:{line}:{column}: {problem}", self.name))
-    }
+    Ok(file)
 }
 
 /// The flags of `fuzz`, and its target.
@@ -117,6 +102,12 @@ fn flags(command: &Command) -> impl Iterator<Item = &Arg> {
 /// The name of a flag in the file.
 fn key(arg: &Arg) -> &str {
     arg.get_long().unwrap_or(arg.get_id().as_str())
+}
+
+/// Whether a key of the file, in any case and with `_` for `-`, is the flag's name or one of its aliases.
+fn is_named(arg: &Arg, written: &str) -> bool {
+    let name = toml_file::key(written);
+    key(arg) == name || arg.get_all_aliases().is_some_and(|aliases| aliases.contains(&name.as_str()))
 }
 
 /// Whether the flag can be repeated, and is a list in the file.
@@ -142,7 +133,7 @@ fn argument(arg: &Arg, value: &OsStr) -> OsString {
 
 /// A campaign of the file.
 struct Campaign<'a> {
-    source: &'a Source,
+    source: &'a Source<'a>,
     /// Where the campaign's name is.
     at: Range<usize>,
     options: &'a DeTable<'a>,
@@ -156,8 +147,8 @@ struct Item<'a> {
 }
 
 impl<'a> Campaign<'a> {
-    /// The one campaign of a run folder.
-    fn only(source: &'a Source, file: &'a DeTable<'a>) -> Option<Self> {
+    /// The one campaign of a run directory.
+    fn only(source: &'a Source<'a>, file: &'a DeTable<'a>) -> Option<Self> {
         let (name, options) = file.iter().next()?;
         Some(Self { source, at: name.span(), options: options.get_ref().as_table()? })
     }
@@ -165,7 +156,7 @@ impl<'a> Campaign<'a> {
     /// The campaign of that name, or none if it is the name of a target.
     fn find(
         session: &Session<'_>,
-        source: &'a Source,
+        source: &'a Source<'a>,
         file: &'a DeTable<'a>,
         name: &str,
     ) -> Result<Option<Self>, Error> {
@@ -174,7 +165,7 @@ impl<'a> Campaign<'a> {
         match (found, session.target(name)) {
             (Some((at, _)), Ok(_)) => {
                 let problem = format!("`{name}` is also the name of a target; rename this campaign");
-                Err(source.wrong(&at, &problem))
+                Err(source.error(&at, &problem))
             }
             (Some((at, options)), Err(_)) => Ok(Some(Self { source, at, options })),
             (None, Ok(_)) => Ok(None),
@@ -189,11 +180,11 @@ impl<'a> Campaign<'a> {
 
     /// The line that sets the flag.
     fn line(&self, arg: &Arg) -> Option<usize> {
-        let (name, _) = self.options.iter().find(|(name, _)| name.get_ref() == key(arg))?;
-        Some(place(&self.source.text, name.span().start).0)
+        let (name, _) = self.options.iter().find(|(name, _)| is_named(arg, name.get_ref()))?;
+        Some(place(self.source.text, name.span().start).0)
     }
 
-    /// Makes `arguments` of what is given and, for all other flags, of the campaign. Returns what clap reads in them.
+    /// Rebuilds `arguments` from the command line and, for all other flags, from the campaign. Returns them parsed.
     fn apply(
         &self,
         session: &Session<'_>,
@@ -204,7 +195,7 @@ impl<'a> Campaign<'a> {
         let items = self.items(command)?;
         let target = items.iter().find(|item| item.arg.is_positional());
         session.target_or_only(target.map(|item| item.value.as_str())).map_err(|error| {
-            self.source.wrong(target.map_or(&self.at, |item| &item.at), &error.to_string())
+            self.source.error(target.map_or(&self.at, |item| &item.at), &error.to_string())
         })?;
         arguments.truncate(1);
         arguments.push(FUZZ.into());
@@ -218,8 +209,9 @@ impl<'a> Campaign<'a> {
         matches.map_err(|error| self.refused(&items, &error))
     }
 
-    /// The values of the campaign. Checks their types; whether they make sense is for clap to say.
+    /// The values of the campaign. Checks only their types; clap checks the rest.
     fn items<'b>(&self, command: &'b Command) -> Result<Vec<Item<'b>>, Error> {
+        self.source.check_keys(self.options)?;
         let mut items = Vec::new();
         for (name, value) in self.options {
             let arg = self.flag(command, name.get_ref(), &name.span())?;
@@ -229,20 +221,18 @@ impl<'a> Campaign<'a> {
                 _ => slice::from_ref(value),
             };
             for value in list {
-                let text = match value.get_ref() {
-                    DeValue::Boolean(false) if !takes_values => continue,
-                    DeValue::Boolean(true) if !takes_values => String::new(),
-                    DeValue::String(text) if takes_values => text.to_string(),
-                    DeValue::Integer(number) if takes_values => number.to_string(),
-                    DeValue::Float(number) if takes_values => number.to_string(),
+                let text = match (value.get_ref(), scalar(value.get_ref())) {
+                    (DeValue::Boolean(false), _) if !takes_values => continue,
+                    (DeValue::Boolean(true), _) if !takes_values => String::new(),
+                    (_, Some(text)) if takes_values => text,
                     _ => {
                         let expected = match (takes_values, is_list(arg)) {
                             (false, _) => "true or false",
-                            (true, false) => "a text or a number",
-                            (true, true) => "a list of texts",
+                            (true, false) => "a string or a number",
+                            (true, true) => "a list of strings",
                         };
                         let problem = format!("`{}` must be {expected}", name.get_ref());
-                        return Err(self.source.wrong(&value.span(), &problem));
+                        return Err(self.source.error(&value.span(), &problem));
                     }
                 };
                 items.push(Item { arg, value: text, at: value.span() });
@@ -253,18 +243,18 @@ impl<'a> Campaign<'a> {
 
     /// The flag that a key stands for.
     fn flag<'b>(&self, command: &'b Command, name: &str, at: &Range<usize>) -> Result<&'b Arg, Error> {
-        let problem = match flags(command).find(|arg| key(arg) == name) {
-            Some(arg) if !NOT_KEYS.contains(&name) => return Ok(arg),
-            Some(_) => format!("`{name}` works only on the command line: --{name}"),
+        let problem = match flags(command).find(|arg| is_named(arg, name)) {
+            Some(arg) if !NOT_KEYS.contains(&key(arg)) => return Ok(arg),
+            Some(arg) => format!("`{name}` works only on the command line: --{}", key(arg)),
             None => {
                 let known = flags(command).map(key).filter(|key| !NOT_KEYS.contains(key));
                 Error::unknown("key", name, known).to_string()
             }
         };
-        Err(self.source.wrong(at, &problem))
+        Err(self.source.error(at, &problem))
     }
 
-    /// What clap refuses, at the value that it names or else at the campaign.
+    /// An error of clap, placed at the value that it names, or else at the campaign.
     fn refused(&self, items: &[Item<'_>], error: &clap::Error) -> Error {
         let is =
             |kind, text: &str| matches!(error.get(kind), Some(ContextValue::String(known)) if known == text);
@@ -274,7 +264,7 @@ impl<'a> Campaign<'a> {
         let text = error.render().to_string();
         // Usage and hints about the command line follow.
         let problem = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
-        self.source.wrong(item.map_or(&self.at, |item| &item.at), problem)
+        self.source.error(item.map_or(&self.at, |item| &item.at), problem)
     }
 }
 
@@ -311,10 +301,13 @@ fn print<'a>(
     Ok(write!(session.out, "{}", plain(&text))?)
 }
 
-/// A value as JSON. TOML writes texts, whole numbers and switches in the same way.
+/// A value as JSON. TOML writes strings, integers and booleans the same way.
 fn typed(arg: &Arg, value: &str) -> Value {
     if !arg.get_action().takes_values() {
         return (value == "true").into();
+    }
+    if key(arg) == JOIN {
+        return secret::url(value).into();
     }
     let number = value.parse::<i64>().ok().filter(|number| number.to_string() == value);
     number.map_or_else(|| value.into(), Value::from)

@@ -19,11 +19,25 @@ target = "toy"
 seed = 5
 "#;
 
-/// A folder with that `misrule.toml`.
+/// A directory with that `misrule.toml`.
 fn with(file: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.write("misrule.toml", file);
     sandbox
+}
+
+/// A text in each encoding, with each line ending, and as it is pasted from an issue. `é` may be its only non-ASCII letter.
+pub(super) fn saved_in_many_ways(text: &str) -> Vec<(&'static str, Vec<u8>)> {
+    let windows = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    vec![
+        ("UTF-16 LE", windows.encode_utf16().flat_map(u16::to_le_bytes).collect()),
+        ("UTF-16 BE without BOM", text.encode_utf16().flat_map(u16::to_be_bytes).collect()),
+        ("BOM and CRLF", windows.into()),
+        ("Windows-1252", text.chars().map(|c| u8::try_from(c).unwrap()).collect()),
+        ("CR", text.replace('\n', "\r").into()),
+        ("blank lines", format!("\n \n{}", text.replace('\n', "\n\t\r\n")).into()),
+        ("fenced", format!("\n```text\n{text}```\n").into()),
+    ]
 }
 
 /// The printed options without their origins.
@@ -106,11 +120,11 @@ fn a_campaign_that_is_wrong_exits_with_65_and_a_position() {
         ("quiet = true", "resume = \"x\"", "7:1: "),
         ("quiet = true", "help = true", "7:1: `help` works only on the command line"),
         ("quiet = true", "quiet = \"yes\"", "7:9: `quiet` must be true or false"),
-        ("1e3", "true", "4:14: `executions` must be a text or a number"),
-        ("1e3", "[1, 2]", "4:14: `executions` must be a text or a number"),
+        ("1e3", "true", "4:14: `executions` must be a string or a number"),
+        ("1e3", "[1, 2]", "4:14: `executions` must be a string or a number"),
         ("1e3", "1.5", "4:14: invalid value '1.5' for '--executions <N>': `1.5` is not a count"),
         ("\"bound=7\"", "7", "6:19: invalid value '7' for '--set <KEY=VALUE>': `7` is not KEY=VALUE"),
-        ("\"bound=7\"", "[7]", "6:19: `set` must be a list of texts"),
+        ("\"bound=7\"", "[7]", "6:19: `set` must be a list of strings"),
         ("quiet = true", "recovery = \"no\"", "7:12: invalid value 'no' for '--recovery <WHEN>'"),
         ("\"toy\"", "\"tooy\"", "3:10: unknown target `tooy` (did you mean `toy`?)"),
     ] {
@@ -143,6 +157,64 @@ fn unknown_names_list_targets_and_campaigns() {
 fn errors_are_json_if_the_campaign_says_so() {
     let ran = with("[nightly]\njson = true\ncontract = \"fifoo\"").run("fuzz nightly");
     assert_eq!((ran.code, ran.json()["code"].as_u64()), (64, Some(64)));
+}
+
+#[test]
+fn a_file_gives_the_same_options_however_it_was_saved_or_pasted() {
+    let line = "fuzz nightly --print-config --json";
+    let clean = values(&with(NIGHTLY).run(line));
+    for (how, file) in saved_in_many_ways(&NIGHTLY.replace("night.", "night, café.")) {
+        let sandbox = Sandbox::new();
+        std::fs::write(sandbox.0.join("misrule.toml"), file).unwrap();
+        assert_eq!(values(&sandbox.run(line)), clean, "{how}");
+    }
+    for (from, to) in [("stop-after", "stop_after"), ("target", "TARGET"), ("after = 0", "After = 0x0")] {
+        assert_eq!(values(&with(&NIGHTLY.replace(from, to)).run(line)), clean, "{to}");
+    }
+    for (from, to, says) in [
+        ("\"toy\"", "“toy”", "replace the typographic quote “"),
+        ("1e3", "1.5M", "put the value in quotes"),
+        ("quiet = true", "stop_after = 1", "`stop_after` is the same as `stop-after`"),
+    ] {
+        let ran = with(&NIGHTLY.replacen(from, to, 1)).run(line);
+        assert!(ran.code == 65 && ran.err.contains(says), "{to}: {ran:?}");
+    }
+}
+
+#[test]
+fn no_output_has_the_password() {
+    for (url, shown) in [
+        ("redis://:hunter2@db:6379/night", "redis://***@db:6379/night"),
+        ("rediss://me:a@b/hunter2@[::1]/night", "rediss://***@[::1]/night"),
+        ("redis://db/night?pass=hunter2", "redis://db/night"),
+        ("redis://db/night?pass=a@hunter2/b", "***"),
+        ("redis://:hunter2?@db/night", "***"),
+        ("redis://db:hunter2/night", "***"),
+        ("hunter2@db/night", "***"),
+        ("redis://db/night", "redis://db/night"),
+    ] {
+        let sandbox = with(&format!("[a]\njoin = \"{url}\""));
+        for line in ["fuzz a --print-config".to_owned(), format!("fuzz toy --print-config --join {url}")] {
+            let (text, json) = (sandbox.run(&line), sandbox.run(&format!("{line} --json")));
+            assert_eq!(json.json()["join"]["value"], shown);
+            assert!(text.out.contains(shown) && !format!("{text:?}{json:?}").contains("hunter2"), "{text:?}");
+        }
+    }
+    for line in [
+        "join = URL",
+        "join = \"URL",
+        "join = “URL”",
+        "join = [\"URL\"]",
+        "\"URL\" = 1",
+        "target = \"URL\"",
+        "seed = \"URL\"",
+    ] {
+        let sandbox = with(&format!("[a]\n{}", line.replace("URL", "redis://:hunter2@db/night")));
+        for command in ["fuzz a --print-config --json", "fuzz redis://:hunter2@db/night --print-config"] {
+            let ran = sandbox.run(command);
+            assert!(ran.code >= 64 && !format!("{ran:?}").contains("hunter2"), "{line}: {ran:?}");
+        }
+    }
 }
 
 #[test]

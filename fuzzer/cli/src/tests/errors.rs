@@ -21,7 +21,7 @@ fn unknown_names_exit_with_64_and_a_suggestion() {
         ("fuzz toy --faults heavvy", "unknown fault profile `heavvy` (did you mean `heavy`?)"),
         ("check toy --faults dorp=3", "column 1: expected a fault, found `dorp` (did you mean `drop`?)"),
         ("fuzz toy --conformance never", "invalid value 'never'"),
-        ("fuzz toy --steps 1.5M", "is not a count"),
+        ("fuzz toy --steps 1,5M", "is not a count"),
         ("fuzz toy --time soon", "is not a time"),
         ("fuzz toy --seed x", "is not a seed"),
         ("fuzz toy --steps-max 0", "must be at least 1"),
@@ -97,7 +97,7 @@ fn bad_schedules_exit_with_65_and_a_position() {
             assert!(ran.err.contains(says), "{text}: {}", ran.err);
         }
     }
-    std::fs::write(sandbox.0.join("x.schedule"), b"misrule \xff").unwrap();
+    std::fs::write(sandbox.0.join("x.schedule"), b"misrule \x81").unwrap();
     assert!(sandbox.run("replay x.schedule").err.contains("x.schedule:1:9: "));
     let ran = sandbox.run("replay missing.schedule");
     assert_eq!(ran.code, 65);
