@@ -1,4 +1,4 @@
-//! The text form of histories: one JSON object a line. `docs/formats.md` describes it.
+//! The text form of histories: one JSON object per line. `docs/formats.md` describes it.
 
 use crate::{History, Operation, Outcome, Value};
 use serde::Deserialize;
@@ -20,7 +20,7 @@ pub struct ReadError {
     pub line: usize,
     /// The column, in characters from 1.
     pub column: usize,
-    /// What was expected, and what stands there.
+    /// What was expected, and what was found.
     pub text: String,
 }
 
@@ -75,7 +75,7 @@ impl<'a> Line<'a> {
                 return Err(line.error(raw, format!("unknown field `{name}`; expected {known}")));
             }
             if line.fields.0[..at].iter().any(|(other, _)| other == name) {
-                return Err(line.error(raw, format!("field `{name}` stands there twice")));
+                return Err(line.error(raw, format!("field `{name}` occurs twice")));
             }
         }
         Ok(line)
@@ -132,19 +132,25 @@ fn short(text: &str) -> String {
     }
 }
 
-/// Reads a history.
+/// The lines without byte order marks. Concatenated files have one at each seam.
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().map(|line| line.trim_start_matches('\u{feff}'))
+}
+
+/// Reads a history. Skips blank lines, and lines that begin with `#` or `//`.
 ///
 /// # Errors
-/// The first thing that is wrong, with its place: text that is no JSON, a field that is missing, unknown or of
-/// another type, an answer before its question, a question of a client that waits, an answer to another question.
+/// The first error, with its position: invalid JSON, a field that is missing, unknown or of the wrong type, a response
+/// without an invocation or to another one, or an invocation by a client that is still waiting.
 pub fn read(text: &str) -> Result<History, ReadError> {
     if text.len() > BYTES_MAX {
         let text = format!("expected at most {BYTES_MAX} bytes, found {}", text.len());
         return Err(ReadError { line: 1, column: 1, text });
     }
     let mut history = History::new();
-    for (at, text) in text.strip_prefix('\u{feff}').unwrap_or(text).lines().enumerate() {
-        if !text.trim().is_empty() {
+    for (at, text) in lines(text).enumerate() {
+        let content = text.trim();
+        if !(content.is_empty() || content.starts_with('#') || content.starts_with("//")) {
             history.skip_to(at as u64 + 1);
             event(&mut history, &Line::read(at + 1, text)?)?;
         }
@@ -201,14 +207,14 @@ fn event(history: &mut History, line: &Line<'_>) -> Result<(), ReadError> {
 /// that a specification finds later ([`Misfit`](crate::Misfit)).
 pub fn column(text: &str, line: u64, field: &str) -> usize {
     let number = usize::try_from(line).unwrap_or(usize::MAX);
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text).lines().nth(number.saturating_sub(1));
+    let text = lines(text).nth(number.saturating_sub(1));
     let line = text.and_then(|text| Line::read(number, text).ok());
     line.and_then(|line| line.find(field).map(|raw| line.column(raw))).unwrap_or(1)
 }
 
 /// Writes a history; [`read`] gives the same operations again, with events numbered from 1.
 ///
-/// That an operation was abandoned stands behind all other events: it makes no difference to any checker.
+/// An abandoned operation gets only its invocation, which makes no difference to any checker.
 pub fn print(history: &History) -> String {
     let mut events: Vec<(u64, String)> = Vec::new();
     for operation in history.operations() {

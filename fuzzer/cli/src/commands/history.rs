@@ -3,7 +3,6 @@
 use super::{word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, OK, UNKNOWN};
-use crate::folder;
 use crate::numbers;
 use crate::session::Session;
 use clap::Args;
@@ -11,31 +10,33 @@ use misrule_history::specifications::Named;
 use misrule_history::{
     Checked, Explanation, History, Limits, Operation, Order, Value, Verdict, column, read,
 };
+use misrule_host::files::read_text;
+use misrule_host::text::pasted;
 use misrule_report::terminal;
 use serde_json::{Value as Json, json};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// Checks that a history of client operations is linearizable
 ///
 /// Exits with 0 if it is, 1 if it is not, and 2 if steps or time ran out first. A failure names the operation that does not fit
-/// and the answers that would.
+/// and the responses that would.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule history run.jsonl --spec cas-register\n  \
                   misrule history run.jsonl --spec kv --sequential --steps 100M --time 5m --json")]
 pub(super) struct Arguments {
-    /// The history: one JSON object a line, as docs/formats.md describes it
+    /// The history: one JSON object per line (see docs/formats.md)
     file: PathBuf,
-    /// What the clients used: register, cas-register, kv, queue or log
+    /// The data type: register, cas-register, kv, queue or log
     #[arg(long, value_name = "NAME")]
     spec: String,
-    /// Check sequential consistency: only the order of each client counts
+    /// Check sequential consistency instead, which ignores real-time order between clients
     #[arg(long)]
     sequential: bool,
-    /// Stop after N steps of the search
+    /// Stop after N search steps
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "20M")]
     steps: u64,
-    /// Stop after TIME
+    /// Stop after TIME, e.g. 30s or 1h30m
     #[arg(long, value_parser = numbers::some_time, default_value = "10s")]
     time: Duration,
     /// Print one JSON object
@@ -45,12 +46,12 @@ pub(super) struct Arguments {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let known = Named::ALL.map(Named::name);
-    let spec = Named::find(&arguments.spec)
+    let spec = Named::find(&arguments.spec.to_lowercase())
         .ok_or_else(|| Error::unknown("specification", &arguments.spec, known))?;
     let order = if arguments.sequential { Order::PerClient } else { Order::RealTime };
     let shown = arguments.file.display().to_string();
-    let text = text(session, &arguments.file, &shown)?;
-    let history = read(&text).map_err(|error| input(&shown, error.line as u64, error.column, &error.text))?;
+    let text = read_text(session, &arguments.file)?;
+    let history = parse(&shown, &text)?;
     let watch = Stopwatch::start();
     let mut expired = || watch.elapsed() >= arguments.time;
     let limits = Limits { stop_after_steps: arguments.steps, expired: &mut expired };
@@ -74,14 +75,18 @@ fn input(shown: &str, line: u64, column: usize, text: &str) -> Error {
     Error::Input(format!("{shown}:{line}:{column}: {}", terminal::clean(text)))
 }
 
-fn text(session: &Session<'_>, path: &Path, shown: &str) -> Result<String, Error> {
-    let bytes = folder::read(session, path)?;
-    String::from_utf8(bytes).map_err(|error| {
-        let valid = String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]);
-        let (before, last) = valid.rsplit_once('\n').map_or(("", &*valid), |(before, last)| (before, last));
-        let line = if last.len() == valid.len() { 1 } else { before.matches('\n').count() + 2 };
-        input(shown, line as u64, last.chars().count() + 1, "expected UTF-8")
-    })
+/// The history in a text. A file without operations is an error: it would pass every check.
+fn parse(shown: &str, text: &str) -> Result<History, Error> {
+    let history = read(text).map_err(|error| {
+        let line =
+            text.lines().nth(error.line - 1).filter(|line| serde_json::from_str::<Json>(line).is_err());
+        let hint = line.and_then(pasted).map_or_else(String::new, |hint| format!("; {hint}"));
+        input(shown, error.line as u64, error.column, &format!("{}{hint}", error.text))
+    })?;
+    if history.operations().is_empty() {
+        return Err(input(shown, 1, 1, "no operations; expected one JSON object per line"));
+    }
+    Ok(history)
 }
 
 /// A check with its result.
@@ -177,5 +182,5 @@ fn write_operation(mark: &str, operation: &Operation, session: &mut Session<'_>)
     Ok(writeln!(session.out, "{mark}line {lines:<11} {text}")?)
 }
 
-/// The most operations of an explained order that are shown: its end.
+/// Only this many operations at the end of an explained order are shown.
 const SHOWN_MAX: usize = 20;

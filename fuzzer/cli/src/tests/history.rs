@@ -1,6 +1,7 @@
 //! `history`: verdicts, explanation, bad input.
 
 use super::Sandbox;
+use super::config::saved_in_many_ways;
 
 const STALE: &str = r#"{"process":0,"type":"invoke","f":"write","value":1}
 {"process":0,"type":"ok","f":"write"}
@@ -25,6 +26,18 @@ fn a_stale_read_is_not_linearizable_but_sequential() {
     );
     let ran = sandbox.run("history stale.jsonl --spec register --sequential");
     assert_eq!((ran.code, ran.last("verdict"), ran.last("partitions")), (0, "pass", "1"), "{ran:?}");
+}
+
+#[test]
+fn a_history_gives_the_same_verdict_however_it_was_saved_or_pasted() {
+    let sandbox = Sandbox::new();
+    let mut files = saved_in_many_ways(&format!("# café\n{STALE}  // the end\n"));
+    files.push(("concatenated", STALE.replace('{', "\u{feff}{").into()));
+    for (how, file) in files {
+        std::fs::write(sandbox.0.join("x.jsonl"), file).unwrap();
+        let ran = sandbox.run("history x.jsonl --spec Register");
+        assert_eq!((ran.code, ran.last("operations")), (1, "3"), "{how}: {ran:?}");
+    }
 }
 
 #[test]
@@ -55,6 +68,14 @@ fn bad_histories_exit_with_65_and_a_position() {
     let sandbox = Sandbox::new();
     let ask = r#"{"process":0,"type":"invoke","f":"write","value":1}"#;
     for (text, says) in [
+        ("", "x.jsonl:1:1: no operations"),
+        ("\u{feff}\r\n# nothing\n", "x.jsonl:1:1: no operations"),
+        ("```\n```", "x.jsonl:1:1: no operations"),
+        ("{“process”:0}", "replace the typographic quote “"),
+        (
+            &format!("{ask}\n```"),
+            "x.jsonl:2:1: expected a JSON object: expected value; this is a Markdown fence",
+        ),
         ("hello", "x.jsonl:1:1: expected a JSON object: expected value"),
         ("\n{\"process\":0", "x.jsonl:2:12: expected a JSON object: EOF"),
         ("[]", "x.jsonl:1:1: expected a JSON object: "),
@@ -80,7 +101,7 @@ fn bad_histories_exit_with_65_and_a_position() {
         assert_eq!(ran.code, 65, "{text}: {ran:?}");
         assert!(ran.err.contains(says), "{text}: {}", ran.err);
     }
-    std::fs::write(sandbox.0.join("x.jsonl"), b"\n{\"\xff").unwrap();
+    std::fs::write(sandbox.0.join("x.jsonl"), b"\n{\"\x81").unwrap();
     assert!(sandbox.run("history x.jsonl --spec kv").err.contains("x.jsonl:2:3: expected UTF-8"));
     let ran = sandbox.run("history missing.jsonl --spec kv");
     assert!(ran.code == 65 && ran.err.contains("missing.jsonl"), "{ran:?}");
