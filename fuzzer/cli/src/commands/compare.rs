@@ -1,43 +1,47 @@
-//! `compare`: where two traces part.
+//! `compare`: where two traces diverge.
 
-use super::word;
+use super::{word, write_json};
 use crate::exit::{Error, OK};
-use crate::folder;
 use crate::numbers;
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
+use misrule_host::files::read_text;
 use misrule_report::compare::{common, compare};
 use misrule_report::terminal::clean;
 use misrule_report::words::wrap;
 use misrule_report::{Field, Step};
 use misrule_world::Target;
 use serde::Deserialize;
+use serde_json::json;
 use std::path::{Path, PathBuf};
 
-/// Shows where the traces of two schedules part, field by field, and how they go on
+/// Shows where two traces diverge
 ///
-/// With `--set` or `--contract`, the second trace runs on other settings or guarantees; it is the same schedule if none is
-/// named. To see what a fix changes, compare the `trace.jsonl` that was saved with the failure. To learn on which disks a
-/// failure appears at all, use `audit`.
+/// Prints the first step that differs, field by field, then the rest of both traces side by side. `--set` and `--contract`
+/// apply to the second trace. To see what a fix changes, compare with the `trace.jsonl` that was saved with the failure. To
+/// find the disks on which a failure occurs, use `audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule compare fails.schedule passes.schedule\n  \
                   misrule compare found.schedule --set bug=none\n  \
                   misrule compare found.schedule --contract fifo\n  \
                   misrule compare FAILURE/trace.jsonl FAILURE/minimized.schedule   # before and after a fix")]
 pub(super) struct Arguments {
-    /// The first schedule, or the first digits of a failure's fingerprint, or a `trace.jsonl`
+    /// A schedule, the first digits of a failure's fingerprint, or a `trace.jsonl`
     a: PathBuf,
-    /// The second one [default: the first]
+    /// What to compare it with [default: A]
     #[arg(required_unless_present_any = ["set", "contract"])]
     b: Option<PathBuf>,
     /// Setting of the target for the second trace, e.g. `bug=none`; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
     set: Vec<(String, String)>,
-    /// Network and disk guarantees for the second trace, over those of the schedule
+    /// Network and disk guarantees for the second trace; overrides the schedule's
     #[arg(long, value_name = "WORDS")]
     contract: Option<String>,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
 }
 
 /// One of the two traces.
@@ -61,13 +65,26 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if is_other && b.target.is_none() {
         return Err(Error::Usage(format!("{}: a recorded trace takes no --set or --contract", b.path)));
     }
+    let at = common(&a.steps, &b.steps);
+    let same = at.saturating_sub(1);
+    if arguments.json {
+        let [step_a, step_b] = [&a, &b].map(|side| side.steps.get(at).map(Step::json));
+        let object = json!({
+            "a": a.path,
+            "b": b.path,
+            "steps_same": same,
+            "verdict_a": a.verdict,
+            "verdict_b": b.verdict,
+            "difference": (step_a.is_some() || step_b.is_some()).then(|| json!({ "a": step_a, "b": step_b })),
+        });
+        return write_json(session, &object).map(|()| OK);
+    }
     for (name, side) in [("a", &a), ("b", &b)] {
         writeln!(session.out, "{name}  {}", side.path)?;
         for line in wrap(&clean(&side.end), 75) {
             writeln!(session.out, "   {line}")?;
         }
     }
-    let same = common(&a.steps, &b.steps).saturating_sub(1);
     writeln!(session.out)?;
     session.out.styled(&compare(&a.steps, &b.steps, session.style))?;
     let (path_a, path_b) = (word(&a.path), word(&b.path));
@@ -86,9 +103,9 @@ fn read<'a>(
     only: Option<&Target>,
     prepare: impl FnOnce(&mut Loaded<'a>) -> Result<(), Error>,
 ) -> Result<Side<'a>, Error> {
-    if path.extension().is_some_and(|ending| ending == "jsonl") {
+    if path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("jsonl")) {
         let shown = path.display().to_string();
-        let steps = recorded(&shown, &folder::read(session, path)?)?;
+        let steps = recorded(&shown, &read_text(session, path)?)?;
         let end = format!("recorded, {} steps", steps.len().saturating_sub(1));
         return Ok(Side { path: shown, target: None, steps, end, verdict: "recorded" });
     }
@@ -128,14 +145,14 @@ struct Changed {
 }
 
 /// The steps of a `trace.jsonl`. It has no messages and logs.
-fn recorded(file: &str, bytes: &[u8]) -> Result<Vec<Step>, Error> {
+fn recorded(file: &str, text: &str) -> Result<Vec<Step>, Error> {
     let fields = |changes: Vec<Changed>| {
         changes.into_iter().map(|change| Field::new(change.field, change.before, change.after)).collect()
     };
-    let lines = bytes.split(|byte| *byte == b'\n').enumerate().filter(|(_, line)| !line.is_empty());
-    let one = |(at, line): (usize, &[u8])| {
-        let line: Line = serde_json::from_slice(line)
-            .map_err(|error| Error::Input(format!("{file}:{}: no step of a trace: {error}", at + 1)))?;
+    let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
+    let one = |(at, line): (usize, &str)| {
+        let line: Line = serde_json::from_str(line)
+            .map_err(|error| Error::Input(format!("{file}:{}: not a step of a trace: {error}", at + 1)))?;
         Ok(Step {
             number: line.step,
             node: line.node.and_then(|node| node.checked_sub(1)),
@@ -147,5 +164,10 @@ fn recorded(file: &str, bytes: &[u8]) -> Result<Vec<Step>, Error> {
             ..Step::default()
         })
     };
-    lines.map(one).collect()
+    let steps = lines.map(one).collect::<Result<Vec<Step>, Error>>()?;
+    if steps.is_empty() {
+        Err(Error::Input(format!("{file}:1:1: the trace has no steps")))
+    } else {
+        Ok(steps)
+    }
 }

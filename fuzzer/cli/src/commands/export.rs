@@ -1,17 +1,19 @@
 //! `export`: a schedule's trace in the formats of other tools.
 
-use super::word;
+use super::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::folder;
 use crate::schedules;
 use crate::session::Session;
 use crate::shown;
+use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use misrule_report::Style;
 use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};
 use misrule_world::Violation;
 use misrule_world::text::print;
+use serde_json::json;
 use std::path::PathBuf;
 
 /// Replays a schedule and writes its trace for another tool
@@ -25,7 +27,7 @@ pub(super) struct Arguments {
     /// The schedule, or the first digits of a failure's fingerprint
     file: PathBuf,
     /// The format
-    #[arg(long = "as", value_name = "FORMAT")]
+    #[arg(long = "as", value_name = "FORMAT", ignore_case = true)]
     format: Format,
     /// New file for the result [default: standard output]
     #[arg(long, value_name = "FILE")]
@@ -33,6 +35,9 @@ pub(super) struct Arguments {
     /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in crate TARGET]
     #[arg(long, value_name = "PATH")]
     function: Option<String>,
+    /// Print one JSON object; without --out, its field `text` has the result
+    #[arg(long)]
+    json: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -86,15 +91,26 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             export::test(&trace, &function, &print(&loaded.file, vocabulary))
         }
     };
-    match &arguments.out {
-        Some(out) => {
-            folder::write(&session.at(out), &text)?;
-            let (file, out) = (word(&loaded.path), word(&out.display().to_string()));
-            let steps = checked.replay.steps();
-            writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict)?;
-        }
+    if let Some(out) = &arguments.out {
+        folder::write(&session.at(out), &text)?;
+    }
+    let (out, steps) = (arguments.out.as_ref().map(|out| out.display().to_string()), checked.replay.steps());
+    if arguments.json {
+        let object = json!({
+            "file": loaded.path,
+            "format": arguments.format.to_possible_value().as_ref().map(PossibleValue::get_name),
+            "out": out,
+            "steps": steps,
+            "verdict": checked.verdict,
+            "text": out.is_none().then_some(text),
+        });
+        write_json(session, &object)?;
+    } else if let Some(out) = out {
+        let (file, out) = (word(&loaded.path), word(&out));
+        writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict)?;
+    } else {
         // Nothing else, so that another program can read it.
-        None => write!(session.out, "{text}")?,
+        write!(session.out, "{text}")?;
     }
     Ok(OK)
 }

@@ -8,16 +8,17 @@ use clap_complete::Shell;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Writes shell completions or man pages into a folder
+/// Writes shell completions or man pages into a directory
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule generate bash ~/.local/share/bash-completion/completions\n  \
                         misrule generate fish ~/.config/fish/completions\n  \
                         misrule generate man ~/.local/share/man/man1")]
 pub(super) struct Arguments {
     /// What to write
-    #[arg(value_enum)]
+    #[arg(value_enum, ignore_case = true)]
     what: What,
-    /// Folder for the files; made if there is none
+    /// Output directory; created if missing
+    #[arg(value_name = "DIR")]
     folder: PathBuf,
     /// Print one JSON object
     #[arg(long)]

@@ -1,13 +1,16 @@
 //! `show`: a schedule as a table of steps.
 
-use super::word;
+use super::{word, write_json};
 use crate::exit::{Error, OK};
+use crate::numbers;
 use crate::schedules;
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
 use misrule_engine::explain::causes;
+use misrule_report::Step;
 use misrule_report::terminal::{self, Detail};
+use serde_json::{Value, json};
 use std::path::PathBuf;
 
 /// Shows a schedule step by step, or why a step happened
@@ -17,12 +20,15 @@ use std::path::PathBuf;
 pub(super) struct Arguments {
     /// The schedule, or the first digits of a failure's fingerprint
     file: PathBuf,
-    /// Show only the steps that STEP follows directly from
-    #[arg(long, value_name = "STEP")]
+    /// Show only the steps that directly led to STEP
+    #[arg(long, value_name = "STEP", value_parser = numbers::amount::<usize>)]
     why: Option<usize>,
     /// Print every step in full, with messages and disk operations
     #[arg(long)]
     full: bool,
+    /// Print one JSON object, with every step in full
+    #[arg(long)]
+    json: bool,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -40,13 +46,26 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Some(step) if step > last => {
             return Err(Error::Usage(format!("--why {step}: the schedule has steps 0 to {last}")));
         }
-        Some(step) => {
-            let found = causes(&replay.trace, step);
-            writeln!(session.out, "step {step} follows directly from {} of {last} steps\n", found.len() - 1)?;
-            found.iter().map(|at| all[*at].clone()).collect()
-        }
+        Some(step) => causes(&replay.trace, step).iter().map(|at| all[*at].clone()).collect(),
         None => all,
     };
+    let count = steps.iter().filter(|step| step.number > 0).count();
+    if arguments.json {
+        let violation = replay.violation.as_ref();
+        let object = json!({
+            "file": loaded.path,
+            "target": loaded.target.name,
+            "steps": replay.steps(),
+            "shown": count,
+            "verdict": checked.verdict,
+            "violation": violation.map(|it| json!({ "step": last, "property": it.property, "message": it.message })),
+            "trace": steps.iter().map(Step::json).collect::<Value>(),
+        });
+        return write_json(session, &object).map(|()| OK);
+    }
+    if let Some(step) = arguments.why {
+        writeln!(session.out, "step {step} follows directly from {} of {last} steps\n", steps.len() - 1)?;
+    }
     if let Some(violation) = &replay.violation {
         write!(session.out, "{}", terminal::violation(&violation.property, &violation.message))?;
     }
@@ -54,11 +73,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     session.out.styled(&terminal::steps(&steps, violates, detail, session.style))?;
     writeln!(
         session.out,
-        "\nfile={} target={} steps={} shown={} verdict={}",
+        "\nfile={} target={} steps={} shown={count} verdict={}",
         word(&loaded.path),
         word(loaded.target.name),
         replay.steps(),
-        steps.iter().filter(|step| step.number > 0).count(),
         checked.verdict
     )?;
     Ok(OK)

@@ -14,13 +14,13 @@ use misrule_interpose::{Asked, record, recorded};
 use misrule_world::{Run, Setup, Target};
 use serde_json::json;
 
-/// Checks that a target is deterministic, and names what is not
+/// Checks that a target is deterministic, and names the cause if it is not
 ///
 /// Runs random schedules twice in this process and once in a new one, and compares the traces. If they differ, it prints the
-/// first difference and what probably causes it, and exits with 3.
+/// first difference and its likely cause, and exits with 3.
 ///
-/// It also lists what the target asks the system for: random numbers, the time, files, threads and so on. misrule gives nodes
-/// fixed random numbers and a fixed time; for the rest, it says what to do.
+/// It also lists the target's calls to the operating system: random numbers, the time, files, threads and so on. misrule makes
+/// random numbers and the time deterministic. For the other calls, it says what to change.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule check omnipaxos\n  misrule check mine --executions 1000 --steps 3000"
@@ -31,7 +31,7 @@ pub(super) struct Arguments {
     /// Number of schedules
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "100")]
     executions: u64,
-    /// Steps of each schedule
+    /// Steps per schedule
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "1000")]
     steps: u32,
     /// Random seed: a number or a commit hash
@@ -58,7 +58,7 @@ pub(super) struct Arguments {
 struct Differs {
     between: &'static str,
     found: Difference,
-    /// What nodes had asked for by then that misrule does not fix, the last first.
+    /// The nondeterministic calls that nodes had made by then, latest first.
     suspects: Vec<Asked>,
 }
 

@@ -7,7 +7,7 @@ use misrule_interpose::{Asked, IS_ACTIVE, Kind, record, recorded};
 use misrule_world::{Run, Schedule, Watch};
 use serde_json::{Value, json};
 
-/// What becomes of a call, and what to do where misrule does not fix it.
+/// How misrule handles a call, or what the user must change.
 fn advice(kind: Kind) -> &'static str {
     match kind {
         Kind::Entropy | Kind::Process => "fixed",
@@ -21,7 +21,7 @@ fn advice(kind: Kind) -> &'static str {
     }
 }
 
-/// What nodes have asked for, up to the step that differs, that is not fixed; the last first.
+/// The nondeterministic calls that nodes made up to the step that differs, latest first.
 pub(super) fn suspects(run: &mut dyn Run, seed: u64, found: &Difference) -> Vec<Asked> {
     let choices = found.choices[..found.step.min(found.choices.len())].to_vec();
     record();
@@ -88,7 +88,7 @@ pub(super) fn print_causes(
     Ok(())
 }
 
-/// What is known of a difference for which no call accounts.
+/// The likely cause of a difference that no call explains.
 pub(super) fn hint(first: &str, second: &str) -> &'static str {
     if first == second {
         return "only the first executions of a process differ: look for a `static` that is set once, such as a `OnceLock`";
@@ -103,7 +103,7 @@ pub(super) fn hint(first: &str, second: &str) -> &'static str {
             "an address in memory: look for `{:p}`, `as *const` and `as usize`, and for code that hashes or sorts pointers"
         }
         Some((first, second)) if first < second && !is_address(second) => {
-            "a number that goes on from one execution to the next: look for a `static` or a `thread_local!` that counts"
+            "a number that grows from one execution to the next: look for a `static` or a `thread_local!` that counts"
         }
         _ => {
             "no call accounts for it: look for a `static` or a `thread_local!` that outlives an execution, and for addresses \
@@ -135,7 +135,7 @@ mod tests {
             ("the execution has ended", "the execution has ended", "only the first"),
             ("value: - -> 140737488347136", "value: - -> 140737488351232", "address"),
             ("at: - -> 0x7ffd1000a010", "at: - -> 0x7ffd2000a010", "address"),
-            ("count: 3 -> 4", "count: 3 -> 5", "goes on"),
+            ("count: 3 -> 4", "count: 3 -> 5", "grows"),
             ("name: - -> a", "name: - -> b", "no call"),
         ] {
             assert!(hint(first, second).contains(word), "{first}");
