@@ -3,7 +3,7 @@
 #[test]
 fn misrule_election_keeps_committed() {
     let schedule = "\
-misrule schedule 1
+misrule schedule 2
 target omnipaxos 0.2.4
 set trim=off
 contract reorder,explicit-sync,capacity=48

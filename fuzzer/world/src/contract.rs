@@ -2,6 +2,8 @@
 
 use crate::choice::ChoiceKind;
 use crate::clock::{self, ClockContract};
+use crate::renamed;
+use crate::spelling::plain;
 use crate::storage::{self, DiskPreset, StorageContract};
 use crate::vocabulary::nearest;
 use std::fmt;
@@ -152,13 +154,14 @@ impl Contract {
 
     /// This contract with what `text` names put over it. Naming the order of links also resets loss and
     /// duplication to what the text says: `fifo` promises neither. Naming a disk preset also resets the fields
-    /// behind it, so their words come after it.
+    /// behind it, so their words come after it. Case and spaces do not matter.
     ///
     /// # Errors
     /// A word that is not known, a value out of range, or words that cannot hold together.
     pub fn overridden(mut self, text: &str) -> Result<Self, ContractError> {
         let mut named: Vec<(&str, &str)> = Vec::new();
-        for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
+        let words: Vec<String> = text.split(',').map(Self::word).collect();
+        for part in words.iter().map(String::as_str).filter(|part| !part.is_empty()) {
             self.put(part).ok_or_else(|| ContractError::Unknown { word: part.to_owned() })?;
             let subject = subject(part);
             if let Some((_, before)) =
@@ -175,6 +178,25 @@ impl Contract {
                 Err(ContractError::Contradiction { contract: self.to_string(), why: why.to_owned() })
             }
         }
+    }
+
+    /// The words about the disk that `text` resets without naming them, because it names a preset: `block=64` if
+    /// `posix-min,block=64` is overridden by `fsyncgate`.
+    pub fn reset_by(&self, text: &str) -> Vec<String> {
+        let Ok(after) = self.overridden(text).map(|after| after.disk.to_string()) else { return Vec::new() };
+        let named: Vec<String> = text.split(',').map(Self::word).collect();
+        let is_named = |word: &str| named.iter().any(|named| subject(named) == subject(word));
+        let is_kept = |word: &str| after.split(',').any(|kept| subject(kept) == subject(word));
+        let has_preset = named.iter().any(|word| subject(word) == THE_DISK);
+        let before = self.disk.to_string();
+        let reset = before.split(',').filter(|word| has_preset && !is_named(word) && !is_kept(word));
+        reset.map(str::to_owned).collect()
+    }
+
+    /// A word as it was typed, in the form that [`put`](Self::put) takes.
+    pub(crate) fn word(typed: &str) -> String {
+        let word = plain(typed);
+        renamed::contract_word(&word).unwrap_or(word)
     }
 
     /// Puts one word over the contract; `None` when it is not known.
@@ -224,11 +246,13 @@ impl Contract {
     }
 }
 
+const THE_DISK: &str = "the disk";
+
 /// What a word is about. Of each subject a text has one word.
 fn subject(part: &str) -> &str {
     let name = part.split('=').next().unwrap_or(part);
     if DiskPreset::ALL.iter().any(|(_, word)| *word == part) {
-        "the disk"
+        THE_DISK
     } else if name.starts_with("fifo") || name.starts_with("tcp") || name.starts_with("reorder") {
         "the order of links"
     } else {
@@ -266,143 +290,4 @@ impl fmt::Display for Contract {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::{Contract, LinkOrder};
-    use crate::storage::{DiskPreset, Grid, Namespace, TearMode};
-
-    #[test]
-    fn text_overrides_what_it_names() {
-        let base = Contract { order: LinkOrder::Reorder, loss: true, ..Contract::default() };
-        let fifo = base.overridden("fifo").unwrap();
-        assert_eq!(
-            (fifo.order, fifo.loss, fifo.disk.preset),
-            (LinkOrder::Fifo, false, DiskPreset::ExplicitSync)
-        );
-        let more = base.overridden("+dup,ordered").unwrap();
-        assert_eq!((more.order, more.loss, more.duplication), (LinkOrder::Reorder, true, true));
-        assert_eq!(more.disk, DiskPreset::Ordered.fields());
-    }
-
-    #[test]
-    fn printed_contract_reads_back() {
-        let presets = DiskPreset::ALL.iter().map(|(_, word)| *word);
-        for text in presets.chain([
-            "fifo",
-            "reorder+loss+dup,immediate,capacity=7",
-            "fifo+dup,ordered",
-            "reorder=3+loss+dup=2",
-            "fifo+dup=4096",
-            "clock=within-0%",
-            "reorder,clock=within-90%,delay=7,posix-min",
-            "reorder=2",
-            "capacity=9,down=2",
-            "no-crash",
-            "tcp,down=1",
-            "posix-min,block=page,names=journalled,write-order=per-file,media=no-space+read-corrupt",
-            "no-powersafe-overwrite,collateral=none,media=read-error,media-budget=9,block=1",
-            "explicit-sync,survive=subset,tear=prefix,grid=write,sync-fail=drops,lies=yes,names=with-file",
-        ]) {
-            let contract = Contract::default().overridden(text).unwrap();
-            assert_eq!(Contract::default().overridden(&contract.to_string()), Ok(contract), "{contract}");
-        }
-    }
-
-    #[test]
-    fn words_change_single_fields() {
-        let contract = Contract::default().overridden("posix-min,block=4096,names=with-file").unwrap();
-        let disk = contract.disk;
-        assert_eq!(
-            (disk.tear.unit, disk.tear.mode, disk.tear.grid),
-            (4096, TearMode::AnySubset, Grid::Absolute)
-        );
-        assert_eq!((disk.preset, disk.names), (DiskPreset::PosixMin, Namespace::WithFile));
-        assert_eq!(contract.to_string(), "fifo,posix-min,block=4096,names=with-file,capacity=48");
-    }
-
-    #[test]
-    fn contradictions_are_told() {
-        for (text, part) in [
-            ("immediate,tear=any", "nothing to lose or to tear"),
-            ("immediate,sync-fail=drops", "cannot fail"),
-            ("explicit-sync,tear=prefix", "no part of a write does"),
-            ("posix-min,collateral=block", "needs tear=garbage"),
-            ("posix-min,media-budget=3", "there are none"),
-            ("tcp,reorder", "the order of links is either `tcp` or `reorder`"),
-            ("tcp+loss", "neither loses nor duplicates"),
-            ("tcp,+dup", "neither loses nor duplicates"),
-            ("ordered,posix-min", "the disk is either `ordered` or `posix-min`"),
-            ("fifo,reorder", "the order of links is either `fifo` or `reorder`"),
-            ("fifo,delay=3", "with `clock=free` there are none"),
-            ("clock=within-5%,delay=3,clock=free", "clock is either `clock=within-5%` or `clock=free`"),
-            ("reorder+loss,reorder=3", "is either `reorder+loss` or `reorder=3`"),
-            ("capacity=3,capacity=4", "capacity is either `capacity=3` or `capacity=4`"),
-        ] {
-            let error = Contract::default().overridden(text).unwrap_err().to_string();
-            assert!(error.contains("contradicts itself") && error.contains(part), "{error}");
-        }
-        assert!(Contract::default().overridden("posix-min,block=0").is_err());
-        assert!(Contract::default().overridden("posix-min,media=sync-fails").is_err());
-    }
-
-    #[test]
-    fn distances_are_bounded_by_words() {
-        let base = Contract::default().overridden("reorder=3+dup=2").unwrap();
-        assert_eq!((base.reach(), base.duplicate_within), (3, 2));
-        let any = base.overridden("reorder+dup").unwrap();
-        assert_eq!((any.reach(), any.duplicate_within), (Contract::ANY_DISTANCE, Contract::ANY_DISTANCE));
-        let fifo = base.overridden("fifo").unwrap();
-        assert_eq!(
-            (fifo.reach(), fifo.duplication, fifo.to_string()),
-            (1, false, Contract::default().to_string())
-        );
-        assert_eq!(
-            base.overridden("+loss").unwrap().to_string(),
-            base.to_string().replace("3+dup", "3+loss+dup")
-        );
-        for wrong in ["reorder=1", "reorder=4097", "reorder=", "fifo=3", "fifo+dup=0", "+dup=x", "+loss=2"] {
-            assert!(Contract::default().overridden(wrong).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn words_bound_how_many_nodes_are_down() {
-        let one = Contract::default().overridden("down=1").unwrap();
-        assert_eq!((one.down, one.overridden("no-crash").unwrap().down), (1, 0));
-        assert_eq!(one.overridden("down=any"), Ok(Contract::default()));
-        for wrong in ["down=0", "down=64", "down="] {
-            assert!(Contract::default().overridden(wrong).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn every_word_is_explained() {
-        for (word, about) in Contract::words() {
-            assert!(about.len() > 10 && !about.ends_with('.'), "{word}: {about}");
-            let documented = format!("`{}", word.split('=').next().unwrap_or(word));
-            assert!(include_str!("../../../docs/formats.md").contains(&documented), "{word}");
-        }
-    }
-
-    #[test]
-    fn clocks_are_free_unless_a_word_says_otherwise() {
-        let free = Contract::default();
-        assert_eq!((free.clock.within, free.to_string().contains("clock")), (None, false));
-        let bounded = free.overridden("clock=within-10%,delay=5").unwrap();
-        assert_eq!((bounded.clock.within, bounded.clock.delay), (Some(10), Some(5)));
-        assert!(bounded.to_string().ends_with(",capacity=48,clock=within-10%,delay=5"), "{bounded}");
-        assert_eq!(bounded.overridden("clock=free"), Ok(free));
-        for wrong in
-            ["clock=within-91%", "clock=within-", "clock=within-5", "clock=10", "delay=0", "delay=1000001"]
-        {
-            assert!(Contract::default().overridden(wrong).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn bad_words_are_named_with_a_suggestion() {
-        let error = Contract::default().overridden("fifo,explicit-snyc").unwrap_err().to_string();
-        assert!(error.contains("`explicit-snyc` (did you mean `explicit-sync`?)"), "{error}");
-        assert!(Contract::default().overridden("capacity=0").is_err());
-        assert!(Contract::default().overridden("fifo+lossy").is_err());
-    }
-}
+mod tests;

@@ -14,6 +14,7 @@ mod copy;
 mod disk;
 mod enabled;
 mod follow;
+mod former;
 pub mod histories;
 mod keep;
 mod kinds;
@@ -23,12 +24,15 @@ mod names;
 mod panics;
 mod profile;
 mod recovery;
+#[doc(hidden)]
+pub mod renamed;
 mod report;
 mod rng;
 mod run;
 mod schedule;
 mod settings;
 mod slab;
+mod spelling;
 mod storage;
 mod system;
 mod target;
@@ -48,6 +52,8 @@ pub use disk::{
 };
 pub use enabled::{Enabled, Totals, bits, nth_bit};
 pub use follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
+#[doc(hidden)]
+pub use former::*;
 pub use keep::{Keep, KeepError, KeepShape};
 pub use links::{Blocked, Link, Links, Messages};
 pub use misrule_interpose::{outside, set_time, with_any_entropy};

@@ -169,8 +169,9 @@ impl FaultProfile {
         (Self::Swarm, "swarm"),
     ];
 
-    /// The built-in profile of that name.
+    /// The built-in profile of that name, in any case.
     pub fn named(name: &str) -> Option<Self> {
+        let name = crate::spelling::plain(name);
         Self::ALL.iter().find(|(_, known)| *known == name).map(|(profile, _)| *profile)
     }
 

@@ -1,6 +1,7 @@
 //! Settings of targets: typed, with ranges and defaults.
 
 use crate::vocabulary::nearest;
+use crate::{renamed, spelling};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -94,6 +95,34 @@ impl Setting {
         }
     }
 
+    /// The setting that `name` spells, in any case or by its earlier name.
+    fn find<'a>(known: &'a [Self], name: &str) -> Option<&'a Self> {
+        let find = |name: &str| spelling::position(name, known.iter().map(|setting| setting.name));
+        known.get(find(name).or_else(|| find(renamed::setting(&spelling::plain(name))?))?)
+    }
+
+    /// The value that `typed` spells, if the setting takes it. Case, spaces and a comment after the value do not
+    /// matter, except in text.
+    fn value(&self, typed: &str) -> Option<String> {
+        if self.accepts(typed) {
+            return Some(typed.to_owned());
+        }
+        let bare = typed.split_once(" #").map_or(typed, |(value, _)| value);
+        let among = |words: &[&'static str], word: &str| {
+            Some(words[spelling::position(word, words.iter().copied())?])
+        };
+        let value = match &self.kind {
+            SettingKind::Integer { .. } => spelling::plain(bare),
+            SettingKind::Words { words, .. } => among(words, bare)?.to_owned(),
+            SettingKind::SomeOf(_) if spelling::plain(bare) == NONE => NONE.to_owned(),
+            SettingKind::SomeOf(words) => {
+                bare.split('+').map(|word| among(words, word)).collect::<Option<Vec<_>>>()?.join("+")
+            }
+            SettingKind::Text => typed.trim().to_owned(),
+        };
+        self.accepts(&value).then_some(value)
+    }
+
     fn accepts(&self, value: &str) -> bool {
         match &self.kind {
             SettingKind::Integer { min, max, .. } => {
@@ -152,18 +181,18 @@ impl std::error::Error for SettingError {}
 pub struct Settings(BTreeMap<&'static str, String>);
 
 impl Settings {
-    /// The defaults of `known`, with `given` put over them.
+    /// The defaults of `known`, with `given` put over them. Case and spaces do not matter, except in text.
     ///
     /// # Errors
     /// A name that is not known, or a value out of range.
     pub fn resolve(known: &[Setting], given: &[(String, String)]) -> Result<Self, SettingError> {
         let mut values: BTreeMap<_, _> = known.iter().map(|s| (s.name, s.default_value())).collect();
         for (name, value) in given {
-            let Some(setting) = known.iter().find(|setting| setting.name == name) else {
+            let Some(setting) = Setting::find(known, name) else {
                 let near = nearest(name, known.iter().map(|setting| setting.name)).map(str::to_owned);
                 return Err(SettingError::Unknown { name: name.clone(), near });
             };
-            if !setting.accepts(value) {
+            let Some(value) = setting.value(value) else {
                 let near = match &setting.kind {
                     SettingKind::Words { words, .. } | SettingKind::SomeOf(words) => {
                         nearest(value, words.iter().copied()).map(str::to_owned)
@@ -172,8 +201,8 @@ impl Settings {
                 };
                 let (name, value) = (name.clone(), value.clone());
                 return Err(SettingError::Value { name, value, values: setting.values(), near });
-            }
-            values.insert(setting.name, value.clone());
+            };
+            values.insert(setting.name, value);
         }
         Ok(Self(values))
     }
@@ -210,5 +239,42 @@ impl Settings {
     /// All names and values, in the order of names.
     pub fn iter(&self) -> impl Iterator<Item = (&'static str, &str)> {
         self.0.iter().map(|(name, value)| (*name, value.as_str()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Setting, Settings};
+
+    fn resolve(known: &[Setting], name: &str, value: &str) -> Option<Settings> {
+        Settings::resolve(known, &[(name.to_owned(), value.to_owned())]).ok()
+    }
+
+    #[test]
+    fn typed_values_equal_the_clean_ones() {
+        let known = [
+            Setting::integer("clients", 0, 99, 2, ""),
+            Setting::switch("pre-vote", false, ""),
+            Setting::some_of("without", vec!["a-b", "c"], ""),
+            Setting::text("node", ""),
+        ];
+        for (typed, clean) in [
+            (("CLIENTS ", " 3 # why"), ("clients", "3")),
+            (("sessions", "3"), ("clients", "3")),
+            (("Pre\u{2011}Vote", "ON"), ("pre-vote", "on")),
+            (("without", "A-B + c"), ("without", "a-b+c")),
+            (("without", "None"), ("without", "none")),
+            (("node", " ./My Node # 1"), ("node", "./My Node # 1")),
+        ] {
+            assert_eq!(resolve(&known, typed.0, typed.1).unwrap().word(clean.0), clean.1);
+        }
+        assert_eq!(resolve(&known, "clients", "1 2"), None);
+    }
+
+    #[test]
+    fn a_target_may_use_an_earlier_name_for_its_own_setting() {
+        let known = ["clients", "sessions"].map(|name| Setting::integer(name, 0, 9, 2, ""));
+        let settings = resolve(&known, "sessions", "5").unwrap();
+        assert_eq!((settings.integer("clients"), settings.integer("sessions")), (2, 5));
     }
 }

@@ -1,12 +1,14 @@
 //! The text of a choice, both ways.
 
 use super::error::ParseError;
-use super::scan::{Word, Words};
+use super::format_1::{Dialect, Position};
+use super::scan::{Word, Words, is_digits};
 use crate::choice::{Choice, ChoiceKind, MessageId};
 use crate::clients::NO_CLIENT;
 use crate::disk::DiskOutcome;
 use crate::keep::Keep;
 use crate::recovery::{CORE_NODES_MAX, Core};
+use crate::spelling::{ARROWS, plain};
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_models::NodeId;
 
@@ -99,11 +101,16 @@ fn name(names: &[&'static str], at: u8) -> String {
 /// What follows `key` in the next word.
 pub(super) fn value<'a>(words: &mut Words<'a>, key: &str) -> Result<Word<'a>, ParseError> {
     let expected = format!("`{key}…`");
-    let word = words.need(&expected)?;
+    let word = words.need_joined(&expected, &["=", ","])?;
     match word.split_once("=") {
-        Some((found, value)) if key.strip_suffix('=') == Some(found.text) => Ok(value),
+        Some((found, value)) if found.is(key.trim_end_matches('=')) => Ok(value),
         _ => Err(word.error(expected)),
     }
+}
+
+/// The number in `n2` or `c2`, as reports write nodes and clients; any other word as it is.
+fn numbered<'a>(word: Word<'a>, letter: &str) -> Word<'a> {
+    word.strip_prefix(letter).filter(|number| is_digits(number.text)).unwrap_or(word)
 }
 
 /// The form of a key with its values.
@@ -122,6 +129,12 @@ const KEEP: &str = "a number of units from 0 to 65535, `[0,2-4]` with units up t
 pub(super) struct Reader<'w, 'a> {
     pub(super) words: &'w mut Words<'a>,
     pub(super) vocabulary: &'w Vocabulary,
+    /// What the names of messages have shown so far.
+    pub(super) dialect: &'w mut Dialect,
+    /// What other words suggest, for a file without messages.
+    pub(super) hint: &'w mut Option<Dialect>,
+    /// Set if the choice names its message by position.
+    pub(super) position: Option<Position>,
 }
 
 impl<'a> Reader<'_, 'a> {
@@ -177,28 +190,67 @@ impl<'a> Reader<'_, 'a> {
     }
 
     fn node_in(&self, word: Word<'a>) -> Result<NodeId, ParseError> {
-        Ok(word.number(1, u64::from(self.vocabulary.nodes), "a node")? as NodeId - 1)
+        Ok(numbered(word, "n").number(1, u64::from(self.vocabulary.nodes), "a node")? as NodeId - 1)
     }
 
     /// `1->2`
     fn link(&mut self) -> Result<(NodeId, NodeId), ParseError> {
         const EXPECTED: &str = "a link like `1->2`";
-        let word = self.words.need(EXPECTED)?;
-        let (from, to) = word.split_once("->").ok_or_else(|| word.error(EXPECTED))?;
+        // A message kind may be any word, so nothing is joined to a complete link.
+        let mut ahead = *self.words;
+        let is_complete = ahead.next().and_then(Word::split_arrow).is_some_and(|(_, to)| !to.text.is_empty());
+        let word = self.words.need_joined(EXPECTED, if is_complete { &[] } else { &ARROWS })?;
+        let (from, to) = word.split_arrow().ok_or_else(|| word.error(EXPECTED))?;
         Ok((self.node_in(from)?, self.node_in(to)?))
     }
 
-    /// `1->2 Kind 3`, or `1->2 Kind copy-3` for a copy.
+    /// `1->2 Kind 3`, or `1->2 Kind copy-3` for a copy. By position: `1->2 #3 Kind`, `1->2 #3` or `1->2 Kind`.
     fn message(&mut self) -> Result<MessageId, ParseError> {
-        const KIND: &str = "a message kind";
         let (from, to) = self.link()?;
-        let name = self.words.need(KIND)?;
-        let near = || name.error(KIND).near(name.text, self.vocabulary.kinds.iter().copied());
-        let kind = self.vocabulary.kind(name.text).ok_or_else(near)?;
+        let mut ahead = *self.words;
+        let place =
+            ahead.next_raw().filter(|word| word.strip_prefix("#").is_some_and(|at| is_digits(at.text)));
+        if let Some((word, number)) = place.and_then(|word| Some((word, word.strip_prefix("#")?))) {
+            self.dialect.settle(Dialect::Positions, word)?;
+            *self.words = ahead;
+            let at = number.number(1, u64::from(u16::MAX), "a position")? as u16;
+            let kind = if self.more() { Some(self.kind()?.1) } else { None };
+            return Ok(self.by_position(Position { from, to, at: Some(at), kind }));
+        }
+        let (name, kind) = self.kind()?;
+        // `Kind #3` is valid in neither dialect. Without this check, the number would pass for a comment.
+        let mut ahead = *self.words;
+        let is_last =
+            ahead.next_raw().is_none_or(|word| word.strip_prefix("#").is_some_and(|at| !is_digits(at.text)));
+        if is_last && *self.dialect != Dialect::Counts {
+            self.dialect.settle(Dialect::Positions, name)?;
+            return Ok(self.by_position(Position { from, to, at: None, kind: Some(kind) }));
+        }
         let word = self.words.need("which message of that kind, like `1`")?;
+        self.dialect.settle(Dialect::Counts, word)?;
         let (copies, number) = word.strip_prefix("copy-").map_or((0, word), |copy| (MessageId::COPY, copy));
         let count = number.number(1, u64::from(MessageId::COPY) - 1, "a count")? as u32;
         Ok(MessageId::new(from, to, kind, copies + count))
+    }
+
+    /// Notes a position. The name that it returns is that of a message that is never sent.
+    fn by_position(&mut self, position: Position) -> MessageId {
+        self.position = Some(position);
+        MessageId::new(position.from, position.to, position.kind.unwrap_or(0), MessageId::COPY - 1)
+    }
+
+    fn kind(&mut self) -> Result<(Word<'a>, u8), ParseError> {
+        const KIND: &str = "a message kind";
+        let (name, kinds) = (self.words.need(KIND)?, self.vocabulary.kinds.iter().copied());
+        let spelled = || name.among(kinds.clone()).and_then(|at| u8::try_from(at).ok());
+        match self.vocabulary.kind(name.text).or_else(spelled) {
+            Some(kind) => Ok((name, kind)),
+            None if name.text.contains('@') => Err(name.error(
+                "a kind and a count like `Append 1` (`@` is how reports name the step that sent a message; \
+                 the failure's minimized.schedule has the count)",
+            )),
+            None => Err(name.error(KIND).near(name.text, kinds)),
+        }
     }
 
     /// The position of the next word among `names`.
@@ -208,9 +260,7 @@ impl<'a> Reader<'_, 'a> {
         names: impl Iterator<Item = &'static str> + Clone,
     ) -> Result<u8, ParseError> {
         let word = self.words.need(expected)?;
-        names
-            .clone()
-            .position(|name| name == word.text)
+        word.among(names.clone())
             .and_then(|at| u8::try_from(at).ok())
             .ok_or_else(|| word.error(expected).near(word.text, names))
     }
@@ -238,9 +288,15 @@ impl<'a> Reader<'_, 'a> {
         Ok(Choice::Request { node, operation, argument, client })
     }
 
-    /// `client=2`
+    /// `client=2`, or `session=2` as the early files of format 1 have it.
     fn client(&mut self) -> Result<u8, ParseError> {
-        let word = value(self.words, "client=")?;
+        let (key, dialect) = if self.is_next("session") {
+            ("session=", Dialect::Positions)
+        } else {
+            ("client=", Dialect::Counts)
+        };
+        self.hint.get_or_insert(dialect);
+        let word = numbered(value(self.words, key)?, "c");
         if self.vocabulary.clients == 0 {
             return Err(word.error("nothing, since the target has no clients"));
         }
@@ -250,7 +306,7 @@ impl<'a> Reader<'_, 'a> {
     /// `k1`, `k1=17` or `k1=3->17`.
     fn keyed(&mut self, keys: u8, values: KeyedValues) -> Result<u32, ParseError> {
         let (expected, max) = (keyed_form(values), u64::from(Keyed::VALUE_MAX));
-        let word = self.words.need(expected)?;
+        let word = self.words.need_joined(expected, &[&ARROWS[..], &["="]].concat())?;
         let (name, rest) = match word.split_once("=") {
             Some((name, rest)) => (name, Some(rest)),
             None => (word, None),
@@ -265,7 +321,7 @@ impl<'a> Reader<'_, 'a> {
             (KeyedValues::None, None) => (0, 0),
             (KeyedValues::Fresh, Some(rest)) => (0, put(rest)?),
             (KeyedValues::FromTo, Some(rest)) => {
-                let (from, to) = rest.split_once("->").ok_or_else(|| word.error(expected))?;
+                let (from, to) = rest.split_arrow().ok_or_else(|| word.error(expected))?;
                 (from.number(0, max, "a value")? as u16, put(to)?)
             }
             _ => return Err(word.error(expected)),
@@ -277,9 +333,9 @@ impl<'a> Reader<'_, 'a> {
     fn crash(&mut self) -> Result<Choice, ParseError> {
         let node = self.node()?;
         let mut keep = Keep::NONE;
-        if self.is_next("keep=") || !self.is_next("at=") && self.more() {
+        if !self.is_next("at") && self.more() {
             let word = value(self.words, "keep=")?;
-            keep = word.text.parse().map_err(|_| word.error(KEEP))?;
+            keep = plain(word.text).parse().map_err(|_| word.error(KEEP))?;
         }
         Ok(match self.at(0, "a number of disk operations")? {
             Some(at) => Choice::CrashAt { node, at, keep },
@@ -291,7 +347,7 @@ impl<'a> Reader<'_, 'a> {
     fn disk(&mut self) -> Result<Choice, ParseError> {
         let node = self.node()?;
         let word = self.words.need("a disk outcome")?;
-        let outcome = DiskOutcome::named(word.text).ok_or_else(|| {
+        let outcome = DiskOutcome::named(&plain(word.text)).ok_or_else(|| {
             let known = DiskOutcome::ALL.iter().map(|(_, known)| *known);
             word.error("a disk outcome").near(word.text, known)
         })?;
@@ -302,16 +358,13 @@ impl<'a> Reader<'_, 'a> {
     /// `1,2,3`
     fn recover(&mut self) -> Result<Choice, ParseError> {
         let max = self.vocabulary.nodes.min(CORE_NODES_MAX);
-        let mut rest = Some(self.words.need(&format!("nodes from 1 to {max} like `1,2`"))?);
         let mut core = 0;
-        while let Some(left) = rest {
-            let (part, after) = left.split_once(",").map_or((left, None), |(part, rest)| (part, Some(rest)));
-            let bit = 1_u32 << (part.number(1, u64::from(max), "a node")? - 1);
+        for part in self.words.need_joined(&format!("nodes from 1 to {max} like `1,2`"), &[","])?.parts() {
+            let bit = 1_u32 << (numbered(part, "n").number(1, u64::from(max), "a node")? - 1);
             if core & bit != 0 {
                 return Err(part.error("each node once"));
             }
             core |= bit;
-            rest = after;
         }
         Ok(Choice::Recover { core })
     }
@@ -329,9 +382,10 @@ impl<'a> Reader<'_, 'a> {
         ahead.next().is_some()
     }
 
+    /// Whether the next word is `key`, with or without a value.
     fn is_next(&self, key: &str) -> bool {
         let mut ahead = *self.words;
-        ahead.next().is_some_and(|word| word.text.starts_with(key))
+        ahead.next().is_some_and(|word| word.split_once("=").map_or(word, |(found, _)| found).is(key))
     }
 
     /// `2 +30` or `2 -30`

@@ -1,5 +1,6 @@
 //! What is wrong with a schedule's text, and where.
 
+use crate::spelling::is_invisible;
 use crate::vocabulary::nearest;
 use std::fmt;
 
@@ -62,6 +63,8 @@ impl Found {
         for c in text.chars().take(FOUND_CHARS_MAX) {
             if c.is_control() {
                 word.extend(c.escape_debug());
+            } else if is_invisible(c) {
+                word.extend(c.escape_unicode());
             } else {
                 word.push(c);
             }

@@ -1,10 +1,12 @@
-//! Reads what stands above the choices.
+//! Reads the header of a schedule.
 
 use super::error::{ParseError, ParseErrorKind};
+use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
 use super::{FORMAT, LIMITS, Limits};
 use crate::contract::{Contract, ContractError};
 use crate::schedule::{Comment, CommentPlace, Expectation, Header};
+use crate::spelling::plain;
 
 const MAGIC: &str = "misrule schedule";
 
@@ -14,10 +16,18 @@ pub struct Body<'a> {
     pub(super) lines: Lines<'a>,
     pub(super) comments: Vec<Comment>,
     pub(super) limits: Limits,
+    pub(super) format: u64,
+    /// The dialect that a word of the header suggests.
+    pub(super) hint: Option<Dialect>,
     header_lines: HeaderLines,
 }
 
 impl Body<'_> {
+    /// The number on the first line.
+    pub fn format(&self) -> u64 {
+        self.format
+    }
+
     /// Where the lines of the header stand, for errors that only the target can find.
     pub fn header_lines(&self) -> &HeaderLines {
         &self.header_lines
@@ -46,13 +56,13 @@ pub fn parse_header(text: &str) -> Result<(Header, Body<'_>), ParseError> {
 
 pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header, Body<'_>), ParseError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let mut lines = Lines::new(text);
-    let Some(first) = lines.next() else { return Err(lines.ends_before("`misrule schedule 1`")) };
-    format_line(first)?;
+    let mut reader = Reader { lines: Lines::new(text), comments: Vec::new(), limits, hint: None };
+    let mut words = reader.words(&format!("`{MAGIC} {FORMAT}`"))?;
+    let format = format_line(&mut words)?;
+    reader.end(words)?;
     if text.len() > limits.bytes {
-        return Err(first.too_many(format!("at most {} bytes", limits.bytes)));
+        return Err(words.line().too_many(format!("at most {} bytes", limits.bytes)));
     }
-    let mut reader = Reader { lines, comments: Vec::new(), limits };
     let mut header = Header::default();
     let mut header_lines = HeaderLines::default();
 
@@ -64,29 +74,30 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
         return Err(version.error(format!("a version of at most {VERSION_MAX} characters")));
     }
     version.text.clone_into(&mut header.version);
-    words.end()?;
+    reader.end(words)?;
     header_lines.contract = settings(&mut reader, &mut header, &mut header_lines)?;
     let mut words = reader.line("seed")?;
     header.seed = words.need("a seed")?.number(0, u64::MAX, "a seed")?;
-    words.end()?;
-    if let Some(words) = reader.optional("expect") {
-        header.expect = expectation(words)?;
+    reader.end(words)?;
+    if let Some(mut words) = reader.optional("expect") {
+        header.expect = expectation(&mut words)?;
+        reader.end(words)?;
     }
     if let Some(mut words) = reader.optional("trace") {
         header.trace_hash = Some(hash(words.need("the hash of the trace")?)?);
-        words.end()?;
+        reader.end(words)?;
     }
-    Ok((header, Body { lines: reader.lines, comments: reader.comments, limits, header_lines }))
+    let Reader { lines, comments, hint, .. } = reader;
+    Ok((header, Body { lines, comments, limits, format, hint, header_lines }))
 }
 
-/// Longer versions are none, and warnings print them.
+/// The longest version. Warnings print it.
 const VERSION_MAX: usize = 64;
 
-/// Checks the first line.
-fn format_line(line: Line<'_>) -> Result<(), ParseError> {
-    let mut words = line.words();
-    let begins = words.next_raw().is_some_and(|word| word.text == "misrule")
-        && words.next_raw().is_some_and(|word| word.text == "schedule");
+/// Reads the first line and returns its format.
+fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
+    let line = words.line();
+    let begins = MAGIC.split(' ').all(|magic| words.next().is_some_and(|word| word.is(magic)));
     if !begins {
         let whole = line.whole();
         // The beginning of the right words and nothing after it: the rest was cut off.
@@ -103,10 +114,7 @@ fn format_line(line: Line<'_>) -> Result<(), ParseError> {
     if number > FORMAT {
         return Err(format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT}")));
     }
-    if number < FORMAT {
-        return Err(format.error(format!("format {FORMAT}")));
-    }
-    words.end()
+    format.number(1, FORMAT, "a format")
 }
 
 /// Reads the settings and the contract, and returns the contract's line.
@@ -119,10 +127,11 @@ fn settings(
     loop {
         let mut words = reader.words(EXPECTED)?;
         let word = words.need(EXPECTED)?;
-        match word.text {
+        match plain(word.text).as_str() {
             "contract" => {
-                contract(words.need("the contract")?)?.clone_into(&mut header.contract);
-                words.end()?;
+                header.contract =
+                    reader.contract(words.need_joined("the contract", &[",", "=", "+", "%"])?)?;
+                reader.end(words)?;
                 return Ok(words.line().number);
             }
             "set" if header.settings.len() >= reader.limits.settings => {
@@ -145,27 +154,9 @@ fn settings(
     }
 }
 
-/// Checks each word of a contract.
-fn contract(whole: Word<'_>) -> Result<&str, ParseError> {
-    let mut rest = Some(whole);
-    while let Some(left) = rest {
-        let (part, after) = left.split_once(",").map_or((left, None), |(part, rest)| (part, Some(rest)));
-        if part.text.is_empty() || Contract::default().put(part.text).is_none() {
-            return Err(part
-                .error("a contract word")
-                .near(part.text, Contract::words().map(|(word, _)| word)));
-        }
-        rest = after;
-    }
-    if let Err(ContractError::Contradiction { why, .. }) = Contract::default().overridden(whole.text) {
-        return Err(whole.error(format!("a contract that does not contradict itself ({why})")));
-    }
-    Ok(whole.text)
-}
-
-fn expectation(mut words: Words<'_>) -> Result<Expectation, ParseError> {
+fn expectation(words: &mut Words<'_>) -> Result<Expectation, ParseError> {
     let word = words.need("`pass` or `fail`")?;
-    let expect = match word.text {
+    let expect = match plain(word.text).as_str() {
         "pass" => Expectation::Pass,
         "fail" => Expectation::Fail {
             property: words.need("the property that fails")?.text.to_owned(),
@@ -173,14 +164,12 @@ fn expectation(mut words: Words<'_>) -> Result<Expectation, ParseError> {
         },
         _ => return Err(word.error("`pass` or `fail`").near(word.text, ["pass", "fail"])),
     };
-    words.end()?;
     Ok(expect)
 }
 
 fn hash(word: Word<'_>) -> Result<String, ParseError> {
-    let is_hex = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
-    if word.text.len() == 16 && word.text.bytes().all(is_hex) {
-        Ok(word.text.to_owned())
+    if word.text.len() == 16 && word.text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        Ok(word.text.to_ascii_lowercase())
     } else {
         Err(word.error("16 hex digits (0-9, a-f)"))
     }
@@ -191,9 +180,44 @@ struct Reader<'a> {
     lines: Lines<'a>,
     comments: Vec<Comment>,
     limits: Limits,
+    hint: Option<Dialect>,
 }
 
 impl<'a> Reader<'a> {
+    /// Checks each word of a contract, and returns the contract in plain words.
+    fn contract(&mut self, whole: Word<'_>) -> Result<String, ParseError> {
+        let mut words = Vec::new();
+        for part in whole.parts() {
+            let word = Contract::word(part.text);
+            if word.is_empty() || Contract::default().put(&word).is_none() {
+                let known = Contract::words().map(|(word, _)| word);
+                return Err(part.error("a contract word").near(part.text, known));
+            }
+            if word != plain(part.text) {
+                self.hint = Some(Dialect::Positions);
+            }
+            words.push(word);
+        }
+        let text = words.join(",");
+        if let Err(ContractError::Contradiction { why, .. }) = Contract::default().overridden(&text) {
+            return Err(whole.error(format!("a contract that does not contradict itself ({why})")));
+        }
+        Ok(text)
+    }
+
+    /// Ends a line. Only a comment may follow.
+    fn end(&mut self, words: Words<'_>) -> Result<(), ParseError> {
+        words.comment()?.map_or(Ok(()), |text| self.keep(words.line(), text))
+    }
+
+    fn keep(&mut self, line: Line<'_>, comment: &str) -> Result<(), ParseError> {
+        if self.comments.len() >= self.limits.choices {
+            return Err(line.too_many(format!("at most {} comments", self.limits.choices)));
+        }
+        self.comments.push(Comment { after: 0, place: CommentPlace::OwnLine, text: comment.to_owned() });
+        Ok(())
+    }
+
     /// The next line that is no comment.
     fn words(&mut self, expected: &str) -> Result<Words<'a>, ParseError> {
         loop {
@@ -201,13 +225,7 @@ impl<'a> Reader<'a> {
             match line.content() {
                 Content::Words(words) => return Ok(words),
                 Content::Comment("") => {}
-                Content::Comment(_) if self.comments.len() >= self.limits.choices => {
-                    return Err(line.too_many(format!("at most {} comments", self.limits.choices)));
-                }
-                Content::Comment(text) => {
-                    let text = text.to_owned();
-                    self.comments.push(Comment { after: 0, place: CommentPlace::OwnLine, text });
-                }
+                Content::Comment(text) => self.keep(line, text)?,
             }
         }
     }
@@ -217,14 +235,14 @@ impl<'a> Reader<'a> {
         let expected = format!("`{keyword}`");
         let mut words = self.words(&expected)?;
         let word = words.need(&expected)?;
-        if word.text == keyword { Ok(words) } else { Err(word.error(expected).near(word.text, [keyword])) }
+        if word.is(keyword) { Ok(words) } else { Err(word.error(expected).near(word.text, [keyword])) }
     }
 
     /// The rest of the next line if it begins with `keyword`; else nothing is read.
     fn optional(&mut self, keyword: &str) -> Option<Words<'a>> {
-        let mut ahead = Reader { lines: self.lines.clone(), comments: Vec::new(), limits: self.limits };
+        let mut ahead = Reader { lines: self.lines.clone(), comments: Vec::new(), ..*self };
         let mut words = ahead.words(keyword).ok()?;
-        words.next().filter(|word| word.text == keyword)?;
+        words.next().filter(|word| word.is(keyword))?;
         self.lines = ahead.lines;
         self.comments.append(&mut ahead.comments);
         Some(words)

@@ -1,11 +1,15 @@
-//! The text form of schedules, format 1 (`docs/formats.md`): made to be read, written and reviewed by people.
+//! The text form of schedules, format 2 (`docs/formats.md`): made to be read, written and reviewed by people.
 //!
 //! The words of choices depend on the target and its settings, so text is read in two stages:
 //! [`parse_header`] needs nothing, its caller opens the target that the header names, and
-//! [`parse_body`] reads the choices with that target's vocabulary. Nothing here touches files.
+//! [`parse_body`] reads the choices with that target's vocabulary. [`parse_written`] does the same, and also reads the
+//! early files of format 1. Nothing here touches files.
+//!
+//! Text may be pasted: the reader ignores code fences, quoting by `>`, indentation and the case of keywords.
 
 mod choices;
 mod error;
+mod format_1;
 mod header;
 mod parse;
 mod print;
@@ -19,14 +23,15 @@ use crate::schedule::STEPS_MAX;
 
 pub use choices::choice_line;
 pub use error::{Found, ParseError, ParseErrorKind};
+pub use format_1::{Dialect, Position, Written};
 pub use header::{Body, HeaderLines, parse_header};
-pub use parse::{parse, parse_body};
+pub use parse::{parse, parse_body, parse_written};
 pub use print::print;
 pub use profile::{parse_faults, parse_profiles};
 pub use scan::utf8;
 
-/// The format that this build reads and writes.
-pub const FORMAT: u64 = 1;
+/// The format that this build writes. It reads all earlier ones too.
+pub const FORMAT: u64 = 2;
 
 /// The longest text that is read, in bytes: 64 MiB.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;

@@ -2,9 +2,10 @@
 
 use super::choices::{Reader, value};
 use super::error::ParseError;
+use super::format_1::{Dialect, Written};
 use super::header::{Body, parse_header};
 use super::profile;
-use super::scan::{Content, Word, Words};
+use super::scan::{Content, Word, Words, is_digits};
 use crate::choice::{Choice, ChoiceKind};
 use crate::schedule::{Comment, CommentPlace, Header, STEPS_MAX, ScheduleFile, Tail};
 use crate::vocabulary::Vocabulary;
@@ -21,38 +22,62 @@ pub fn parse(text: &str, vocabulary: &Vocabulary) -> Result<ScheduleFile, ParseE
 /// Reads the choices below a header, in the words of its target.
 ///
 /// # Errors
-/// A line that is not a choice over this vocabulary, or text after the tail.
+/// A line that is not a choice over this vocabulary, a message that is named by its position, or text after the tail.
 pub fn parse_body(
     header: Header,
     body: Body<'_>,
     vocabulary: &Vocabulary,
 ) -> Result<ScheduleFile, ParseError> {
-    let Body { mut lines, comments, limits, .. } = body;
-    let mut file = ScheduleFile { header, comments, ..ScheduleFile::default() };
+    Ok(read(header, body, vocabulary, Dialect::Counts)?.file)
+}
+
+/// Reads the choices below a header, in any format and dialect.
+///
+/// # Errors
+/// A line that is not a choice over this vocabulary, a mix of dialects, or text after the tail.
+pub fn parse_written(header: Header, body: Body<'_>, vocabulary: &Vocabulary) -> Result<Written, ParseError> {
+    // Targets with open kinds are younger than positions.
+    let is_open = body.format == 1 && !vocabulary.open_kinds;
+    read(header, body, vocabulary, if is_open { Dialect::Either } else { Dialect::Counts })
+}
+
+fn read(
+    header: Header,
+    body: Body<'_>,
+    vocabulary: &Vocabulary,
+    dialect: Dialect,
+) -> Result<Written, ParseError> {
+    let Body { mut lines, comments, limits, format, mut hint, .. } = body;
+    let file = ScheduleFile { header, comments, ..ScheduleFile::default() };
+    let mut written = Written { file, format, dialect, positions: Vec::new() };
     // The one blank line that sets the header apart is not kept, because it is always written.
     let mut ahead = lines.clone();
-    if ahead.next().is_some_and(|line| line.text.trim().is_empty()) {
+    if ahead.next().is_some_and(|line| line.whole().text.is_empty()) {
         lines = ahead;
     }
     for line in lines {
+        let file = &mut written.file;
         match line.content() {
-            Content::Comment(text) => keep_comment(&mut file, CommentPlace::OwnLine, text),
+            Content::Comment(text) => keep_comment(file, CommentPlace::OwnLine, text),
             Content::Words(words) if matches!(file.schedule.choices.last(), Some(Choice::Recover { .. })) => {
                 return Err(first(words)?.error("the end of the file, since a recovery comes last"));
             }
-            Content::Words(words) if file.schedule.tail.is_some() && first(words)?.text != "recover" => {
+            Content::Words(words) if file.schedule.tail.is_some() && !first(words)?.is("recover") => {
                 return Err(first(words)?.error("the end of the file, since the tail comes last"));
             }
             Content::Words(_) if file.schedule.choices.len() >= limits.choices => {
                 return Err(line.too_many(format!("at most {} choices", limits.choices)));
             }
-            Content::Words(words) => read_line(&mut file, words, vocabulary)?,
+            Content::Words(words) => read_line(&mut written, &mut hint, words, vocabulary)?,
         }
-        if file.comments.len() > limits.choices {
+        if written.file.comments.len() > limits.choices {
             return Err(line.too_many(format!("at most {} comments and blank lines", limits.choices)));
         }
     }
-    Ok(file)
+    if written.dialect == Dialect::Either {
+        written.dialect = hint.unwrap_or(Dialect::Either);
+    }
+    Ok(written)
 }
 
 fn keep_comment(file: &mut ScheduleFile, place: CommentPlace, text: &str) {
@@ -62,17 +87,21 @@ fn keep_comment(file: &mut ScheduleFile, place: CommentPlace, text: &str) {
 
 /// Reads a line with a choice or the tail.
 fn read_line(
-    file: &mut ScheduleFile,
+    Written { file, dialect, positions, .. }: &mut Written,
+    hint: &mut Option<Dialect>,
     mut words: Words<'_>,
     vocabulary: &Vocabulary,
 ) -> Result<(), ParseError> {
     let word = first(words)?;
     words.next();
-    if word.text == "tail" {
+    if word.is("tail") {
         file.schedule.tail = Some(tail(&mut words)?);
     } else {
         let kind = choice_kind(word)?;
-        file.schedule.choices.push(Reader { words: &mut words, vocabulary }.choice(kind)?);
+        let mut reader = Reader { words: &mut words, vocabulary, dialect, hint, position: None };
+        let choice = reader.choice(kind)?;
+        positions.extend(reader.position.map(|position| (file.schedule.choices.len(), position)));
+        file.schedule.choices.push(choice);
         file.lines.push(words.line().number);
     }
     if let Some(text) = words.comment()? {
@@ -86,11 +115,17 @@ fn first(mut words: Words<'_>) -> Result<Word<'_>, ParseError> {
 }
 
 fn choice_kind(word: Word<'_>) -> Result<ChoiceKind, ParseError> {
-    if let Some(kind) = ChoiceKind::all().find(|kind| kind.word() == word.text) {
+    if let Some(kind) = ChoiceKind::all().find(|kind| word.is(kind.word())) {
         return Ok(kind);
     }
-    if ["misrule", "target", "set", "contract", "seed", "expect", "trace"].contains(&word.text) {
+    if ["misrule", "target", "set", "contract", "seed", "expect", "trace"].iter().any(|known| word.is(known))
+    {
         return Err(word.error("a choice (the header ends above this line)"));
+    }
+    if is_digits(word.text) {
+        return Err(word.error(
+            "a choice (a report numbers its steps and leaves some out; use the failure's minimized.schedule)",
+        ));
     }
     let known = ChoiceKind::all().map(ChoiceKind::word).chain(["tail"]);
     Err(word.error("a choice").near(word.text, known))

@@ -2,7 +2,7 @@
 
 use super::TEXT_BYTES_MAX;
 use super::error::ParseError;
-use super::scan::{Content, Line, Lines, Word};
+use super::scan::{Content, Line, Lines, Word, is_digits};
 use crate::profile::{FaultKind, FaultProfile, FaultWeights};
 
 /// How many profiles a file may hold.
@@ -26,13 +26,20 @@ pub(super) fn faults(word: Word<'_>) -> Result<FaultProfile, ParseError> {
         let known = FaultProfile::ALL.iter().map(|(_, name)| *name);
         return Err(word.error("a fault profile").near(word.text, known));
     }
-    let (mut weights, mut seen, mut rest) = (FaultWeights::default(), Vec::new(), Some(word));
-    while let Some(left) = rest {
-        let (part, after) = left.split_once(",").map_or((left, None), |(part, rest)| (part, Some(rest)));
-        weights = weight(part, weights, &mut seen)?;
-        rest = after;
+    weights(word, FaultWeights::default(), &mut Vec::new()).map(FaultProfile::of)
+}
+
+/// Puts `drop=40,crash=0` over the weights.
+fn weights(
+    list: Word<'_>,
+    base: FaultWeights,
+    seen: &mut Vec<FaultKind>,
+) -> Result<FaultWeights, ParseError> {
+    // Not the start of a second fault, but a decimal comma or a separator of thousands.
+    if let Some(part) = list.parts().skip(1).find(|part| is_digits(part.text)) {
+        return Err(part.error("a fault like `drop=40` (a weight is a whole number without commas)"));
     }
-    Ok(FaultProfile::of(weights))
+    list.parts().try_fold(base, |weights, part| weight(part, weights, seen))
 }
 
 /// Puts `drop=40` over the weights.
@@ -42,8 +49,7 @@ fn weight(
     seen: &mut Vec<FaultKind>,
 ) -> Result<FaultWeights, ParseError> {
     let (name, number) = part.split_once("=").ok_or_else(|| part.error("a fault like `drop=40`"))?;
-    let (name, number) = (name.trimmed(), number.trimmed());
-    let known = FaultKind::all().find(|kind| kind.name() == name.text);
+    let known = FaultKind::all().find(|kind| name.is(kind.name()));
     let kind =
         known.ok_or_else(|| name.error("a fault").near(name.text, FaultKind::all().map(FaultKind::name)))?;
     if seen.contains(&kind) {
@@ -81,8 +87,9 @@ pub fn parse_profiles(text: &str) -> Result<Vec<(String, FaultProfile)>, ParseEr
         if profiles.is_empty() {
             profiles.push((String::new(), FaultWeights::default()));
         }
-        if let Some((_, weights)) = profiles.last_mut() {
-            *weights = weight(line.whole(), *weights, &mut seen)?;
+        if let Some((_, profile)) = profiles.last_mut() {
+            let whole = line.whole();
+            *profile = weights(whole.split_once("#").map_or(whole, |(list, _)| list), *profile, &mut seen)?;
         }
     }
     if profiles.is_empty() {
@@ -96,7 +103,11 @@ fn section(line: Line<'_>) -> Result<Option<Word<'_>>, ParseError> {
     let whole = line.whole();
     let Some(rest) = whole.strip_prefix("[") else { return Ok(None) };
     match rest.split_once("]") {
-        Some((name, after)) if after.text.is_empty() && is_name(name.text) => Ok(Some(name)),
+        Some((name, after))
+            if (after.text.is_empty() || after.text.starts_with('#')) && is_name(name.text) =>
+        {
+            Ok(Some(name))
+        }
         _ => Err(whole.error("a name like `[calm]`, without white space")),
     }
 }
@@ -121,6 +132,21 @@ mod tests {
         let named = |name: &str, profile| (name.to_owned(), profile);
         let (drops, same) = (FaultProfile::Custom(drops), FaultProfile::Default);
         assert_eq!(two, [named("calm", calm), named("drops", drops), named("same", same)]);
+    }
+
+    #[test]
+    fn typed_and_pasted_profiles_equal_the_clean_one() {
+        let clean = parse_profiles("[links]\ncrash=0\ndrop=1000\n").unwrap();
+        for text in [
+            "[links] # only\ncrash = 0 # none\ndrop = 1000#all\n",
+            "```toml\r\n[ links ]\r\n  CRASH\u{a0}=\u{a0}0\r\n\tDrop = 1000\r\n```\r\n",
+            "> # quoted\n> [links]\n>\n> crash=0, drop=1000\n",
+        ] {
+            assert_eq!(parse_profiles(text), Ok(clean.clone()), "{text}");
+        }
+        assert_eq!(parse_faults(" Crash = 0, DROP=1000 "), Ok(clean[0].1));
+        assert_eq!(parse_faults(" Heavy "), Ok(FaultProfile::Heavy));
+        assert!(parse_profiles("drop = 1,000\n").unwrap_err().to_string().contains("without commas"));
     }
 
     #[test]

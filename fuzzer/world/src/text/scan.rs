@@ -1,6 +1,7 @@
 //! Splits text into lines and words that know their place.
 
 use super::error::{Found, ParseError, ParseErrorKind};
+use crate::spelling::{self, ARROWS, is_invisible, plain};
 
 /// The text of a file's bytes.
 ///
@@ -26,7 +27,7 @@ pub fn utf8(bytes: &[u8]) -> Result<&str, ParseError> {
     })
 }
 
-/// A cursor over lines.
+/// A cursor over lines. It skips the fences of a Markdown code block.
 #[derive(Clone, Debug)]
 pub(super) struct Lines<'a> {
     rest: &'a str,
@@ -70,6 +71,12 @@ impl<'a> Iterator for Lines<'a> {
     type Item = Line<'a>;
 
     fn next(&mut self) -> Option<Line<'a>> {
+        std::iter::from_fn(|| self.next_raw()).find(|line| !line.is_fence())
+    }
+}
+
+impl<'a> Lines<'a> {
+    fn next_raw(&mut self) -> Option<Line<'a>> {
         if self.rest.is_empty() {
             return None;
         }
@@ -94,7 +101,7 @@ pub(super) enum Content<'a> {
 
 impl<'a> Line<'a> {
     pub(super) fn content(self) -> Content<'a> {
-        let text = self.text.trim();
+        let text = self.whole().text;
         if text.is_empty() || text.starts_with('#') {
             Content::Comment(text)
         } else {
@@ -103,13 +110,26 @@ impl<'a> Line<'a> {
     }
 
     pub(super) fn words(self) -> Words<'a> {
-        Words { line: self, at: 0 }
+        Words { line: self, at: self.margin() }
+    }
+
+    /// Where the line begins, after indentation and the `>` of a quotation.
+    fn margin(self) -> usize {
+        let is_margin = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
+        self.text.len() - self.text.trim_start_matches(is_margin).len()
+    }
+
+    /// Whether it opens or closes a code block: three or more backticks or tildes, and at most a language.
+    fn is_fence(self) -> bool {
+        let text = self.whole().text;
+        let language = text.trim_start_matches(['`', '~']).trim_start();
+        (text.starts_with("```") || text.starts_with("~~~")) && !language.contains(char::is_whitespace)
     }
 
     /// All that stands on the line, as if it were one word.
     pub(super) fn whole(self) -> Word<'a> {
-        let start = self.text.len() - self.text.trim_start().len();
-        Word { text: self.text.trim(), line: self, start }
+        let start = self.margin();
+        Word { text: self.text[start..].trim_end(), line: self, start }
     }
 
     /// The error that something is wrong at the byte `start`, where `found` stands.
@@ -133,23 +153,54 @@ pub(super) struct Word<'a> {
 }
 
 impl Word<'_> {
-    /// The parts before and after the first `separator`.
+    /// Whether it spells `keyword`, in any case.
+    pub(super) fn is(self, keyword: &str) -> bool {
+        if self.text.is_ascii() {
+            self.text.eq_ignore_ascii_case(keyword)
+        } else {
+            plain(self.text) == keyword
+        }
+    }
+
+    /// The position of the name that it spells.
+    pub(super) fn among<'n>(self, names: impl Iterator<Item = &'n str> + Clone) -> Option<usize> {
+        spelling::position(self.text, names)
+    }
+
+    /// The parts before and after its arrow.
+    pub(super) fn split_arrow(self) -> Option<(Self, Self)> {
+        ARROWS.iter().find_map(|arrow| self.split_once(arrow))
+    }
+
+    /// The parts between its commas.
+    pub(super) fn parts(self) -> impl Iterator<Item = Self> {
+        let mut rest = Some(self);
+        std::iter::from_fn(move || {
+            let left = rest?;
+            let split = left.split_once(",");
+            rest = split.map(|(_, after)| after);
+            Some(split.map_or(left, |(part, _)| part))
+        })
+    }
+
+    /// The parts before and after the first `separator`, without white space around them.
     pub(super) fn split_once(self, separator: &str) -> Option<(Self, Self)> {
         let (before, after) = self.text.split_once(separator)?;
         let start = self.start + before.len() + separator.len();
-        Some((Self { text: before, ..self }, Self { text: after, start, ..self }))
+        Some((Self { text: before, ..self }.trimmed(), Self { text: after, start, ..self }.trimmed()))
     }
 
     /// The same without white space around it.
-    pub(super) fn trimmed(self) -> Self {
+    fn trimmed(self) -> Self {
         let start = self.start + self.text.len() - self.text.trim_start().len();
         Self { text: self.text.trim(), start, ..self }
     }
 
-    /// The part after `prefix`, if the word begins with it.
+    /// The part after `prefix`, if the word begins with it, in any case and with any dash.
     pub(super) fn strip_prefix(self, prefix: &str) -> Option<Self> {
-        let text = self.text.strip_prefix(prefix)?;
-        Some(Self { text, start: self.start + prefix.len(), ..self })
+        let end = self.text.chars().take(prefix.len()).map(char::len_utf8).sum();
+        let (head, text) = self.text.split_at(end);
+        Self { text: head, ..self }.is(prefix).then_some(Self { text, start: self.start + end, ..self })
     }
 
     /// The error that the word is not what was expected.
@@ -220,6 +271,19 @@ impl<'a> Words<'a> {
         })
     }
 
+    /// The next word, which must be there. White space may stand around `signs` in it: `1 -> 2`, `keep = [0, 2]`.
+    pub(super) fn need_joined(&mut self, expected: &str, signs: &[&str]) -> Result<Word<'a>, ParseError> {
+        let first = self.need(expected)?;
+        let (mut last, mut ahead) = (first, *self);
+        while let Some(next) = ahead.next() {
+            if !signs.iter().any(|sign| last.text.ends_with(sign) || next.text.starts_with(sign)) {
+                break;
+            }
+            (last, *self) = (next, ahead);
+        }
+        Ok(Word { text: &self.line.text[first.start..self.at], ..first })
+    }
+
     /// The rest of the line as one word, which must be there; white space may stand inside.
     pub(super) fn need_rest(&mut self, expected: &str) -> Result<Word<'a>, ParseError> {
         let first = self.need(expected)?;
@@ -233,15 +297,5 @@ impl<'a> Words<'a> {
             Some(word) => Err(word.error("the end of the line")),
             None => Ok(Some(self.line.text[self.at..].trim()).filter(|text| !text.is_empty())),
         }
-    }
-
-    /// Any further word is an error, comments included.
-    pub(super) fn end(mut self) -> Result<(), ParseError> {
-        let Some(word) = self.next_raw() else { return Ok(()) };
-        Err(word.error(if word.text.starts_with('#') {
-            "the end of the line (in the header, a comment has a line of its own)"
-        } else {
-            "the end of the line"
-        }))
     }
 }

@@ -14,11 +14,11 @@ fn check(text: &str, kind: Kind, message: &str) {
 fn first_lines() {
     let newer = |number| Kind::NewerFormat { number };
     for (text, kind, message) in [
-        ("", Kind::Truncated, "line 1, column 1: expected `misrule schedule 1`, found the end of the file"),
+        ("", Kind::Truncated, "line 1, column 1: expected `misrule schedule 2`, found the end of the file"),
         (
             "misrule sch",
             Kind::Truncated,
-            "line 1, column 1: expected `misrule schedule 1`, found `misrule sch` at the end of the file",
+            "line 1, column 1: expected `misrule schedule 2`, found `misrule sch` at the end of the file",
         ),
         (
             "misrule schedule",
@@ -31,46 +31,42 @@ fn first_lines() {
             "line 1, column 17: expected a format number, found the end of the line",
         ),
         ("misrule schedule one\n", Kind::Syntax, "line 1, column 18: expected a format number, found `one`"),
-        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected format 1, found `0`"),
+        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 2, found `0`"),
         (
             "misrule schedule 1 2\n",
             Kind::Syntax,
             "line 1, column 20: expected the end of the line, found `2`",
         ),
         (
-            "misrule schedule 2\nnew stuff",
-            newer(2),
-            "line 1, column 18: format 2 is newer than this build, which reads format 1",
+            "misrule schedule 3\nnew stuff",
+            newer(3),
+            "line 1, column 18: format 3 is newer than this build, which reads format 2",
         ),
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
-            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 1",
+            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 2",
         ),
         (
             "{\"failure\": 1}\n",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 1`, found `{\"failure\": 1}`",
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found `{\"failure\": 1}`",
         ),
         (
             "hello",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 1`, found `hello`",
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found `hello`",
         ),
         (
-            "# note\nmisrule schedule 1\n",
+            "# note\nTry this:\nmisrule schedule 1\n",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 1`, found `# note`",
+            "line 2, column 1: not a misrule schedule: expected `misrule schedule 2`, found `Try this:`",
         ),
-        (
-            "\n",
-            Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 1`, found nothing",
-        ),
+        ("\n", Kind::Truncated, "line 2, column 1: expected `misrule schedule 2`, found the end of the file"),
         (
             "\u{1b}[0m\n",
             Kind::NotASchedule,
-            "line 1, column 1: not a misrule schedule: expected `misrule schedule 1`, found `\\u{1b}[0m`",
+            "line 1, column 1: not a misrule schedule: expected `misrule schedule 2`, found `\\u{1b}[0m`",
         ),
     ] {
         check(text, kind, message);
@@ -96,11 +92,6 @@ const HEADERS: &[(&str, &str, &str)] = &[
          `0000000000000000000000000000000000000000…`",
     ),
     ("target", "target omnipaxos 0.2.4 x", "line 2, column 24: expected the end of the line, found `x`"),
-    (
-        "target",
-        "target omnipaxos 0.2.4 # x",
-        "line 2, column 24: expected the end of the line (in the header, a comment has a line of its own), found `#`",
-    ),
     ("set nodes", "set", "line 3, column 4: expected a setting like `nodes=3`, found the end of the line"),
     ("set nodes", "set nodes", "line 3, column 5: expected a setting like `nodes=3`, found `nodes`"),
     ("set nodes", "set nodes=", "line 3, column 5: expected a setting like `nodes=3`, found `nodes=`"),
@@ -148,8 +139,8 @@ const HEADERS: &[(&str, &str, &str)] = &[
     ),
     (
         "expect",
-        "expect fail agree 8D1F00AA8D1F00AA",
-        "line 7, column 19: expected 16 hex digits (0-9, a-f), found `8D1F00AA8D1F00AA`",
+        "expect fail agree 8d1f00aa8d1f00ag",
+        "line 7, column 19: expected 16 hex digits (0-9, a-f), found `8d1f00aa8d1f00ag`",
     ),
     ("trace", "trace 3f2a", "line 8, column 7: expected 16 hex digits (0-9, a-f), found `3f2a`"),
     (
@@ -216,6 +207,15 @@ const CHOICES: &[(&str, &str)] = &[
     ("deliver 1->2 Accept copy-2147483648", "26: expected a count from 1 to 2147483647, found `2147483648`"),
     ("deliver 1->2 Accept copy", "21: expected a count from 1 to 2147483647, found `copy`"),
     ("deliver 1->2 Accept 1 1", "23: expected the end of the line, found `1`"),
+    (
+        "deliver 1->2 Accept@7",
+        "14: expected a kind and a count like `Append 1` (`@` is how reports name the step that sent a message; the failure's minimized.schedule has the count), found `Accept@7`",
+    ),
+    (
+        " >  18  n1  gets Accept@4 from n2",
+        "5: expected a choice (a report numbers its steps and leaves some out; use the failure's minimized.schedule), found `18`",
+    ),
+    ("timer 1\u{200b} tick", "7: expected a node from 1 to 3, found `1\\u{200b}`"),
     ("drop 1->2 Acept 1", "11: expected a message kind, found `Acept` (did you mean `Accept`?)"),
     ("request 1 appnd 7", "11: expected an operation, found `appnd` (did you mean `append`?)"),
     ("request 1 append", "17: expected a value, found the end of the line"),
