@@ -4,7 +4,7 @@ use rustix::process::Pid;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -22,10 +22,6 @@ pub(crate) struct Guard {
 impl Guard {
     pub(crate) fn start() -> io::Result<Self> {
         static COUNT: AtomicU32 = AtomicU32::new(0);
-        if !Path::new("/proc/self/schedstat").exists() {
-            let text = "this system does not tell in /proc/PID/schedstat whether a process sleeps: misrule needs Linux with it";
-            return Err(io::Error::other(text));
-        }
         let folder = loop {
             let count = COUNT.fetch_add(1, Ordering::Relaxed);
             let folder = std::env::temp_dir().join(format!("misrule-nodes-{}-{count}", std::process::id()));

@@ -5,11 +5,17 @@
 //! what nodes and services say to each other. After each input misrule waits until all threads of the node sleep, so that one
 //! step is over before the next begins.
 //!
+//! This needs Linux. On other systems the targets exist, and opening one is an error.
+//!
 //! Real time is not controlled: a node that sleeps for 50 ms does so. The step `wait` lets time pass for such a node.
 
 mod checker;
 mod guard;
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
+mod linux;
 mod node;
+#[cfg(any(not(target_os = "linux"), misrule_portable))]
+mod portable;
 mod process;
 mod program;
 mod repeats;
@@ -19,10 +25,14 @@ mod threads;
 mod workloads;
 
 use checker::{LENS, PROPERTIES, Promises};
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
+use linux as platform;
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, Setting, Setup, SetupError, Target, target};
 use node::{Nodes, Play};
+#[cfg(any(not(target_os = "linux"), misrule_portable))]
+use portable as platform;
 use program::Program;
 use starter::Starter;
 use std::cell::RefCell;
@@ -63,6 +73,7 @@ fn target_of(entry: &'static Entry) -> Target {
 }
 
 fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), SetupError> {
+    platform::check()?;
     let number = |name| setup.settings.integer(name);
     let vocabulary = node::vocabulary(entry, number("nodes") as u8, number("clients") as u8);
     let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));

@@ -1,12 +1,13 @@
 //! One node: a child process that is given lines and says lines.
 
 use crate::guard::Guard;
+use crate::platform;
 use crate::program::Program;
 use crate::threads::Threads;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::io::ioctl_fionread;
-use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit};
+use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::FileExt;
@@ -91,13 +92,7 @@ impl Process {
         let reserved =
             status.lines().find_map(|line| line.strip_prefix("VmData:")?.split_whitespace().next());
         let Some(reserved) = reserved.and_then(|kib| kib.parse::<u64>().ok()) else { return };
-        let limit = Some((reserved << 10) + MEMORY);
-        // Where somebody has set a lower limit, that one holds.
-        let _ = prlimit(
-            Some(Pid::from_child(&self.child)),
-            Resource::Data,
-            Rlimit { current: limit, maximum: limit },
-        );
+        platform::limit_data(Pid::from_child(&self.child), (reserved << 10) + MEMORY);
     }
 
     /// The number of the process.

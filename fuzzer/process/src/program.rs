@@ -95,9 +95,6 @@ impl Display for Program {
 #[cfg(test)]
 mod tests {
     use super::Program;
-    use std::fs;
-    use std::os::unix::fs::PermissionsExt;
-    use std::process::Stdio;
 
     #[test]
     fn files_get_their_whole_path() {
@@ -110,7 +107,12 @@ mod tests {
     }
 
     #[test]
+    #[cfg(all(target_os = "linux", not(misrule_portable)))]
     fn a_shim_is_left_out_once_it_has_shown_what_it_starts() {
+        use std::fs;
+        use std::os::unix::fs::PermissionsExt;
+        use std::process::Stdio;
+
         let folder = std::env::temp_dir().join(format!("misrule-shims-{}", std::process::id()));
         let shim = folder.join("shims/cat");
         fs::create_dir_all(shim.parent().unwrap()).unwrap();

@@ -1,5 +1,6 @@
 //! Whether all threads of a process sleep, as Linux tells in `/proc`.
 
+use crate::platform::has_timeout;
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -157,36 +158,10 @@ fn threads(process: u32) -> io::Result<Vec<Thread>> {
     Ok(all)
 }
 
-/// Whether a system call, as `/proc/PID/syscall` shows it, ends by itself after some time.
-fn has_timeout(call: &str) -> bool {
-    let mut words = call.split_whitespace();
-    // `running` stands there for a thread that has woken: its time has just come.
-    let Some(number) = words.next().and_then(|word| word.parse::<libc::c_long>().ok()) else { return true };
-    let arguments: Vec<u64> =
-        words.filter_map(|word| u64::from_str_radix(word.strip_prefix("0x")?, 16).ok()).collect();
-    let argument = |at: usize| arguments.get(at).copied().unwrap_or(0);
-    // Milliseconds; negative ones stand for none.
-    let milliseconds = |at| (argument(at) as i32) > 0;
-    match number {
-        libc::SYS_nanosleep | libc::SYS_clock_nanosleep => true,
-        libc::SYS_futex => argument(3) != 0,
-        libc::SYS_ppoll => argument(2) != 0,
-        libc::SYS_pselect6 => argument(4) != 0,
-        libc::SYS_epoll_pwait => milliseconds(3),
-        libc::SYS_epoll_pwait2 => argument(3) != 0,
-        #[cfg(target_arch = "x86_64")]
-        libc::SYS_epoll_wait => milliseconds(3),
-        #[cfg(target_arch = "x86_64")]
-        libc::SYS_poll => milliseconds(2),
-        #[cfg(target_arch = "x86_64")]
-        libc::SYS_select => argument(4) != 0,
-        _ => false,
-    }
-}
-
 #[cfg(test)]
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
 mod tests {
-    use super::{Threads, has_timeout};
+    use super::Threads;
     use std::io::Write;
     use std::process::{Command, Stdio};
 
@@ -214,17 +189,5 @@ mod tests {
         while settled() == before {}
         drop(child.stdin.take());
         assert_eq!(child.wait().unwrap().code(), Some(3));
-    }
-
-    #[test]
-    fn calls_that_end_by_themselves_are_told_apart() {
-        let call = |number: libc::c_long, rest: &str| has_timeout(&format!("{number} {rest} 0x7ffe 0x7f3b"));
-        assert!(call(libc::SYS_clock_nanosleep, "0x0 0x0 0x7ffe 0x7ffe 0x0 0x0"));
-        assert!(call(libc::SYS_futex, "0x7f 0x80 0x0 0x7ffe 0x0 0x0"));
-        assert!(!call(libc::SYS_futex, "0x7f 0x80 0x0 0x0 0x0 0x0"));
-        assert!(call(libc::SYS_epoll_pwait, "0x4 0x7f 0x400 0x64 0x0 0x8"));
-        assert!(!call(libc::SYS_epoll_pwait, "0x4 0x7f 0x400 0xffffffff 0x0 0x8"));
-        assert!(!call(libc::SYS_read, "0x0 0x7f 0x2000 0x0 0x0 0x0"));
-        assert!(has_timeout("running"));
     }
 }

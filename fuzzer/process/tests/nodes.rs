@@ -1,5 +1,6 @@
 //! Real processes, step by step.
 
+#![cfg(all(target_os = "linux", not(misrule_portable)))]
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use misrule_world::{Choice, Effect, Keep, Report, Run, Violation, Watch};
@@ -72,4 +73,22 @@ fn files_survive_a_crash_and_no_execution() {
     assert_eq!(size(&mut *run, &mut report, 1), "2");
     run.reset(1, Watch::default(), &mut report);
     assert_eq!(size(&mut *run, &mut report, 0), "1");
+}
+
+#[test]
+fn runs_in_parallel_threads_keep_their_own_processes_and_files() {
+    std::thread::scope(|threads| {
+        for resets in 1..=3 {
+            threads.spawn(move || {
+                let (mut run, mut report) = run("echo", "tests/misbehaves.py remembers", "");
+                // The first thread drops its run, and kills its processes, while the others still use theirs.
+                for _ in 0..resets {
+                    let violation = step(&mut *run, ask(0, 0, 1), &mut report).unwrap();
+                    assert!(violation.message.ends_with(" 1"), "{}", violation.message);
+                    run.reset(1, Watch::default(), &mut report);
+                    assert_eq!(report.violation, None);
+                }
+            });
+        }
+    });
 }
