@@ -15,8 +15,11 @@ static END: AtomicPtr<u8> = AtomicPtr::new(ptr::null_mut());
 
 /// Called by instrumented code before `main`, once for each crate and with the same range: the linker puts all counters
 /// of a program into one section. Those of a shared library loaded later are not counted.
+///
+/// # Safety
+/// `first..end` must be writable bytes that live as long as the program, with no references to them.
 #[unsafe(no_mangle)]
-pub extern "C" fn __sanitizer_cov_8bit_counters_init(first: *mut u8, end: *mut u8) {
+pub unsafe extern "C" fn __sanitizer_cov_8bit_counters_init(first: *mut u8, end: *mut u8) {
     if FIRST.load(Ordering::Relaxed).is_null() {
         FIRST.store(first, Ordering::Relaxed);
         END.store(end, Ordering::Relaxed);
@@ -69,11 +72,12 @@ mod tests {
         assert_eq!(count(), 0, "these tests are built without");
         take(&mut |edge| panic!("edge {edge} of none"));
         let counters = Box::leak(Box::new([0_u8; 21]));
-        let range = counters.as_mut_ptr_range();
         for at in [0, 7, 8, 19, 20] {
             counters[at] = 200;
         }
-        __sanitizer_cov_8bit_counters_init(range.start, range.end);
+        let range = counters.as_mut_ptr_range();
+        // SAFETY: the counters are leaked, and the reference is not used again.
+        unsafe { __sanitizer_cov_8bit_counters_init(range.start, range.end) };
         assert_eq!(count(), 21);
         let mut ran = Vec::new();
         take(&mut |edge| ran.push(edge));
