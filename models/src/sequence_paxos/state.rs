@@ -376,6 +376,20 @@ impl Hash for State {
     }
 }
 
+/// A list of entries, cut to its end if it is long. A trace shows the fields after every step, so their size must not grow
+/// with the log.
+struct Tail<'a>(&'a [u32]);
+
+impl Display for Tail<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        const SHOWN: usize = 12;
+        match self.0.len().saturating_sub(SHOWN) {
+            0 => write!(f, "{:?}", self.0),
+            hidden => write!(f, "{hidden} entries, then {:?}", &self.0[hidden..]),
+        }
+    }
+}
+
 impl Fields for State {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         for (index, node) in self.nodes.iter().enumerate() {
@@ -386,8 +400,8 @@ impl Fields for State {
             field("promise", &node.promise);
             field("accepted_round", &node.accepted_round);
             field("decided", &node.decided);
-            field("log", &format_args!("{:?}", node.log.entries()));
-            field("buffered", &format_args!("{:?}", node.buffered));
+            field("log", &Tail(node.log.entries()));
+            field("buffered", &Tail(&node.buffered));
             if !node.batch.is_empty() {
                 field("batch", &format_args!("{:?}", node.batch));
             }

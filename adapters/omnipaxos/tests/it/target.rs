@@ -45,3 +45,22 @@ fn trimming_panics_with_ordered_links() {
     assert_eq!((violation.checker, violation.property.as_str()), ("panic", "no-panic"));
     assert!(violation.detail.starts_with("omnipaxos/src/sequence_paxos/"), "{}", violation.detail);
 }
+
+#[test]
+fn a_trace_grows_linearly_with_its_steps() {
+    let bytes_per_step = |steps| {
+        let schedule =
+            Schedule { choices: Vec::new(), tail: Some(Tail { seed: 1, steps, faults: FaultProfile::None }) };
+        let mut run = open(&omnipaxos(), &[("trim", "off")], "fifo", &[]);
+        let mut bytes = 0;
+        let replayed =
+            replay(&mut *run, 1, &schedule, Watch { model: true, ..QUIET }, false, &mut |_, step| {
+                let changes = step.told.changes.iter().chain(&step.told.model);
+                bytes += changes.map(|change| change.after.len()).sum::<usize>();
+            });
+        assert_eq!(replayed.steps(), steps);
+        bytes / steps as usize
+    };
+    let (short, long) = (bytes_per_step(1_000), bytes_per_step(4_000));
+    assert!(long < short * 3 / 2, "{short} bytes per step, then {long}");
+}
