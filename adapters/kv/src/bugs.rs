@@ -124,7 +124,7 @@ pub const BUGS: [(Bug, &str, &str); 23] = [
         "snapshot-without-calls",
         "A follower that takes over a leader's snapshot does not learn which calls took effect, and lets one that comes again do so twice.",
     ),
-    // https://github.com/etcd-io/etcd/issues/22442
+    // https://github.com/etcd-io/etcd/pull/22443, its second case
     (
         Bug::CutEntriesComeBack,
         "cut-entries-come-back",
@@ -154,7 +154,7 @@ pub const BUGS: [(Bug, &str, &str); 23] = [
         "torn-older-segment-refused",
         "A recovery begins a new log file without cutting the torn end of the old one. After a second crash that end counts as corruption.",
     ),
-    // https://github.com/etcd-io/etcd/pull/22443
+    // https://github.com/etcd-io/etcd/issues/22442
     (
         Bug::ReplaySkipsTruncation,
         "replay-skips-truncation",
