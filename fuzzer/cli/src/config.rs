@@ -169,6 +169,9 @@ impl<'a> Campaign<'a> {
             }
             (Some((at, options)), Err(_)) => Ok(Some(Self { source, at, options })),
             (None, Ok(_)) => Ok(None),
+            (None, Err(error)) if file.is_empty() && session.at(FILE.as_ref()).exists() => {
+                Err(Error::Usage(format!("{FILE} has no campaigns; {error}")))
+            }
             (None, Err(error)) if file.is_empty() => Err(error),
             (None, Err(_)) => {
                 let targets = session.targets.iter().map(|target| target.name);

@@ -80,7 +80,10 @@ fn parse(shown: &str, text: &str) -> Result<History, Error> {
     let history = read(text).map_err(|error| {
         let line =
             text.lines().nth(error.line - 1).filter(|line| serde_json::from_str::<Json>(line).is_err());
-        let hint = line.and_then(pasted).map_or_else(String::new, |hint| format!("; {hint}"));
+        let is_array = text.trim_start().starts_with('[');
+        let array = is_array.then(|| "write one object per line, with no array around them".to_owned());
+        let hint =
+            array.or_else(|| line.and_then(pasted)).map_or_else(String::new, |hint| format!("; {hint}"));
         input(shown, error.line as u64, error.column, &format!("{}{hint}", error.text))
     })?;
     if history.operations().is_empty() {

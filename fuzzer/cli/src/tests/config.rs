@@ -150,6 +150,7 @@ fn unknown_names_list_targets_and_campaigns() {
     let ran = with(NIGHTLY).run("fuzz nihgtly");
     let text =
         "unknown target or campaign `nihgtly` (did you mean `nightly`?); known: toy, nightly, on a seed";
+    assert!(with("").run("fuzz nightly").err.contains("misrule.toml has no campaigns; unknown target"));
     assert!(ran.code == 64 && ran.err.contains(text), "{ran:?}");
 }
 

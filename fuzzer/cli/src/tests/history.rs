@@ -76,6 +76,7 @@ fn bad_histories_exit_with_65_and_a_position() {
             &format!("{ask}\n```"),
             "x.jsonl:2:1: expected a JSON object: expected value; this is a Markdown fence",
         ),
+        (&format!("[\n{ask}\n]"), "with no array around them"),
         ("hello", "x.jsonl:1:1: expected a JSON object: expected value"),
         ("\n{\"process\":0", "x.jsonl:2:12: expected a JSON object: EOF"),
         ("[]", "x.jsonl:1:1: expected a JSON object: "),
