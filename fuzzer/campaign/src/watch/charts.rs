@@ -5,11 +5,13 @@ use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 
 /// A chart is a few hundred pixels wide.
 const POINTS_MAX: f64 = 400.0;
+/// Fewer points show no trend.
+const POINTS_MIN: usize = 3;
 /// Speed jumps from second to second. Fewer points show how it changes.
 const RATES_MAX: f64 = 40.0;
 
 /// States and speed over time. `samples` are ordered by time; `found` are the moments of failures in seconds, with labels.
-/// A chart is left out if it would show no line: the campaign was too short, or the figure stayed 0.
+/// A chart is left out if it would show nothing: the campaign was too short, or the figure stayed 0.
 pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> {
     let end = samples.last().map_or(0.0, |last| last.seconds);
     let units = [("days", 86_400.0), ("hours", 3_600.0), ("minutes", 60.0)];
@@ -32,7 +34,7 @@ pub(super) fn charts(samples: &[Sample], found: &[(f64, String)]) -> Vec<Chart> 
     let states = thin(samples, end / POINTS_MAX);
     let states = states.iter().map(|sample| (sample.seconds, float(sample.cells))).collect();
     let all = [("States seen", states), ("Executions per second", rates(&thin(samples, end / RATES_MAX)))];
-    let has_line = |points: &[(f64, f64)]| points.len() > 1 && points.iter().any(|(_, y)| *y > 0.0);
+    let has_line = |points: &[(f64, f64)]| points.len() >= POINTS_MIN && points.iter().any(|(_, y)| *y > 0.0);
     all.into_iter()
         .filter(|(_, points)| has_line(points))
         .map(|(title, points)| chart(title, points))
@@ -101,10 +103,10 @@ mod tests {
             let charts = charts(&(1..=count).map(sample).collect::<Vec<_>>(), &[]);
             charts.into_iter().map(|chart| chart.title).collect::<Vec<_>>()
         };
-        assert!(titles(0, 5).is_empty() && titles(1, 5).is_empty());
-        assert_eq!(titles(2, 5), ["States seen"]);
-        assert_eq!(titles(3, 0), ["Executions per second"]);
-        assert_eq!(titles(3, 5).len(), 2);
+        assert!(titles(0, 5).is_empty() && titles(2, 5).is_empty());
+        assert_eq!(titles(3, 5), ["States seen"]);
+        assert_eq!(titles(4, 0), ["Executions per second"]);
+        assert_eq!(titles(4, 5).len(), 2);
     }
 
     #[test]

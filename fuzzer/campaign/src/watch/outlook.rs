@@ -23,7 +23,8 @@ pub fn outlook(status: &Status, samples: &[Sample]) -> Vec<Advice> {
 fn answer(status: &Status, samples: &[Sample]) -> Advice {
     let last = samples.last().copied().unwrap_or_default();
     let first_half = samples.iter().take_while(|sample| sample.seconds <= last.seconds / 2.0);
-    let half = first_half.last().copied().unwrap_or_default();
+    let middle = first_half.last().copied();
+    let half = middle.unwrap_or_default();
     let cells = last.cells.saturating_sub(half.cells);
     let failures = last.failures.saturating_sub(half.failures);
     let failing = status.failures.iter().fold(0_u64, |sum, failure| sum.saturating_add(failure.count));
@@ -59,8 +60,8 @@ fn answer(status: &Status, samples: &[Sample]) -> Advice {
         short(cells),
         short(last.cells)
     );
-    // One sample does not tell the halves apart.
-    let found = if samples.len() > 1 { found } else { String::new() };
+    // Without a sample from the first half, the halves cannot be compared.
+    let found = if middle.is_some() { found } else { String::new() };
     let reason = [share.unwrap_or_default(), found, latest(status), next.to_owned()];
     let reason: Vec<String> = reason.into_iter().filter(|part| !part.is_empty()).collect();
     Advice { is_good, answer: answer.to_owned(), reason: reason.join(" ") }
@@ -141,6 +142,12 @@ mod tests {
         assert!(first(&status, &samples).0.starts_with("Yes"));
         status.exhausted = true;
         assert!(first(&status, &samples).0.starts_with("No: every schedule"));
+    }
+
+    #[test]
+    fn halves_are_compared_only_with_a_sample_from_each() {
+        let late = [0.4, 0.7].map(|seconds| Sample { seconds, cells: 29, ..Sample::default() });
+        assert_eq!(first(&Status::default(), &late).1, "Give it ten minutes at least.");
     }
 
     #[test]
