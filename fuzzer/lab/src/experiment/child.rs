@@ -4,6 +4,7 @@ use super::probe::{Resolved, last_line};
 use super::row::{End, Row};
 use super::{Budget, machine};
 use misrule_host::clock::{self, Stopwatch};
+use misrule_world::renamed;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -159,7 +160,9 @@ fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
     let bug = planned.cell.cell.bug;
     let number = |value: &Value| value.as_u64().unwrap_or_default();
     let is_bug = |failure: &&Value| {
-        let named = |field: &str| bug.until.iter().any(|name| failure[field] == name.as_str());
+        let names =
+            || bug.until.iter().flat_map(|name| [Some(name.as_str()), renamed::property(name)]).flatten();
+        let named = |field: &str| names().any(|name| failure[field] == name);
         // The same fields as for `fuzz --until`, which ends the campaign.
         bug.until.is_empty() || ["checker", "property", "fingerprint"].into_iter().any(named)
     };
