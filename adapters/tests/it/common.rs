@@ -1,5 +1,5 @@
 //! What tests of the binary share.
-#![allow(dead_code, reason = "each test uses a part of it")]
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use serde_json::Value;
 use std::path::{Path, PathBuf};

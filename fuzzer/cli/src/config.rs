@@ -11,6 +11,7 @@ use crate::session::{Session, plain, write_json};
 use clap::error::{ContextKind, ContextValue};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory};
+use misrule_campaign::CAMPAIGN;
 use misrule_host::files::{place, read_text};
 use misrule_host::toml_file::{self, Source, scalar};
 use serde_json::{Map, Value, json};
@@ -30,10 +31,7 @@ const FUZZ: &str = "fuzz";
 const JOIN: &str = "join";
 
 /// Flags that belong to one run and not to a campaign.
-const NOT_KEYS: [&str; 6] = ["help", "version", "print-config", "resume", "worker", "pull"];
-
-/// The campaign of a run directory.
-pub(crate) const CAMPAIGN: &str = "campaign.toml";
+const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
 
 /// Replaces the name of a campaign in `arguments` with the campaign's options. With `--print-config`, prints all options
 /// and returns true: nothing is left to run.
@@ -50,7 +48,7 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
     // The caller parses the arguments too, and reports what is wrong with them.
     let Ok(mut matches) = command.try_get_matches_from_mut(arguments.iter()) else { return Ok(false) };
     let Some(mut given) = matches.subcommand_matches(FUZZ).cloned() else { return Ok(false) };
-    let folder = ["resume", "worker"].iter().find_map(|flag| given.get_one::<PathBuf>(flag));
+    let folder = given.get_one::<PathBuf>("resume");
     let path = folder.map_or_else(|| PathBuf::from(FILE), |folder| folder.join(CAMPAIGN));
     let is_there = folder.is_some() || session.at(&path).exists();
     let text = if is_there { read_text(session, &path)? } else { String::new() };

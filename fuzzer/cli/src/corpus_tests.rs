@@ -1,13 +1,14 @@
 //! Tests of users' crates, run by `cargo test` and `cargo nextest`: one for each schedule of a corpus, and one that holds its
 //! schedule as text.
 
-use crate::commands::regress::{Options, Tested, replay_all, schedules_below, serve};
+use crate::commands::fuzz::WorkerFlags;
 use crate::exit::{Error, OK};
 use crate::schedules;
 use crate::session::Session;
 use crate::shown;
 use crate::{Target, in_session};
 use clap::{Args, Parser};
+use misrule_campaign::regress::{Tested, replay_all, schedules_below};
 use misrule_report::Style;
 use misrule_report::terminal::{self, Detail, clean};
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ const FAILED: u8 = 101;
 
 /// Replays the schedules of a corpus as tests
 #[derive(Debug, Parser)]
+#[expect(clippy::struct_excessive_bools, reason = "switches of the command line, each read alone")]
 struct Arguments {
     /// Run only tests whose names contain one of these
     filters: Vec<String>,
@@ -34,7 +36,10 @@ struct Arguments {
     #[arg(long)]
     ignored: bool,
     #[command(flatten)]
-    options: Options,
+    workers: WorkerFlags,
+    /// Record that schedules pass now: their bugs are fixed, and they become guards
+    #[arg(long)]
+    update: bool,
     #[command(flatten)]
     _accepted: Accepted,
 }
@@ -79,9 +84,8 @@ struct Accepted {
 /// they pass.
 #[expect(clippy::needless_pass_by_value, reason = "as in `main`")]
 pub fn corpus_tests(targets: Vec<Target>, folder: &str) -> ExitCode {
-    let arguments = Arguments::parse();
     in_session(&targets, |session| {
-        run(&arguments, session, Path::new(folder)).unwrap_or_else(|error| {
+        run(&Arguments::parse(), session, Path::new(folder)).unwrap_or_else(|error| {
             let _ = writeln!(session.err, "error: {error}");
             FAILED
         })
@@ -96,10 +100,7 @@ pub fn corpus_tests(targets: Vec<Target>, folder: &str) -> ExitCode {
 #[track_caller]
 #[expect(clippy::needless_pass_by_value, reason = "as in `main`")]
 pub fn assert_passes(target: Target, schedule: &str) {
-    let find = |name: &str| {
-        (name == target.name).then_some(&target).ok_or_else(|| Error::unknown("target", name, [target.name]))
-    };
-    let loaded = schedules::parse("schedule".to_owned(), schedule.as_bytes(), find);
+    let loaded = schedules::parse_of("schedule".to_owned(), schedule.as_bytes(), &target);
     let mut loaded = loaded.unwrap_or_else(|error| panic!("{error}"));
     let replay = loaded.replay(true, &mut |_, _| {}).replay;
     if let Some(violation) = &replay.violation {
@@ -114,9 +115,6 @@ pub fn assert_passes(target: Target, schedule: &str) {
 }
 
 fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Result<u8, Error> {
-    if let Some(served) = serve(session, &arguments.options) {
-        return served;
-    }
     let folders: Vec<PathBuf> = session.targets.iter().map(|target| folder.join(target.name)).collect();
     let mut files = schedules_below(session, &folders)?;
     let all = files.len();
@@ -136,7 +134,7 @@ fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Resul
         return Ok(OK);
     }
     writeln!(session.out, "\nrunning {} tests", files.len())?;
-    let tested = replay_all(session, &files, &arguments.options, &[])?;
+    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update)?;
     let (passed, failed): (Vec<&Tested>, Vec<&Tested>) =
         tested.iter().partition(|tested| tested.outcome.word_and_code().1 == OK);
     for tested in &tested {

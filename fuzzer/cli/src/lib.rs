@@ -1,7 +1,6 @@
-//! misrule finds the bugs of distributed protocols that appear only under one order of messages, timers, crashes
-//! and disk outcomes. This crate is all that a project depends on: what an adapter implements ([`System`],
-//! [`Checker`], [`target`], and for models [`Model`], [`Mapping`], [`Lens`]), and the whole program as a function
-//! ([`main`]), so that a binary of three lines has every command.
+//! misrule finds bugs in distributed systems that need one order of messages, timers, crashes and disk faults. This crate is all
+//! that a project depends on. Describe your system as a [`Target`]. Then search it in a test with [`Campaign`], or get every
+//! command of the `misrule` program for it with [`main`].
 //!
 //! A complete target: two nodes pass a counter to and fro, and a checker says how far it may count.
 //!
@@ -74,40 +73,59 @@
 //!
 //! # mod program {
 //! # use super::*;
+//! #[test]
+//! fn counts_stay_bounded() {
+//!     misrule::Campaign::new(ping_pong()).seed(1).steps(100_000).run().assert_ok();
+//! }
+//!
+//! // Optional: `cargo run -- fuzz`, `replay`, `explore` and the other commands.
 //! fn main() -> ExitCode {
 //!     misrule::main(vec![ping_pong()])
 //! }
 //! # }
 //! #
 //! # fn main() {
-//! #     use misrule::{Choice, MessageId, Settings, Setup, Watch};
-//! #     let target = ping_pong();
-//! #     let setup = Setup { settings: Settings::default(), contract: target.contract, lenses: Vec::new() };
-//! #     let mut run = target.open(&setup).unwrap();
-//! #     let mut report = Report::default();
-//! #     run.reset(1, Watch::default(), &mut report);
-//! #     for step in 0..5 {
-//! #         assert_eq!(report.violation, None);
-//! #         let (from, to) = if step % 2 == 0 { (0, 1) } else { (1, 0) };
-//! #         run.step(Choice::Deliver(MessageId::new(from, to, 0, 1 + step / 2)), &mut report);
-//! #     }
-//! #     assert_eq!(report.violation.unwrap().property, "count-bounded");
+//! #     let result = misrule::Campaign::new(ping_pong()).seed(1).steps(100_000).run();
+//! #     assert_eq!(result.failures()[0].property, "count-bounded");
 //! # }
 //! ```
 //!
-//! `cargo run -- fuzz` then finds the violation, `cargo run -- --help` shows the rest. Settings, planted bugs,
-//! contracts and lenses are added with the methods of [`Target`].
+//! The test fails with a report of the five deliveries that break the bound.
+//!
+//! # The API
+//!
+//! | to | use |
+//! | --- | --- |
+//! | run campaigns | [`Campaign`], [`CampaignResult`], [`CampaignFailure`], [`Conformance`], [`RecoveryWhen`], [`main`], [`exit`] |
+//! | replay schedules in tests | [`corpus_tests`], [`assert_passes`] |
+//! | register a target | [`target()`], [`Target`], [`Setting`], [`Settings`], [`Setup`], [`SetupError`], [`Contract`], [`Control`] |
+//! | attach a system | [`System`], [`Vocabulary`], [`Context`], [`Input`], [`BootError`], [`NodeId`], [`Fields`], [`DrawName`], [`log()`] |
+//! | use the disk | [`DiskHandle`], [`DiskFile`], [`DiskError`] |
+//! | serve clients | [`Operation`], [`Argument`], [`Keyed`], [`Call`], [`Answer`], [`Linearizable`](world::histories::Linearizable), [`Cell`](history::specifications::Cell), [`Named`](history::specifications::Named) |
+//! | check properties | [`Checker`], [`Seen`], [`Report`], [`Violation`], [`Choice`] |
+//! | check progress | [`Recovery`], [`Recovers`], [`Recovering`] |
+//! | check a replicated log | [`Replicated`](checks::Replicated), [`replicated`](checks::replicated), [`Replication`](checks::Replication), [`Replica`], [`Facts`](checks::Facts) |
+//! | bring a model | [`Model`], [`Step`], [`Refusal`], [`Property`], [`Kind`], [`Mapping`], [`Event`] |
+//! | define coverage | [`Lens`], [`LensSet`], [`Key`], [`KeyWriter`], [`stable_hash`] |
+//!
+//! The modules [`world`], [`checks`], [`history`] and [`models`] have much more, which few targets need. Every public path of this
+//! crate keeps compiling in later releases.
+//!
+//! # Features
+//!
+//! | feature | adds to [`main`] |
+//! | --- | --- |
+//! | `lab` | the commands `experiment`, `report` and `lens` |
+//! | `redis` | campaigns on several machines: `fuzz --join`, `pull`, `status URL` |
+//! | `tls` | `redis`, with `rediss://` addresses |
+//!
+//! On Linux with glibc, this crate replaces the libc functions for random numbers and the time in any binary that links it.
+//! Outside a simulated node they call the system as usual. Make it a dev-dependency to keep it out of what you ship.
+#![expect(clippy::test_attr_in_doctest, reason = "hidden lines run the same campaign")]
 
 mod commands;
 mod config;
 mod corpus_tests;
-mod failures;
-mod folder;
-mod minimizing;
-mod named;
-mod resolve;
-mod schedules;
-mod shown;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -116,6 +134,7 @@ mod toy;
 mod toy_register;
 
 pub use corpus_tests::{assert_passes, corpus_tests};
+pub use misrule_campaign::{Campaign, CampaignFailure, CampaignResult};
 pub use misrule_checks as checks;
 pub use misrule_history as history;
 pub use misrule_host::exit;
@@ -124,6 +143,7 @@ pub use misrule_models::{
     Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, NodeId, Property, Refusal,
     Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,
 };
+pub use misrule_search::{Conformance, RecoveryWhen};
 pub use misrule_world as world;
 pub use misrule_world::{
     Answer, Argument, BootError, Call, Checker, Choice, ChoiceKind, ClientEvent, Context, Contract, Control,
@@ -135,6 +155,7 @@ pub use misrule_world::{
 use clap::Parser;
 use clap::error::ErrorKind;
 use exit::Error;
+use misrule_campaign::{failures, folder, minimizing, named, pool, resolve, schedules, shown};
 use misrule_host::{build, clock, interrupt, numbers, session};
 use serde_json::json;
 use session::{Quiet, Screen, Session};
@@ -170,7 +191,7 @@ fn log() -> Result<(), String> {
     Ok(())
 }
 
-/// Runs a command with the streams and the folder of this process.
+/// Runs a command with the streams and the directory of this process, unless the process was started as a worker.
 fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) -> ExitCode {
     let name = std::env::args_os().next();
     let name = name.as_ref().and_then(|program| Path::new(program).file_stem());
@@ -186,7 +207,15 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
         program: std::env::current_exe().ok(),
         name,
     };
-    let code = catch_unwind(AssertUnwindSafe(|| command(&mut session)));
+    let work = |session: &mut Session<'_>| {
+        pool::serve(session).unwrap_or_else(|error| {
+            let _ = writeln!(session.err, "{error}");
+            error.code()
+        })
+    };
+    let is_worker = pool::is_worker();
+    let code =
+        catch_unwind(AssertUnwindSafe(|| if is_worker { work(&mut session) } else { command(&mut session) }));
     ExitCode::from(code.unwrap_or_else(|_| {
         let _ = writeln!(session.err, "error: internal error, please report it with the message above");
         exit::INTERNAL

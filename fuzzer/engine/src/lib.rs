@@ -31,6 +31,6 @@ pub use execute::{
 };
 pub use failure::{Failure, PROPERTIES};
 pub use fingerprint::Fingerprint;
-pub use minimize::{Attempts, Budget, GoesOn, Minimized, minimize};
+pub use minimize::{Attempt, Attempts, Budget, GoesOn, Minimized, minimize, minimize_with};
 pub use recover::{Recovered, RecoveryEnd, recover};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded};

@@ -16,7 +16,7 @@ pub enum CampaignError {
     #[error("the target cannot be opened: {0}")]
     Setup(#[from] misrule_world::SetupError),
     /// No strategy of that name; nothing was run.
-    #[error("unknown guidance `{0}`")]
+    #[error("unknown strategy `{0}`")]
     Strategy(String),
     /// A bug of misrule; what was found before is in the run's folder.
     #[error("internal error, please report: {0}")]
@@ -24,7 +24,7 @@ pub enum CampaignError {
 }
 
 /// When the model's state is compared with the implementation's.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Conformance {
     /// In every execution.
     Always,
@@ -35,10 +35,21 @@ pub enum Conformance {
     Off,
 }
 
-/// What a campaign is to do.
+impl Conformance {
+    /// All values with their words.
+    pub const ALL: [(Self, &'static str); 3] =
+        [(Self::Always, "always"), (Self::Sampled, "sampled"), (Self::Off, "off")];
+
+    /// The word.
+    pub fn word(self) -> &'static str {
+        Self::ALL[self as usize].1
+    }
+}
+
+/// What the search is to do.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Seed of everything random.
+    /// The random seed.
     pub seed: u64,
     /// Tasks in a generation. Another number is another campaign.
     pub shards: u32,
@@ -46,11 +57,11 @@ pub struct Options {
     pub guidance: String,
     /// Which faults are drawn.
     pub faults: FaultProfile,
-    /// Stop after so many executions.
+    /// Stop after this many executions.
     pub stop_after_executions: Option<u64>,
-    /// Stop after so many executed steps, all executions together.
+    /// Stop after this many executed steps, all executions together.
     pub stop_after_steps: Option<u64>,
-    /// Stop after so many failures that are not known; 0 for never.
+    /// Stop after this many failures that are not known; 0 for never.
     pub stop_after_failures: usize,
     /// Only these failures end the campaign, named by property or fingerprint; all do where none is named.
     pub until: Vec<String>,

@@ -1,6 +1,6 @@
 //! What runs next: campaigns, the strategies and signals that guide them, and the archive of what they have seen.
 //! How one execution runs, and what becomes of one that fails, is in `misrule_engine`. Nothing here writes a file or
-//! reads a clock; the command line does both.
+//! reads a clock; `misrule_campaign` does both.
 
 mod afl;
 mod archive;
@@ -29,5 +29,5 @@ pub use sample::{RecoverySummary, RecoveryWhen};
 pub use signal::{SIGNALS, open};
 pub use strategy::{Plan, STRATEGIES, Strategy, StrategyEntry, strategy};
 pub use summary::Summary;
-pub use task::{Done, Found, Job, PROCESS, Place, Task, TaskResult, Work};
+pub use task::{Done, Found, Job, PROCESS, Place, REGRESSION, Task, TaskResult, Work};
 pub use tasks::{Checkpoint, Tasks};

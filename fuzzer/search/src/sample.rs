@@ -5,7 +5,7 @@ use misrule_world::{NodeId, Recovery, Rng, Run, mix, whole_core};
 use serde::{Deserialize, Serialize};
 
 /// When the executions of a campaign end in a recovery. Nothing does where the target promises nothing.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RecoveryWhen {
     /// Never.
     Never,

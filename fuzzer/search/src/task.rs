@@ -29,7 +29,7 @@ pub struct Place {
 pub enum Work {
     /// A task.
     Task(Place),
-    /// The minimization of the failure with this [key](Found::key).
+    /// The minimization of the failure with this [key](field@Found::key).
     Minimize(u64),
 }
 
@@ -58,7 +58,7 @@ pub struct Task {
     pub place: Place,
     /// How many executions it has, if they are counted.
     pub(crate) executions: Option<u64>,
-    /// After so many steps it begins no other execution, if they are counted.
+    /// After this many steps it begins no other execution, if they are counted.
     pub(crate) steps: Option<u64>,
     /// What is known when it begins.
     pub(crate) archive: Archive,
@@ -102,19 +102,25 @@ pub struct Found {
 
 /// The checker of failures that end the process of the target.
 pub const PROCESS: &str = "process";
+/// The checker of schedules in the corpus that no longer behave as recorded.
+pub const REGRESSION: &str = "regression";
 
 impl Found {
-    /// A failure of the `execution`-th execution, after so many steps in all.
+    /// A failure of the `execution`-th execution, after this many steps in all.
     pub fn new(violation: Violation, choices: Vec<Choice>, execution: u64, steps: u64) -> Self {
         let fingerprint = Fingerprint::of(&violation);
-        let key = stable_hash(&(fingerprint.0, &choices));
-        Self { key, violation, fingerprint, choices, execution, steps }
+        Self { key: Self::key(fingerprint, &choices), violation, fingerprint, choices, execution, steps }
+    }
+
+    /// The key of an execution that failed with this fingerprint.
+    pub fn key(fingerprint: Fingerprint, choices: &[Choice]) -> u64 {
+        stable_hash(&(fingerprint.0, choices))
     }
 
     /// The failure, not minimized.
     pub fn as_found(&self) -> Failure {
         let (class, evidence) = match self.violation.checker {
-            "regression" => {
+            REGRESSION => {
                 (Class::Implementation, "an entry of the regression corpus behaves otherwise than recorded")
             }
             PROCESS => (Class::Implementation, "the process of the target ends"),
@@ -126,12 +132,12 @@ impl Found {
     /// Whether minimizing is of use. An entry of the corpus is minimal already; and what ends the process cannot be
     /// executed here.
     pub(crate) fn can_be_minimized(&self) -> bool {
-        !matches!(self.violation.checker, "regression" | PROCESS)
+        !matches!(self.violation.checker, REGRESSION | PROCESS)
     }
 }
 
 impl Task {
-    /// The same task with so many executions: an execution after them ends the process.
+    /// The same task with this many executions: an execution after them ends the process.
     #[must_use]
     pub fn up_to(self, executions: u64) -> Self {
         Self { executions: Some(executions), ..self }
@@ -139,6 +145,11 @@ impl Task {
 }
 
 impl TaskResult {
+    /// How many executions the task ran.
+    pub fn executions(&self) -> u64 {
+        self.summary.executions
+    }
+
     /// Adds the execution that ended the process, and with it the task.
     pub fn end_with(&mut self, violation: Violation, choices: Vec<Choice>) {
         let Summary { executions, steps, .. } = &mut self.summary;
@@ -246,7 +257,7 @@ impl<'a> Running<'a> {
             let saw =
                 replay.violation.as_ref().map_or_else(|| "it passes".to_owned(), |f| f.property.clone());
             let text = format!("{} records {expected}; now {saw}", entry.name);
-            let mut violation = Violation::new("regression", "behaves-as-recorded", text);
+            let mut violation = Violation::new(REGRESSION, "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
             // A tail is drawn: what was executed stands for it.
             let drawn = entry.schedule.tail.is_some();

@@ -272,30 +272,43 @@ impl<'a> Tasks<'a> {
         }
     }
 
-    fn next_to_minimize(&self) -> Option<u64> {
+    /// Whether a failing execution is to be minimized, after the ones `before` it. A second look at a fingerprint pays only if it
+    /// can be compared with minimal ones.
+    fn is_worth_a_look<'f>(&self, found: &Found, before: impl Iterator<Item = &'f Found>) -> bool {
         let is_minimal =
             |known: &Found| self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
-        let is_wanted = |(at, found): &(usize, &Found)| {
-            let work = Work::Minimize(found.key);
-            let mut alike = self.found().take(*at).filter(|known| known.fingerprint == found.fingerprint);
-            // Another look pays only if it can be compared with the ones before.
-            let mut can_differ =
-                || alike.all(|known| is_minimal(known) && !self.campaign.knows(known.fingerprint));
-            let is_done = self.minimized.contains_key(&found.key) || self.running.contains(&work);
-            found.can_be_minimized() && !is_done && can_differ()
-        };
-        self.found().enumerate().find(is_wanted).map(|(_, found)| found.key)
+        let mut alike = before.filter(|known| known.fingerprint == found.fingerprint);
+        alike.all(|known| is_minimal(known) && !self.campaign.knows(known.fingerprint))
     }
 
-    /// The failures that need no more work, in the order in which they were found.
+    /// Whether a failing execution is still to be minimized.
+    fn is_unsettled(&self, (at, found): (usize, &Found)) -> bool {
+        found.can_be_minimized()
+            && !self.minimized.contains_key(&found.key)
+            && self.is_worth_a_look(found, self.found().take(at))
+    }
+
+    fn next_to_minimize(&self) -> Option<u64> {
+        let mut unsettled =
+            self.found().enumerate().filter(|found| self.is_unsettled(*found)).map(|(_, found)| found.key);
+        unsettled.find(|key| !self.running.contains(&Work::Minimize(*key)))
+    }
+
+    /// The failures up to the first that needs more work. Later calls only add to this list, so it is the same for any number of
+    /// workers.
     pub fn failures(&self) -> Vec<Failure> {
-        let is_settled = |found: &Found| !found.can_be_minimized() || self.minimized.contains_key(&found.key);
-        self.failures_of(&self.front, &is_settled)
+        let settled =
+            self.front.found.iter().enumerate().take_while(|found| !self.is_unsettled(*found)).count();
+        self.failures_of(&self.front, settled)
     }
 
-    fn failures_of(&self, fold: &Fold, is_told: &dyn Fn(&Found) -> bool) -> Vec<Failure> {
+    /// The failures among the first `count` failing executions.
+    fn failures_of(&self, fold: &Fold, count: usize) -> Vec<Failure> {
         let mut failures: Vec<Failure> = Vec::new();
-        for found in fold.found.iter().filter(|found| is_told(found)) {
+        for (at, found) in fold.found[..count].iter().enumerate() {
+            if !self.is_worth_a_look(found, fold.found[..at].iter()) {
+                continue;
+            }
             let minimized = self.minimized.get(&found.key).cloned();
             let failure = minimized.unwrap_or_else(|| found.as_found());
             let mut alike = failures.iter().filter(|known| known.fingerprint == found.fingerprint).peekable();
@@ -330,7 +343,7 @@ impl<'a> Tasks<'a> {
                 fold.add(result, &self.campaign, self.elapsed);
             }
         }
-        let failures = self.failures_of(&fold, &|_| true);
+        let failures = self.failures_of(&fold, fold.found.len());
         Outcome { summary: fold.summary(self.elapsed), failures, interrupted }
     }
 

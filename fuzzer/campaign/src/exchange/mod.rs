@@ -1,13 +1,16 @@
-//! Where the supervisors of one campaign meet: the run folder, or a Redis server.
+//! Where the supervisors of one campaign meet: the run directory, or a Redis server.
 
 mod folder;
+#[cfg(feature = "redis")]
 mod redis;
 #[cfg(test)]
 mod suite;
 
 pub use folder::Folder;
+#[cfg(feature = "redis")]
 pub use redis::Redis;
 
+use misrule_host::exit::Error;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Named values in groups. A value that is put stays as it was put first. Whatever is lost can be computed again, so no
@@ -51,6 +54,24 @@ pub trait Exchange {
     /// # Errors
     /// Nobody could be asked.
     fn claims(&mut self) -> Result<BTreeMap<String, String>, Trouble>;
+
+    /// Lets the next call try at once, however recently one has failed.
+    fn retry(&mut self) {}
+}
+
+/// The campaign at a Redis server.
+#[cfg(feature = "redis")]
+pub(crate) fn connect(address: &str) -> Result<Box<dyn Exchange>, Trouble> {
+    Ok(Box::new(Redis::connect(address)?))
+}
+
+/// An error that names the missing feature.
+#[cfg(not(feature = "redis"))]
+pub(crate) fn connect(_address: &str) -> Result<Box<dyn Exchange>, Trouble> {
+    Err(Trouble(
+        "this program cannot talk to Redis: enable the feature `redis` of its dependency `misrule`"
+            .to_owned(),
+    ))
 }
 
 /// What became of a value that was put.
@@ -68,6 +89,12 @@ pub enum Put {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Trouble(pub String);
+
+impl From<Trouble> for Error {
+    fn from(trouble: Trouble) -> Self {
+        Self::Usage(trouble.0)
+    }
+}
 
 impl Put {
     /// What became of `value`, if the name had this one.

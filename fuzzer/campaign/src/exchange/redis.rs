@@ -1,6 +1,7 @@
 //! A Redis or Valkey server as an exchange.
 //!
-//! Each group is a hash `misrule:CAMPAIGN:GROUP`, and each claim a string `misrule:CAMPAIGN:claim:NAME` that expires.
+//! Each group is a hash `misrule:{CAMPAIGN}:GROUP`, and each claim a string `misrule:{CAMPAIGN}:claim:NAME` that expires. The
+//! braces put all keys of a campaign into one slot of a cluster.
 
 use super::{Exchange, Put, Trouble, check_names, is_name, only_names};
 use redis::{Client, Cmd, Connection, ErrorKind, FromRedisValue, RedisError, RedisResult, cmd};
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant};
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Connections are at least so far apart.
 const RECONNECT_AFTER: Duration = Duration::from_secs(1);
-/// After a failure the server is left alone for so many times the time that the failure took.
+/// After a failure the server is left alone for this many times the time that the failure took.
 const RESTS: u32 = 5;
 /// An abandoned campaign vanishes after 30 days.
 const GROUP_MILLISECONDS: u64 = 30 * 24 * 60 * 60 * 1_000;
@@ -56,7 +57,7 @@ impl Redis {
         let (client, campaign) = parse(address)?;
         let mut redis = Self {
             client,
-            prefix: format!("misrule:{campaign}:"),
+            prefix: format!("misrule:{{{campaign}}}:"),
             owner: format!("{:016x} ", RandomState::new().hash_one(std::process::id())),
             patience: PATIENCE,
             connection: None,
@@ -119,6 +120,8 @@ impl Redis {
             format!("Redis at {server} refuses the password, or wants one: redis://:PASSWORD@HOST/CAMPAIGN")
         } else if error.is_timeout() {
             format!("Redis at {server} does not answer within {:?}", self.patience)
+        } else if let Some((node, _)) = error.redirect_node() {
+            format!("Redis at {server} is part of a cluster, and {node} has this campaign: name that node")
         } else if error.is_io_error() {
             format!("no connection to Redis at {server}: {error}")
         } else {
@@ -189,6 +192,10 @@ impl Exchange for Redis {
         });
         Ok(claims.collect())
     }
+
+    fn retry(&mut self) {
+        self.lost = None;
+    }
 }
 
 /// The server and the name of the campaign. No message repeats a part of the address: in a wrong one, the password can be
@@ -205,7 +212,7 @@ fn parse(address: &str) -> Result<(Client, String), Trouble> {
         return Err(wrong(&format!("the address must end with the name of a campaign ({letters})")));
     }
     if matches!(url.scheme(), "rediss" | "valkeys") && !cfg!(feature = "tls") {
-        let how = "build it with `--features misrule-campaign/tls`";
+        let how = "build it with `--features misrule/tls`";
         return Err(Trouble(format!("this misrule cannot encrypt its connection to Redis: {how}")));
     }
     // They would choose a database, and a protocol whose errors repeat the password.

@@ -5,17 +5,19 @@ use std::io::{self, Read, Write};
 /// What a frame is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// To a worker: a job.
-    Job,
-    /// To a worker: end the job.
+    /// To a worker: the greeting, then each order.
+    Order,
+    /// To a worker: end the order.
     Stop,
+    /// From a worker: it has started.
+    Ready,
     /// From a worker, while it works.
-    Said,
-    /// From a worker: the job's result.
+    Progress,
+    /// From a worker: the answer.
     Done,
 }
 
-const KINDS: [Kind; 4] = [Kind::Job, Kind::Stop, Kind::Said, Kind::Done];
+const KINDS: [Kind; 5] = [Kind::Order, Kind::Stop, Kind::Ready, Kind::Progress, Kind::Done];
 
 pub(super) fn write_frame(to: &mut impl Write, kind: Kind, content: &[u8]) -> io::Result<()> {
     let length = u32::try_from(content.len()).map_err(io::Error::other)?;

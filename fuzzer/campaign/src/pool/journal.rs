@@ -1,5 +1,6 @@
 //! Writes down what each execution is about to do, for targets that end their process.
 
+use crate::codec;
 use misrule_world::{
     About, Choice, CrashStates, Effect, Enabled, NodeId, Recovery, Report, Run, SetupError, Snapshot,
     Standing, Target, Violation, Watch,
@@ -12,7 +13,7 @@ use std::path::{Path, PathBuf};
 const HEAD: u64 = 8;
 
 /// The target, each of its executions written to `path` while it runs.
-pub fn journaled(target: &Target, path: PathBuf) -> Target {
+pub(crate) fn journaled(target: &Target, path: PathBuf) -> Target {
     target.wrapped(move |run| {
         let problem = |error| SetupError(format!("{}: {error}", path.display()));
         let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(problem)?;
@@ -20,8 +21,8 @@ pub fn journaled(target: &Target, path: PathBuf) -> Target {
     })
 }
 
-/// Notes that so many executions have finished.
-pub fn note_finished(path: &Path, executions: u64) {
+/// Notes that this many executions have finished.
+pub(crate) fn note_finished(path: &Path, executions: u64) {
     // What is missing here only makes the campaign repeat more.
     if let Ok(file) = File::options().write(true).open(path) {
         let _ = file.write_all_at(&executions.to_le_bytes(), 0);
@@ -29,11 +30,11 @@ pub fn note_finished(path: &Path, executions: u64) {
 }
 
 /// How many executions had finished when the process ended, and the choices of the one that ran.
-pub fn read_journal(path: &Path) -> Option<(u64, Vec<Choice>)> {
+pub(crate) fn read_journal(path: &Path) -> Option<(u64, Vec<Choice>)> {
     let bytes = std::fs::read(path).ok()?;
     let (head, mut rest) = bytes.split_first_chunk()?;
     let mut choices = Vec::new();
-    while let Ok((choice, more)) = postcard::take_from_bytes(rest) {
+    while let Some((choice, more)) = codec::take(rest) {
         choices.push(choice);
         rest = more;
     }
@@ -66,11 +67,9 @@ impl Journal {
 
     fn note(&mut self, choice: Choice) {
         self.choices.push(choice);
-        let mut buffer = [0; 64];
-        if let Ok(bytes) = postcard::to_slice(&choice, &mut buffer) {
-            let _ = self.file.write_all_at(bytes, self.end);
-            self.end += bytes.len() as u64;
-        }
+        let bytes = codec::encode(&choice);
+        let _ = self.file.write_all_at(&bytes, self.end);
+        self.end += bytes.len() as u64;
     }
 }
 

@@ -1,285 +1,185 @@
-//! Worker processes. Each does one job at a time, and may die of it.
+//! Worker processes. Each does one order at a time, and may die of it. Campaigns, regression runs and the minimizer all drive them
+//! through [`Pool`].
 
 mod frame;
 mod journal;
+mod pipes;
+mod processes;
+mod protocol;
 mod worker;
 
-pub use journal::{journaled, note_finished, read_journal};
-pub use worker::{Supervisor, limit_memory, serve};
+pub(crate) use journal::read_journal;
+pub(crate) use processes::running;
+pub(crate) use protocol::{Answer, Brief, Order, Progress};
+pub(crate) use worker::{Supervision, Worker};
+pub use worker::{is_worker, serve};
 
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
-use frame::{Kind, read_frame, write_frame};
-use std::ffi::OsString;
-use std::io::{self, Read};
-use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::path::PathBuf;
-use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use crate::codec::{decode, encode};
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_search::PROCESS;
+use misrule_world::Violation;
+use processes::{Death, How, Processes};
+use protocol::Greeting;
+use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
+use std::time::Duration;
 
-/// How much of what a worker wrote to standard error is kept.
-const ERRORS_KEPT: usize = 4_096;
-/// How often silent workers are looked for.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How long [`Pool::next`] waits, so that callers can look at the clock and at Ctrl-C.
+const TICK: Duration = Duration::from_millis(100);
 
-/// Memory that a worker may use, in MiB, unless somebody wants it otherwise.
-pub const MEMORY_MIB: u64 = 4096;
-/// How long it may show no progress, unless somebody wants it otherwise.
-pub const SILENCE_MAX: Duration = Duration::from_secs(20);
+/// How often an order is repeated because somebody killed its worker. After that, the target is taken to cause it.
+const KILLS_MAX: u32 = 8;
 
-/// What happened to a worker.
-#[derive(Debug)]
-pub enum Event {
-    /// It said something about its job, and goes on with it.
-    Said(Vec<u8>),
-    /// It has finished its job.
-    Done(Vec<u8>),
-    /// Its process has ended before the job did. The next job starts a new one.
-    Died(Death),
-}
-
-/// How a worker died.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Death {
-    /// How.
-    pub how: How,
-    /// The end of what it wrote to standard error.
-    pub errors: String,
-}
-
-/// How a process ended.
+/// How many workers there are, and what each may use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum How {
-    /// By a signal: 6 for an abort, 9 if somebody killed it, 11 for an invalid access.
-    Signal(i32),
-    /// It exited by itself with this code.
-    Exit(i32),
-    /// It said nothing for too long and was killed.
-    Silent,
+pub struct Limits {
+    /// Worker processes; by default one for each core. With 0, everything runs in this process.
+    pub workers: Option<usize>,
+    /// The memory of a worker, in MiB.
+    pub memory: u64,
+    /// A worker that shows no progress for this long hangs.
+    pub hang_after: Duration,
 }
 
-#[expect(clippy::disallowed_methods, reason = "a worker that hangs is told by the clock alone")]
-fn now() -> Instant {
-    Instant::now()
+impl Default for Limits {
+    fn default() -> Self {
+        Self { workers: None, memory: 4096, hang_after: Duration::from_secs(20) }
+    }
 }
 
-/// Starts a thread of the supervisor, which runs no execution.
-#[expect(clippy::disallowed_methods, reason = "each stream of a worker is read by a thread")]
-fn listen(reader: impl FnOnce() + Send + 'static) -> JoinHandle<()> {
-    thread::spawn(reader)
+impl Limits {
+    /// How many workers to start. A test has no program to start.
+    pub(crate) fn workers(self, session: &Session<'_>) -> usize {
+        let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+        session.program.as_ref().map_or(0, |_| self.workers.unwrap_or_else(cores))
+    }
+}
+
+/// What happened to an order.
+pub(crate) enum Event {
+    /// It goes on.
+    Progress(Progress),
+    /// It is done.
+    Answer(Answer),
+    /// The target ended the worker. The next order starts a new one.
+    Died(Violation),
+    /// Somebody killed the worker after the order was stopped.
+    Lost,
+}
+
+/// An order that a worker has.
+struct Open {
+    bytes: Vec<u8>,
+    kills: u32,
+    is_stopped: bool,
 }
 
 /// Processes that work for this one.
-pub struct Pool {
-    program: PathBuf,
-    arguments: Vec<OsString>,
-    /// A worker that says nothing for so long hangs.
-    silence_max: Duration,
-    workers: Vec<Option<Worker>>,
-    sender: Sender<Heard>,
-    receiver: Receiver<Heard>,
-    started: u64,
-}
-
-struct Worker {
-    /// Tells its frames from those of a dead one in its place.
-    number: u64,
-    child: Child,
-    stdin: ChildStdin,
-    heard: Instant,
-    /// How long it had waited for a processor then.
-    waited: Duration,
-    busy: bool,
-    errors: Arc<Mutex<Vec<u8>>>,
-}
-
-/// A frame of a worker, or the end of its output.
-struct Heard {
-    place: usize,
-    number: u64,
-    frame: Option<(Kind, Vec<u8>)>,
+pub(crate) struct Pool {
+    processes: Processes,
+    open: BTreeMap<usize, Open>,
+    restarts: Vec<u32>,
 }
 
 impl Pool {
-    /// A pool of so many workers, each a process of `program` with these arguments that calls [`serve`]. A process starts
-    /// with its first job.
-    pub fn new(program: PathBuf, arguments: Vec<OsString>, workers: usize, silence_max: Duration) -> Self {
-        let (sender, receiver) = unbounded();
-        let workers = (0..workers).map(|_| None).collect();
-        Self { program, arguments, silence_max, workers, sender, receiver, started: 0 }
+    /// A pool of `size` copies of this program, which start with their first order. None if `size` is 0.
+    pub(crate) fn new(
+        session: &Session<'_>,
+        size: usize,
+        limits: Limits,
+        campaign: Option<Brief>,
+    ) -> Option<Self> {
+        let program = session.program.clone().filter(|_| size > 0)?;
+        let greeting = encode(&Greeting { memory: limits.memory, campaign });
+        let processes = Processes::new(program, greeting, size, limits.hang_after);
+        Some(Self { processes, open: BTreeMap::new(), restarts: vec![0; size] })
     }
 
-    /// How many workers there are.
-    pub fn size(&self) -> usize {
-        self.workers.len()
+    /// A worker without an order.
+    pub(crate) fn idle(&self) -> Option<usize> {
+        (0..self.restarts.len()).find(|worker| !self.open.contains_key(worker))
     }
 
-    /// A worker without a job.
-    pub fn idle(&self) -> Option<usize> {
-        self.workers.iter().position(|worker| worker.as_ref().is_none_or(|worker| !worker.busy))
+    /// How often the process of a worker has died.
+    pub(crate) fn restarts(&self, worker: usize) -> u32 {
+        self.restarts[worker]
     }
 
-    /// Gives a worker its next job.
-    ///
-    /// # Errors
-    /// No process can be started.
-    pub fn start(&mut self, place: usize, job: &[u8]) -> io::Result<()> {
-        if self.workers[place].is_none() {
-            self.workers[place] = Some(self.spawn(place)?);
+    pub(crate) fn start(&mut self, worker: usize, order: &Order) -> Result<(), Error> {
+        self.send(worker, Open { bytes: encode(order), kills: 0, is_stopped: false })
+    }
+
+    fn send(&mut self, worker: usize, open: Open) -> Result<(), Error> {
+        let started = self.processes.start(worker, &open.bytes);
+        self.open.insert(worker, open);
+        started.map_err(|error| Error::Internal(format!("a worker process cannot be started: {error}")))
+    }
+
+    /// Asks a worker to end its order early. It answers with what it has done so far.
+    pub(crate) fn stop(&mut self, worker: usize) {
+        if let Some(open) = self.open.get_mut(&worker).filter(|open| !open.is_stopped) {
+            open.is_stopped = true;
+            self.processes.stop(worker);
         }
-        if let Some(worker) = &mut self.workers[place] {
-            worker.busy = true;
-            worker.is_heard();
-            // A worker that has died in the meantime is told of by `next`.
-            let _ = write_frame(&mut worker.stdin, Kind::Job, job);
-        }
-        Ok(())
     }
 
-    /// Asks a worker to end its job early; what it has done so far comes as [`Event::Done`].
-    pub fn stop(&mut self, place: usize) {
-        if let Some(worker) = self.workers[place].as_mut().filter(|worker| worker.busy) {
-            let _ = write_frame(&mut worker.stdin, Kind::Stop, &[]);
-        }
+    /// Kills a worker and forgets its order.
+    pub(crate) fn abandon(&mut self, worker: usize) {
+        self.open.remove(&worker);
+        self.processes.reap(worker, true);
     }
 
-    /// The next event, or `None` if there is none for so long.
-    pub fn next(&mut self, wait: Duration) -> Option<(usize, Event)> {
-        let until = now() + wait;
-        loop {
-            let left = until.saturating_duration_since(now());
-            match self.receiver.recv_timeout(left.min(LOOK_EVERY)) {
-                Ok(heard) => {
-                    if let Some(event) = self.take(heard) {
-                        return Some(event);
-                    }
+    /// The next event, or `None` after a tenth of a second without one.
+    pub(crate) fn next(&mut self) -> Result<Option<(usize, Event)>, Error> {
+        let Some((worker, event)) = self.processes.next(TICK) else { return Ok(None) };
+        let unreadable = || Error::Internal("a worker's answer cannot be read".to_owned());
+        let event = match event {
+            processes::Event::Progress(bytes) => Event::Progress(decode(&bytes).ok_or_else(unreadable)?),
+            processes::Event::Done(bytes) => {
+                self.open.remove(&worker);
+                let answer: Result<Answer, String> = decode(&bytes).ok_or_else(unreadable)?;
+                Event::Answer(answer.map_err(Error::Internal)?)
+            }
+            processes::Event::Died(death) => {
+                self.restarts[worker] += 1;
+                let Some(open) = self.open.remove(&worker) else { return Ok(None) };
+                let is_killed = matches!(
+                    death.how,
+                    How::Signal(libc::SIGHUP | libc::SIGINT | libc::SIGKILL | libc::SIGTERM)
+                );
+                if is_killed && open.is_stopped {
+                    Event::Lost
+                } else if is_killed && open.kills < KILLS_MAX {
+                    return self.send(worker, Open { kills: open.kills + 1, ..open }).map(|()| None);
+                } else if death.was_ready {
+                    Event::Died(violation(&death))
+                } else {
+                    return Err(Error::Internal(format!("a worker cannot work: {}", death.errors)));
                 }
-                Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
-                    if let Some(place) =
-                        self.workers.iter().position(|worker| self.is_silent(worker.as_ref()))
-                    {
-                        return Some((place, Event::Died(self.bury(place, true))));
-                    }
-                    if left.is_zero() {
-                        return None;
-                    }
-                }
-            }
-        }
-    }
-
-    /// Whether a worker hangs. One that waits for a processor does not.
-    fn is_silent(&self, worker: Option<&Worker>) -> bool {
-        worker.is_some_and(|worker| {
-            let silence = worker.heard.elapsed();
-            let waits = || waited(&worker.child).saturating_sub(worker.waited);
-            worker.busy && silence > self.silence_max && silence.saturating_sub(waits()) > self.silence_max
-        })
-    }
-
-    fn take(&mut self, heard: Heard) -> Option<(usize, Event)> {
-        let Heard { place, number, frame } = heard;
-        let worker = self.workers[place].as_mut().filter(|worker| worker.number == number)?;
-        worker.is_heard();
-        let event = match frame {
-            Some((Kind::Said, bytes)) => Event::Said(bytes),
-            Some((Kind::Done, bytes)) => {
-                worker.busy = false;
-                Event::Done(bytes)
-            }
-            Some((Kind::Job | Kind::Stop, _)) => return None,
-            None => {
-                let was_busy = worker.busy;
-                let death = self.bury(place, false);
-                // One that dies without a job costs nothing: the next job starts another.
-                return was_busy.then_some((place, Event::Died(death)));
             }
         };
-        Some((place, event))
-    }
-
-    /// Ends a process, if it has not ended itself, and says how it died.
-    fn bury(&mut self, place: usize, silent: bool) -> Death {
-        let Some(mut worker) = self.workers[place].take() else {
-            return Death { how: How::Silent, errors: String::new() };
-        };
-        if silent {
-            let _ = worker.child.kill();
-        }
-        let status = worker.child.wait();
-        let how = match status {
-            _ if silent => How::Silent,
-            Ok(status) => status.signal().map_or_else(|| How::Exit(status.code().unwrap_or(-1)), How::Signal),
-            Err(_) => How::Exit(-1),
-        };
-        tracing::info!(worker = place, ?how, "a worker has ended");
-        let errors = worker.errors.lock().unwrap_or_else(PoisonError::into_inner);
-        Death { how, errors: String::from_utf8_lossy(&errors).trim().to_owned() }
-    }
-
-    fn spawn(&mut self, place: usize) -> io::Result<Worker> {
-        let mut child = Command::new(&self.program)
-            .args(&self.arguments)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            // What it says last is what people read.
-            .env("RUST_BACKTRACE", "0")
-            // Ctrl-C is for the supervisor, which asks its workers to end.
-            .process_group(0)
-            .spawn()?;
-        let missing = || io::Error::other("a stream of the new process is missing");
-        let stdin = child.stdin.take().ok_or_else(missing)?;
-        let mut stdout = child.stdout.take().ok_or_else(missing)?;
-        let mut stderr = child.stderr.take().ok_or_else(missing)?;
-        self.started += 1;
-        tracing::info!(worker = place, process = child.id(), "started a worker");
-        let (number, sender, errors) = (self.started, self.sender.clone(), Arc::default());
-        let kept: Arc<Mutex<Vec<u8>>> = Arc::clone(&errors);
-        let listener = listen(move || {
-            let mut buffer = [0; 1_024];
-            while let Ok(length @ 1..) = stderr.read(&mut buffer) {
-                let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
-                kept.extend_from_slice(&buffer[..length]);
-                let beyond = kept.len().saturating_sub(ERRORS_KEPT);
-                kept.drain(..beyond);
-            }
-        });
-        listen(move || {
-            while let Ok(frame) = read_frame(&mut stdout) {
-                let _ = sender.send(Heard { place, number, frame: Some(frame) });
-            }
-            // Its last words are part of how it died.
-            let _ = listener.join();
-            let _ = sender.send(Heard { place, number, frame: None });
-        });
-        Ok(Worker { number, child, stdin, heard: now(), waited: Duration::ZERO, busy: false, errors })
+        Ok(Some((worker, event)))
     }
 }
 
-impl Worker {
-    fn is_heard(&mut self) {
-        (self.heard, self.waited) = (now(), waited(&self.child));
-    }
-}
-
-/// How long the threads of a process were ready to run and waited for a processor, as far as Linux tells. An execution may be
-/// on a thread of its own.
-fn waited(child: &Child) -> Duration {
-    let threads = std::fs::read_dir(format!("/proc/{}/task", child.id())).into_iter().flatten().flatten();
-    let nanoseconds = threads.filter_map(|thread| {
-        let text = std::fs::read_to_string(thread.path().join("schedstat")).ok()?;
-        text.split(' ').nth(1)?.parse::<u64>().ok()
-    });
-    Duration::from_nanos(nanoseconds.sum())
-}
-
-impl Drop for Pool {
-    fn drop(&mut self) {
-        for worker in self.workers.iter_mut().flatten() {
-            let _ = worker.child.kill();
-            let _ = worker.child.wait();
+/// What the target did to its process.
+fn violation(death: &Death) -> Violation {
+    let lines = || death.errors.lines().filter(|line| !line.starts_with("note: "));
+    let said = lines().find(|line| line.contains("memory allocation of")).or_else(|| lines().next_back());
+    let said = said.map(|line| format!(": {line}")).unwrap_or_default();
+    let (property, what) = match death.how {
+        _ if death.errors.contains("has overflowed its stack") => {
+            ("stack-bounded", "the stack overflows".to_owned())
         }
-    }
+        _ if death.errors.contains("memory allocation of") => {
+            ("memory-bounded", format!("the process has no memory left{said}"))
+        }
+        How::Silent => {
+            ("execution-ends", "the step does not end: a loop that calls nothing of the world".to_owned())
+        }
+        How::Signal(signal) => ("process-survives", format!("the process dies of signal {signal}{said}")),
+        How::Exit(code) => ("process-survives", format!("the process exits with code {code}{said}")),
+    };
+    Violation::new(PROCESS, property, what)
 }

@@ -1,74 +1,204 @@
-//! The side of the worker.
+//! Does orders: in a worker process, or in the supervisor's own if the campaign has no workers.
 
-use super::frame::{Kind, read_frame, write_frame};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{Resource, Rlimit, Signal, getrlimit, set_parent_process_death_signal, setrlimit};
-use std::fs::File;
-use std::io;
-use std::process::exit;
+use super::frame::Kind;
+use super::journal::{journaled, note_finished};
+use super::pipes::{Pipes, limit_memory};
+use super::protocol::{Answer, Brief, Greeting, Order, Progress};
+use crate::codec::{decode, encode};
+use crate::failures::Saver;
+use crate::folder::Folder;
+use crate::plan::Plan;
+use crate::{corpus, regress, schedules};
+use misrule_engine::{Attempts, Execution, Misfit, Mode, execute_explicit};
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_report::Style;
+use misrule_search::{Campaign, Observer};
+use misrule_world::{Choice, Violation, Watch};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-/// Limits how much memory this process may use, in bytes, since the code under test runs in it.
-///
-/// # Errors
-/// The system does not support it.
-pub fn limit_memory(bytes: u64) -> io::Result<()> {
-    // Somebody may have set a lower limit, which nobody can raise.
-    let bytes = getrlimit(Resource::As).maximum.map_or(bytes, |maximum| maximum.min(bytes));
-    Ok(setrlimit(Resource::As, Rlimit { current: Some(bytes), maximum: Some(bytes) })?)
+/// The only argument of a worker process.
+pub(super) const ARGUMENT: &str = "--misrule-worker";
+
+/// How often a job reports its progress.
+const REPORT_EVERY: Duration = Duration::from_millis(200);
+
+/// The supervisor, as an order sees it.
+pub(crate) trait Supervision {
+    fn report(&mut self, progress: Progress);
+    /// Whether to end the order now. Called after each execution.
+    fn wants_stop(&mut self) -> bool;
 }
 
-/// The supervisor, as a worker sees it.
-pub struct Supervisor {
-    input: File,
-    output: File,
-    stopped: bool,
+/// Does the orders of a campaign.
+#[derive(Clone, Copy)]
+pub(crate) struct Worker<'a> {
+    pub(crate) campaign: Campaign<'a>,
+    pub(crate) saver: &'a Saver<'a>,
 }
 
-impl Supervisor {
-    /// Tells it something about the job. A worker that is silent for too long is killed.
-    pub fn say(&mut self, content: &[u8]) {
-        self.write(Kind::Said, content);
-    }
-
-    /// Whether it wants the job to end now.
-    pub fn wants_end(&mut self) -> bool {
-        let mut ready = [PollFd::new(&self.input, PollFlags::IN)];
-        let now = Timespec { tv_sec: 0, tv_nsec: 0 };
-        if !self.stopped && poll(&mut ready, Some(&now)).is_ok_and(|ready| ready > 0) {
-            // While a job runs, nothing but its end is asked for.
-            self.stopped = self.read().0 == Kind::Stop;
+impl Worker<'_> {
+    pub(crate) fn obey(self, order: Order, supervisor: &mut dyn Supervision) -> Result<Answer, Error> {
+        match order {
+            Order::Run { job, journal } => {
+                let journal = journal.map(PathBuf::from);
+                let watched = journal.clone().map(|path| journaled(self.campaign.target, path));
+                let campaign =
+                    Campaign { target: watched.as_ref().unwrap_or(self.campaign.target), ..self.campaign };
+                let mut reporter =
+                    Reporter { supervisor, journal, reported: Stopwatch::start(), was_stopped: false };
+                let done = job.run(&campaign, &mut reporter)?;
+                Ok(Answer::Done { done, was_stopped: reporter.was_stopped })
+            }
+            Order::Save(failure, slot) => {
+                let saved = self.saver.save(&failure, slot);
+                Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
+            }
+            Order::Replay { .. } | Order::Attempt { .. } => Err(wrong_order()),
         }
-        self.stopped
-    }
-
-    fn write(&mut self, kind: Kind, content: &[u8]) {
-        if write_frame(&mut self.output, kind, content).is_err() {
-            exit(0);
-        }
-    }
-
-    /// The next frame. Without a supervisor there is no reason to live.
-    fn read(&mut self) -> (Kind, Vec<u8>) {
-        read_frame(&mut self.input).unwrap_or_else(|_| exit(0))
     }
 }
 
-/// Does jobs until the supervisor is gone. Standard output becomes standard error, since the code under test may print.
-///
-/// # Errors
-/// The streams of this process cannot be arranged.
-pub fn serve(mut work: impl FnMut(&[u8], &mut Supervisor) -> Vec<u8>) -> io::Result<()> {
-    set_parent_process_death_signal(Some(Signal::KILL))?;
-    let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
-    let output = File::from(rustix::io::dup(rustix::stdio::stdout())?);
-    rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
-    let mut supervisor = Supervisor { input, output, stopped: false };
-    loop {
-        let (kind, job) = supervisor.read();
-        if kind == Kind::Job {
-            supervisor.stopped = false;
-            let result = work(&job, &mut supervisor);
-            supervisor.write(Kind::Done, &result);
+fn wrong_order() -> Error {
+    Error::Internal("a worker got an order that is not for it".to_owned())
+}
+
+/// Tells the supervisor what a job does.
+struct Reporter<'a> {
+    supervisor: &'a mut dyn Supervision,
+    journal: Option<PathBuf>,
+    reported: Stopwatch,
+    was_stopped: bool,
+}
+
+impl Reporter<'_> {
+    /// Reports now and then. Returns whether to stop.
+    fn tick(&mut self, progress: impl FnOnce() -> Progress) -> bool {
+        if self.reported.elapsed() >= REPORT_EVERY {
+            self.reported = Stopwatch::start();
+            self.supervisor.report(progress());
         }
+        self.was_stopped |= self.supervisor.wants_stop();
+        self.was_stopped
+    }
+}
+
+impl Observer for Reporter<'_> {
+    fn progress(&mut self, progress: &misrule_search::Progress) -> bool {
+        if let Some(journal) = &self.journal {
+            note_finished(journal, progress.executions);
+        }
+        self.tick(|| Progress::Task(*progress))
+    }
+
+    fn failed(&mut self, violation: &Violation, choices: &[Choice]) {
+        self.supervisor.report(Progress::Failed(violation.clone(), choices.to_vec()));
+    }
+
+    fn minimizing(&mut self, attempts: &Attempts<'_>) -> bool {
+        self.tick(|| Progress::Shortest(attempts.choices()))
+    }
+}
+
+/// Whether this process was started as a worker. Then it must call [`serve`].
+pub fn is_worker() -> bool {
+    std::env::args_os().nth(1).is_some_and(|argument| argument == ARGUMENT)
+}
+
+/// Does orders until the supervisor is gone; then the process exits. Returns only what keeps it from starting.
+pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
+    let mut pipes =
+        Pipes::open().map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")))?;
+    let Greeting { memory, campaign } = decode(&pipes.order()).ok_or_else(wrong_order)?;
+    let mut process = Process { session, pipes, memory: Some(memory << 20), is_stopped: false };
+    let Some(Brief { target, options, corpus, folder, program, is_colored }) = campaign else {
+        process.work(None)
+    };
+    let plan = Plan::resolve(session, session.target(&target)?, &options)?;
+    let corpus = corpus.load(plan.target)?;
+    let (entries, folder) = (corpus::entries(&corpus), Folder::existing(session, Path::new(&folder)));
+    let style = if is_colored { Style::Color } else { Style::Plain };
+    let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), style);
+    let campaign =
+        Campaign { target: plan.target, setup: &plan.setup, options: &plan.search, corpus: &entries };
+    process.work(Some(Worker { campaign, saver: &saver }))
+}
+
+/// This process as a worker.
+struct Process<'a, 's> {
+    session: &'a Session<'s>,
+    pipes: Pipes,
+    /// The limit in bytes, until it is set.
+    memory: Option<u64>,
+    is_stopped: bool,
+}
+
+impl Process<'_, '_> {
+    fn work(&mut self, worker: Option<Worker<'_>>) -> ! {
+        self.pipes.write(Kind::Ready, &[]);
+        loop {
+            let order = decode(&self.pipes.order()).ok_or_else(wrong_order);
+            self.is_stopped = false;
+            // Panics of the target are caught inside executions. This one is ours, and must not pass for a failure.
+            let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker))) {
+                Ok(answer) => answer.map_err(|error| error.to_string()),
+                Err(payload) => {
+                    let text = payload.downcast_ref::<String>().map(String::as_str);
+                    Err(format!(
+                        "a worker panicked: {}",
+                        text.or(payload.downcast_ref().copied()).unwrap_or_default()
+                    ))
+                }
+            };
+            self.pipes.write(Kind::Done, &encode(&answer));
+        }
+    }
+
+    fn obey(&mut self, order: Order, worker: Option<Worker<'_>>) -> Result<Answer, Error> {
+        let session = self.session;
+        match order {
+            Order::Replay { file, update } => {
+                self.confine(schedules::has_processes(session, Path::new(&file)))?;
+                let tested =
+                    regress::test(session, Path::new(&file), update, &mut || self.report(Progress::Alive));
+                Ok(Answer::Replayed(tested))
+            }
+            Order::Attempt { schedule, journal } => {
+                let loaded =
+                    schedules::parse("attempt".to_owned(), schedule.as_bytes(), |name| session.target(name))?;
+                self.confine(loaded.target.processes)?;
+                let run = journaled(loaded.target, journal.into()).open(&loaded.setup);
+                let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
+                let watch = Watch { model: true, conformance: true, ..Watch::default() };
+                let mode = Mode { seed: loaded.file.header.seed, watch, misfit: Misfit::Repair };
+                execute_explicit(&mut *run, mode, &loaded.file.schedule.choices, &mut Execution::default());
+                Ok(Answer::Survived)
+            }
+            Order::Run { .. } | Order::Save(..) => {
+                let worker = worker.ok_or_else(wrong_order)?;
+                self.confine(worker.campaign.target.processes)?;
+                worker.obey(order, self)
+            }
+        }
+    }
+
+    /// Limits memory before code under test runs here. Nodes that are processes would inherit the limit, so they get none.
+    fn confine(&mut self, has_processes: bool) -> Result<(), Error> {
+        let limited = self.memory.take_if(|_| !has_processes).map_or(Ok(()), limit_memory);
+        limited.map_err(|error| Error::Internal(format!("the memory of a worker cannot be limited: {error}")))
+    }
+}
+
+impl Supervision for Process<'_, '_> {
+    fn report(&mut self, progress: Progress) {
+        self.pipes.write(Kind::Progress, &encode(&progress));
+        self.is_stopped = self.is_stopped || self.pipes.has_stop();
+    }
+
+    fn wants_stop(&mut self) -> bool {
+        self.is_stopped
     }
 }

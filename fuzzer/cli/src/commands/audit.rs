@@ -11,8 +11,8 @@ use crate::resolve;
 use crate::session::Session;
 use clap::Args;
 use misrule_engine::{Audit, AuditOptions, AuditRow, audit};
-use misrule_lab::statistics::wilson;
 use misrule_report::terminal::{self, grouped};
+use misrule_report::wilson;
 use misrule_world::{DiskPreset, Run, Setup, Target, mix};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -24,9 +24,8 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
 
 /// Shows which storage guarantees a bug depends on
 ///
-/// Runs the same requests and crashes on disks from the strongest guarantees to the weakest, and shows on which disks each
-/// failure appears. Schedules are drawn on the last disk and replayed on the others. Shares are of executions, with 95 %
-/// intervals (Wilson). Exits with 1 if anything failed.
+/// Runs the same requests and crashes on several disk models, from the strongest guarantees to the weakest. For each failure
+/// and disk, it prints the share of executions that fail, with a 95 % Wilson interval. Exits with 1 if anything failed.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule audit kv --set bug=no-dir-sync\n  \
                   misrule audit kv --executions 20000 --steps 300 --faults heavy --json\n  \
@@ -34,13 +33,13 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
 pub(super) struct Arguments {
     /// The target; optional if only one is registered
     target: Option<String>,
-    /// Executions on each disk
+    /// Executions per disk
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "2000")]
     executions: u64,
-    /// Steps of each execution
+    /// Steps per execution
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "300")]
     steps: u32,
-    /// Disks to compare; schedules are drawn on the last
+    /// Disks to compare; schedules are generated on the last and replayed on the others
     #[arg(
         long,
         value_name = "WORDS",
@@ -59,7 +58,7 @@ pub(super) struct Arguments {
     /// Random seed: a number or a commit hash
     #[arg(long, value_parser = numbers::seed, default_value = "1")]
     seed: u64,
-    /// New folder for the results [default: runs/TARGET/UTC-ID, removed if nothing failed]
+    /// New directory for the results [default: runs/TARGET/UTC-ID, removed if nothing failed]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Print one JSON object
@@ -84,7 +83,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         steps: arguments.steps,
         faults: resolve::faults(session, &arguments.faults)?,
     };
-    // Made before the work, so that no result is lost for want of a place.
+    // Created first, so that an unwritable directory is noticed before the work.
     let folder = Folder::create(session, target.name, arguments.out.as_deref())?;
     let program = session.name.clone();
     let style = session.style;
@@ -94,19 +93,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         seed: options.seed,
         corpus: &[],
         folder: &folder,
-        program: &program,
+        program: Some(&program),
         style,
     };
-    let mut keep = |at: usize, row: &AuditRow| {
-        saver(&setups[row.contract]).keep(at + 1, &row.violation, &row.choices, AS_FOUND).map(|_| ())
+    let mut keep = |_: usize, row: &AuditRow| {
+        saver(&setups[row.contract]).keep(&row.violation, &row.choices, AS_FOUND).map(|_| ())
     };
     let audited = execute(session, arguments.quiet, &mut runs, options, &mut keep)?;
     let mut failures = Vec::new();
     for (at, row) in audited.rows.iter().enumerate() {
         let (saver, run) = (saver(&setups[row.contract]), &mut *runs[row.contract]);
         let mut saved = saver.examine(session, arguments.quiet, run, at + 1, &row.violation, &row.choices)?;
-        saver.finish(&mut saved, row.executions.iter().sum())?;
-        failures.push(saved.json);
+        saved.finish(&folder, row.executions.iter().sum())?;
+        failures.push(saved.record.json());
     }
     let folder = folder.kept_if(!failures.is_empty());
     let (verdict, code) = match (interrupt::requested(), failures.is_empty()) {
@@ -129,7 +128,7 @@ fn setups(arguments: &Arguments, target: &Target) -> Result<Vec<Setup>, Error> {
     let mut setups: Vec<Setup> = Vec::new();
     for disk in arguments.disks.split(',').map(str::trim).filter(|word| !word.is_empty()) {
         let presets = DiskPreset::ALL.iter().map(|(_, word)| *word);
-        if !presets.clone().any(|known| known == disk) {
+        if !presets.clone().any(|known| known.eq_ignore_ascii_case(disk)) {
             return Err(Error::unknown("disk preset", disk, presets));
         }
         let named = resolve::contract(target.contract, Some(disk))?;
@@ -174,7 +173,7 @@ fn execute(
     trouble.map_or(Ok(audited), Err)
 }
 
-/// The result, to be told.
+/// The result, ready to print.
 struct Told<'a> {
     target: &'a Target,
     setups: &'a [Setup],
@@ -196,8 +195,8 @@ impl Told<'_> {
                     "executions": row.executions[at],
                     "first": row.first[at],
                     "share": ratio(row.executions[at], of),
-                    "low": interval.low,
-                    "high": interval.high,
+                    "low": interval.start(),
+                    "high": interval.end(),
                 })
             });
             rows.push(json!({ "failure": failure, "appears": appears.collect::<Vec<_>>() }));
@@ -235,8 +234,8 @@ impl Told<'_> {
                     setup.contract.disk.preset.word(),
                     grouped(row.executions[at]),
                     100.0 * ratio(row.executions[at], of),
-                    100.0 * interval.low,
-                    100.0 * interval.high
+                    100.0 * interval.start(),
+                    100.0 * interval.end()
                 )?;
             }
             writeln!(session.out, "  {} replay {}", session.name, text("path"))?;

@@ -7,6 +7,7 @@ use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
+use misrule_campaign::commands::check_consent;
 use misrule_host::files::read_text;
 use misrule_report::compare::{common, compare};
 use misrule_report::terminal::clean;
@@ -39,6 +40,9 @@ pub(super) struct Arguments {
     /// Network and disk guarantees for the second trace; overrides the schedule's
     #[arg(long, value_name = "WORDS")]
     contract: Option<String>,
+    /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes
+    #[arg(long)]
+    trust: bool,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -56,10 +60,10 @@ struct Side<'a> {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let a = read(session, &arguments.a, None, |_| Ok(()))?;
+    let a = read(session, arguments.trust, &arguments.a, None, |_| Ok(()))?;
     let is_other = arguments.contract.is_some() || !arguments.set.is_empty();
     let second = arguments.b.as_ref().unwrap_or(&arguments.a);
-    let b = read(session, second, a.target, |loaded| {
+    let b = read(session, arguments.trust, second, a.target, |loaded| {
         if is_other { loaded.reopen(&arguments.set, arguments.contract.as_deref()) } else { Ok(()) }
     })?;
     if is_other && b.target.is_none() {
@@ -99,6 +103,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 /// Replays a schedule after `prepare`, or reads a `trace.jsonl`.
 fn read<'a>(
     session: &mut Session<'a>,
+    trust: bool,
     path: &Path,
     only: Option<&Target>,
     prepare: impl FnOnce(&mut Loaded<'a>) -> Result<(), Error>,
@@ -110,6 +115,7 @@ fn read<'a>(
         return Ok(Side { path: shown, target: None, steps, end, verdict: "recorded" });
     }
     let mut loaded = schedules::load(session, path, only)?;
+    check_consent(session, &loaded, trust)?;
     loaded.check_survives(&session.name)?;
     prepare(&mut loaded)?;
     let checked = loaded.replay(true, &mut |_, _| {});

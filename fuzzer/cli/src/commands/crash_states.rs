@@ -35,22 +35,22 @@ pub(super) struct Arguments {
     /// The workload: a schedule that passes
     #[arg(long, value_name = "FILE")]
     schedule: PathBuf,
-    /// Network and disk guarantees, over those of the schedule
+    /// Network and disk guarantees; overrides the schedule's
     #[arg(long, value_name = "WORDS")]
     contract: Option<String>,
-    /// Setting of the target, over those of the schedule; can be repeated
+    /// Setting of the target; overrides the schedule's; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
     set: Vec<(String, String)>,
-    /// Crashes in a row: 2 crashes each restart again, at each of its disk operations
+    /// Consecutive crashes; with 2, each restart also crashes at every disk operation
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=3))]
     crashes: u32,
-    /// Most disk states to try for one crash
+    /// Try at most N disk states per crash
     #[arg(long, value_name = "N", value_parser = numbers::steps, default_value = "4096")]
     sets_max: u32,
     /// Stop after N executions
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "10M")]
     executions: u64,
-    /// New folder for the results [default: runs/TARGET/UTC-ID, removed if nothing failed]
+    /// New directory for the results [default: runs/TARGET/UTC-ID, removed if nothing failed]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Print one JSON object
@@ -75,7 +75,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         crashes: arguments.crashes,
         executions_max: arguments.executions,
     };
-    // Made before the work, so that no result is lost for want of a place.
+    // Created first, so that an unwritable directory is noticed before the work.
     let folder = Folder::create(session, loaded.target.name, arguments.out.as_deref())?;
     let explored = match explore(arguments, session, &mut loaded, options) {
         Ok(explored) => explored,
@@ -157,20 +157,20 @@ fn save(
         seed,
         corpus: &[],
         folder,
-        program: &program,
+        program: Some(&program),
         style: session.style,
     };
     let mut failures = Vec::new();
     for (at, broken) in explored.broken.iter().enumerate() {
         let (run, violation, choices) = (&mut *loaded.run, &broken.violation, &broken.choices);
         let mut saved = saver.examine(session, quiet, run, at + 1, violation, choices)?;
-        saver.finish(&mut saved, broken.states)?;
-        failures.push(saved.json);
+        saved.finish(folder, broken.states)?;
+        failures.push(saved.record.json());
     }
     Ok(failures)
 }
 
-/// The result, to be told.
+/// The result, ready to print.
 struct Told<'a> {
     loaded: &'a Loaded<'a>,
     counts: &'a CrashCounts,
@@ -211,7 +211,7 @@ impl Told<'_> {
             grouped(counts.states),
             grouped(counts.sets),
             grouped(counts.images),
-            if counts.complete { "" } else { "; not every permitted state was gone through" }
+            if counts.complete { "" } else { "; some permitted states were not tried" }
         )?;
         for failure in self.failures {
             let text = |field: &str| terminal::clean(failure[field].as_str().unwrap_or_default());

@@ -8,6 +8,7 @@ use crate::session::Session;
 use crate::shown;
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
+use misrule_campaign::commands::check_consent;
 use misrule_report::Style;
 use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};
@@ -35,6 +36,9 @@ pub(super) struct Arguments {
     /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in crate TARGET]
     #[arg(long, value_name = "PATH")]
     function: Option<String>,
+    /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes
+    #[arg(long)]
+    trust: bool,
     /// Print one JSON object; without --out, its field `text` has the result
     #[arg(long)]
     json: bool,
@@ -62,6 +66,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         folder::check_new(session, out)?;
     }
     let mut loaded = schedules::load(session, &arguments.file, None)?;
+    check_consent(session, &loaded, arguments.trust)?;
     loaded.check_survives(&session.name)?;
     let checked = loaded.replay(true, &mut |_, _| {});
     for note in &checked.notes {

@@ -2,15 +2,15 @@
 
 use super::{word, write_json};
 use crate::exit::Error;
-use crate::failures::safe;
-use crate::folder::{read, write};
+use crate::failures::{Record, safe};
+use crate::folder::write;
 use crate::named;
 use crate::schedules;
 use crate::session::Session;
 use clap::Args;
 use misrule_world::text::print;
 use misrule_world::{Comment, CommentPlace, Expectation};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::path::Path;
 
 /// Copies a failure into the corpus, where every campaign and `regress` replay it
@@ -22,7 +22,7 @@ use std::path::Path;
                   misrule keep runs/omnipaxos/latest/failures/0001-* --name late-accept-sync"
 )]
 pub(super) struct Arguments {
-    /// The failure: the first digits of its fingerprint, looked up below runs/; or the path of its folder or schedule
+    /// The failure: the first digits of its fingerprint, looked up below runs/; or the path of its directory or schedule
     failure: String,
     /// Name of the new file, without its ending [default: the property and the first digits of the fingerprint]
     #[arg(long)]
@@ -76,7 +76,5 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 
 /// What `failure.json` beside the schedule says of the failure.
 fn message(session: &Session<'_>, schedule: &Path) -> Option<String> {
-    let bytes = read(session, &schedule.with_file_name("failure.json")).ok()?;
-    let failure: Value = serde_json::from_slice(&bytes).ok()?;
-    failure["message"].as_str().map(str::to_owned)
+    Some(Record::read(session.at(schedule).parent()?)?.message)
 }

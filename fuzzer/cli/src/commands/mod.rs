@@ -6,17 +6,20 @@ mod compare;
 mod crash_states;
 mod explore;
 mod export;
-mod fuzz;
+pub(crate) mod fuzz;
 mod generate;
 mod history;
 mod keep;
+#[cfg(not(feature = "lab"))]
+#[path = "without_lab.rs"]
+mod lab;
 mod list;
 mod minimize;
 mod model;
 mod new;
 mod plot;
 mod pull;
-pub(crate) mod regress;
+mod regress;
 mod replay;
 mod show;
 mod status;
@@ -25,6 +28,7 @@ use crate::exit::Error;
 use crate::session::Session;
 use clap::{Parser, Subcommand};
 use misrule_host::session::{word, write_json};
+#[cfg(feature = "lab")]
 use misrule_lab as lab;
 
 /// Finds bugs in distributed protocols that need one particular order of messages, timers and crashes

@@ -1,6 +1,5 @@
 //! `replay`: executes schedules and says whether they behave as their headers expect.
 
-use super::regress::{Outcome, Tested, replay_apart};
 use super::{word, write_json};
 use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, OK, UNKNOWN};
 use crate::failures::log_lines;
@@ -8,6 +7,9 @@ use crate::schedules::{self, Checked, Loaded};
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
+use misrule_campaign::commands;
+use misrule_campaign::pool::Limits;
+use misrule_campaign::regress::{Outcome, Tested, replay_all};
 use misrule_engine::Recovered;
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
@@ -69,6 +71,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut results = Vec::new();
     let (mut failed, mut diverged, mut unknown) = (0, 0, 0);
     for mut loaded in all {
+        commands::announce(session, &loaded)?;
         if loaded.ends_process() && session.program.is_some() {
             let Some((code, object)) = replay_ending(arguments, &loaded, session)? else {
                 return Ok(INTERRUPTED);
@@ -131,7 +134,7 @@ fn replay_ending(
     loaded: &Loaded<'_>,
     session: &mut Session<'_>,
 ) -> Result<Option<(u8, Value)>, Error> {
-    let tested = replay_apart(session, &[PathBuf::from(&loaded.path)])?;
+    let tested = replay_all(session, &[PathBuf::from(&loaded.path)], Limits::default(), false)?;
     let Some(Tested { outcome, text, .. }) = tested.first() else { return Ok(None) };
     let (verdict, code) = match outcome {
         Outcome::Fails => ("fail", FOUND),

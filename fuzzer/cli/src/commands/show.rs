@@ -7,6 +7,7 @@ use crate::schedules;
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
+use misrule_campaign::commands::check_consent;
 use misrule_engine::explain::causes;
 use misrule_report::Step;
 use misrule_report::terminal::{self, Detail};
@@ -26,6 +27,9 @@ pub(super) struct Arguments {
     /// Print every step in full, with messages and disk operations
     #[arg(long)]
     full: bool,
+    /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes
+    #[arg(long)]
+    trust: bool,
     /// Print one JSON object, with every step in full
     #[arg(long)]
     json: bool,
@@ -33,6 +37,7 @@ pub(super) struct Arguments {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let mut loaded = schedules::load(session, &arguments.file, None)?;
+    check_consent(session, &loaded, arguments.trust)?;
     loaded.check_survives(&session.name)?;
     let checked = loaded.replay(true, &mut |_, _| {});
     for note in &checked.notes {

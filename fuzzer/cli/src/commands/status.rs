@@ -4,8 +4,7 @@ use super::{word, write_json};
 use crate::exit::{Error, OK};
 use crate::session::Session;
 use clap::Args;
-use misrule_campaign::exchange::{Exchange, Redis, Trouble};
-use misrule_campaign::watch::{self, Status};
+use misrule_campaign::watch;
 use misrule_report::Style;
 use std::path::PathBuf;
 
@@ -14,7 +13,7 @@ use std::path::PathBuf;
 #[command(after_help = "Examples:\n  misrule status runs/omnipaxos/latest\n  \
                   misrule status redis://redis.example.com/nightly")]
 pub(super) struct Arguments {
-    /// The run folder, or the campaign at a Redis server
+    /// The run directory, or the campaign at a Redis server
     #[arg(value_name = "DIR|URL")]
     folder: PathBuf,
     /// Print one JSON object
@@ -68,11 +67,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 
 /// Shows who takes part in a campaign, a line each.
 fn shared(url: &str, json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
-    let usage = |trouble: Trouble| Error::Usage(trouble.to_string());
-    let claims = Redis::connect(url).map_err(usage)?.claims().map_err(usage)?;
-    let all = claims.iter().filter(|(name, _)| name.starts_with("supervisor-"));
-    let all: Vec<(&String, Status)> =
-        all.filter_map(|(name, note)| Some((name, serde_json::from_str(note).ok()?))).collect();
+    let all = misrule_campaign::supervisors(url)?;
     if json {
         let value =
             all.iter().map(|(name, status)| serde_json::json!({ "name": name, "status": status })).collect();

@@ -8,12 +8,15 @@ mod export;
 mod fuzz;
 mod generate;
 mod history;
+#[cfg(feature = "lab")]
 mod lens;
+mod library;
 mod model;
 mod new;
 mod recovery;
 mod regress;
 mod replay;
+mod resolve;
 mod watching;
 
 use crate::session::{Screen, Session};

@@ -19,9 +19,9 @@ use std::collections::BTreeSet;
 /// How much work a minimization may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// Stop after so many executed steps in all.
+    /// Stop after this many executed steps in all.
     pub stop_after_steps: u64,
-    /// Stop after so many executions.
+    /// Stop after this many executions.
     pub stop_after_executions: u64,
 }
 
@@ -83,51 +83,55 @@ pub fn minimize(
 ) -> Option<Minimized> {
     let faulty = choices.iter().any(|choice| choice.kind().is_fault());
     let faults = if faulty { FaultProfile::Default } else { FaultProfile::None };
-    let mut search = Search {
-        run,
-        seed,
-        watch,
-        fingerprint,
-        budget,
-        goes_on,
-        stopped: false,
-        steps: 0,
-        executions: 0,
-        best: unnamed(choices),
-        items: ItemRun::default(),
-        faults,
-    };
-    if !search.fails(&unnamed(choices), Substitute::InFront) {
-        return None;
-    }
-    search.best.clone_from(&search.items.executed);
-    search.widen_core();
-    search.reduce();
-    search.search_nearby();
-    let minimal = search.delete_singly();
-    Some(Minimized { choices: search.choices(), executions: search.executions, minimal })
+    let executor = Executor::Here { seed, watch, fingerprint, faults };
+    Search::new(run, executor, choices, budget, goes_on).minimize()
 }
 
-/// Chunks of up to so many choices are tried in every size.
+/// Executes choices and repairs those that do not fit. Returns what was executed, if that fails in the wanted way.
+pub type Attempt<'a> = dyn FnMut(&[Choice]) -> Option<Vec<Choice>> + 'a;
+
+/// Like [`minimize`], for a failure that cannot be executed here because it ends the process. `run` only tells nodes and
+/// operations.
+pub fn minimize_with(
+    run: &mut dyn Run,
+    choices: &[Choice],
+    attempt: &mut Attempt<'_>,
+    budget: Budget,
+    goes_on: &mut GoesOn<'_>,
+) -> Option<Minimized> {
+    Search::new(run, Executor::Elsewhere(attempt), choices, budget, goes_on).minimize()
+}
+
+/// Chunks of up to this many choices are tried in every size.
 const SMALL_CHUNK: usize = 6;
 
 /// In the first rounds a chunk is at least this part of the schedule; later rounds go as much finer.
 const GRAIN: usize = 16;
 
-/// The search nearby ends after so many steps for each choice beyond [`SHORT`], when none of them helped.
+/// The search nearby ends after this many steps for each choice beyond [`SHORT`], when none of them helped.
 const WALK_STEPS: u64 = 1_000_000;
 
 /// Lengths of walks that start afresh: no length fits all targets.
 const WALK_LENGTHS: [usize; 3] = [100, 200, 400];
 
-/// A schedule of so many choices is short enough not to be searched for a shorter one.
+/// A schedule of this many choices is short enough not to be searched for a shorter one.
 const SHORT: usize = 32;
+
+/// What executes candidates.
+enum Executor<'a> {
+    /// The search's own world. Its walks draw `faults`: none if the schedule that was found had none.
+    Here {
+        seed: u64,
+        watch: Watch,
+        fingerprint: Fingerprint,
+        faults: FaultProfile,
+    },
+    Elsewhere(&'a mut Attempt<'a>),
+}
 
 struct Search<'a> {
     run: &'a mut dyn Run,
-    seed: u64,
-    watch: Watch,
-    fingerprint: Fingerprint,
+    executor: Executor<'a>,
     budget: Budget,
     goes_on: &'a mut GoesOn<'a>,
     stopped: bool,
@@ -135,8 +139,6 @@ struct Search<'a> {
     executions: u64,
     best: Vec<Item>,
     items: ItemRun,
-    /// Faults of walks: none where the schedule that was found had none.
-    faults: FaultProfile,
 }
 
 /// Choices that come from outside the protocol; deliveries and timers follow from them.
@@ -144,7 +146,34 @@ fn is_external(choice: Choice) -> bool {
     choice.kind().row().role != Role::Protocol
 }
 
-impl Search<'_> {
+impl<'a> Search<'a> {
+    fn new(
+        run: &'a mut dyn Run,
+        executor: Executor<'a>,
+        choices: &[Choice],
+        budget: Budget,
+        goes_on: &'a mut GoesOn<'a>,
+    ) -> Self {
+        let (best, items) = (unnamed(choices), ItemRun::default());
+        Self { run, executor, budget, goes_on, stopped: false, steps: 0, executions: 0, best, items }
+    }
+
+    fn minimize(mut self) -> Option<Minimized> {
+        if !self.fails(&self.best.clone(), Substitute::InFront) {
+            return None;
+        }
+        self.best.clone_from(&self.items.executed);
+        let minimal = if let Executor::Elsewhere(_) = self.executor {
+            self.reduce_briefly()
+        } else {
+            self.widen_core();
+            self.reduce();
+            self.search_nearby();
+            self.delete_singly()
+        };
+        Some(Minimized { choices: self.choices(), executions: self.executions, minimal })
+    }
+
     fn exhausted(&self) -> bool {
         self.stopped
             || self.steps >= self.budget.stop_after_steps
@@ -156,13 +185,25 @@ impl Search<'_> {
     }
 
     fn fails(&mut self, items: &[Item], substitute: Substitute) -> bool {
-        let (seed, watch, executed) = (self.seed, self.watch, &mut self.items);
-        let violation = apart(self.run, |run| executed.execute(run, seed, watch, items, substitute));
+        let fails = match &mut self.executor {
+            Executor::Here { seed, watch, fingerprint, .. } => {
+                let violation =
+                    apart(self.run, |run| self.items.execute(run, *seed, *watch, items, substitute));
+                violation.is_some_and(|violation| Fingerprint::of(&violation) == *fingerprint)
+            }
+            // It has only one way to make up for a message that is gone.
+            Executor::Elsewhere(_) if substitute == Substitute::Similar => return false,
+            Executor::Elsewhere(attempt) => {
+                let executed = attempt(&items.iter().map(|item| item.choice).collect::<Vec<_>>());
+                self.items.executed = unnamed(executed.as_deref().unwrap_or_default());
+                executed.is_some()
+            }
+        };
         self.spend(self.items.executed.len() as u64 + u64::from(self.items.recovering));
-        violation.is_some_and(|violation| Fingerprint::of(&violation) == self.fingerprint)
+        fails
     }
 
-    /// Counts an execution of so many steps, and asks whether to go on.
+    /// Counts an execution of this many steps, and asks whether to go on.
     fn spend(&mut self, steps: u64) {
         self.executions += 1;
         self.steps += steps + 1;
@@ -183,7 +224,7 @@ impl Search<'_> {
     }
 
     /// Deletes and simplifies until nothing helps. Coarse first: while the schedule is long, candidates are
-    /// dear, and large chunks may still go.
+    /// expensive, and large chunks may still go.
     fn reduce(&mut self) {
         let mut grain = GRAIN;
         loop {
@@ -261,19 +302,36 @@ impl Search<'_> {
     fn delete(&mut self, among: impl Fn(Choice) -> bool, smallest: usize) {
         let mut chunk = self.selected(&among).max(1);
         while chunk >= smallest.max(1) {
-            // A chunk that went is followed by its neighbor at the same place.
-            let mut passed = 0;
-            while passed < self.selected(&among) {
-                if self.exhausted() {
-                    return;
-                }
-                if !self.attempt(&self.without(&among, passed, chunk), shorter) {
-                    passed += chunk;
-                }
-            }
+            self.sweep(&among, chunk);
             // Halves, then every small size: see `delete_groups`.
             chunk = if chunk > 2 * SMALL_CHUNK { chunk / 2 } else { (chunk - 1).min(SMALL_CHUNK) };
         }
+    }
+
+    /// Tries once to delete each chunk of this size.
+    fn sweep(&mut self, among: &impl Fn(Choice) -> bool, chunk: usize) {
+        // A chunk that went is followed by its neighbor at the same place.
+        let mut passed = 0;
+        while passed < self.selected(among) && !self.exhausted() {
+            if !self.attempt(&self.without(among, passed, chunk), shorter) {
+                passed += chunk;
+            }
+        }
+    }
+
+    /// Only deletes, in chunks that halve: each candidate may cost a process. Returns whether no single choice can go.
+    fn reduce_briefly(&mut self) -> bool {
+        self.drop_kinds();
+        let mut chunk = self.best.len().div_ceil(2).max(1);
+        while !self.exhausted() {
+            let before = self.best.len();
+            self.sweep(&|_| true, chunk);
+            if chunk == 1 && self.best.len() == before {
+                break;
+            }
+            chunk = (chunk / 2).max(1);
+        }
+        !self.exhausted()
     }
 
     fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
@@ -297,8 +355,9 @@ impl Search<'_> {
     /// Deleting is greedy and gets stuck. Moving choices about and walking from some step on sometimes help; then
     /// deleting goes on from there. Schedules that a person can take in are left as they are.
     fn search_nearby(&mut self) {
-        let mut rng = Rng::new(self.fingerprint.0);
-        let mut drawer = Drawer::new(self.faults);
+        let Executor::Here { fingerprint, faults, .. } = self.executor else { return };
+        let mut rng = Rng::new(fingerprint.0);
+        let mut drawer = Drawer::new(faults);
         let mut spent = self.steps;
         while self.steps - spent < WALK_STEPS * self.best.len().saturating_sub(SHORT) as u64
             && !self.exhausted()
@@ -339,12 +398,13 @@ impl Search<'_> {
     /// Leaves the schedule at some step and goes on at random for less than what is left of it, or starts afresh and
     /// goes on for not long.
     fn walk(&mut self, drawer: &mut Drawer, rng: &mut Rng) {
+        let Executor::Here { seed, watch, fingerprint, .. } = self.executor else { return };
         let afresh = rng.chance(1, 2);
         let cut = if afresh { 0 } else { rng.below(self.best.len() as u32) as usize };
         let afresh_room = WALK_LENGTHS[rng.below(WALK_LENGTHS.len() as u32) as usize];
         let room = if afresh { afresh_room } else { self.best.len() - 1 - cut };
         let prefix: Vec<Item> = self.best[..cut].to_vec();
-        let (seed, watch, items, last) = (self.seed, self.watch, &mut self.items, self.best.last());
+        let (items, last) = (&mut self.items, self.best.last());
         let walked = apart(self.run, |run| {
             if items.execute(run, seed, watch, &prefix, Substitute::InFront).is_some() {
                 return None;
@@ -358,7 +418,7 @@ impl Search<'_> {
         });
         let Some(violation) = walked else { return };
         self.spend(self.items.executed.len() as u64 + u64::from(self.items.recovering));
-        if violation.is_some_and(|violation| Fingerprint::of(&violation) == self.fingerprint) {
+        if violation.is_some_and(|violation| Fingerprint::of(&violation) == fingerprint) {
             let before = std::mem::replace(&mut self.best, self.items.executed.clone());
             self.reduce();
             if self.best.len() >= before.len() {

@@ -1,15 +1,12 @@
 //! `lens`: how well the lenses of a run fit.
 
-mod record;
 mod verdict;
 
-pub use record::{LENSES, Record};
-
 use clap::Args;
+use misrule_campaign::lenses::{Facet, Record};
 use misrule_host::exit::{Error, OK};
 use misrule_host::session::{Session, write_json};
 use misrule_report::terminal::{clean, grouped, table};
-use record::Facet;
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 use std::path::PathBuf;

@@ -117,7 +117,7 @@ fn supervisors_share_a_campaign_and_respect_claims() {
     let wanted = [("1-0", "nearly done"), ("1-1", "")].map(|(name, note)| (name.to_owned(), note.to_owned()));
     assert_eq!(two.claims(), Ok(wanted.into()));
     // The claim of a supervisor that is gone ends.
-    one.ask::<()>(cmd("PEXPIRE").arg("misrule:nightly:claim:1-0").arg(0)).unwrap();
+    one.ask::<()>(cmd("PEXPIRE").arg("misrule:{nightly}:claim:1-0").arg(0)).unwrap();
     assert_eq!(two.claim("1-0", "mine"), Ok(true));
 }
 
@@ -128,10 +128,10 @@ fn whatever_is_stored_expires() {
     redis.put("results-1", "0", b"value").unwrap();
     redis.claim("1-0", "").unwrap();
     let left = |redis: &mut Redis, key: &str| redis.ask::<u64>(cmd("PTTL").arg(key)).unwrap();
-    assert!((1..=CLAIM_MILLISECONDS).contains(&left(&mut redis, "misrule:nightly:claim:1-0")));
-    redis.ask::<()>(cmd("PEXPIRE").arg("misrule:nightly:results-1").arg(CLAIM_MILLISECONDS)).unwrap();
+    assert!((1..=CLAIM_MILLISECONDS).contains(&left(&mut redis, "misrule:{nightly}:claim:1-0")));
+    redis.ask::<()>(cmd("PEXPIRE").arg("misrule:{nightly}:results-1").arg(CLAIM_MILLISECONDS)).unwrap();
     redis.put("results-1", "0", b"value").unwrap();
-    let renewed = left(&mut redis, "misrule:nightly:results-1");
+    let renewed = left(&mut redis, "misrule:{nightly}:results-1");
     assert!((CLAIM_MILLISECONDS + 1..=GROUP_MILLISECONDS).contains(&renewed), "{renewed}");
     assert_eq!(redis.ask::<u64>(&cmd("DBSIZE")), Ok(2));
 }
@@ -194,7 +194,7 @@ fn a_frozen_server_fails_calls_and_is_used_again() {
 fn a_refused_command_keeps_the_connection() {
     let Some(server) = Server::start(&[]) else { return };
     let mut redis = server.connect();
-    redis.ask::<()>(cmd("SET").arg("misrule:nightly:results-1").arg("foreign")).unwrap();
+    redis.ask::<()>(cmd("SET").arg("misrule:{nightly}:results-1").arg("foreign")).unwrap();
     let trouble = error(redis.put("results-1", "0", b"value"));
     assert!(trouble.contains("refuses a command") && trouble.contains("wrong kind of value"), "{trouble}");
     assert_eq!(redis.put("results-2", "0", b"value"), Ok(Put::First));

@@ -12,6 +12,7 @@ use crate::schedules;
 use crate::session::Session;
 use clap::Args;
 use exploration::Exploration;
+use misrule_campaign::commands::check_consent;
 use misrule_campaign::http::{self, Request, Response};
 use misrule_report::{Failure, live_data, live_page};
 use misrule_world::Setup;
@@ -42,6 +43,9 @@ pub(super) struct Arguments {
     /// Port to listen on; 0 picks a free one
     #[arg(long, default_value = "0")]
     port: u16,
+    /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes
+    #[arg(long)]
+    trust: bool,
     /// Print one JSON object with the URL, then serve
     #[arg(long)]
     json: bool,
@@ -111,6 +115,7 @@ fn open<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Explorat
         start.starts_with(|c: char| c.is_ascii_digit()) || start.chars().all(|c| c.is_ascii_hexdigit());
     if !is_target && (is_name || path.extension().is_some() || session.at(path).exists()) {
         let mut loaded = schedules::load(session, path, None)?;
+        check_consent(session, &loaded, arguments.trust)?;
         loaded.check_survives(&session.name)?;
         if !set.is_empty() || contract.is_some() {
             loaded.reopen(set, contract.as_deref())?;

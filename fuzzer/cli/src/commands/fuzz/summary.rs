@@ -1,140 +1,20 @@
 //! What a campaign counted, in words and as JSON.
 
-use super::plan::Plan;
-use super::supervise::Watched;
 use crate::build;
 use crate::commands::word;
-use crate::failures::Saver;
-use misrule_campaign::watch::{self, Exercised, REPORT};
-use misrule_engine::Failure;
+use misrule_campaign::failures::Saved;
+use misrule_campaign::problems::{faults, undecided};
+use misrule_campaign::watch::{self, REPORT};
+use misrule_campaign::{Finished, Plan};
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::grouped;
-use misrule_search::{Campaign, Outcome, Sample, Summary};
-use misrule_world::{ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights};
+use misrule_search::{Sample, Summary};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
 use std::fmt::Write;
 
-/// Campaigns of fewer steps are too short to say that something was never seen.
-const STEPS_TO_TELL: u64 = 1_000_000;
-
-/// Fewer requests are too few to say that none succeeds.
-const CALLS_TO_TELL: u64 = 100;
-
-/// A campaign that has ended.
-pub(super) struct Done<'a> {
-    pub(super) plan: &'a Plan<'a>,
-    pub(super) saver: &'a Saver<'a>,
-    pub(super) outcome: &'a Outcome,
-    pub(super) watched: &'a Watched,
-    pub(super) verdict: &'a str,
-}
-
-/// What a long campaign should have seen and has not.
-pub(super) fn problems(summary: &Summary, faults_asked: FaultProfile) -> Vec<String> {
-    let mut problems = Vec::new();
-    for (name, executions) in undecided(summary) {
-        problems.push(format!(
-            "the checker `{name}` could not decide in {} of {} executions",
-            grouped(executions),
-            grouped(summary.executions)
-        ));
-    }
-    let calls = summary.calls;
-    if calls.asked >= CALLS_TO_TELL && calls.answered == calls.failed {
-        problems.push(format!(
-            "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to nothing",
-            grouped(calls.asked),
-            grouped(calls.failed)
-        ));
-    }
-    if summary.steps < STEPS_TO_TELL {
-        return problems;
-    }
-    let steps = grouped(summary.steps);
-    let seen_any = summary.tally.sometimes.iter().any(|(_, executions)| *executions > 0);
-    // A checker may look for them itself, without a model.
-    if summary.tally.steps_followed > 0 || seen_any {
-        for (name, executions) in &summary.tally.sometimes {
-            if *executions == 0 {
-                problems.push(format!("the `sometimes` property `{name}` was never seen in {steps} steps"));
-            }
-        }
-    } else if !summary.tally.sometimes.is_empty() {
-        problems.push("no `sometimes` property could be seen: the model was never on".to_owned());
-    }
-    for (kind, count) in faults(summary) {
-        if count.drawn > 0 && count.applied == 0 {
-            let word = kind.word();
-            problems
-                .push(format!("the fault `{word}` was drawn {} times and never had an effect", count.drawn));
-        }
-    }
-    for (name, kind) in asked(faults_asked) {
-        if summary.choices[kind as usize].drawn == 0 {
-            problems.push(format!("the fault profile names `{name}`, and `{}` was never drawn", kind.word()));
-        }
-    }
-    problems
-}
-
-/// Lenses that have no room for new states: they guide nothing any more.
-pub(super) fn full_lenses(lenses: &[String], summary: &Summary) -> Vec<String> {
-    let full = lenses.iter().zip(&summary.keys_beyond).filter(|(_, beyond)| **beyond > 0);
-    full.map(|(lens, _)| format!("the lens `{lens}` is full: a coarser one would guide the search better"))
-        .collect()
-}
-
-/// What the campaign could do, in groups: how often it did, or why it never did.
-pub(super) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exercised> {
-    let why = |kind: ChoiceKind, drawn: u64| match drawn {
-        _ if !campaign.setup.contract.allows(kind) => "the contract excludes it".to_owned(),
-        _ if !campaign.options.faults.draws(kind) => "the fault profile leaves it out".to_owned(),
-        0 => "it was never possible".to_owned(),
-        drawn => format!("drawn {} times, without an effect", grouped(drawn)),
-    };
-    let faults = faults(summary).map(|(kind, count)| {
-        let why = if count.applied > 0 { String::new() } else { why(kind, count.drawn) };
-        (kind.word().to_owned(), count.applied, why)
-    });
-    let named = |counts: &[(&'static str, u64)]| {
-        counts.iter().map(|(name, count)| ((*name).to_owned(), *count, String::new())).collect()
-    };
-    let (tally, calls) = (&summary.tally, summary.calls);
-    let succeeded = calls.answered.saturating_sub(calls.failed);
-    let requests = [("asked", calls.asked), ("asked again", calls.retried), ("succeeded", succeeded)];
-    let is_followed = tally.steps_followed > 0;
-    let groups: [(bool, &str, Vec<_>); 4] = [
-        (summary.steps > 0, "Faults that had an effect", faults.collect()),
-        (calls.asked > 0, "Requests of clients", named(&requests)),
-        (true, "`sometimes` properties, by executions that saw them", named(&tally.sometimes)),
-        (is_followed, "Steps of the model", named(&tally.transitions)),
-    ];
-    let groups = groups.into_iter().filter(|(is_told, _, counts)| *is_told && !counts.is_empty());
-    groups.map(|(_, what, counts)| Exercised { what: what.to_owned(), counts }).collect()
-}
-
-/// Properties that did not always know, and in how many executions.
-fn undecided(summary: &Summary) -> impl Iterator<Item = (&'static str, u64)> {
-    summary.tally.undecided.iter().copied().filter(|(_, executions)| *executions > 0)
-}
-
-/// The faults that a profile of the user's asks for by name, with the choices that they draw.
-fn asked(profile: FaultProfile) -> impl Iterator<Item = (&'static str, ChoiceKind)> {
-    let weights = match profile {
-        FaultProfile::Custom(weights) => weights,
-        _ => FaultWeights::default(),
-    };
-    FaultKind::all().filter_map(move |kind| {
-        let asked = weights.of(kind) > 0 && weights.of(kind) != FaultWeights::default().of(kind);
-        kind.choice().filter(|_| asked).map(|choice| (kind.name(), choice))
-    })
-}
-
-fn faults(summary: &Summary) -> impl Iterator<Item = (ChoiceKind, FaultCount)> {
-    ChoiceKind::all().filter(|kind| kind.is_fault()).map(|kind| (kind, summary.choices[kind as usize]))
-}
+/// The summary of a campaign that has ended.
+pub(super) struct Done<'a>(pub(super) &'a Finished<'a>);
 
 /// The share of followed steps that the model walked; none where it followed no step.
 fn walked_share(summary: &Summary) -> Option<f64> {
@@ -172,7 +52,7 @@ fn calls(summary: &Summary) -> Value {
 /// What was counted of recoveries.
 fn recovery(plan: &Plan<'_>, summary: &Summary) -> Value {
     json!({
-        "when": plan.recovery(),
+        "when": plan.options.recovery.word(),
         "executions": summary.recovery.executions,
         "steps": summary.recovery.steps,
         "progressed": summary.recovery.progressed,
@@ -225,8 +105,8 @@ fn call_words(summary: &Summary) -> String {
 
 impl Done<'_> {
     /// The object of `--json`.
-    pub(super) fn as_json(&self, failures: &[Value], problems: &[String]) -> Value {
-        let (plan, summary) = (self.plan, &self.outcome.summary);
+    pub(super) fn as_json(&self) -> Value {
+        let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
         let tally = &summary.tally;
         let mut events: Map<String, Value> = Event::ALL
             .iter()
@@ -256,25 +136,26 @@ impl Done<'_> {
                 json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells })
             })
             .collect();
+        let failures: Vec<Value> = self.0.saved.iter().map(|saved| saved.record.json()).collect();
         json!({
             "command": "fuzz",
             "target": plan.target.name,
             "target_version": plan.target.version,
             "build": build::version(),
-            "seed": plan.options.seed,
-            "guidance": plan.options.guidance,
+            "seed": plan.search.seed,
+            "guidance": plan.search.guidance,
             "lens": plan.setup.lenses,
             "contract": plan.setup.contract.to_string(),
-            "conformance": plan.conformance(),
-            "fault_profile": plan.options.faults.to_string(),
+            "conformance": plan.options.conformance.word(),
+            "fault_profile": plan.options.faults,
             "settings": plan.settings(),
             "executions": summary.executions,
             "steps": summary.steps,
             "steps_skipped": summary.steps_skipped,
             "steps_returning": summary.steps_returning,
             "exhausted": summary.exhausted,
-            "seconds": self.watched.seconds,
-            "cpu_seconds": self.watched.cpu_seconds,
+            "seconds": self.0.seconds,
+            "cpu_seconds": self.0.cpu_seconds,
             "cells": self.cells(),
             "coverage": coverage(summary),
             "keys_beyond": summary.keys_beyond.iter().sum::<u64>(),
@@ -289,25 +170,26 @@ impl Done<'_> {
             "repeats": { "steps": tally.repeats.steps, "same": tally.repeats.same },
             "mutators": mutators,
             "failures": failures,
-            "problems": problems,
+            "findings": failures,
+            "problems": self.0.problems,
             "corpus_digest": self.digest(),
-            "run": self.saver.folder.shown.display().to_string(),
-            "verdict": self.verdict,
+            "run": self.0.folder.shown.display().to_string(),
+            "verdict": self.0.verdict.word_and_code().0,
         })
     }
 
     fn digest(&self) -> String {
-        format!("{:016x}", self.outcome.summary.corpus_digest)
+        format!("{:016x}", self.0.outcome.summary.corpus_digest)
     }
 
     fn cells(&self) -> Map<String, Value> {
-        let lenses = self.plan.setup.lenses.iter().cloned();
-        lenses.zip(self.outcome.summary.cells.iter().map(|cells| (*cells).into())).collect()
+        let lenses = self.0.plan.setup.lenses.iter().cloned();
+        lenses.zip(self.0.outcome.summary.cells.iter().map(|cells| (*cells).into())).collect()
     }
 
     /// The end of what people read; the last line is for programs.
-    pub(super) fn in_words(&self) -> String {
-        let (plan, summary) = (self.plan, &self.outcome.summary);
+    pub(super) fn in_words(&self, program: &str) -> String {
+        let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
         let tally = &summary.tally;
         let mut out = String::new();
         let _ = writeln!(
@@ -315,7 +197,7 @@ impl Done<'_> {
             "executions {}, {} steps in {:.1} s ({} skipped, {} returning to cells)",
             grouped(summary.executions),
             grouped(summary.steps),
-            self.watched.seconds,
+            self.0.seconds,
             grouped(summary.steps_skipped),
             grouped(summary.steps_returning)
         );
@@ -355,61 +237,43 @@ impl Done<'_> {
         out.push_str(&recovery_words(summary));
         out.push_str(&(call_words(summary) + &repeats_words(summary)));
         // A single one has just been shown.
-        if self.outcome.failures.len() > 1 {
-            self.outcome.failures.iter().for_each(|failure| out.push_str(&failure_words(failure)));
+        if self.0.saved.len() > 1 {
+            out.extend(self.0.saved.iter().map(failure_words));
         }
-        out.push_str(&alike_words(&self.outcome.failures));
-        let folder = quoted(&self.saver.folder.shown.display().to_string());
+        let folder = quoted(&self.0.folder.shown.display().to_string());
         let _ = writeln!(out, "report     {folder}/{REPORT}");
-        if self.watched.can_go_on {
-            let _ = writeln!(out, "resume     {} fuzz --resume {folder}", self.saver.program);
+        if self.0.can_resume {
+            let _ = writeln!(out, "resume     {program} fuzz --resume {folder}");
         }
         let _ = writeln!(
             out,
-            "\ntarget={} verdict={} failures={} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={}",
+            "\ntarget={} verdict={} failures={} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={} findings={}",
             word(plan.target.name),
-            self.verdict,
-            self.outcome.failures.len(),
+            self.0.verdict.word_and_code().0,
+            self.0.outcome.failures.len(),
             summary.executions,
             summary.steps,
-            self.watched.seconds,
-            plan.options.seed,
+            self.0.seconds,
+            plan.search.seed,
             self.digest(),
-            word(&self.saver.folder.shown.display().to_string())
+            word(&self.0.folder.shown.display().to_string()),
+            self.0.outcome.failures.len()
         );
         out
     }
 }
 
 /// A line for a failure.
-fn failure_words(failure: &Failure) -> String {
+fn failure_words(Saved { name, record, .. }: &Saved) -> String {
     format!(
-        "failure    {} {} ({}{}), {}, found {}\n",
-        failure.fingerprint,
-        failure.violation.property,
-        failure.class.name(),
-        if failure.known { ", known" } else { "" },
-        if failure.minimal {
-            watch::faults(failure.needs().iter().map(|kind| kind.word()))
+        "failure    {name} ({}{}), {}, found {}\n",
+        record.class,
+        if record.known { ", known" } else { "" },
+        if record.minimal {
+            watch::faults(record.faults.iter().map(String::as_str))
         } else {
             "not minimal".to_owned()
         },
-        if failure.count == 1 { "once".to_owned() } else { format!("{} times", grouped(failure.count)) }
+        if record.count == 1 { "once".to_owned() } else { format!("{} times", grouped(record.count)) }
     )
-}
-
-/// Which failures are probably one bug: one bug often breaks several properties, and nearly always needs the same faults.
-fn alike_words(failures: &[Failure]) -> String {
-    let mut groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for (number, failure) in (1..).zip(failures).filter(|(_, failure)| failure.minimal) {
-        groups
-            .entry(watch::faults(failure.needs().iter().map(|kind| kind.word())))
-            .or_default()
-            .push(format!("{number}"));
-    }
-    let alike = groups.iter().filter(|(_, numbers)| numbers.len() > 1);
-    alike.fold(String::new(), |mut out, (faults, numbers)| {
-        let _ = writeln!(out, "one bug?   failures {} all happen {faults}", numbers.join(", "));
-        out
-    })
 }

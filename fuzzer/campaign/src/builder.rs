@@ -1,0 +1,229 @@
+//! A campaign as a call in a test.
+
+use crate::options::{Audience, Options, Start};
+use crate::plan::Plan;
+use crate::regressions;
+use crate::result::CampaignResult;
+use crate::run::{Purpose, run_plan};
+use misrule_host::exit::Error;
+use misrule_host::session::{Screen, Session};
+use misrule_report::Style;
+use misrule_search::{Conformance, RecoveryWhen};
+use misrule_world::{STEPS_MAX, Target};
+use std::path::PathBuf;
+use std::time::Duration;
+use std::{io, panic, slice, thread};
+
+/// The budget of a campaign that names none: a test must end.
+const STEPS: u64 = 1_000_000;
+/// As much stack as the first thread of a program has.
+const STACK: usize = 8 << 20;
+
+/// Searches schedules for one that breaks a target, from a `#[test]`.
+///
+/// Each method means what the flag of `misrule fuzz` with that name means, and equal options give equal results. Without
+/// [`steps`](Self::steps), [`executions`](Self::executions) or [`time`](Self::time), the budget is a million steps.
+///
+/// [`CampaignResult::assert_ok`] saves the schedule of a failure in `misrule-regressions/TARGET/`. Commit that file: a campaign
+/// with the same settings and contract replays it before it searches.
+///
+/// The target runs in this process. If it aborts, overflows its stack or never returns, so does the test; `misrule fuzz` runs
+/// it in worker processes and reports these as failures.
+#[derive(Clone)]
+#[must_use = "a campaign does nothing until it runs"]
+pub struct Campaign {
+    target: Target,
+    options: Options,
+    regressions: PathBuf,
+}
+
+impl Campaign {
+    /// A campaign with the defaults of the target.
+    pub fn new(target: Target) -> Self {
+        let options = Options { audience: Audience::Test, quiet: true, ..Options::default() };
+        Self { target, options, regressions: PathBuf::from("misrule-regressions") }
+    }
+
+    /// Changes a setting of the target: `.set("nodes", "5")` or `.set("nodes", 5)`.
+    #[expect(clippy::needless_pass_by_value, reason = "numbers are passed as they are")]
+    pub fn set(mut self, name: &str, value: impl ToString) -> Self {
+        self.options.set.retain(|(known, _)| known != name);
+        self.options.set.push((name.to_owned(), value.to_string()));
+        self
+    }
+
+    /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`.
+    pub fn contract(mut self, words: &str) -> Self {
+        self.options.contract = Some(words.to_owned());
+        self
+    }
+
+    /// Picks the faults to inject: `"none"`, `"heavy"`, `"swarm"`, weights such as `"drop=0,crash=80"`, or a file.
+    pub fn faults(mut self, profile: &str) -> Self {
+        profile.clone_into(&mut self.options.faults);
+        self
+    }
+
+    /// Picks the search strategy, such as `"random"` or `"frontier"`.
+    pub fn strategy(mut self, name: &str) -> Self {
+        self.options.strategy = Some(name.to_owned());
+        self
+    }
+
+    /// Picks what counts as new coverage: lenses and signals, joined by commas.
+    pub fn lens(mut self, names: &str) -> Self {
+        self.options.lens = Some(names.to_owned());
+        self
+    }
+
+    /// Fixes the random seed. Without this, each run draws one.
+    pub fn seed(mut self, seed: u64) -> Self {
+        self.options.seed = Some(seed);
+        self
+    }
+
+    /// Stops after this many steps in total.
+    pub fn steps(mut self, steps: u64) -> Self {
+        self.options.steps = Some(steps);
+        self
+    }
+
+    /// Stops after this many executions.
+    pub fn executions(mut self, executions: u64) -> Self {
+        self.options.executions = Some(executions);
+        self
+    }
+
+    /// Stops after this much wall time. The result then depends on the machine.
+    pub fn time(mut self, time: Duration) -> Self {
+        self.options.time = Some(time);
+        self
+    }
+
+    /// Limits the length of one execution.
+    pub fn steps_max(mut self, steps: u32) -> Self {
+        self.options.steps_max = Some(steps);
+        self
+    }
+
+    /// Stops after this many new failures: 1 by default, 0 for never.
+    pub fn stop_after(mut self, failures: usize) -> Self {
+        self.options.stop_after = failures;
+        self
+    }
+
+    /// Stops only for this property or fingerprint. Can be repeated.
+    pub fn until(mut self, name: &str) -> Self {
+        self.options.until.push(name.to_owned());
+        self
+    }
+
+    /// Says whether failures are minimized. They are by default.
+    pub fn minimize(mut self, minimize: bool) -> Self {
+        self.options.minimize = minimize;
+        self
+    }
+
+    /// Says when the implementation is compared with its model.
+    pub fn conformance(mut self, when: Conformance) -> Self {
+        self.options.conformance = when;
+        self
+    }
+
+    /// Says when executions end with a progress check.
+    pub fn recovery(mut self, when: RecoveryWhen) -> Self {
+        self.options.recovery = when;
+        self
+    }
+
+    /// Makes the campaign fail if it missed something, for example if no request ever succeeded.
+    pub fn strict(mut self) -> Self {
+        self.options.strict = true;
+        self
+    }
+
+    /// Writes the run directory here; it must not exist. By default it is temporary, and kept only if
+    /// [`assert_ok`](CampaignResult::assert_ok) fails.
+    pub fn out(mut self, directory: impl Into<PathBuf>) -> Self {
+        self.options.start = Start::Out(directory.into());
+        self
+    }
+
+    /// Saves and looks for failing schedules here instead of in `misrule-regressions`.
+    pub fn regressions(mut self, directory: impl Into<PathBuf>) -> Self {
+        self.regressions = directory.into();
+        self
+    }
+
+    /// Replays the saved schedules and, if none fails, searches.
+    ///
+    /// # Panics
+    /// Where [`try_run`](Self::try_run) returns an error.
+    #[track_caller]
+    pub fn run(self) -> CampaignResult {
+        match self.try_run() {
+            Ok(result) => result,
+            Err(error) => panic!("the campaign cannot run: {error}"),
+        }
+    }
+
+    /// Like [`run`](Self::run), but returns what keeps the campaign from running.
+    ///
+    /// # Errors
+    /// An option that the target does not take, a schedule that cannot be read, or a file that cannot be written.
+    pub fn try_run(self) -> Result<CampaignResult, Error> {
+        // Executions seed the random generators of their thread. Those of the test must stay random.
+        let name = thread::current().name().unwrap_or("campaign").to_owned();
+        thread::scope(|scope| {
+            let thread =
+                thread::Builder::new().name(name).stack_size(STACK).spawn_scoped(scope, || self.search());
+            let thread =
+                thread.map_err(|error| Error::Internal(format!("no thread for the campaign: {error}")))?;
+            thread.join().unwrap_or_else(|payload| panic::resume_unwind(payload))
+        })
+    }
+
+    fn search(mut self) -> Result<CampaignResult, Error> {
+        self.check_budgets()?;
+        if !self.options.has_budget() {
+            self.options.steps = Some(STEPS);
+        }
+        let (mut out, mut err) = (io::sink(), io::sink());
+        let mut session = Session {
+            targets: slice::from_ref(&self.target),
+            out: Screen(&mut out),
+            err: Screen(&mut err),
+            folder: PathBuf::new(),
+            style: Style::Plain,
+            rewrite: false,
+            program: None,
+            name: "misrule".to_owned(),
+        };
+        let mut temporary = None;
+        if self.options.start == Start::New {
+            let directory = temporary.insert(tempfile::Builder::new().prefix("misrule-").tempdir()?);
+            self.options.start = Start::Out(directory.path().join("run"));
+        }
+        let plan = Plan::resolve(&session, &self.target, &self.options)?;
+        plan.check()?;
+        let directory = self.regressions.join(self.target.name);
+        let mut result = CampaignResult::new(plan.search.seed, directory.clone());
+        regressions::replay(&session, &plan, &directory, &mut result)?;
+        if result.is_ok() {
+            result.add(run_plan(&mut session, plan, Purpose::Search)?, temporary)?;
+        }
+        Ok(result)
+    }
+
+    /// A budget of nothing would pass without testing.
+    fn check_budgets(&self) -> Result<(), Error> {
+        let Options { steps, executions, time, steps_max, .. } = self.options;
+        if steps == Some(0) || executions == Some(0) || time == Some(Duration::ZERO) {
+            return Err(Error::Usage("steps, executions and time must be more than 0".to_owned()));
+        }
+        if steps_max.is_some_and(|steps| !(1..=STEPS_MAX).contains(&steps)) {
+            return Err(Error::Usage(format!("steps_max must be from 1 to {STEPS_MAX}")));
+        }
+        Ok(())
+    }
+}

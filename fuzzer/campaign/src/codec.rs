@@ -1,0 +1,59 @@
+//! The binary form of worker frames, journals and checkpoints: bincode, which no other module names.
+//!
+//! Only the executable that wrote the bytes reads them, so the form may change with any build. Files that people keep are text.
+
+use bincode::config::{self, Config};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// A damaged length must not ask for more memory than this.
+const BYTES_MAX: usize = 1 << 31;
+
+const fn config() -> impl Config {
+    config::standard().with_limit::<BYTES_MAX>()
+}
+
+/// The bytes of a value.
+///
+/// # Panics
+/// If the type has no binary form, such as a sequence of unknown length: a bug of misrule.
+pub fn encode(value: &impl Serialize) -> Vec<u8> {
+    bincode::serde::encode_to_vec(value, config()).unwrap_or_else(|error| panic!("cannot encode: {error}"))
+}
+
+/// The value that all of `bytes` stand for.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+    take(bytes).and_then(|(value, rest)| rest.is_empty().then_some(value))
+}
+
+/// The value at the start of `bytes`, and the bytes after it.
+pub fn take<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
+    let (value, length) = bincode::serde::decode_from_slice(bytes, config()).ok()?;
+    Some((value, &bytes[length..]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{decode, encode};
+    use misrule_world::Rng;
+
+    type Value = (Vec<u64>, Option<String>);
+
+    #[test]
+    fn only_whole_values_are_read() {
+        for seed in 0..200 {
+            let mut rng = Rng::new(seed);
+            let numbers = (0..rng.below(9)).map(|_| u64::from(rng.below(300)) << rng.below(56)).collect();
+            let value: Value = (numbers, rng.chance(1, 2).then(|| "é".repeat(rng.below(200) as usize)));
+            let bytes = encode(&value);
+            assert_eq!(decode(&bytes), Some(value));
+            assert_eq!(decode::<Value>(&bytes[..rng.below(bytes.len() as u32) as usize]), None);
+            assert_eq!(decode::<Value>(&[&bytes[..], &[0]].concat()), None);
+        }
+    }
+
+    #[test]
+    fn a_damaged_length_is_refused() {
+        assert_eq!(decode::<String>(&encode(&(u64::MAX >> 1))), None);
+    }
+}

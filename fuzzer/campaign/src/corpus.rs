@@ -1,0 +1,69 @@
+//! The regression corpus of a campaign: `corpus/TARGET/*.schedule`.
+
+use crate::commands;
+use crate::folder;
+use crate::plan::Plan;
+use crate::schedules::{self, Loaded};
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_search::Entry;
+use misrule_world::Target;
+use serde::{Deserialize, Serialize};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+/// The files as they were when the campaign began. Workers get this copy, so the directory may change meanwhile.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Corpus {
+    /// Path and content, in the order of names.
+    files: Vec<(String, Vec<u8>)>,
+    /// How many schedules were left out because they start another node program.
+    pub(crate) of_other_programs: usize,
+}
+
+impl Corpus {
+    pub(crate) fn read(session: &Session<'_>, plan: &Plan<'_>) -> Result<Self, Error> {
+        let mut corpus = Self::default();
+        let own = commands::of(plan.target, &plan.options.set);
+        for path in schedules_in(session, &Path::new("corpus").join(plan.target.name))? {
+            let bytes = folder::read(session, &path)?;
+            let header = schedules::header_of(&bytes).filter(|header| header.target == plan.target.name);
+            if header.is_some_and(|header| commands::of(plan.target, &header.settings) != own) {
+                corpus.of_other_programs += 1;
+            } else {
+                corpus.files.push((path.display().to_string(), bytes));
+            }
+        }
+        Ok(corpus)
+    }
+
+    pub(crate) fn load<'a>(&self, target: &'a Target) -> Result<Vec<Loaded<'a>>, Error> {
+        self.files.iter().map(|(path, bytes)| schedules::parse_of(path.clone(), bytes, target)).collect()
+    }
+}
+
+/// The schedules as the search replays them.
+pub(crate) fn entries(corpus: &[Loaded<'_>]) -> Vec<Entry> {
+    let entry = |loaded: &Loaded<'_>| Entry {
+        name: loaded.path.clone(),
+        setup: loaded.setup.clone(),
+        seed: loaded.file.header.seed,
+        schedule: loaded.file.schedule.clone(),
+        expect: loaded.file.header.expect.clone(),
+    };
+    corpus.iter().map(entry).collect()
+}
+
+/// The schedules directly in a directory, in the order of names; none if it does not exist.
+pub(crate) fn schedules_in(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    let unreadable = |error| Error::Input(format!("{}: {error}", directory.display()));
+    let entries = match std::fs::read_dir(session.at(directory)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries.map_err(unreadable)?,
+    };
+    let paths = entries.map(|entry| Ok(directory.join(entry?.file_name())));
+    let mut paths = paths.collect::<Result<Vec<_>, _>>().map_err(unreadable)?;
+    paths.retain(|path| path.extension().is_some_and(|ending| ending == "schedule"));
+    paths.sort();
+    Ok(paths)
+}

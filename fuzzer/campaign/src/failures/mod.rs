@@ -1,0 +1,395 @@
+//! Saves failures: each gets a directory with its schedules, trace, log and page.
+//!
+//! The files of a numbered directory are made together, from one [`Failure`], so they agree. Until a failure has its number, its
+//! schedules are kept in a pending directory, in case the process is killed.
+
+mod files;
+mod name;
+mod record;
+
+pub use files::log_lines;
+pub(crate) use files::pretty;
+pub use name::safe;
+pub(crate) use name::{Name, id};
+pub use record::{Explanation, Record};
+
+use crate::folder::{FAILURES, Folder, write};
+use crate::minimizing::Minimizing;
+use crate::plan::Plan;
+use crate::schedules::{self, Loaded};
+use crate::shown;
+use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Minimized, Replay, replay_recorded};
+use misrule_history::specifications::Named;
+use misrule_history::{History, Limits, Order};
+use misrule_host::exit::Error;
+use misrule_host::files::quoted;
+use misrule_host::session::Session;
+use misrule_host::{build, interrupt};
+use misrule_report::{self as report, Style};
+use misrule_search::{PROCESS, REGRESSION};
+use misrule_world::{Choice, Header, Run, Schedule, Setup, Target, Violation, histories, mix};
+use record::RECORD;
+use serde::{Deserialize, Serialize};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// How often a failure is replayed when it is saved.
+const REPLAYS: u32 = 3;
+
+/// The schedule of a failure as it was found.
+pub const AS_FOUND: &str = "found.schedule";
+/// The smallest schedule that shows a failure.
+pub const MINIMIZED: &str = "minimized.schedule";
+/// Its page.
+const PAGE: &str = "failure.html";
+/// What clients saw.
+const HISTORY: &str = "history.jsonl";
+
+/// The place of a failure in its run.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Slot {
+    pub(crate) number: usize,
+    /// Whether it is the first with its fingerprint, which then names it in commands.
+    pub(crate) is_first: bool,
+}
+
+/// A saved failure.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Saved {
+    /// The name of its directory.
+    pub name: String,
+    /// Its report for the terminal; empty if it was shown before the campaign was resumed.
+    pub text: String,
+    /// Its `failure.json`.
+    pub record: Record,
+    /// What could not be written.
+    pub(crate) problem: Option<String>,
+}
+
+impl Saved {
+    /// Writes `failure.json` once more, with the final count.
+    pub fn finish(&mut self, folder: &Folder, count: u64) -> Result<(), Error> {
+        self.record.count = count;
+        write(&folder.failure(&self.name).join(RECORD), &pretty(&self.record.json()))
+    }
+}
+
+/// What the failures of a run share.
+pub struct Saver<'a> {
+    /// The target.
+    pub target: &'a Target,
+    /// What it is opened with.
+    pub setup: &'a Setup,
+    /// The seed of the target's own random draws.
+    pub seed: u64,
+    /// The regression corpus.
+    pub corpus: &'a [Loaded<'a>],
+    /// The run directory.
+    pub folder: &'a Folder,
+    /// The program's name, if reports are to name commands.
+    pub program: Option<&'a str>,
+    /// Whether reports have colors.
+    pub style: Style,
+}
+
+impl<'a> Saver<'a> {
+    pub(crate) fn of(
+        plan: &'a Plan<'a>,
+        corpus: &'a [Loaded<'a>],
+        folder: &'a Folder,
+        program: Option<&'a str>,
+        style: Style,
+    ) -> Self {
+        Self {
+            target: plan.target,
+            setup: &plan.setup,
+            seed: mix(plan.search.seed),
+            corpus,
+            folder,
+            program,
+            style,
+        }
+    }
+
+    /// Writes one schedule of a pending failure. Returns its path as it is shown.
+    pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
+        let (setup, header) = self.origin(violation);
+        let name = Name::pending(violation);
+        self.write(&name, &[(file, text(&*self.open(setup)?, header, choices))])?;
+        Ok(self.shown(&name, file))
+    }
+
+    /// Removes what was kept of a pending failure.
+    pub(crate) fn discard(&self, violation: &Violation) {
+        let _ = fs::remove_dir_all(self.folder.failure(&Name::pending(violation).to_string()));
+    }
+
+    /// Minimizes a failure here, and saves it with this number. Ctrl-C ends the minimizing.
+    pub fn examine(
+        &self,
+        session: &mut Session<'_>,
+        quiet: bool,
+        run: &mut dyn Run,
+        number: usize,
+        violation: &Violation,
+        choices: &[Choice],
+    ) -> Result<Saved, Error> {
+        self.keep(violation, choices, AS_FOUND)?;
+        let (mut minimizing, mut trouble) = (Minimizing::new(violation, choices.len(), quiet), None);
+        let mut goes_on = |attempts: &Attempts<'_>| {
+            if let Some(better) = minimizing.tell(session, attempts) {
+                trouble = self.keep(violation, &better, MINIMIZED).err();
+            }
+            trouble.is_none() && !interrupt::requested()
+        };
+        let (found, budget) = (choices.to_vec(), Budget::default());
+        let failure = Failure::examine(run, self.seed, violation.clone(), found, budget, &mut goes_on);
+        minimizing.end(session);
+        let mut saved = self.save(&failure, self.slot(&Name::new(number, violation)))?;
+        trouble.or(saved.problem.take().map(Error::Write)).map_or(Ok(()), Err)?;
+        self.discard(violation);
+        Ok(saved)
+    }
+
+    /// The slot of a directory among those that the run has.
+    fn slot(&self, own: &Name) -> Slot {
+        let mut names = self.folder.failures().into_iter().filter_map(|name| Name::parse(&name));
+        let is_first = !names.any(|name| name.id == own.id && (1..own.number).contains(&name.number));
+        Slot { number: own.number, is_first }
+    }
+
+    /// Saves a failure whose replay would end this process.
+    pub(crate) fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+        let violation = &failure.violation;
+        let ((setup, header), name) = (self.origin(violation), Name::new(slot.number, violation));
+        let run = self.open(setup)?;
+        let path = self.shown(&name, MINIMIZED).display().to_string();
+        let next = match self.program {
+            Some(program) => format!("minimize   {program} minimize {}", quoted(&path)),
+            None => format!("schedule   {}", quoted(&path)),
+        };
+        let record = Record::new(failure, &self.told(failure, report::Failure::default()), path);
+        let files = [
+            (MINIMIZED, text(&*run, header.clone(), &failure.minimized)),
+            (RECORD, pretty(&record.json())),
+            (AS_FOUND, text(&*run, header, &failure.found)),
+        ];
+        let problem = self.write(&name, &files).err().map(|error| error.to_string());
+        let text = format!(
+            "FAILED  {}: {}\n\nprocess    ended in step {}\n{next}\n",
+            violation.property,
+            report::terminal::clean(&violation.message),
+            report::terminal::grouped(failure.found.len() as u64)
+        );
+        Ok(Saved { name: name.to_string(), text, record, problem })
+    }
+
+    /// Replays a failure and writes its directory.
+    pub(crate) fn save(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+        if failure.violation.checker == PROCESS {
+            return self.save_unreplayed(failure, slot);
+        }
+        let (setup, mut header) = self.origin(&failure.violation);
+        let mut run = self.open(setup)?;
+        let found = text(&*run, header.clone(), &failure.found);
+        let (replay, replayed) = self.replay(failure, &mut *run, header.seed);
+        if self.recorded(&failure.violation).is_none() {
+            header.trace_hash = self.target.recorded(&replay.trace_hash);
+        }
+        let history = history(&replay, &*run)?;
+        let seen = history.as_ref().filter(|history| !history.operations().is_empty());
+        let specification = seen.and_then(|history| self.specification(history));
+        let name = Name::new(slot.number, &failure.violation);
+        let shown = shown::replayed(self.target, setup, &*run, header.seed, &replay);
+        let report = report::Failure {
+            name: name.to_string(),
+            replayed: (replayed, REPLAYS),
+            explanation: shown::explanation(&mut *run, header.seed, &replay, &shown.steps),
+            commands: self.commands(failure, &name, slot, specification),
+            ..self.told(failure, shown)
+        };
+        let mut record = Record::new(failure, &report, self.shown(&name, MINIMIZED).display().to_string());
+        record.specification = specification.map(|named| named.name().to_owned());
+        let mut files = vec![
+            (MINIMIZED, text(&*run, header, &failure.minimized)),
+            (RECORD, pretty(&record.json())),
+            (AS_FOUND, found),
+        ];
+        files.extend(history.map(|history| (HISTORY, misrule_history::print(&history))));
+        files.push(("log.txt", log_lines(&report.steps)));
+        files.push((PAGE, report::html_page(&report)));
+        files.push(("trace.jsonl", files::trace_lines(&report.steps)));
+        let problem = self.write(&name, &files).err().map(|error| error.to_string());
+        Ok(Saved { text: report::failure(&report, self.style), name: report.name, record, problem })
+    }
+
+    /// The first of some replays, and how many of them failed in the same way.
+    fn replay(&self, failure: &Failure, run: &mut dyn Run, seed: u64) -> (Replay, u32) {
+        let fingerprint = failure.fingerprint.to_string();
+        let wanted = self.recorded(&failure.violation).is_none().then_some(fingerprint.as_str());
+        let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
+        let mut replay = |keep| replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
+        let first = replay(true);
+        // Values in messages of a process may differ, such as random ids, and the failure be the same.
+        let is_same = |replay: &Replay| {
+            (self.target.processes || replay.trace_hash == first.trace_hash)
+                && replay.fingerprint().is_some_and(|shown| wanted.is_none() || shown == failure.fingerprint)
+        };
+        let count =
+            u32::from(is_same(&first)) + (1..REPLAYS).filter(|_| is_same(&replay(false))).count() as u32;
+        (first, count)
+    }
+
+    fn write(&self, name: &Name, files: &[(&str, String)]) -> Result<(), Error> {
+        files::write_all(&self.folder.path, &self.folder.failure(&name.to_string()), files)
+    }
+
+    /// The path of a failure's file, as it is shown.
+    fn shown(&self, name: &Name, file: &str) -> PathBuf {
+        self.folder.shown.join(FAILURES).join(name.to_string()).join(file)
+    }
+
+    /// What to do next: a title and a command or a file each.
+    fn commands(
+        &self,
+        failure: &Failure,
+        name: &Name,
+        slot: Slot,
+        specification: Option<Named>,
+    ) -> Vec<(String, String)> {
+        let file = |file| quoted(&self.shown(name, file).display().to_string());
+        let page = ("page".to_owned(), file(PAGE));
+        let Some(program) = self.program else { return vec![page] };
+        // Names are looked up only below runs/TARGET.
+        let source = match self.folder.shown.parent() == Some(&Path::new("runs").join(self.target.name)) {
+            true if slot.is_first => name.id.clone(),
+            true => name.to_string(),
+            false => file(MINIMIZED),
+        };
+        let command = |title: &str, word: &str| (title.to_owned(), format!("{program} {word} {source}"));
+        let mut commands = vec![command("replay", "replay"), command("all steps", "show")];
+        commands.extend((!failure.minimal).then(|| command("minimize", "minimize")));
+        commands.push(page);
+        let check = |named: Named| format!("{program} history {} --spec {}", file(HISTORY), named.name());
+        commands.extend(specification.map(|named| ("history".to_owned(), check(named))));
+        commands
+    }
+
+    fn open(&self, setup: &Setup) -> Result<Box<dyn Run>, Error> {
+        misrule_search::open(self.target, setup).map_err(|error| Error::Internal(error.to_string()))
+    }
+
+    /// The setup and the header of a failure's schedules.
+    fn origin(&self, violation: &Violation) -> (&Setup, Header) {
+        match self.recorded(violation) {
+            Some(entry) => (&entry.setup, entry.file.header.clone()),
+            None => (self.setup, self.header(violation)),
+        }
+    }
+
+    /// The corpus entry that a failure of the regression replay is about.
+    fn recorded(&self, violation: &Violation) -> Option<&Loaded<'_>> {
+        let about = |entry: &&Loaded<'_>| entry.path == violation.detail;
+        self.corpus.iter().find(about).filter(|_| violation.checker == REGRESSION)
+    }
+
+    /// The specification that the history is of: the target's, unless its clients did something else.
+    fn specification(&self, history: &History) -> Option<Named> {
+        let limits = Limits { stop_after_steps: 0, expired: &mut || true };
+        self.target.specification.filter(|named| named.check(history, Order::RealTime, limits).is_ok())
+    }
+
+    fn header(&self, violation: &Violation) -> Header {
+        let expect = schedules::expects(&violation.property, Fingerprint::of(violation));
+        schedules::header(self.target, self.setup, self.seed, expect)
+    }
+
+    /// What reports tell of a failure, over what its replay has shown.
+    fn told(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
+        report::Failure {
+            checker: failure.violation.checker.to_owned(),
+            property: failure.violation.property.clone(),
+            message: failure.violation.message.clone(),
+            fingerprint: failure.fingerprint.to_string(),
+            meaning: shown::meaning(self.target, &failure.violation.property).to_owned(),
+            class: failure.class.name().to_owned(),
+            evidence: failure.evidence.clone(),
+            known: failure.known,
+            target: format!("{} {}", self.target.name, self.target.version),
+            build: build::version(),
+            steps_found: failure.found.len(),
+            executions_minimize: failure.executions_minimize,
+            minimal: failure.minimal,
+            ..shown
+        }
+    }
+}
+
+/// If `loaded` is the minimized schedule of a failure in a run, writes all files of that failure again, for `shorter`.
+/// Returns whether it is.
+pub fn replace(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Failure) -> Result<bool, Error> {
+    let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
+    let found =
+        schedules::load(session, &Path::new(&loaded.path).with_file_name(AS_FOUND), Some(loaded.target));
+    let failure = Failure {
+        found: found.map_or_else(|_| shorter.found.clone(), |found| found.file.schedule.choices),
+        executions_minimize: before.executions_minimize + shorter.executions_minimize,
+        execution_found: before.execution_found,
+        steps_found: before.steps_found,
+        known: before.known,
+        ..shorter.clone()
+    };
+    let saver = Saver {
+        target: loaded.target,
+        setup: &loaded.setup,
+        seed: loaded.file.header.seed,
+        corpus: &[],
+        folder: &folder,
+        program: Some(&session.name),
+        style: session.style,
+    };
+    let mut saved = saver.save(&failure, saver.slot(&name))?;
+    saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
+    (saved.record.seconds_found, saved.record.cpu_seconds_found) =
+        (before.seconds_found, before.cpu_seconds_found);
+    saved.finish(&folder, before.count).map(|()| true)
+}
+
+/// Like [`replace`], for a failure that ends its process: that has only a record beside its schedules.
+pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Minimized) -> Result<(), Error> {
+    let Some((folder, name, mut record)) = home(session, loaded) else { return Ok(()) };
+    (record.steps_minimized, record.minimal) = (shorter.choices.len(), shorter.minimal);
+    record.executions_minimize += shorter.executions;
+    record.faults.retain(|fault| shorter.choices.iter().any(|choice| choice.kind().word() == fault));
+    write(&folder.failure(&name.to_string()).join(RECORD), &pretty(&record.json()))
+}
+
+/// The run, the name and the record of the failure whose minimized schedule this is.
+fn home(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<(Folder, Name, Record)> {
+    let given = Path::new(&loaded.path);
+    let path = if given.components().count() > 3 {
+        given.to_owned()
+    } else {
+        session.at(given).canonicalize().ok()?
+    };
+    let directory = path.parent().filter(|_| path.ends_with(MINIMIZED))?;
+    let run = directory.parent().filter(|failures| failures.ends_with(FAILURES))?.parent()?;
+    let record = Record::read(&session.at(directory))
+        .filter(|record| Some(record.fingerprint.as_str()) == loaded.wanted())?;
+    Some((Folder::existing(session, run), Name::parse(directory.file_name()?.to_str()?)?, record))
+}
+
+/// The text of a schedule.
+fn text(run: &dyn Run, header: Header, choices: &[Choice]) -> String {
+    schedules::print(run, header, Schedule { choices: choices.to_vec(), tail: None })
+}
+
+/// What the clients of a replay saw; none where the target has no clients.
+fn history(replay: &Replay, run: &dyn Run) -> Result<Option<History>, Error> {
+    let vocabulary = run.about().vocabulary;
+    if vocabulary.clients == 0 {
+        return Ok(None);
+    }
+    let events = replay.trace.steps.iter().flat_map(|step| &step.told.clients);
+    histories::history(vocabulary, events).map(Some).map_err(|error| Error::Internal(error.to_string()))
+}

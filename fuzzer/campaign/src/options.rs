@@ -1,0 +1,171 @@
+//! What a campaign is asked to do, in the words of the flags of `fuzz`.
+
+use crate::pool::Limits;
+use misrule_search::{Conformance, RecoveryWhen};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// The options of a campaign. `None` stands for the default of the target or the strategy; [`Plan`](crate::Plan) fills those in.
+///
+/// Workers and other machines get the options that are serialized. The others belong to one process.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
+pub struct Options {
+    /// The random seed.
+    pub seed: Option<u64>,
+    /// Tasks in a generation.
+    pub shards: u32,
+    /// The search strategy.
+    pub strategy: Option<String>,
+    /// Lenses and signals, joined by commas.
+    pub lens: Option<String>,
+    /// Contract words, over those of the target.
+    pub contract: Option<String>,
+    /// A fault profile: its name, its weights, or its file.
+    pub faults: String,
+    /// Settings of the target.
+    pub set: Vec<(String, String)>,
+    /// The longest execution, in steps.
+    pub steps_max: Option<u32>,
+    /// When the implementation is compared with the model.
+    pub conformance: Conformance,
+    /// When executions end with a progress check.
+    pub recovery: RecoveryWhen,
+    /// Only these properties or fingerprints end the campaign.
+    pub until: Vec<String>,
+    /// Whether failures are minimized.
+    pub minimize: bool,
+
+    /// Stop after this many new failures; 0 for never.
+    pub stop_after: usize,
+    /// Stop after this many executions.
+    pub executions: Option<u64>,
+    /// Stop after this many steps in total.
+    pub steps: Option<u64>,
+    /// Stop after this much wall time.
+    pub time: Option<Duration>,
+    /// Whether a campaign that missed something is inconclusive.
+    pub strict: bool,
+
+    /// Worker processes and their limits.
+    #[serde(skip)]
+    pub limits: Limits,
+    /// The run directory.
+    #[serde(skip)]
+    pub start: Start,
+    /// The address of the campaign on a Redis server. It may hold a password.
+    #[serde(skip)]
+    pub join: Option<String>,
+    /// Where to serve the live page.
+    #[serde(skip)]
+    pub web: Option<String>,
+    /// Where to serve metrics.
+    #[serde(skip)]
+    pub metrics: Option<String>,
+    /// Whether other machines may read both.
+    #[serde(skip)]
+    pub public: bool,
+    /// Who reads the result.
+    #[serde(skip)]
+    pub audience: Audience,
+    /// Whether to show no progress.
+    #[serde(skip)]
+    pub quiet: bool,
+}
+
+/// Where a campaign keeps its files.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Start {
+    /// In a new directory below `runs/`.
+    #[default]
+    New,
+    /// In this new directory.
+    Out(PathBuf),
+    /// In the directory of the campaign that it resumes.
+    Resume(PathBuf),
+}
+
+/// Who reads the result of a campaign.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Audience {
+    /// A person: options and failures are printed as they come.
+    #[default]
+    Terminal,
+    /// A program: standard output is left to the caller.
+    Json,
+    /// A test: as for a program, and reports name no commands, since there may be no binary to run them.
+    Test,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            seed: None,
+            shards: misrule_search::Options::SHARDS,
+            strategy: None,
+            lens: None,
+            contract: None,
+            faults: "default".to_owned(),
+            set: Vec::new(),
+            steps_max: None,
+            conformance: Conformance::default(),
+            recovery: RecoveryWhen::default(),
+            until: Vec::new(),
+            minimize: true,
+            stop_after: 1,
+            executions: None,
+            steps: None,
+            time: None,
+            strict: false,
+            limits: Limits::default(),
+            start: Start::New,
+            join: None,
+            web: None,
+            metrics: None,
+            public: false,
+            audience: Audience::Terminal,
+            quiet: false,
+        }
+    }
+}
+
+impl Options {
+    /// Whether steps, executions or time are limited.
+    pub fn has_budget(&self) -> bool {
+        self.steps.is_some() || self.executions.is_some() || self.time.is_some()
+    }
+
+    /// The options that results depend on, as keys and values of `campaign.toml`.
+    pub(crate) fn search_keys(&self) -> Vec<(&'static str, Value)> {
+        let set: Vec<String> = self.set.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        vec![
+            ("seed", self.seed.into()),
+            ("shards", self.shards.into()),
+            ("guidance", self.strategy.clone().into()),
+            ("lens", self.lens.clone().into()),
+            ("contract", self.contract.clone().into()),
+            ("faults", self.faults.as_str().into()),
+            ("set", set.into()),
+            ("steps-max", self.steps_max.into()),
+            ("conformance", self.conformance.word().into()),
+            ("recovery", self.recovery.word().into()),
+            ("until", self.until.clone().into()),
+            ("no-minimize", (!self.minimize).into()),
+        ]
+    }
+
+    /// The options that `--resume` may change, in the same form; null where one is not set.
+    pub(crate) fn budget_keys(&self) -> Vec<(&'static str, Value)> {
+        let text = |time: Duration| format!("{}ms", time.as_millis());
+        vec![
+            ("stop-after", self.stop_after.into()),
+            ("executions", self.executions.into()),
+            ("steps", self.steps.into()),
+            ("memory", self.limits.memory.into()),
+            ("time", self.time.map(text).into()),
+            ("hang-after", text(self.limits.hang_after).into()),
+        ]
+    }
+}

@@ -1,0 +1,86 @@
+//! A worker's own process: its pipes to the supervisor, and its limits.
+
+use super::frame::{Kind, read_frame, write_frame};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use std::fs::File;
+use std::io;
+use std::process::exit;
+
+/// Limits the memory of this process, in bytes, since the code under test runs in it.
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
+pub(super) fn limit_memory(bytes: u64) -> io::Result<()> {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    // Somebody may have set a lower limit, which nobody can raise.
+    let bytes = getrlimit(Resource::As).maximum.map_or(bytes, |maximum| maximum.min(bytes));
+    Ok(setrlimit(Resource::As, Rlimit { current: Some(bytes), maximum: Some(bytes) })?)
+}
+
+/// Only Linux has a limit that fits: macOS reserves more address space at startup than a worker may use.
+#[cfg(any(not(target_os = "linux"), misrule_portable))]
+#[expect(clippy::unnecessary_wraps, reason = "as on Linux")]
+pub(super) fn limit_memory(_bytes: u64) -> io::Result<()> {
+    Ok(())
+}
+
+/// Ends this process with its parent, even if the target hangs.
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
+fn die_with_parent() -> io::Result<()> {
+    Ok(rustix::process::set_parent_process_death_signal(Some(rustix::process::Signal::KILL))?)
+}
+
+/// Ends this process with its parent, even if the target hangs.
+#[cfg(any(not(target_os = "linux"), misrule_portable))]
+fn die_with_parent() -> io::Result<()> {
+    use std::os::unix::process::parent_id;
+    let parent = parent_id();
+    let watch = move || {
+        while parent_id() == parent {
+            misrule_host::clock::pause(std::time::Duration::from_millis(200));
+        }
+        exit(0)
+    };
+    std::thread::Builder::new().spawn(watch).map(drop)
+}
+
+/// The pipes to the supervisor. Without a supervisor the process exits.
+pub(super) struct Pipes {
+    input: File,
+    output: File,
+}
+
+impl Pipes {
+    /// Takes over standard input and output. Standard output becomes standard error, since the code under test may print.
+    pub(super) fn open() -> io::Result<Self> {
+        die_with_parent()?;
+        let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
+        let output = File::from(rustix::io::dup(rustix::stdio::stdout())?);
+        rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
+        Ok(Self { input, output })
+    }
+
+    /// Waits for the next order. A stop that comes too late for the last one is dropped.
+    pub(super) fn order(&mut self) -> Vec<u8> {
+        loop {
+            if let (Kind::Order, bytes) = self.read() {
+                return bytes;
+            }
+        }
+    }
+
+    /// Whether a stop has arrived. Nothing else does while an order runs.
+    pub(super) fn has_stop(&mut self) -> bool {
+        let mut ready = [PollFd::new(&self.input, PollFlags::IN)];
+        let now = Timespec { tv_sec: 0, tv_nsec: 0 };
+        poll(&mut ready, Some(&now)).is_ok_and(|ready| ready > 0) && self.read().0 == Kind::Stop
+    }
+
+    pub(super) fn write(&mut self, kind: Kind, content: &[u8]) {
+        if write_frame(&mut self.output, kind, content).is_err() {
+            exit(0);
+        }
+    }
+
+    fn read(&mut self) -> (Kind, Vec<u8>) {
+        read_frame(&mut self.input).unwrap_or_else(|_| exit(0))
+    }
+}

@@ -1,0 +1,86 @@
+//! What a supervisor and its workers tell each other.
+
+use crate::corpus::Corpus;
+use crate::failures::{Saved, Saver, Slot};
+use crate::options::Options;
+use crate::plan::Plan;
+use crate::regress::Tested;
+use misrule_engine::Failure;
+use misrule_report::Style;
+use misrule_search::{Done, Job};
+use misrule_world::{Choice, Violation};
+use serde::{Deserialize, Serialize};
+use std::ffi::OsString;
+
+/// The first thing that a worker hears.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Greeting {
+    /// Its memory, in MiB.
+    pub(super) memory: u64,
+    /// The campaign that it works for, if any.
+    pub(super) campaign: Option<Brief>,
+}
+
+/// All that a worker needs to know of its campaign.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Brief {
+    pub(super) target: String,
+    pub(super) options: Options,
+    pub(super) corpus: Corpus,
+    /// The run directory, as it is shown.
+    pub(super) folder: OsString,
+    pub(super) program: Option<String>,
+    pub(super) is_colored: bool,
+}
+
+impl Brief {
+    pub(crate) fn of(plan: &Plan<'_>, corpus: &Corpus, saver: &Saver<'_>) -> Self {
+        Self {
+            target: plan.target.name.to_owned(),
+            options: plan.options.clone(),
+            corpus: corpus.clone(),
+            folder: saver.folder.shown.clone().into(),
+            program: saver.program.map(str::to_owned),
+            is_colored: saver.style == Style::Color,
+        }
+    }
+}
+
+/// What a worker is to do. A journal is a file that gets each choice before it runs.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Order {
+    /// Do a job of the campaign.
+    Run { job: Job, journal: Option<OsString> },
+    /// Write the directory of one of its failures.
+    Save(Box<Failure>, Slot),
+    /// Replay a file and compare it with its header; with `update`, record that it passes now.
+    Replay { file: OsString, update: bool },
+    /// Execute the text of a schedule, and repair choices that do not fit.
+    Attempt { schedule: String, journal: OsString },
+}
+
+/// What a worker says while it works. One that says nothing for too long is killed.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Progress {
+    /// A replay still runs.
+    Alive,
+    /// How far a task is.
+    Task(misrule_search::Progress),
+    /// An execution failed.
+    Failed(Violation, Vec<Choice>),
+    /// The shortest schedule of a minimization so far.
+    Shortest(Vec<Choice>),
+}
+
+/// What became of an order.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Answer {
+    /// The result of a job. If it was stopped, that is no function of the job.
+    Done { done: Done, was_stopped: bool },
+    /// The failure's directory, or why none could be made.
+    Saved(Result<Box<Saved>, String>),
+    /// What the replay showed.
+    Replayed(Tested),
+    /// The attempt did not end the process.
+    Survived,
+}

@@ -1,0 +1,192 @@
+//! What a campaign exercised, and what it should have seen and has not.
+
+use crate::watch::Exercised;
+use misrule_report::terminal::grouped;
+use misrule_search::{Campaign, Summary};
+use misrule_world::{ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights};
+
+/// Campaigns of fewer steps are too short to say that something was never seen.
+const STEPS_TO_TELL: u64 = 1_000_000;
+
+/// Fewer requests are too few to say that none succeeds.
+const CALLS_TO_TELL: u64 = 100;
+
+/// What a long campaign should have seen and has not.
+pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile) -> Vec<String> {
+    let mut problems = Vec::new();
+    for (name, executions) in undecided(summary) {
+        problems.push(format!(
+            "the checker `{name}` could not decide in {} of {} executions",
+            grouped(executions),
+            grouped(summary.executions)
+        ));
+    }
+    let calls = summary.calls;
+    if calls.asked >= CALLS_TO_TELL && calls.answered == calls.failed {
+        problems.push(format!(
+            "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to nothing",
+            grouped(calls.asked),
+            grouped(calls.failed)
+        ));
+    }
+    if summary.steps < STEPS_TO_TELL {
+        return problems;
+    }
+    let steps = grouped(summary.steps);
+    let seen_any = summary.tally.sometimes.iter().any(|(_, executions)| *executions > 0);
+    // A checker may look for them itself, without a model.
+    if summary.tally.steps_followed > 0 || seen_any {
+        for (name, executions) in &summary.tally.sometimes {
+            if *executions == 0 {
+                problems.push(format!("the `sometimes` property `{name}` was never seen in {steps} steps"));
+            }
+        }
+    } else if !summary.tally.sometimes.is_empty() {
+        problems.push("no `sometimes` property could be seen: the model was never on".to_owned());
+    }
+    for (kind, count) in faults(summary) {
+        if count.drawn > 0 && count.applied == 0 {
+            let word = kind.word();
+            problems
+                .push(format!("the fault `{word}` was drawn {} times and never had an effect", count.drawn));
+        }
+    }
+    for (name, kind) in asked(faults_asked) {
+        if summary.choices[kind as usize].drawn == 0 {
+            problems.push(format!("the fault profile names `{name}`, and `{}` was never drawn", kind.word()));
+        }
+    }
+    problems
+}
+
+/// Lenses that have no room for new states: they guide nothing any more.
+pub(crate) fn full_lenses(lenses: &[String], summary: &Summary) -> Vec<String> {
+    let full = lenses.iter().zip(&summary.keys_beyond).filter(|(_, beyond)| **beyond > 0);
+    full.map(|(lens, _)| format!("the lens `{lens}` is full: a coarser one would guide the search better"))
+        .collect()
+}
+
+/// What the campaign could do, in groups: how often it did, or why it never did.
+pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exercised> {
+    let why = |kind: ChoiceKind, drawn: u64| match drawn {
+        _ if !campaign.setup.contract.allows(kind) => "the contract excludes it".to_owned(),
+        _ if !campaign.options.faults.draws(kind) => "the fault profile leaves it out".to_owned(),
+        0 => "it was never possible".to_owned(),
+        drawn => format!("drawn {} times, without an effect", grouped(drawn)),
+    };
+    let faults = faults(summary).map(|(kind, count)| {
+        let why = if count.applied > 0 { String::new() } else { why(kind, count.drawn) };
+        (kind.word().to_owned(), count.applied, why)
+    });
+    let named = |counts: &[(&'static str, u64)]| {
+        counts.iter().map(|(name, count)| ((*name).to_owned(), *count, String::new())).collect()
+    };
+    let (tally, calls) = (&summary.tally, summary.calls);
+    let succeeded = calls.answered.saturating_sub(calls.failed);
+    let requests = [("asked", calls.asked), ("asked again", calls.retried), ("succeeded", succeeded)];
+    let is_followed = tally.steps_followed > 0;
+    let groups: [(bool, &str, Vec<_>); 4] = [
+        (summary.steps > 0, "Faults that had an effect", faults.collect()),
+        (calls.asked > 0, "Requests of clients", named(&requests)),
+        (true, "`sometimes` properties, by executions that saw them", named(&tally.sometimes)),
+        (is_followed, "Steps of the model", named(&tally.transitions)),
+    ];
+    let groups = groups.into_iter().filter(|(is_told, _, counts)| *is_told && !counts.is_empty());
+    groups.map(|(_, what, counts)| Exercised { what: what.to_owned(), counts }).collect()
+}
+
+/// Properties that did not always know, and in how many executions.
+pub fn undecided(summary: &Summary) -> impl Iterator<Item = (&'static str, u64)> {
+    summary.tally.undecided.iter().copied().filter(|(_, executions)| *executions > 0)
+}
+
+/// The faults that a profile of the user's asks for by name, with the choices that they draw.
+fn asked(profile: FaultProfile) -> impl Iterator<Item = (&'static str, ChoiceKind)> {
+    let weights = match profile {
+        FaultProfile::Custom(weights) => weights,
+        _ => FaultWeights::default(),
+    };
+    FaultKind::all().filter_map(move |kind| {
+        let asked = weights.of(kind) > 0 && weights.of(kind) != FaultWeights::default().of(kind);
+        kind.choice().filter(|_| asked).map(|choice| (kind.name(), choice))
+    })
+}
+
+/// How often each kind of fault was drawn, and had an effect.
+pub fn faults(summary: &Summary) -> impl Iterator<Item = (ChoiceKind, FaultCount)> {
+    ChoiceKind::all().filter(|kind| kind.is_fault()).map(|kind| (kind, summary.choices[kind as usize]))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::run::Verdict;
+    use misrule_search::Outcome;
+    use misrule_world::{ChoiceKind, FaultKind, FaultProfile, FaultWeights};
+
+    fn inspect(outcome: &Outcome, strict: bool) -> (Vec<String>, &'static str, u8) {
+        inspect_with(outcome, FaultProfile::Default, strict)
+    }
+
+    fn inspect_with(
+        outcome: &Outcome,
+        faults: FaultProfile,
+        strict: bool,
+    ) -> (Vec<String>, &'static str, u8) {
+        let problems = super::missed(&outcome.summary, faults);
+        let (word, code) = Verdict::of(outcome, strict && !problems.is_empty()).word_and_code();
+        (problems, word, code)
+    }
+
+    #[test]
+    fn strict_wants_to_have_seen_everything() {
+        let mut outcome = Outcome::default();
+        outcome.summary.steps = 1_000_000;
+        assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0));
+        outcome.summary.choices[ChoiceKind::Crash as usize].drawn = 3;
+        outcome.summary.tally.steps_followed = 5;
+        outcome.summary.tally.sometimes = vec![("elects", 0), ("commits", 1)];
+        let (problems, verdict, code) = inspect(&outcome, true);
+        assert!(problems[0].contains("`elects` was never seen"), "{problems:?}");
+        assert!(problems[1].contains("`crash` was drawn 3 times"), "{problems:?}");
+        assert_eq!((problems.len(), verdict, code), (2, "unknown", 2));
+        let (problems, verdict, code) = inspect(&outcome, false);
+        assert_eq!((problems.len(), verdict, code), (2, "pass", 0), "a warning without --strict");
+        outcome.interrupted = true;
+        assert_eq!(inspect(&outcome, true).2, 130);
+        outcome.interrupted = false;
+        outcome.summary.steps = 999_999;
+        assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0), "too short to tell");
+    }
+
+    #[test]
+    fn a_campaign_without_a_request_that_succeeds_is_no_pass() {
+        let mut outcome = Outcome::default();
+        (outcome.summary.calls.asked, outcome.summary.calls.answered, outcome.summary.calls.failed) =
+            (100, 7, 7);
+        let (problems, verdict, code) = inspect(&outcome, true);
+        assert!(
+            problems[0].contains("no request of a client ever succeeded (100 asked, 7 failed)"),
+            "{problems:?}"
+        );
+        assert_eq!((problems.len(), verdict, code), (1, "unknown", 2));
+        outcome.summary.calls.answered = 8;
+        assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0));
+    }
+
+    #[test]
+    fn a_fault_that_was_asked_for_and_never_drawn_is_told() {
+        let mut outcome = Outcome::default();
+        outcome.summary.steps = 1_000_000;
+        let asked =
+            FaultWeights::default().with(FaultKind::Swizzle, 40).with(FaultKind::One(ChoiceKind::Drop), 0);
+        let faults = FaultProfile::of(asked.with(FaultKind::Slow, 5_000));
+        let (problems, verdict, _) = inspect_with(&outcome, faults, true);
+        assert_eq!(problems, ["the fault profile names `swizzle`, and `clog` was never drawn"]);
+        assert_eq!(verdict, "unknown");
+        outcome.summary.choices[ChoiceKind::Clog as usize].drawn = 3;
+        let (problems, ..) = inspect_with(&outcome, faults, true);
+        assert_eq!(problems, ["the fault `clog` was drawn 3 times and never had an effect"]);
+        outcome.summary.choices[ChoiceKind::Clog as usize].applied = 1;
+        assert_eq!(inspect_with(&outcome, faults, true), (Vec::new(), "pass", 0));
+    }
+}

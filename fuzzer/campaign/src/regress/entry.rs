@@ -1,0 +1,171 @@
+//! One schedule of the corpus: whether it still behaves as its header records.
+
+use crate::folder::{read, write};
+use crate::schedules::{self, Checked, Loaded};
+use misrule_engine::Fingerprint;
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::{DIVERGED, Error, FOUND, INPUT, OK, UNKNOWN};
+use misrule_host::session::Session;
+use misrule_world::text::{parse_header, print, utf8};
+use misrule_world::{Expectation, Violation};
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+/// A replay says that it still runs after this many steps.
+const STEPS_TOLD: u32 = 10_000;
+
+/// What a replay showed, compared with what the header records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It fails, and so it is recorded.
+    Fails,
+    /// It passes, and so it is recorded.
+    Passes,
+    /// It passes now, and a failure was recorded. The header says so now.
+    Updated,
+    /// It passes, and a failure is recorded: the bug may be fixed.
+    PassesNow,
+    /// It fails, and a pass or another failure is recorded.
+    FailsOtherwise,
+    /// It passes, but some of its choices no longer fit the program.
+    Drifted,
+    /// The same outcome with another trace.
+    Diverged,
+    /// No progress after faults stopped, but none is promised.
+    Unknown,
+    /// The file is no schedule that can be replayed.
+    Unreadable,
+    /// This build lacks its target, and its directory says that it may.
+    Skipped,
+}
+
+impl Outcome {
+    /// Its name in output, and the exit code that it asks for.
+    pub const fn word_and_code(self) -> (&'static str, u8) {
+        match self {
+            Self::Fails => ("fails-as-recorded", OK),
+            Self::Passes => ("passes-as-recorded", OK),
+            Self::Updated => ("updated", OK),
+            Self::PassesNow => ("passes-now", DIVERGED),
+            Self::FailsOtherwise => ("fails-otherwise", FOUND),
+            Self::Drifted => ("drifted", DIVERGED),
+            Self::Diverged => ("diverged", DIVERGED),
+            Self::Unknown => ("unknown", UNKNOWN),
+            Self::Unreadable => ("unreadable", INPUT),
+            Self::Skipped => ("skipped", OK),
+        }
+    }
+}
+
+/// A schedule that was replayed, or could not be.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Tested {
+    /// Its path as given.
+    pub file: String,
+    /// What it showed.
+    pub outcome: Outcome,
+    /// What is to be said about it, beginning with the file; empty where it behaves as recorded.
+    pub text: String,
+    /// How long that took.
+    pub seconds: f64,
+}
+
+/// Replays a schedule. Calls `alive` now and then.
+pub(crate) fn test(session: &Session<'_>, path: &Path, update: bool, alive: &mut dyn FnMut()) -> Tested {
+    let watch = Stopwatch::start();
+    let (outcome, text) = match schedules::load(session, path, None) {
+        Ok(mut loaded) => {
+            let checked = loaded.replay(false, &mut |step, _| {
+                if step.is_multiple_of(STEPS_TOLD) {
+                    alive();
+                }
+            });
+            match judge(&loaded, &checked) {
+                (Outcome::PassesNow, _) if update => guard(session, path, &mut loaded, &checked),
+                judged => judged,
+            }
+        }
+        Err(error) => match left_out(session, path) {
+            Some(text) => (Outcome::Skipped, text),
+            None => (Outcome::Unreadable, error.to_string()),
+        },
+    };
+    Tested { file: path.display().to_string(), outcome, text, seconds: watch.elapsed().as_secs_f64() }
+}
+
+/// Why a schedule is skipped: its target is not in this build, and a file `OPTIONAL` beside it allows that. Any other unknown
+/// target is an error, or a renamed target would silently lose its tests.
+fn left_out(session: &Session<'_>, path: &Path) -> Option<String> {
+    let target = schedules::header_of(&read(session, path).ok()?)?.target;
+    let is_in_its_directory = session.at(path).parent()?.ends_with(&target);
+    let why = read(session, &path.with_file_name("OPTIONAL")).ok()?;
+    let why = String::from_utf8_lossy(&why).lines().next().unwrap_or_default().to_owned();
+    (is_in_its_directory && session.target(&target).is_err())
+        .then(|| format!("{}: skipped: this build has no target `{target}`. {why}", path.display()))
+}
+
+/// What to say of a schedule whose replay ended its process.
+pub(super) fn died(session: &Session<'_>, path: &Path, violation: &Violation, seconds: f64) -> Tested {
+    let file = path.display().to_string();
+    let header = read(session, path).and_then(|bytes| {
+        let header = utf8(&bytes).and_then(parse_header);
+        header.map(|(header, _)| header.expect).map_err(|error| Error::parse(&file, &error))
+    });
+    let (outcome, text) = match header {
+        Ok(expect) => failing(&file, &expect, violation),
+        Err(error) => (Outcome::Unreadable, error.to_string()),
+    };
+    Tested { file, outcome, text, seconds }
+}
+
+fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
+    let (path, expect) = (&loaded.path, &loaded.file.header.expect);
+    let notes = || format!("{path}: {}: {}", checked.verdict, checked.notes.join("; "));
+    match (checked.verdict, &checked.replay.violation, expect) {
+        ("diverged", ..) => (Outcome::Diverged, notes()),
+        (_, Some(violation), _) => failing(path, expect, violation),
+        ("drift", ..) => (Outcome::Drifted, loaded.first_drift(&checked.replay).unwrap_or_else(notes)),
+        ("unknown", ..) => (Outcome::Unknown, notes()),
+        (_, None, Expectation::Fail { property, fingerprint }) => {
+            let text = format!(
+                "{path}: passes now, but `expect fail {property} {fingerprint}` is recorded. Is the bug fixed? Then keep \
+                 the schedule as a guard: change that line to `expect pass` and drop the `trace` line, or add --update"
+            );
+            (Outcome::PassesNow, text)
+        }
+        (_, None, Expectation::Pass | Expectation::None) => (Outcome::Passes, String::new()),
+    }
+}
+
+fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome, String) {
+    let fingerprint = Fingerprint::of(violation).to_string();
+    let recorded = match expect {
+        Expectation::Fail { fingerprint: recorded, .. } if *recorded == fingerprint => {
+            return (Outcome::Fails, String::new());
+        }
+        Expectation::Fail { property, fingerprint } => format!("`fail {property} {fingerprint}`"),
+        Expectation::Pass | Expectation::None => "a pass".to_owned(),
+    };
+    let Violation { property, message, .. } = violation;
+    let text =
+        format!("{path}: fails otherwise: {property} ({fingerprint}): {message}; {recorded} is recorded");
+    (Outcome::FailsOtherwise, text)
+}
+
+/// Records that a schedule passes: it guards a fixed bug from now on.
+fn guard(
+    session: &Session<'_>,
+    path: &Path,
+    loaded: &mut Loaded<'_>,
+    checked: &Checked,
+) -> (Outcome, String) {
+    let header = &mut loaded.file.header;
+    header.expect = Expectation::Pass;
+    header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
+    loaded.target.version.clone_into(&mut header.version);
+    let text = print(&loaded.file, loaded.run.about().vocabulary);
+    match write(&session.at(path), &text) {
+        Ok(()) => (Outcome::Updated, format!("{}: passes now, and its header says so", loaded.path)),
+        Err(error) => (Outcome::PassesNow, format!("{}: passes now, but {error}", loaded.path)),
+    }
+}

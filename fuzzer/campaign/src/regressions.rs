@@ -1,0 +1,78 @@
+//! The schedules that failed in earlier runs of a test. Unlike those in `corpus/`, each must pass, whatever its header records.
+
+use crate::corpus::schedules_in;
+use crate::plan::Plan;
+use crate::result::{CampaignFailure, CampaignResult};
+use crate::schedules::{self, Loaded};
+use crate::{folder, shown};
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_report::{self as report, Style};
+use misrule_search::{Conformance, RecoveryWhen};
+use misrule_world::{Choice, Settings};
+use std::path::Path;
+
+/// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to `result`.
+pub(crate) fn replay(
+    session: &Session<'_>,
+    plan: &Plan<'_>,
+    directory: &Path,
+    result: &mut CampaignResult,
+) -> Result<(), Error> {
+    for path in schedules_in(session, directory)? {
+        let (name, bytes) = (path.display().to_string(), folder::read(session, &path)?);
+        // Other tests of this target save their schedules here too.
+        match schedules::header_of(&bytes)
+            .map(|header| Settings::resolve(&plan.target.settings, &header.settings))
+        {
+            Some(Ok(settings)) if settings != plan.setup.settings => continue,
+            Some(Err(error)) => {
+                result.warnings.push(format!("{name} is not replayed: {error}"));
+                continue;
+            }
+            Some(Ok(_)) | None => {}
+        }
+        let mut loaded = schedules::parse_of(name, &bytes, plan.target)?;
+        if !is_possible(plan, &loaded) {
+            continue;
+        }
+        let replay = loaded.replay(true, &mut |_, _| {}).replay;
+        let Some(violation) = &replay.violation else {
+            result.warnings.extend(loaded.first_drift(&replay));
+            continue;
+        };
+        if plan.options.conformance == Conformance::Off && violation.checker == "conformance" {
+            continue;
+        }
+        let Some(mut shown) = shown::failure(&mut loaded, &replay, "") else { continue };
+        shown.commands = vec![("schedule".to_owned(), format!("{}, saved by an earlier run", loaded.path))];
+        result.failures.push(CampaignFailure {
+            property: violation.property.clone(),
+            message: violation.message.clone(),
+            fingerprint: misrule_engine::Fingerprint::of(violation).to_string(),
+            steps: replay.choices.len(),
+            known: false,
+            report: report::failure(&shown, Style::Plain),
+            schedule: String::from_utf8_lossy(&bytes).into_owned(),
+            file: Some(path),
+        });
+    }
+    Ok(())
+}
+
+/// The comment that names the campaign's part that a header lacks.
+pub(crate) fn origin(plan: &Plan<'_>) -> String {
+    format!("Found with faults {}, recovery {}.", plan.options.faults, plan.options.recovery.word())
+}
+
+/// Whether the campaign has the schedule's contract and draws all its kinds of choices.
+fn is_possible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> bool {
+    let is_drawn = |choice: &Choice| match choice {
+        Choice::Recover { .. } => plan.options.recovery != RecoveryWhen::Never,
+        _ => plan.search.faults.draws(choice.kind()),
+    };
+    // The minimizer may have added a fault.
+    let is_own = loaded.file.comments.iter().any(|comment| comment.text == origin(plan));
+    loaded.setup.contract == plan.setup.contract
+        && (is_own || loaded.file.schedule.choices.iter().all(is_drawn))
+}

@@ -1,0 +1,195 @@
+//! What a campaign in a test found.
+
+use crate::failures::{MINIMIZED, safe};
+use crate::folder::write;
+use crate::regressions;
+use crate::run::{Finished, Verdict};
+use misrule_host::exit::Error;
+use misrule_report::terminal::grouped;
+use std::fmt::{self, Write};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use tempfile::TempDir;
+
+/// What a [`Campaign`](crate::Campaign) found. It prints as the reports of its failures.
+#[derive(Debug)]
+#[must_use = "call `assert_ok`, or the test passes whatever was found"]
+pub struct CampaignResult {
+    pub(crate) failures: Vec<CampaignFailure>,
+    pub(crate) warnings: Vec<String>,
+    /// Whether a strict campaign missed something.
+    is_inconclusive: bool,
+    seed: u64,
+    executions: u64,
+    steps: u64,
+    corpus_digest: u64,
+    /// Where the schedules of failures are saved.
+    regressions: PathBuf,
+    temporary: Option<TempDir>,
+    /// Whether a report has named files in the temporary directory.
+    is_reported: AtomicBool,
+}
+
+/// A failure of a [`Campaign`](crate::Campaign).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CampaignFailure {
+    /// The property that does not hold.
+    pub property: String,
+    /// What the checker says.
+    pub message: String,
+    /// 16 hex digits that name the kind of failure.
+    pub fingerprint: String,
+    /// The length of its schedule.
+    pub steps: usize,
+    /// Whether a schedule in `corpus/` records it.
+    pub known: bool,
+    /// The report, as `misrule fuzz` prints it.
+    pub report: String,
+    /// The text of its schedule, for `assert_passes` or a file.
+    pub schedule: String,
+    /// The file that has the schedule already, if the failure comes from one.
+    pub file: Option<PathBuf>,
+}
+
+impl CampaignResult {
+    pub(crate) fn new(seed: u64, regressions: PathBuf) -> Self {
+        Self {
+            failures: Vec::new(),
+            warnings: Vec::new(),
+            is_inconclusive: false,
+            seed,
+            executions: 0,
+            steps: 0,
+            corpus_digest: 0,
+            regressions,
+            temporary: None,
+            is_reported: AtomicBool::new(false),
+        }
+    }
+
+    /// Adds what the search found.
+    pub(crate) fn add(&mut self, finished: Finished<'_>, temporary: Option<TempDir>) -> Result<(), Error> {
+        let Finished { plan, folder, outcome, saved, verdict, problems, error, .. } = finished;
+        error.map_or(Ok(()), Err)?;
+        for saved in saved {
+            let path = folder.failure(&saved.name).join(MINIMIZED);
+            let schedule =
+                fs::read_to_string(&path).map(|text| format!("{text}# {}\n", regressions::origin(&plan)));
+            let record = saved.record;
+            self.failures.push(CampaignFailure {
+                schedule: schedule.map_err(|error| Error::Input(format!("{}: {error}", path.display())))?,
+                file: record.corpus_entry().map(PathBuf::from),
+                property: record.property,
+                message: record.message,
+                fingerprint: record.fingerprint,
+                steps: record.steps_minimized,
+                known: record.known,
+                report: saved.text,
+            });
+        }
+        let summary = outcome.summary;
+        (self.executions, self.steps, self.corpus_digest) =
+            (summary.executions, summary.steps, summary.corpus_digest);
+        self.warnings.extend(problems);
+        self.is_inconclusive = verdict == Verdict::Unknown;
+        self.temporary = temporary;
+        Ok(())
+    }
+
+    /// Whether nothing failed, and a [strict](crate::Campaign::strict) campaign missed nothing.
+    pub fn is_ok(&self) -> bool {
+        self.failures.is_empty() && !self.is_inconclusive
+    }
+
+    /// The failures, in the order in which they were found.
+    pub fn failures(&self) -> &[CampaignFailure] {
+        &self.failures
+    }
+
+    /// What the campaign missed, and saved schedules that no longer fit the target.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// The seed, which repeats the campaign.
+    pub fn seed(&self) -> u64 {
+        self.seed
+    }
+
+    /// How many executions the search ran: none if a saved schedule failed.
+    pub fn executions(&self) -> u64 {
+        self.executions
+    }
+
+    /// How many steps they had in total.
+    pub fn steps(&self) -> u64 {
+        self.steps
+    }
+
+    /// A hash of all that the search did, as `misrule fuzz` prints it.
+    pub fn corpus_digest(&self) -> String {
+        format!("{:016x}", self.corpus_digest)
+    }
+
+    /// Prints the warnings if the campaign [is ok](Self::is_ok). Otherwise saves the schedule of each new failure, and panics.
+    ///
+    /// # Panics
+    /// With the reports of all failures.
+    #[track_caller]
+    #[expect(clippy::print_stderr, reason = "test harnesses capture this stream")]
+    pub fn assert_ok(&self) {
+        if self.is_ok() {
+            return self.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        }
+        self.is_reported.store(true, Ordering::Relaxed);
+        let mut text = format!("\n{self}");
+        for failure in self.failures.iter().filter(|failure| failure.file.is_none() && !failure.known) {
+            let _ = match save(failure, &self.regressions) {
+                Ok(path) => writeln!(
+                    text,
+                    "saved      {}\n           The next run replays it first. Commit it.",
+                    path.display()
+                ),
+                Err(error) => writeln!(text, "not saved  {error}\n\n{}", failure.schedule),
+            };
+        }
+        panic!("{text}");
+    }
+}
+
+/// Writes a schedule under a name made from its content, so that tests in parallel do not overwrite each other's.
+fn save(failure: &CampaignFailure, directory: &Path) -> Result<PathBuf, Error> {
+    let hash = misrule_models::stable_hash(&failure.schedule) >> 32;
+    let path = directory.join(format!("{}-{hash:08x}.schedule", safe(&failure.property)));
+    fs::create_dir_all(directory)?;
+    write(&path, &failure.schedule).map(|()| path)
+}
+
+impl fmt::Display for CampaignResult {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for failure in &self.failures {
+            writeln!(f, "{}", failure.report)?;
+        }
+        for warning in &self.warnings {
+            writeln!(f, "warning    {warning}")?;
+        }
+        if self.is_inconclusive {
+            writeln!(f, "unknown    the campaign is strict, and it missed something")?;
+        }
+        if self.executions == 0 {
+            return Ok(());
+        }
+        let (executions, steps) = (grouped(self.executions), grouped(self.steps));
+        writeln!(f, "campaign   seed {}, {executions} executions, {steps} steps", self.seed)
+    }
+}
+
+impl Drop for CampaignResult {
+    fn drop(&mut self) {
+        if let Some(directory) = &mut self.temporary {
+            directory.disable_cleanup(*self.is_reported.get_mut());
+        }
+    }
+}

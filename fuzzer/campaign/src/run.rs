@@ -1,0 +1,209 @@
+//! One campaign from its options to its verdict.
+
+use crate::corpus::{self, Corpus};
+use crate::failures::{Saved, Saver};
+use crate::folder::{Folder, write};
+use crate::lenses::{LENSES, Record};
+use crate::options::{Audience, Options, Start};
+use crate::plan::Plan;
+use crate::pool::{Brief, Pool};
+use crate::problems;
+use crate::store::{self, Store};
+use crate::supervisor::{Ended, Supervisor, View};
+use crate::watch::Server;
+use misrule_host::exit::{self, Error};
+use misrule_host::interrupt;
+use misrule_host::session::Session;
+use misrule_search::{Campaign, Outcome};
+use misrule_world::Target;
+
+/// What a campaign says of its target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// Nothing was found.
+    Pass,
+    /// Something was found.
+    Fail,
+    /// Nothing was found, but a strict campaign missed something, or results are missing.
+    Unknown,
+    /// A signal ended it.
+    Interrupted,
+}
+
+impl Verdict {
+    /// Its word in output, and its exit code.
+    pub const fn word_and_code(self) -> (&'static str, u8) {
+        match self {
+            Self::Pass => ("pass", exit::OK),
+            Self::Fail => ("fail", exit::FOUND),
+            Self::Unknown => ("unknown", exit::UNKNOWN),
+            Self::Interrupted => ("interrupted", exit::INTERRUPTED),
+        }
+    }
+
+    pub(crate) fn of(outcome: &Outcome, is_in_doubt: bool) -> Self {
+        if outcome.interrupted {
+            Self::Interrupted
+        } else if !outcome.failures.is_empty() {
+            Self::Fail
+        } else if is_in_doubt {
+            Self::Unknown
+        } else {
+            Self::Pass
+        }
+    }
+}
+
+/// A campaign that has ended.
+pub struct Finished<'a> {
+    /// What it was to do.
+    pub plan: Plan<'a>,
+    /// Its run directory.
+    pub folder: Folder,
+    /// Its counts and failures.
+    pub outcome: Outcome,
+    /// The failures on disk, in the same order.
+    pub saved: Vec<Saved>,
+    /// The verdict.
+    pub verdict: Verdict,
+    /// What it missed, and what could not be written.
+    pub problems: Vec<String>,
+    /// The first thing that could not be written.
+    pub error: Option<Error>,
+    /// Wall time of this process's part.
+    pub seconds: f64,
+    /// CPU time of this process, if it had no workers.
+    pub cpu_seconds: Option<f64>,
+    /// Whether `--resume` has something left to do.
+    pub can_resume: bool,
+}
+
+/// Whether a campaign searches.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Search,
+    /// It only saves the failures that the server has.
+    Pull,
+}
+
+/// Runs a campaign. Progress goes to the session's streams.
+pub fn run<'a>(
+    session: &mut Session<'_>,
+    target: &'a Target,
+    options: &Options,
+) -> Result<Finished<'a>, Error> {
+    let plan = Plan::resolve(session, target, options)?;
+    run_plan(session, plan, Purpose::Search)
+}
+
+/// Saves the failures of the campaign at `url` in a new run directory.
+pub fn pull<'a>(
+    session: &mut Session<'a>,
+    url: &str,
+    start: Start,
+    audience: Audience,
+) -> Result<Finished<'a>, Error> {
+    let (target, theirs) = store::options_at(url)?;
+    let options = Options {
+        // `until` needs a number of failures.
+        stop_after: if theirs.until.is_empty() { 0 } else { i32::MAX as usize },
+        start,
+        join: Some(url.to_owned()),
+        audience,
+        quiet: true,
+        ..theirs
+    };
+    let plan = Plan::resolve(session, session.target(&target)?, &options)?;
+    run_plan(session, plan, Purpose::Pull)
+}
+
+pub(crate) fn run_plan<'a>(
+    session: &mut Session<'_>,
+    plan: Plan<'a>,
+    purpose: Purpose,
+) -> Result<Finished<'a>, Error> {
+    let options = &plan.options;
+    let files = Corpus::read(session, &plan)?;
+    let corpus = files.load(plan.target)?;
+    let entries = corpus::entries(&corpus);
+    plan.check()?;
+    let resumes = matches!(options.start, Start::Resume(_));
+    if plan.workers == 0 && (resumes || options.join.is_some()) {
+        return Err(Error::Usage("--workers 0 runs a campaign that cannot be resumed or shared".to_owned()));
+    }
+    // What is refused must leave nothing behind.
+    let serve = |address: &Option<String>| {
+        let server = address.as_ref().map(|address| Server::start(address, options.public));
+        server.transpose().map_err(|error| Error::Usage(error.to_string()))
+    };
+    let (web, metrics) = (serve(&options.web)?, serve(&options.metrics)?);
+    // From here on there is a directory to finish. A test shares its signals with other tests, so it has no handler.
+    if session.program.is_some() {
+        interrupt::install();
+    }
+    let folder = match &options.start {
+        Start::New => Folder::create(session, plan.target.name, None)?,
+        Start::Out(path) => Folder::create(session, plan.target.name, Some(path))?,
+        Start::Resume(path) => Folder::existing(session, path),
+    };
+    let store = Store::open(session, &plan, &folder, &entries, purpose).inspect_err(|_| {
+        if !resumes {
+            folder.discard();
+        }
+    })?;
+    folder.set_latest();
+    plan.write_manifest(&folder, None)?;
+    plan.write_campaign(&folder)?;
+    if options.audience == Audience::Terminal {
+        write!(session.out, "{}", plan.in_words(&folder, corpus.len()))?;
+        session.out.flush()?;
+    }
+    if let Some(web) = &web {
+        web.show(folder.pages(session));
+        writeln!(session.err, "live page: http://{}/", web.address())?;
+    }
+    let program = (options.audience != Audience::Test).then(|| session.name.clone());
+    let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), session.style);
+    let campaign =
+        Campaign { target: plan.target, setup: &plan.setup, options: &plan.search, corpus: &entries };
+    let mut limits = options.limits;
+    // Nodes that are processes cannot make their worker hang, but they can make it slow.
+    limits.hang_after = limits.hang_after.saturating_mul(if plan.target.processes { 60 } else { 1 });
+    let pool = Pool::new(session, plan.workers, limits, Some(Brief::of(&plan, &files, &saver)));
+    let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
+    if let skipped @ 1.. = files.of_other_programs {
+        view.note(&format!("skips {skipped} schedule(s) of the corpus that start another node program"))?;
+    }
+    let ended = Supervisor::new(&plan, campaign, &saver, store, pool, view).run(purpose)?;
+    Ok(conclude(session, plan, folder, ended, purpose))
+}
+
+/// Decides the verdict and writes the last files. A full disk must not keep the result from being told.
+fn conclude<'a>(
+    session: &Session<'_>,
+    plan: Plan<'a>,
+    folder: Folder,
+    ended: Ended,
+    purpose: Purpose,
+) -> Finished<'a> {
+    let Ended { outcome, mut saved, moment, can_resume, error, missing } = ended;
+    let summary = &outcome.summary;
+    let mut problems = problems::missed(summary, plan.search.faults);
+    let is_in_doubt =
+        (plan.options.strict && !problems.is_empty()) || (purpose == Purpose::Pull && missing.is_some());
+    let verdict = Verdict::of(&outcome, is_in_doubt);
+    problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
+    problems.extend(missing);
+    let mut errors: Vec<Error> = error.into_iter().collect();
+    for saved in &mut saved {
+        let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));
+        errors.extend(failure.and_then(|failure| saved.finish(&folder, failure.count).err()));
+    }
+    errors.extend(plan.write_manifest(&folder, Some(verdict.word_and_code().0)).err());
+    let lenses = Record::of(plan.target.name, &plan.search.guidance, &plan.setup, summary).text();
+    errors.extend(lenses.and_then(|text| write(&folder.path.join(LENSES), &text)).err());
+    errors.extend(folder.write_report(session).err());
+    problems.extend(errors.iter().map(Error::to_string));
+    let (seconds, cpu_seconds, error) = (moment.seconds, moment.cpu_seconds, errors.into_iter().next());
+    Finished { plan, folder, outcome, saved, verdict, problems, error, seconds, cpu_seconds, can_resume }
+}

@@ -1,0 +1,256 @@
+//! Schedule files: read with their target, replayed, checked, written.
+
+use crate::folder;
+use crate::named;
+use crate::resolve;
+use misrule_engine::{Fingerprint, PROPERTIES, RecoveryEnd, Replay, Step, replay_recorded};
+use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
+use misrule_host::files::quoted;
+use misrule_host::session::Session;
+use misrule_search::PROCESS;
+use misrule_world::text::{self, HeaderLines, ParseError};
+use misrule_world::{
+    Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup, Target,
+};
+use std::path::Path;
+
+/// A schedule that was read, with its target opened as the header says.
+pub struct Loaded<'a> {
+    /// The path as given.
+    pub path: String,
+    /// Its target.
+    pub target: &'a Target,
+    /// What the header opens it with.
+    pub setup: Setup,
+    /// The opened target.
+    pub run: Box<dyn Run>,
+    /// Header and choices.
+    pub file: ScheduleFile,
+}
+
+/// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is given.
+pub fn load<'a>(session: &Session<'a>, given: &Path, only: Option<&Target>) -> Result<Loaded<'a>, Error> {
+    let path = &named::schedule(session, given)?;
+    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    parse(shown, &bytes, |name| {
+        let target = session.target(name)?;
+        only.map_or(Ok(()), |only| check_target(name, only)).map(|()| target)
+    })
+}
+
+fn check_target(name: &str, only: &Target) -> Result<(), Error> {
+    let other = || Error::Usage(format!("a schedule of target `{name}`, not of `{}`", only.name));
+    if name == only.name { Ok(()) } else { Err(other()) }
+}
+
+/// Reads a schedule of this target from text that stands in `shown`.
+pub fn parse_of<'a>(shown: String, bytes: &[u8], target: &'a Target) -> Result<Loaded<'a>, Error> {
+    parse(shown, bytes, |name| check_target(name, target).map(|()| target))
+}
+
+/// The header of a schedule, if it can be read. No target is opened.
+pub(crate) fn header_of(bytes: &[u8]) -> Option<Header> {
+    text::utf8(bytes).and_then(text::parse_header).ok().map(|(header, _)| header)
+}
+
+/// Whether the nodes of a schedule's target are processes; false if the file cannot be read.
+pub(crate) fn has_processes(session: &Session<'_>, path: &Path) -> bool {
+    let header = folder::read(session, path).ok().and_then(|bytes| header_of(&bytes));
+    header.is_some_and(|header| session.target(&header.target).is_ok_and(|target| target.processes))
+}
+
+/// Reads a schedule from text that stands in `shown`, whose target `find` finds by its name.
+pub fn parse<'a>(
+    shown: String,
+    bytes: &[u8],
+    find: impl FnOnce(&str) -> Result<&'a Target, Error>,
+) -> Result<Loaded<'a>, Error> {
+    let bad = |error: &ParseError| Error::parse(&shown, error);
+    let text = text::utf8(bytes).map_err(|error| bad(&error))?;
+    let (header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
+    let lines = body.header_lines().clone();
+    let at =
+        |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
+    let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
+    let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    let file = text::parse_body(header, body, run.about().vocabulary).map_err(|error| bad(&error))?;
+    Ok(Loaded { path: shown, target, setup, run, file })
+}
+
+/// What a header opens its target with, or line, column and text of what is wrong.
+fn setup_of(target: &Target, header: &Header, lines: &HeaderLines) -> Result<Setup, (usize, usize, String)> {
+    let settings = Settings::resolve(&target.settings, &header.settings).map_err(|error| {
+        let (SettingError::Unknown { name: wrong, .. } | SettingError::Value { name: wrong, .. }) = &error;
+        let position = header.settings.iter().position(|(name, _)| name == wrong).unwrap_or(0);
+        (lines.settings.get(position).copied().unwrap_or(lines.target), 5, error.to_string())
+    })?;
+    let contract = Contract::default()
+        .overridden(&header.contract)
+        .map_err(|error| (lines.contract, 10, error.to_string()))?;
+    Ok(Setup { settings, contract, lenses: Vec::new() })
+}
+
+/// What a replay showed, checked by the header.
+pub struct Checked {
+    /// `pass`, `fail`, `other`, `drift`, `diverged` or `unknown`.
+    pub verdict: &'static str,
+    /// The exit code of that verdict.
+    pub code: u8,
+    /// What happened.
+    pub replay: Replay,
+    /// What differs from the header, for people.
+    pub notes: Vec<String>,
+}
+
+impl Loaded<'_> {
+    /// Opens the target again, with settings and contract of the command line over those of the schedule.
+    pub fn reopen(&mut self, set: &[(String, String)], contract: Option<&str>) -> Result<(), Error> {
+        let mut given = self.file.header.settings.clone();
+        for (name, value) in set {
+            given.retain(|(known, _)| known != name);
+            given.push((name.clone(), value.clone()));
+        }
+        let settings = resolve::settings(self.target, &given)?;
+        let contract = resolve::contract(self.setup.contract, contract)?;
+        self.setup = Setup { settings, contract, lenses: Vec::new() };
+        // That was recorded with others.
+        self.file.header.trace_hash = None;
+        self.run = self.target.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
+        Ok(())
+    }
+
+    /// The fingerprint that the header expects.
+    pub fn wanted(&self) -> Option<&str> {
+        match &self.file.header.expect {
+            Expectation::Fail { fingerprint, .. } => Some(fingerprint),
+            Expectation::None | Expectation::Pass => None,
+        }
+    }
+
+    /// Refuses a schedule whose replay would end this process.
+    pub fn check_survives(&self, program: &str) -> Result<(), Error> {
+        let path = quoted(&self.path);
+        let text = format!(
+            "{path} ends its process, so its steps cannot be shown; `{program} replay {path}` runs it in another process, \
+             and `{program} minimize {path}` makes it smaller"
+        );
+        if self.ends_process() { Err(Error::Usage(text)) } else { Ok(()) }
+    }
+
+    /// Whether its replay ends the process, as the header records.
+    pub fn ends_process(&self) -> bool {
+        let Expectation::Fail { property, .. } = &self.file.header.expect else { return false };
+        let own = PROPERTIES.iter().find(|(checker, _)| *checker == PROCESS);
+        own.is_some_and(|(_, names)| names.contains(&property.as_str()))
+    }
+
+    /// Replays the schedule and checks what it shows by the header.
+    pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
+        let (seed, wanted) = (self.file.header.seed, self.wanted().map(str::to_owned));
+        let replay =
+            replay_recorded(&mut *self.run, seed, &self.file.schedule, wanted.as_deref(), keep, each);
+        self.inspect(replay)
+    }
+
+    fn inspect(&self, replay: Replay) -> Checked {
+        let header = &self.file.header;
+        let mut notes = Vec::new();
+        let other_version = header.version != self.target.version;
+        if other_version {
+            notes.push(format!(
+                "written for {} {}, replayed on {}",
+                header.target, header.version, self.target.version
+            ));
+        }
+        let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
+        notes.extend(self.first_drift(&replay));
+        let drifts = !replay.drift.is_empty();
+        let (mut verdict, mut code) = match (&header.expect, &shown) {
+            (_, None) if drifts => ("drift", DIVERGED),
+            (_, None) => ("pass", OK),
+            (Expectation::Fail { fingerprint, .. }, Some(shown)) if fingerprint != shown => ("other", FOUND),
+            (_, Some(_)) => ("fail", FOUND),
+        };
+        if let (Expectation::Fail { property, fingerprint }, "pass" | "other") = (&header.expect, verdict) {
+            notes.push(format!("the header expects {property} ({fingerprint})"));
+        }
+        if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay)) {
+            notes.push(format!("no progress, but a perpetual partition refutes nothing: {why}"));
+            if code == OK {
+                (verdict, code) = ("unknown", UNKNOWN);
+            }
+        }
+        let as_expected = match &header.expect {
+            Expectation::None => true,
+            Expectation::Pass => shown.is_none(),
+            Expectation::Fail { fingerprint, .. } => shown.as_ref() == Some(fingerprint),
+        };
+        let recorded = header.trace_hash.as_ref().filter(|recorded| **recorded != replay.trace_hash);
+        if let Some(recorded) = recorded {
+            notes.push(format!("the trace hash is {}, the header records {recorded}", replay.trace_hash));
+            if as_expected && !drifts && !other_version {
+                (verdict, code) = ("diverged", DIVERGED);
+                notes.push(format!(
+                    "same version, other trace: the schedule was edited, the target was changed without a new \
+                     version, or it is not deterministic (hash order, a clock, a thread); which step differs \
+                     cannot be told from a hash. Next: misrule check {}",
+                    self.target.name
+                ));
+            }
+        }
+        Checked { verdict, code, replay, notes }
+    }
+
+    /// Why a recovery without progress says nothing, where it ended in one.
+    fn refutes_nothing(&self, replay: &Replay) -> Option<String> {
+        let recovered = replay.recovery.filter(|recovered| recovered.end == RecoveryEnd::Unknown)?;
+        let promises =
+            self.run.recovery().map(|policy| policy.refusal(recovered.core, self.run.enabled().nodes));
+        Some(promises.flatten().unwrap_or_else(|| format!("{} promises no progress", self.target.name)))
+    }
+
+    /// The line of a choice in the file.
+    fn line(&self, at: u32) -> usize {
+        self.file.lines.get(at as usize).copied().unwrap_or(at as usize + 1)
+    }
+
+    /// The first choice that could not apply, and why.
+    pub fn first_drift(&self, replay: &Replay) -> Option<String> {
+        let (at, why) = *replay.drift.first()?;
+        let choice = *self.file.schedule.choices.get(at as usize)?;
+        Some(format!(
+            "{}:{}: drift: `{}`: {why}; from step {} on, {} of {} choices did not fit",
+            self.path,
+            self.line(at),
+            text::choice_line(self.run.about().vocabulary, choice),
+            at + 1,
+            replay.drift.len(),
+            self.file.schedule.choices.len()
+        ))
+    }
+}
+
+/// The text of a schedule with its header.
+pub fn print(run: &dyn Run, header: Header, schedule: Schedule) -> String {
+    let file = ScheduleFile { header, schedule, ..ScheduleFile::default() };
+    text::print(&file, run.about().vocabulary)
+}
+
+/// The header of a schedule that was made here.
+pub fn header(target: &Target, setup: &Setup, seed: u64, expect: Expectation) -> Header {
+    Header {
+        target: target.name.to_owned(),
+        version: target.version.to_owned(),
+        settings: resolve::changed(target, &setup.settings),
+        contract: setup.contract.to_string(),
+        seed,
+        expect,
+        trace_hash: None,
+    }
+}
+
+/// The expectation that a replay shows the failure again.
+pub fn expects(property: &str, fingerprint: Fingerprint) -> Expectation {
+    Expectation::Fail { property: property.to_owned(), fingerprint: fingerprint.to_string() }
+}

@@ -1,0 +1,85 @@
+//! What makes two runs one campaign: the options that results depend on, the corpus, and the code under test.
+
+use super::programs;
+use crate::commands;
+use crate::options::Options;
+use crate::plan::Plan;
+use crate::pool::running;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_models::stable_hash;
+use misrule_search::Entry;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// It is stored as JSON, so that another build can say how it differs.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Identity {
+    pub(super) target: String,
+    pub(super) options: Options,
+    /// A hash of this executable: misrule, and every target written in Rust.
+    executable: u64,
+    /// Hashes of the files of node programs, by their paths.
+    programs: BTreeMap<String, u64>,
+    pub(super) corpus: u64,
+}
+
+impl Identity {
+    pub(super) fn of(session: &Session<'_>, plan: &Plan<'_>, corpus: &[Entry]) -> Result<Self, Error> {
+        let program = session.program.clone().unwrap_or_default();
+        let executable = programs::hash(running(&program));
+        Ok(Self {
+            target: plan.target.name.to_owned(),
+            // Budgets may change.
+            options: Options {
+                stop_after: 0,
+                executions: None,
+                steps: None,
+                time: None,
+                strict: false,
+                ..plan.options.clone()
+            },
+            executable: executable
+                .map_err(|error| Error::Input(format!("{}: {error}", program.display())))?,
+            programs: programs::files(session, &commands::of(plan.target, &plan.options.set)),
+            corpus: stable_hash(&format!("{corpus:?}")),
+        })
+    }
+
+    pub(super) fn bytes(&self) -> Vec<u8> {
+        serde_json::json!(self).to_string().into_bytes()
+    }
+
+    /// The identity in these bytes. An error if another release wrote them.
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Error> {
+        serde_json::from_slice(bytes).map_err(|_| other_executable())
+    }
+
+    /// Why this is not the campaign `theirs`.
+    pub(super) fn refusal(&self, theirs: &Self) -> Error {
+        let keys =
+            |one: &Self| [vec![("target", one.target.as_str().into())], one.options.search_keys()].concat();
+        let option = keys(theirs).into_iter().zip(keys(self)).find(|(theirs, mine)| theirs != mine);
+        let paths: BTreeSet<&String> = self.programs.keys().chain(theirs.programs.keys()).collect();
+        let program = paths.into_iter().find(|path| self.programs.get(*path) != theirs.programs.get(*path));
+        Error::Usage(match (option, program) {
+            (Some(((key, theirs), (_, mine))), _) => format!(
+                "the campaign has `{key} = {theirs}`, and this is `{key} = {mine}`: leave the option out, or start a new campaign"
+            ),
+            _ if self.executable != theirs.executable => return other_executable(),
+            (_, Some(path)) => {
+                format!(
+                    "the node program has changed since the campaign began ({path}): restore it, or start a new campaign"
+                )
+            }
+            _ => "the campaign began with another corpus: copy its corpus/ here, or start a new campaign"
+                .to_owned(),
+        })
+    }
+}
+
+fn other_executable() -> Error {
+    let text = "the campaign began with another build of this program, so the code under test may have changed: \
+                use a copy of that executable, or start a new campaign";
+    Error::Usage(text.to_owned())
+}

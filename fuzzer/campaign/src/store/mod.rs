@@ -1,0 +1,289 @@
+//! Where the results of a campaign are kept: in its run directory, so that it can be resumed, and on a server, if other machines
+//! take part. Whatever is lost can be computed again, so a store notes its troubles and carries on.
+
+mod identity;
+mod programs;
+mod shared;
+
+pub(crate) use shared::options_at;
+pub use shared::supervisors;
+
+use crate::codec::{decode, encode};
+use crate::exchange::{self, Exchange, Put, Trouble};
+use crate::folder::Folder;
+use crate::plan::Plan;
+use crate::run::Purpose;
+use identity::Identity;
+use misrule_engine::Failure;
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_models::stable_hash;
+use misrule_search::{Campaign, Checkpoint, Done, Entry, Place, Tasks, Work};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Group and name of the campaign's identity.
+const IDENTITY: (&str, &str) = ("identity", "campaign");
+/// The group of minimized failures.
+const MINIMIZED: &str = "minimized";
+/// The group of failures that were found by tasks that did not finish.
+const UNFINISHED: &str = "unfinished";
+
+/// A checkpoint is kept after this many generations, and the last two stay. Results that both contain are removed.
+const CHECKPOINT_EVERY: u32 = 8;
+
+/// Everything that must outlive this process.
+pub(crate) struct Store {
+    /// The run directory, then the server if there is one. A campaign without workers has neither.
+    exchanges: Vec<Box<dyn Exchange>>,
+    target: &'static str,
+    /// What others call this supervisor.
+    name: String,
+    identity: Vec<u8>,
+    asked: Stopwatch,
+    claimed: Stopwatch,
+    /// Work that others do, and since when.
+    elsewhere: BTreeMap<Work, Stopwatch>,
+    troubles: Vec<Trouble>,
+    /// Whether a value may have been missed.
+    has_failed_to_read: bool,
+}
+
+fn results(generation: u32) -> String {
+    format!("results-{generation}")
+}
+
+/// The group of a checkpoint. The next one has the other, and the one after that replaces it.
+fn fold(generation: u32) -> String {
+    format!("fold-{}", generation / CHECKPOINT_EVERY % 2)
+}
+
+/// Group and name of what a job gives.
+fn name(work: Work) -> (String, String) {
+    match work {
+        Work::Task(Place { generation, shard }) => (results(generation), shard.to_string()),
+        Work::Minimize(key) => (MINIMIZED.to_owned(), format!("{key:016x}")),
+    }
+}
+
+/// The job that a name stands for.
+fn work(group: &str, name: &str) -> Option<Work> {
+    match group.strip_prefix("results-") {
+        Some(generation) => {
+            let (generation, shard) = (generation.parse().ok()?, name.parse().ok()?);
+            Some(Work::Task(Place { generation, shard }))
+        }
+        None => u64::from_str_radix(name, 16).ok().map(Work::Minimize),
+    }
+}
+
+impl Store {
+    /// Opens the run directory and the server. Refuses either if it holds another campaign.
+    pub(crate) fn open(
+        session: &Session<'_>,
+        plan: &Plan<'_>,
+        folder: &Folder,
+        corpus: &[Entry],
+        purpose: Purpose,
+    ) -> Result<Self, Error> {
+        let mut store = Self {
+            exchanges: Vec::new(),
+            target: plan.target.name,
+            name: shared::own_name(),
+            identity: Vec::new(),
+            asked: Stopwatch::start(),
+            claimed: Stopwatch::start(),
+            elsewhere: BTreeMap::new(),
+            troubles: Vec::new(),
+            has_failed_to_read: false,
+        };
+        if plan.workers == 0 {
+            return Ok(store);
+        }
+        store.exchanges.push(Box::new(exchange::Folder::open(&folder.path.join("state"))?));
+        store.exchanges.extend(plan.options.join.as_deref().map(exchange::connect).transpose()?);
+        let mut identity = Identity::of(session, plan, corpus)?;
+        // Saving the failures of others needs no corpus.
+        if let Some(theirs) = store.get(IDENTITY.0, IDENTITY.1).filter(|_| purpose == Purpose::Pull) {
+            identity.corpus = Identity::parse(&theirs)?.corpus;
+        }
+        store.identity = identity.bytes();
+        // Look at both first: if one has another campaign, the other must not get this one.
+        for claims in [false, true] {
+            for exchange in store.exchanges.iter_mut().rev() {
+                if claims {
+                    exchange.put(IDENTITY.0, IDENTITY.1, &store.identity)?;
+                }
+                if let Some(theirs) =
+                    exchange.get(IDENTITY.0, IDENTITY.1)?.filter(|theirs| *theirs != store.identity)
+                {
+                    return Err(identity.refusal(&Identity::parse(&theirs)?));
+                }
+            }
+        }
+        if purpose == Purpose::Search {
+            store.join();
+        }
+        Ok(store)
+    }
+
+    /// What has gone wrong since the last call.
+    pub(crate) fn take_troubles(&mut self) -> Vec<Trouble> {
+        std::mem::take(&mut self.troubles)
+    }
+
+    /// The tasks of a campaign, with all that is known of them.
+    pub(crate) fn tasks<'a>(&mut self, campaign: Campaign<'a>) -> Tasks<'a> {
+        for generation in self.folds().into_iter().rev() {
+            let Some(checkpoint) = self.load::<Checkpoint>(&fold(generation), &generation.to_string()) else {
+                continue;
+            };
+            let mut resumed = Tasks::resume(campaign, checkpoint);
+            self.read(&mut resumed);
+            // Without all results of the generation after it, an older one must do.
+            if resumed.next_place().generation > generation + 1 || resumed.is_over() {
+                return resumed;
+            }
+        }
+        let mut tasks = Tasks::new(campaign);
+        self.read(&mut tasks);
+        tasks
+    }
+
+    /// The generations that have checkpoints.
+    fn folds(&mut self) -> BTreeSet<u32> {
+        let names = [fold(0), fold(CHECKPOINT_EVERY)].map(|group| self.names(&group));
+        names.iter().flatten().filter_map(|name| name.parse().ok()).collect()
+    }
+
+    fn checked<T>(&mut self, read: Result<T, Trouble>) -> Option<T> {
+        self.has_failed_to_read |= read.is_err();
+        read.map_err(|trouble| self.troubles.push(trouble)).ok()
+    }
+
+    fn names_at(&mut self, exchange: usize, group: &str) -> Option<BTreeSet<String>> {
+        let names = self.exchanges[exchange].names(group);
+        self.checked(names)
+    }
+
+    /// The names that any exchange has in a group.
+    fn names(&mut self, group: &str) -> BTreeSet<String> {
+        (0..self.exchanges.len()).filter_map(|at| self.names_at(at, group)).flatten().collect()
+    }
+
+    fn get(&mut self, group: &str, name: &str) -> Option<Vec<u8>> {
+        (0..self.exchanges.len()).find_map(|at| {
+            let value = self.exchanges[at].get(group, name);
+            self.checked(value).flatten()
+        })
+    }
+
+    /// Puts all results into `tasks` that it can use and lacks.
+    fn read(&mut self, tasks: &mut Tasks<'_>) {
+        self.read_group(tasks, MINIMIZED);
+        loop {
+            let before = tasks.next_place();
+            for generation in [before.generation, before.generation + 1] {
+                self.read_group(tasks, &results(generation));
+            }
+            if tasks.next_place() == before {
+                return;
+            }
+        }
+    }
+
+    fn read_group(&mut self, tasks: &mut Tasks<'_>, group: &str) {
+        for name in self.names(group) {
+            let Some(work) = work(group, &name).filter(|work| !tasks.has(*work)) else { continue };
+            if let Some(done) = self.load::<Done>(group, &name) {
+                tasks.put(work, done, Duration::ZERO);
+            }
+        }
+    }
+
+    /// A value that says whose it is: of this campaign, and of this name.
+    fn seal(&self, group: &str, name: &str, value: &impl Serialize) -> Vec<u8> {
+        let mut bytes = encode(value);
+        let seal = stable_hash(&(&self.identity, group, name, &bytes));
+        bytes.extend(seal.to_le_bytes());
+        bytes
+    }
+
+    /// Reads a sealed value. A foreign one is removed with its group, so that it can be put again.
+    fn load<T: DeserializeOwned>(&mut self, group: &str, name: &str) -> Option<T> {
+        let bytes = self.get(group, name)?;
+        let is_ours = |(value, seal): &(&[u8], &[u8; 8])| {
+            stable_hash(&(&self.identity, group, name, value)).to_le_bytes() == **seal
+        };
+        let value = bytes.split_last_chunk().filter(is_ours).and_then(|(value, _)| decode(value));
+        if value.is_none() {
+            self.checked::<()>(Err(Trouble(format!(
+                "{group}/{name} is damaged or of another campaign: it is computed again"
+            ))));
+            self.troubles
+                .extend(self.exchanges.iter_mut().filter_map(|exchange| exchange.remove(group).err()));
+        }
+        value
+    }
+
+    /// Stores a value everywhere. Returns whether the name had another one somewhere.
+    fn save(&mut self, group: &str, name: &str, value: &impl Serialize) -> bool {
+        if self.exchanges.is_empty() {
+            return false;
+        }
+        let (value, mut differs) = (self.seal(group, name, value), false);
+        tracing::debug!(group, name, bytes = value.len(), "keeps a value");
+        for exchange in &mut self.exchanges {
+            match exchange.put(group, name, &value) {
+                Ok(put) => differs |= put == Put::Different,
+                Err(trouble) => self.troubles.push(trouble),
+            }
+        }
+        differs
+    }
+
+    /// Keeps the result of a job.
+    pub(crate) fn put(&mut self, work: Work, done: &Done) {
+        let ((group, name), target) = (name(work), self.target);
+        if self.save(&group, &name, done) {
+            self.troubles.push(Trouble(format!(
+                "the same job gave two results ({group}, {name}): the target is not deterministic. Next: misrule check {target}"
+            )));
+        }
+    }
+
+    /// Keeps the first failure of each fingerprint among these.
+    fn keep_unfinished<'a>(&mut self, failures: impl Iterator<Item = &'a Failure>) {
+        for failure in failures {
+            self.save(UNFINISHED, &failure.fingerprint.to_string(), failure);
+        }
+    }
+
+    /// The failures that tasks have found which were stopped, and so left no result.
+    pub(crate) fn unfinished(&mut self) -> Vec<Failure> {
+        self.names(UNFINISHED).iter().filter_map(|name| self.load(UNFINISHED, name)).collect()
+    }
+
+    /// Keeps a checkpoint now and then, and removes what nobody needs any more.
+    pub(crate) fn checkpoint(&mut self, tasks: &Tasks<'_>) {
+        let is_due = |generation: &u32| *generation > 0 && generation.is_multiple_of(CHECKPOINT_EVERY);
+        let Some(generation) = tasks.checkpoint_generation().filter(is_due) else { return };
+        let Some(checkpoint) = self.exchanges.first().and_then(|_| tasks.checkpoint()) else { return };
+        let (group, name) = (fold(generation), generation.to_string());
+        let value = self.seal(&group, &name, &checkpoint);
+        tracing::info!(generation, bytes = value.len(), "keeps a checkpoint");
+        let keep = |exchange: &mut Box<dyn Exchange>| {
+            if exchange.names(&group)?.contains(&name) {
+                return Ok(());
+            }
+            exchange.remove(&group)?;
+            exchange.put(&group, &name, &value)?;
+            let before = generation.saturating_sub(2 * CHECKPOINT_EVERY);
+            (before..=generation - CHECKPOINT_EVERY).try_for_each(|old| exchange.remove(&results(old)))
+        };
+        self.troubles.extend(self.exchanges.iter_mut().map(keep).filter_map(Result::err));
+    }
+}

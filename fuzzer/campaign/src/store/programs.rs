@@ -1,0 +1,119 @@
+//! Finds the files of a node program, to notice when it changes.
+//!
+//! These are the files that its command names, the source files in directories that it names, and the files beside a script that
+//! the script mentions, as it does in an import. An interpreter on `PATH` is none of them: it may differ between machines.
+
+use misrule_host::session::Session;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use xxhash_rust::xxh3::Xxh3;
+
+/// Endings of files that hold code. Other files near a program may be its logs or data.
+const CODE: [&str; 24] = [
+    "c", "class", "clj", "cpp", "cs", "dll", "erl", "ex", "exs", "go", "h", "hs", "jar", "java", "js", "lua",
+    "mjs", "php", "pl", "pm", "py", "rb", "sh", "ts",
+];
+/// Directories that hold results or downloads.
+const SKIPPED: [&str; 5] = ["corpus", "node_modules", "runs", "target", "venv"];
+/// Larger files are not searched for names.
+const SCRIPT_BYTES_MAX: u64 = 1 << 20;
+/// The search ends after this many files and directories.
+const PATHS_MAX: usize = 10_000;
+
+/// A hash of a file's content.
+pub(super) fn hash(path: &Path) -> io::Result<u64> {
+    let (mut file, mut hasher, mut buffer) = (File::open(path)?, Xxh3::new(), vec![0; 1 << 16]);
+    loop {
+        match file.read(&mut buffer)? {
+            0 => return Ok(hasher.digest()),
+            length => hasher.update(&buffer[..length]),
+        }
+    }
+}
+
+/// The hash of each file of these commands, by its path as the command would name it.
+pub(super) fn files(session: &Session<'_>, commands: &[&str]) -> BTreeMap<String, u64> {
+    let mut open: Vec<PathBuf> = commands.iter().flat_map(|command| named(session, command)).collect();
+    let (mut seen, mut hashes) = (BTreeSet::new(), BTreeMap::new());
+    while let Some(path) = open.pop().filter(|_| seen.len() < PATHS_MAX) {
+        let Ok(real) = session.at(&path).canonicalize() else { continue };
+        if !seen.insert(real.clone()) {
+            continue;
+        }
+        if real.is_dir() {
+            open.extend(code_in(session, &path));
+        } else if real.is_file() {
+            hashes.extend(hash(&real).map(|hash| (path.display().to_string(), hash)));
+            open.extend(mentioned(session, &path));
+        }
+    }
+    hashes
+}
+
+/// The paths in a command, also inside an argument such as that of `sh -c` or a class path.
+fn named(session: &Session<'_>, command: &str) -> Vec<PathBuf> {
+    let words = shlex::split(command).unwrap_or_default();
+    let Some((program, arguments)) = words.split_first() else { return Vec::new() };
+    let parts = arguments
+        .iter()
+        .flat_map(|word| [word.as_str()].into_iter().chain(word.split([' ', ':', '=', ';', '"', '\''])));
+    // A directory that is named without a slash may be a subcommand.
+    let is_path = |word: &&str| {
+        let path = session.at(Path::new(word));
+        path.is_file() || (path.is_dir() && *word != "/" && (word.contains('/') || *word == "."))
+    };
+    let mut paths: Vec<PathBuf> = parts.filter(is_path).map(PathBuf::from).collect();
+    let is_interpreted = paths.iter().any(|path| is_code(&session.at(path)));
+    if program.contains('/') {
+        paths.push(program.into());
+    } else if !is_interpreted {
+        let places = std::env::var_os("PATH").unwrap_or_default();
+        paths.extend(
+            std::env::split_paths(&places).map(|place| place.join(program)).find(|path| path.is_file()),
+        );
+        // `python3 -m node` and `java Node` name no file.
+        let is_named = |path: &PathBuf| {
+            arguments.iter().any(|word| Some(word.split('.').next().unwrap_or(word)) == stem(path))
+        };
+        paths.extend(code_in(session, Path::new("")).into_iter().filter(is_named));
+    }
+    paths
+}
+
+fn is_code(path: &Path) -> bool {
+    let is_executable =
+        || path.metadata().is_ok_and(|found| found.is_dir() || found.permissions().mode() & 0o111 != 0);
+    path.extension().map_or_else(is_executable, |ending| CODE.iter().any(|code| ending == *code))
+}
+
+fn stem(path: &Path) -> Option<&str> {
+    path.file_stem()?.to_str()
+}
+
+/// The code files and the directories directly in a directory, sorted.
+fn code_in(session: &Session<'_>, directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(session.at(&Path::new(".").join(directory))).into_iter().flatten().flatten();
+    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
+    let names = names.filter(|name| !name.starts_with('.') && !SKIPPED.contains(&name.as_str()));
+    let mut paths: Vec<PathBuf> =
+        names.map(|name| directory.join(name)).filter(|path| is_code(&session.at(path))).collect();
+    paths.sort();
+    paths
+}
+
+/// What lies beside a script and is named in it. Scripts of the system, which lie beside all its programs, are not read.
+fn mentioned(session: &Session<'_>, script: &Path) -> Vec<PathBuf> {
+    let (path, directory) = (session.at(script), script.parent().unwrap_or(Path::new("")));
+    let is_on_path =
+        std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()).any(|place| place == directory);
+    let is_small = path.metadata().is_ok_and(|found| found.len() <= SCRIPT_BYTES_MAX);
+    let text =
+        if is_small && !is_on_path { fs::read_to_string(path).unwrap_or_default() } else { String::new() };
+    let words: BTreeSet<&str> = text.split(|c: char| !c.is_alphanumeric() && c != '_' && c != '-').collect();
+    let mut beside = code_in(session, directory);
+    beside.retain(|path| stem(path).is_some_and(|stem| words.contains(stem)));
+    beside
+}

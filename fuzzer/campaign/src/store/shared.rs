@@ -1,0 +1,220 @@
+//! The part of a store that other machines share: claims, their results, and the campaign's time.
+
+use super::{CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, Store, UNFINISHED, fold, name, results};
+use crate::exchange::{self, Exchange, Put, Trouble};
+use crate::failures::Saver;
+use crate::options::Options;
+use crate::watch::Status;
+use misrule_engine::Failure;
+use misrule_host::clock::{Stopwatch, pause};
+use misrule_host::exit::Error;
+use misrule_host::files::quoted;
+use misrule_host::interrupt;
+use misrule_search::{Campaign, Tasks, Work};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How often others are asked for their results.
+const ASK_EVERY: Duration = Duration::from_millis(500);
+/// How often claims are renewed, and those of others looked at again.
+const CLAIM_EVERY: Duration = Duration::from_secs(10);
+/// How long the last upload is tried.
+const UPLOAD_FOR: Duration = Duration::from_secs(30);
+
+/// What the claims of supervisors begin with. Their notes are statuses.
+const SUPERVISOR: &str = "supervisor-";
+/// The group whose names are times that the campaign has run, in milliseconds. The largest counts.
+const ELAPSED: &str = "elapsed";
+/// It is emptied when it has this many names.
+const ELAPSED_MAX: usize = 100;
+/// The groups with the names of supervisors that have joined, and of those that have uploaded all at their end.
+const JOINED: &str = "joined";
+const LEFT: &str = "left";
+
+/// The name of this supervisor. A restarted container has the same host and process, so the time is in it too.
+pub(super) fn own_name() -> String {
+    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let host: String = host.chars().filter(char::is_ascii_alphanumeric).take(40).collect();
+    let began = misrule_host::clock::since_1970().subsec_micros();
+    format!("{SUPERVISOR}{host}-{}-{began:05x}", std::process::id())
+}
+
+/// The supervisors of the campaign at `url` that have shown a sign of life lately.
+pub fn supervisors(url: &str) -> Result<Vec<(String, Status)>, Error> {
+    let claims = exchange::connect(url)?.claims()?;
+    let all = claims.into_iter().filter(|(name, _)| name.starts_with(SUPERVISOR));
+    Ok(all.filter_map(|(name, note)| Some((name, serde_json::from_str(&note).ok()?))).collect())
+}
+
+/// The target and the options of the campaign at `url`.
+pub(crate) fn options_at(url: &str) -> Result<(String, Options), Error> {
+    let bytes = exchange::connect(url)?.get(IDENTITY.0, IDENTITY.1)?;
+    let bytes = bytes.ok_or_else(|| Error::Usage("no campaign of that name is on the server".to_owned()))?;
+    Identity::parse(&bytes).map(|identity| (identity.target, identity.options))
+}
+
+impl Store {
+    /// Does something with the server, if there is one. What fails is noted.
+    fn on_server<T>(&mut self, act: impl FnOnce(&mut dyn Exchange) -> Result<T, Trouble>) -> Option<T> {
+        act(&mut **self.exchanges.get_mut(1)?).map_err(|trouble| self.troubles.push(trouble)).ok()
+    }
+
+    /// Whether this supervisor is to do the work. If another one does it already, its result is waited for.
+    pub(crate) fn claim(&mut self, work: Work) -> bool {
+        let (group, name) = name(work);
+        let is_ours = self.on_server(|server| server.claim(&format!("{group}-{name}"), "")).unwrap_or(true);
+        if !is_ours {
+            self.elsewhere.insert(work, Stopwatch::start());
+        }
+        is_ours
+    }
+
+    /// Whether others do what the campaign still needs.
+    pub(crate) fn waits_for_others(&self) -> bool {
+        !self.elsewhere.is_empty()
+    }
+
+    /// How long the campaign has run, as far as the server knows.
+    pub(crate) fn elapsed(&mut self) -> Duration {
+        let names = self.on_server(|server| server.names(ELAPSED)).unwrap_or_default();
+        Duration::from_millis(names.iter().filter_map(|name| name.parse().ok()).max().unwrap_or(0))
+    }
+
+    pub(crate) fn is_exchange_due(&self) -> bool {
+        (self.exchanges.len() > 1 || self.waits_for_others()) && self.asked.elapsed() >= ASK_EVERY
+    }
+
+    /// Takes the results of others, and gives them what they lack. Without a status, this supervisor is not announced.
+    pub(crate) fn exchange<'a>(
+        &mut self,
+        tasks: &mut Tasks<'a>,
+        campaign: Campaign<'a>,
+        running: &[Work],
+        status: Option<&Status>,
+    ) {
+        self.asked = Stopwatch::start();
+        self.leave_others();
+        self.read(tasks);
+        self.even_out(tasks.next_place().generation);
+        if self.folds().last().is_some_and(|newest| *newest > tasks.next_place().generation) {
+            // The others are far ahead.
+            *tasks = self.tasks(campaign);
+        }
+        if self.claimed.elapsed() >= CLAIM_EVERY {
+            self.claimed = Stopwatch::start();
+            for work in running {
+                self.claim(*work);
+            }
+        }
+        if let Some(status) = status {
+            self.announce(status);
+        }
+        self.elsewhere.retain(|work, since| {
+            let is_late = since.elapsed() >= CLAIM_EVERY;
+            if is_late {
+                tasks.give_back(*work);
+            }
+            !is_late && !tasks.has(*work)
+        });
+    }
+
+    /// Tells the server that this supervisor takes part.
+    pub(super) fn join(&mut self) {
+        let name = self.name.clone();
+        self.on_server(|server| server.put(JOINED, &name, &[]));
+    }
+
+    /// Tells the server how this supervisor stands, and how long the campaign has run.
+    fn announce(&mut self, status: &Status) {
+        self.join();
+        let (name, note) = (self.name.clone(), serde_json::json!(status).to_string());
+        self.on_server(|server| server.claim(&name, &note));
+        let own = Duration::try_from_secs_f64(status.seconds).unwrap_or_default();
+        let elapsed = own.max(self.elapsed()).as_millis().to_string();
+        self.on_server(|server| {
+            if server.names(ELAPSED)?.len() >= ELAPSED_MAX {
+                server.remove(ELAPSED)?;
+            }
+            server.put(ELAPSED, &elapsed, &[])
+        });
+    }
+
+    /// Continues alone if the server has lost its memory and another campaign has taken the name since.
+    fn leave_others(&mut self) {
+        let identity = self.identity.clone();
+        if self.on_server(|server| server.put(IDENTITY.0, IDENTITY.1, &identity)) == Some(Put::Different) {
+            self.exchanges.truncate(1);
+            let text = "another campaign has taken the name on the server: this one continues alone";
+            self.troubles.push(Trouble(text.to_owned()));
+        }
+    }
+
+    /// Keeps the failures that no stored result has, and uploads all that the server lacks. Says what to do if that fails.
+    pub(crate) fn finish(
+        &mut self,
+        tasks: &Tasks<'_>,
+        failures: &[Failure],
+        status: &Status,
+        saver: &Saver<'_>,
+    ) -> Option<String> {
+        self.keep_unfinished(failures.iter().filter(|failure| tasks.seen(failure.fingerprint) == 0));
+        let since = Stopwatch::start();
+        while self.exchanges.len() > 1 {
+            let troubles = self.troubles.len();
+            self.exchanges[1].retry();
+            self.leave_others();
+            self.even_out(tasks.next_place().generation);
+            self.announce(status);
+            if self.troubles.len() == troubles {
+                let name = self.name.clone();
+                if self.on_server(|server| server.put(LEFT, &name, &[])).is_some() {
+                    break;
+                }
+            }
+            if since.elapsed() >= UPLOAD_FOR || interrupt::requested() {
+                let (program, folder) =
+                    (saver.program.unwrap_or("misrule"), quoted(&saver.folder.shown.display().to_string()));
+                return Some(format!(
+                    "the server lacks the last results of this machine; upload them with `{program} fuzz --resume {folder} --join URL`"
+                ));
+            }
+            pause(Duration::from_secs(1));
+        }
+        None
+    }
+
+    /// Why the results that were read may not be all: the server failed, or a supervisor has not uploaded its last ones.
+    pub(crate) fn missing(&mut self) -> Option<String> {
+        let names = self.on_server(|server| Ok((server.names(JOINED)?, server.names(LEFT)?)));
+        let Some((joined, left)) = names.filter(|_| !self.has_failed_to_read) else {
+            return Some("not all results could be read from the server".to_owned());
+        };
+        let owing: Vec<&str> = joined.difference(&left).map(String::as_str).collect();
+        (!owing.is_empty()).then(|| {
+            format!(
+                "results may be missing: {} still runs, or ended without uploading them",
+                owing.join(", ")
+            )
+        })
+    }
+
+    /// Puts into each exchange what only the other one has.
+    fn even_out(&mut self, generation: u32) {
+        let recent = (generation.saturating_sub(2 * CHECKPOINT_EVERY)..=generation + 1).map(results);
+        for group in
+            recent.chain([fold(0), fold(CHECKPOINT_EVERY), MINIMIZED.to_owned(), UNFINISHED.to_owned()])
+        {
+            let Some(all) =
+                (0..self.exchanges.len()).map(|at| self.names_at(at, &group)).collect::<Option<Vec<_>>>()
+            else {
+                continue;
+            };
+            for name in all.iter().flatten().collect::<BTreeSet<_>>() {
+                for lacking in (0..all.len()).filter(|at| !all[*at].contains(name)) {
+                    let Some(value) = self.get(&group, name) else { continue };
+                    self.troubles.extend(self.exchanges[lacking].put(&group, name, &value).err());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! The failures of a campaign: which have been seen, their numbers, and which are saved.
+//!
+//! Workers report failures in the order of the clock, and the campaign counts them in the order of its tasks. Only the second
+//! order gives numbers and files, so these are the same for any number of workers.
+
+use crate::failures::{AS_FOUND, MINIMIZED, Name, Record, Saved, Saver, Slot, id};
+use crate::watch::FailureStatus;
+use misrule_engine::{Failure, Fingerprint};
+use misrule_host::exit::Error;
+use misrule_search::{Found, PROCESS, Tasks};
+use misrule_world::Choice;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::PathBuf;
+
+/// Wall time of the campaign, and CPU time of this process if it has no workers.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Moment {
+    pub(crate) seconds: f64,
+    pub(crate) cpu_seconds: Option<f64>,
+}
+
+/// The first execution that was reported with a fingerprint.
+struct Sighting {
+    found: Found,
+    /// The length of the shortest schedule in a file.
+    steps: usize,
+    is_minimizing: bool,
+}
+
+/// A failure that counts.
+struct Entry {
+    fingerprint: Fingerprint,
+    execution: u64,
+    number: usize,
+    saved: Option<Saved>,
+}
+
+pub(super) struct Ledger<'a> {
+    saver: &'a Saver<'a>,
+    /// In the order in which they came.
+    sightings: Vec<Sighting>,
+    /// When each failing execution was first heard of, by its key.
+    moments: BTreeMap<u64, Moment>,
+    /// In the order of the campaign.
+    entries: Vec<Entry>,
+    /// Directories from before the campaign was resumed that no entry has taken yet.
+    earlier: Vec<(Name, Option<Record>)>,
+    /// The highest number of a directory.
+    numbers: usize,
+    unsaved: VecDeque<(Failure, Slot)>,
+    /// Fingerprints that have a numbered directory with a schedule.
+    safe: BTreeSet<Fingerprint>,
+}
+
+impl<'a> Ledger<'a> {
+    pub(super) fn new(saver: &'a Saver<'a>) -> Self {
+        let names = saver.folder.failures();
+        let read = |name: &String| Some((Name::parse(name)?, Record::read(&saver.folder.failure(name))));
+        let earlier: Vec<_> = names.iter().filter_map(read).filter(|(name, _)| !name.is_pending()).collect();
+        Self {
+            saver,
+            sightings: Vec::new(),
+            moments: BTreeMap::new(),
+            entries: Vec::new(),
+            numbers: earlier.iter().map(|(name, _)| name.number).max().unwrap_or(0),
+            earlier,
+            unsaved: VecDeque::new(),
+            safe: BTreeSet::new(),
+        }
+    }
+
+    fn sighting(&mut self, fingerprint: Fingerprint) -> Option<&mut Sighting> {
+        self.sightings.iter_mut().find(|sighting| sighting.found.fingerprint == fingerprint)
+    }
+
+    /// Notes a failing execution. Returns whether its fingerprint is new.
+    pub(super) fn see(&mut self, found: &Found, now: Moment) -> bool {
+        self.moments.entry(found.key).or_insert(now);
+        let is_new = self.sighting(found.fingerprint).is_none();
+        if is_new {
+            self.sightings.push(Sighting {
+                found: found.clone(),
+                steps: found.choices.len(),
+                is_minimizing: false,
+            });
+        }
+        is_new
+    }
+
+    /// Writes a new failure to its pending directory, and returns the file.
+    pub(super) fn keep(&self, found: &Found) -> Result<PathBuf, Error> {
+        self.saver.keep(&found.violation, &found.choices, AS_FOUND)
+    }
+
+    /// Keeps the best schedule of a minimization, which may take long.
+    pub(super) fn keep_shorter(&mut self, found: &Found, choices: &[Choice]) -> Result<(), Error> {
+        if self.safe.contains(&found.fingerprint) {
+            return Ok(());
+        }
+        let Some(sighting) = self.sighting(found.fingerprint) else { return Ok(()) };
+        sighting.is_minimizing = true;
+        if choices.len() >= sighting.steps {
+            return Ok(());
+        }
+        sighting.steps = choices.len();
+        self.saver.keep(&found.violation, choices, MINIMIZED).map(drop)
+    }
+
+    /// The first execution of each fingerprint that was reported, whether its task has ended or not.
+    pub(super) fn sighted(&self) -> impl Iterator<Item = &Found> {
+        self.sightings.iter().map(|sighting| &sighting.found)
+    }
+
+    /// Numbers the failures that have no number yet, and queues them to be saved.
+    pub(super) fn admit(&mut self, failures: &[Failure], now: Moment) {
+        for failure in failures {
+            let (fingerprint, execution) = (failure.fingerprint, failure.execution_found);
+            if self
+                .entries
+                .iter()
+                .any(|entry| (entry.fingerprint, entry.execution) == (fingerprint, execution))
+            {
+                continue;
+            }
+            let found = Found::new(failure.violation.clone(), failure.found.clone(), execution, 0);
+            self.see(&found, now);
+            let is_first = self.entries.iter().all(|entry| entry.fingerprint != fingerprint);
+            let (name, record) = self.take_earlier(failure, is_first).unzip();
+            let record = record.flatten();
+            if let Some(Record { seconds_found: Some(seconds), cpu_seconds_found, .. }) = record {
+                self.moments.insert(found.key, Moment { seconds, cpu_seconds: cpu_seconds_found });
+            }
+            let number = name.as_ref().map_or(self.numbers + 1, |name| name.number);
+            self.numbers = self.numbers.max(number);
+            self.entries.push(Entry { fingerprint, execution, number, saved: None });
+            // What is on disk stays, unless this schedule is better.
+            let is_final = |record: &Record| {
+                record.is_of(failure)
+                    && (record.minimal
+                        || record.checker == PROCESS
+                        || record.steps_minimized < failure.minimized.len())
+            };
+            match name.zip(record.filter(is_final)) {
+                Some((name, record)) => {
+                    let saved = Saved { name: name.to_string(), text: String::new(), record, problem: None };
+                    self.saved(failure, saved);
+                }
+                None => self.unsaved.push_back((failure.clone(), Slot { number, is_first })),
+            }
+        }
+    }
+
+    /// The directory that the failure had before the campaign was resumed. An interrupted campaign may have saved another
+    /// execution as the first with its fingerprint.
+    fn take_earlier(&mut self, failure: &Failure, is_first: bool) -> Option<(Name, Option<Record>)> {
+        let same =
+            self.earlier.iter().position(|(_, record)| record.as_ref().is_some_and(|one| one.is_of(failure)));
+        let alike =
+            || self.earlier.iter().position(|(name, _)| is_first && name.id == id(failure.fingerprint));
+        same.or_else(alike).map(|at| self.earlier.remove(at))
+    }
+
+    pub(super) fn next_unsaved(&mut self) -> Option<(Failure, Slot)> {
+        self.unsaved.pop_front()
+    }
+
+    /// Notes that a failure has its directory.
+    pub(super) fn saved(&mut self, failure: &Failure, mut saved: Saved) {
+        if let Some(moment) = self.moments.get(&Found::key(failure.fingerprint, &failure.found)) {
+            (saved.record.seconds_found, saved.record.cpu_seconds_found) =
+                (Some(moment.seconds), moment.cpu_seconds);
+        }
+        if self.saver.folder.failure(&saved.name).join(MINIMIZED).exists()
+            && self.safe.insert(failure.fingerprint)
+        {
+            self.saver.discard(&failure.violation);
+            if let Some(sighting) = self.sighting(failure.fingerprint) {
+                (sighting.is_minimizing, sighting.steps) = (false, saved.record.steps_minimized);
+            }
+        }
+        let own = (failure.fingerprint, failure.execution_found);
+        if let Some(entry) = self.entries.iter_mut().find(|entry| (entry.fingerprint, entry.execution) == own)
+        {
+            entry.saved = Some(saved);
+        }
+    }
+
+    /// Forgets the failures of tasks beyond the end of the campaign: whether a worker got to them is chance. Returns the
+    /// directories of failures that an interrupted run had counted, and the complete campaign does not.
+    pub(super) fn drop_uncounted(&mut self) -> Vec<String> {
+        let counted: BTreeSet<String> = self.entries.iter().map(|entry| id(entry.fingerprint)).collect();
+        self.sightings.retain(|sighting| counted.contains(&id(sighting.found.fingerprint)));
+        for name in self.saver.folder.failures() {
+            if Name::parse(&name).is_some_and(|name| name.is_pending() && !counted.contains(&name.id)) {
+                let _ = std::fs::remove_dir_all(self.saver.folder.failure(&name));
+            }
+        }
+        self.earlier.iter().map(|(name, _)| name.to_string()).collect()
+    }
+
+    /// One line of the status for each fingerprint.
+    pub(super) fn status(
+        &self,
+        tasks: &Tasks<'_>,
+        knows: impl Fn(Fingerprint) -> bool,
+    ) -> Vec<FailureStatus> {
+        let status = |Sighting { found, steps, is_minimizing }: &Sighting| FailureStatus {
+            id: id(found.fingerprint),
+            property: found.violation.property.clone(),
+            count: tasks.seen(found.fingerprint).max(1),
+            known: knows(found.fingerprint),
+            seconds_found: self.moments.get(&found.key).map_or(0.0, |moment| moment.seconds),
+            steps_found: found.choices.len() as u64,
+            steps: *steps as u64,
+            minimizing: *is_minimizing,
+        };
+        self.sightings.iter().map(status).collect()
+    }
+
+    /// The saved failures, in the order of their numbers.
+    pub(super) fn into_saved(mut self) -> Vec<Saved> {
+        self.entries.sort_by_key(|entry| entry.number);
+        self.entries.into_iter().filter_map(|entry| entry.saved).collect()
+    }
+}

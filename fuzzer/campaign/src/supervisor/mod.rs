@@ -1,0 +1,311 @@
+//! The campaign loop: hands out the jobs of [`Tasks`], to workers or to this process, and keeps their results.
+
+mod ledger;
+mod orders;
+mod status;
+mod view;
+
+pub(crate) use view::View;
+
+use crate::failures::{Saved, Saver};
+use crate::plan::Plan;
+use crate::pool::{Pool, Progress, Supervision};
+use crate::run::Purpose;
+use crate::store::Store;
+use crate::watch::read_status;
+use ledger::{Ledger, Moment};
+use misrule_engine::Failure;
+use misrule_host::clock::{Stopwatch, cpu_seconds};
+use misrule_host::exit::Error;
+use misrule_host::interrupt;
+use misrule_report::terminal::grouped;
+use misrule_search::{Campaign, Done, Found, Outcome, Tasks, Work};
+use orders::Asked;
+use status::Activity;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// After the time of a campaign, minimizing may continue for a tenth of it, and for this long at least.
+const GRACE: Duration = Duration::from_secs(3);
+
+/// How long workers may take to end their jobs after Ctrl-C. One may hang.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// A campaign while it runs.
+pub(crate) struct Supervisor<'m, 's> {
+    plan: &'m Plan<'m>,
+    campaign: Campaign<'m>,
+    saver: &'m Saver<'m>,
+    tasks: Tasks<'m>,
+    store: Store,
+    /// None if this process does the jobs, as worker 0.
+    pool: Option<Pool>,
+    /// What each busy worker was asked.
+    asked: BTreeMap<usize, Asked>,
+    ledger: Ledger<'m>,
+    view: View<'m, 's>,
+    activity: Activity,
+    stopwatch: Stopwatch,
+    /// How long the campaign had run before this process took part.
+    before: Duration,
+    /// What ends the campaign early: a failure that could not be saved.
+    error: Option<Error>,
+}
+
+/// How a campaign ended.
+pub(crate) struct Ended {
+    pub(crate) outcome: Outcome,
+    pub(crate) saved: Vec<Saved>,
+    /// The end, counted from when this process began.
+    pub(crate) moment: Moment,
+    pub(crate) can_resume: bool,
+    pub(crate) error: Option<Error>,
+    /// Why the server may lack results.
+    pub(crate) missing: Option<String>,
+}
+
+impl<'m, 's> Supervisor<'m, 's> {
+    pub(crate) fn new(
+        plan: &'m Plan<'m>,
+        campaign: Campaign<'m>,
+        saver: &'m Saver<'m>,
+        mut store: Store,
+        pool: Option<Pool>,
+        view: View<'m, 's>,
+    ) -> Self {
+        let status = read_status(&saver.folder.path).ok();
+        let here = status.and_then(|(status, _)| Duration::try_from_secs_f64(status.seconds).ok());
+        Self {
+            plan,
+            campaign,
+            saver,
+            tasks: store.tasks(campaign),
+            before: here.unwrap_or_default().max(store.elapsed()),
+            store,
+            pool,
+            asked: BTreeMap::new(),
+            ledger: Ledger::new(saver),
+            view,
+            activity: Activity::default(),
+            stopwatch: Stopwatch::start(),
+            error: None,
+        }
+    }
+
+    /// Runs the campaign to its end.
+    pub(crate) fn run(mut self, purpose: Purpose) -> Result<Ended, Error> {
+        if purpose == Purpose::Pull {
+            self.tasks.end();
+        }
+        self.greet()?;
+        self.admit_settled();
+        let mut ending: Option<Stopwatch> = None;
+        loop {
+            self.hand_out()?;
+            if self.asked.is_empty() && (self.is_ending() || !self.store.waits_for_others()) {
+                break;
+            }
+            self.listen()?;
+            self.exchange(purpose);
+            self.stop_needless();
+            if self.wants_end() && ending.get_or_insert_with(Stopwatch::start).elapsed() > PATIENCE {
+                break;
+            }
+        }
+        self.finish(purpose)
+    }
+
+    /// Says where a resumed campaign continues, or why it does not.
+    fn greet(&mut self) -> Result<(), Error> {
+        if let Some(limit) = self.plan.options.time.filter(|limit| *limit <= self.before) {
+            let (limit, before) = (limit.as_secs_f64(), self.before.as_secs_f64());
+            return self.view.warn(&format!(
+                "--time counts the whole campaign: it has run for {before:.0} s of {limit:.0} s"
+            ));
+        }
+        let (executions, ..) = self.tasks.progress();
+        if self.before.is_zero() {
+            Ok(())
+        } else {
+            self.view.note(&format!("resumes after {} executions", grouped(executions)))
+        }
+    }
+
+    /// Trades results with the other machines, if that is due.
+    fn exchange(&mut self, purpose: Purpose) {
+        if !self.store.is_exchange_due() {
+            return;
+        }
+        let running: Vec<Work> = self.asked.values().filter_map(Asked::work).collect();
+        let status = (purpose == Purpose::Search).then(|| self.status());
+        self.store.exchange(&mut self.tasks, self.campaign, &running, status.as_ref());
+        if purpose == Purpose::Pull {
+            self.tasks.end();
+        }
+        self.before += self.store.elapsed().saturating_sub(self.elapsed());
+        self.admit_settled();
+    }
+
+    /// Saves all failures, also those that nobody had time to minimize.
+    fn finish(mut self, purpose: Purpose) -> Result<Ended, Error> {
+        let moment = Moment { seconds: self.stopwatch.elapsed().as_secs_f64(), ..self.now() };
+        self.abandon_jobs();
+        let mut outcome = self.tasks.outcome(interrupt::requested() && self.error.is_none());
+        let is_over = self.tasks.is_over();
+        if !is_over {
+            self.add_unfinished(&mut outcome.failures);
+        }
+        self.ledger.admit(&outcome.failures, self.now());
+        while self.save_next()? || !self.asked.is_empty() {
+            self.listen()?;
+        }
+        if is_over {
+            for name in self.ledger.drop_uncounted() {
+                self.view.note(&format!("failures/{name} was found after the end and does not count"))?;
+            }
+        }
+        let status = self.last_status(&outcome);
+        let missing = match purpose {
+            Purpose::Search => self.store.finish(&self.tasks, &outcome.failures, &status, self.saver),
+            Purpose::Pull => self.store.missing().filter(|_| !is_over),
+        };
+        self.warn_of_store();
+        self.view.end(status)?;
+        let (saved, can_resume) = (self.ledger.into_saved(), self.pool.is_some() && !is_over);
+        Ok(Ended { outcome, saved, moment, can_resume, error: self.error, missing })
+    }
+
+    /// Adds the failures of tasks that have no result: here, before a resume, or on another machine.
+    fn add_unfinished(&mut self, failures: &mut Vec<Failure>) {
+        let sighted = self.ledger.sighted().map(Found::as_found);
+        for failure in self.store.unfinished().into_iter().chain(sighted) {
+            if failures.iter().all(|known| known.fingerprint != failure.fingerprint) {
+                failures.push(Failure { known: self.campaign.knows(failure.fingerprint), ..failure });
+            }
+        }
+    }
+
+    fn now(&self) -> Moment {
+        // Workers are other processes, which this clock does not count.
+        Moment { seconds: self.elapsed().as_secs_f64(), cpu_seconds: self.pool.is_none().then(cpu_seconds) }
+    }
+
+    /// How long the campaign has run in all.
+    fn elapsed(&self) -> Duration {
+        self.before + self.stopwatch.elapsed()
+    }
+
+    /// Whether somebody or something wants all work to end now.
+    fn wants_end(&self) -> bool {
+        self.error.is_some() || interrupt::requested()
+    }
+
+    /// Whether no task is wanted any more.
+    fn is_ending(&self) -> bool {
+        self.wants_end() || self.plan.options.time.is_some_and(|limit| self.elapsed() >= limit)
+    }
+
+    /// Whether the campaign has no use for a job, or no time.
+    fn is_needless(&self, work: Work) -> bool {
+        let is_late = |limit: Duration| self.elapsed() >= limit.saturating_add(GRACE.max(limit / 10));
+        match work {
+            Work::Task(place) => self.is_ending() || self.tasks.is_needless(place),
+            Work::Minimize(_) => self.wants_end() || self.plan.options.time.is_some_and(is_late),
+        }
+    }
+
+    /// Remembers the first error, which ends the campaign.
+    fn check(&mut self, result: Result<(), Error>) {
+        self.error = self.error.take().or(result.err());
+    }
+
+    /// Takes the result of a job. One that was stopped counts only in this process.
+    fn take(&mut self, work: Work, done: Done, was_stopped: bool) {
+        if !was_stopped {
+            self.store.put(work, &done);
+        }
+        if self.tasks.put(work, done, self.elapsed()).is_some() {
+            self.activity.learn(&self.tasks.outcome(false).summary, &self.campaign);
+            self.store.checkpoint(&self.tasks);
+        }
+        self.admit_settled();
+    }
+
+    fn admit_settled(&mut self) {
+        let now = self.now();
+        for found in self.tasks.found() {
+            self.ledger.see(found, now);
+        }
+        self.ledger.admit(&self.tasks.failures(), now);
+    }
+
+    /// Shows a failure that was saved.
+    fn take_saved(&mut self, failure: &Failure, saved: Result<Saved, Error>) {
+        let result = saved.and_then(|mut saved| {
+            let (problem, shown) = (saved.problem.take(), self.view.tell(&saved.text));
+            self.ledger.saved(failure, saved);
+            problem.map_or(shown, |problem| Err(Error::Write(problem)))
+        });
+        self.check(result);
+    }
+
+    /// Takes note of a worker's progress.
+    fn hear(&mut self, worker: usize, progress: Progress) {
+        let work = self.asked.get(&worker).and_then(Asked::work);
+        let result = match progress {
+            Progress::Alive => Ok(()),
+            Progress::Task(progress) => {
+                self.activity.running.insert(worker, progress);
+                Ok(())
+            }
+            Progress::Failed(violation, choices) => self.sight(Found::new(violation, choices, 0, 0)),
+            Progress::Shortest(choices) => {
+                let found = self.tasks.found().find(|found| work == Some(Work::Minimize(found.key)));
+                found.map_or(Ok(()), |found| self.ledger.keep_shorter(found, &choices))
+            }
+        };
+        self.check(result);
+        self.look();
+    }
+
+    /// Keeps a failure as it was found, long before its task may end.
+    fn sight(&mut self, found: Found) -> Result<(), Error> {
+        if self.ledger.see(&found, self.now()) {
+            let (path, steps) = (self.ledger.keep(&found)?, grouped(found.choices.len() as u64));
+            self.view.note(&format!(
+                "{} fails after {steps} steps, saved as {}",
+                found.violation.property,
+                path.display()
+            ))?;
+        }
+        if self.plan.options.stop_after != 1 {
+            self.tasks.foresee(found);
+        }
+        Ok(())
+    }
+
+    /// Shows how the campaign stands, if that is due.
+    fn look(&mut self) {
+        self.warn_of_store();
+        if self.view.is_due(self.stopwatch.elapsed()) {
+            let status = self.status();
+            self.view.show(self.stopwatch.elapsed(), status);
+        }
+    }
+
+    fn warn_of_store(&mut self) {
+        let warned = self.store.take_troubles().iter().try_for_each(|trouble| self.view.warn(&trouble.0));
+        self.check(warned);
+    }
+}
+
+/// Jobs in this process report straight to the supervisor.
+impl Supervision for Supervisor<'_, '_> {
+    fn report(&mut self, progress: Progress) {
+        self.hear(0, progress);
+    }
+
+    fn wants_stop(&mut self) -> bool {
+        self.asked.get(&0).and_then(Asked::work).is_some_and(|work| self.is_needless(work))
+    }
+}

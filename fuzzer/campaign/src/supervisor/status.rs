@@ -1,0 +1,96 @@
+//! How a campaign stands, for people and their tools.
+
+use super::Supervisor;
+use super::orders::Asked;
+use crate::failures::id;
+use crate::problems;
+use crate::watch::{Exercised, Status, WorkerStatus};
+use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
+use std::collections::BTreeMap;
+
+/// What only the status needs to know.
+#[derive(Default)]
+pub(super) struct Activity {
+    /// How far each worker's task is.
+    pub(super) running: BTreeMap<usize, Progress>,
+    /// Executions in each worker's finished tasks.
+    pub(super) executions: BTreeMap<usize, u64>,
+    /// What the campaign has missed, as of the last generation.
+    problems: Vec<String>,
+    /// What it has done, as of then.
+    exercised: Vec<Exercised>,
+}
+
+impl Activity {
+    pub(super) fn learn(&mut self, summary: &Summary, campaign: &Campaign<'_>) {
+        self.problems = problems::missed(summary, campaign.options.faults);
+        self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
+        self.exercised = problems::exercised(summary, campaign);
+    }
+}
+
+impl Supervisor<'_, '_> {
+    pub(super) fn status(&self) -> Status {
+        let (mut executions, mut steps, cells) = self.tasks.progress();
+        for running in self.activity.running.values() {
+            executions += running.executions;
+            steps += running.steps;
+        }
+        let (options, seconds) = (&self.plan.options, self.elapsed().as_secs_f64());
+        Status {
+            target: self.campaign.target.name.to_owned(),
+            seconds,
+            seconds_left: options.time.map(|limit| (limit.as_secs_f64() - seconds).max(0.0)),
+            executions,
+            steps,
+            steps_limit: options.steps,
+            executions_limit: options.executions,
+            cells: cells as u64,
+            generations: self.tasks.next_place().generation.saturating_sub(1),
+            failures: self.ledger.status(&self.tasks, |fingerprint| self.campaign.knows(fingerprint)),
+            warnings: self.activity.problems.clone(),
+            exercised: self.activity.exercised.clone(),
+            workers: (0..self.plan.workers.max(1)).map(|worker| self.worker(worker)).collect(),
+            ..Status::default()
+        }
+    }
+
+    /// The status of the campaign that has ended.
+    pub(super) fn last_status(&mut self, outcome: &Outcome) -> Status {
+        let summary = &outcome.summary;
+        self.activity.learn(summary, &self.campaign);
+        let mut status = self.status();
+        (status.executions, status.steps, status.exhausted) =
+            (summary.executions, summary.steps, summary.exhausted);
+        status.cells = summary.cells.iter().sum::<usize>() as u64;
+        for shown in &mut status.failures {
+            let alike = outcome.failures.iter().filter(|failure| id(failure.fingerprint) == shown.id);
+            shown.count = alike.map(|failure| failure.count).sum::<u64>().max(shown.count);
+        }
+        let why = match (self.tasks.is_over(), self.wants_end()) {
+            (true, _) => "it has done what it was asked for",
+            (false, true) => "interrupted",
+            (false, false) => "its time is over",
+        };
+        Status { ended: Some(why.to_owned()), ..status }
+    }
+
+    #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
+    fn worker(&self, worker: usize) -> WorkerStatus {
+        let running = self.activity.running.get(&worker).map_or(0, |progress| progress.executions);
+        let executions = running + self.activity.executions.get(&worker).copied().unwrap_or(0);
+        WorkerStatus {
+            name: (worker + 1).to_string(),
+            rate: executions as f64 / self.stopwatch.elapsed().as_secs_f64().max(1e-3),
+            task: match self.asked.get(&worker) {
+                Some(Asked::Job(Work::Task(place), _)) => {
+                    format!("generation {}, task {}", place.generation, place.shard + 1)
+                }
+                Some(Asked::Job(Work::Minimize(_), _)) => "minimizes".to_owned(),
+                Some(Asked::Save(..)) => "saves a failure".to_owned(),
+                None => "idle".to_owned(),
+            },
+            restarts: self.pool.as_ref().map_or(0, |pool| pool.restarts(worker)),
+        }
+    }
+}

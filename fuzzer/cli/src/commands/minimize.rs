@@ -1,0 +1,235 @@
+//! `minimize`: makes a failing schedule small.
+
+use super::{word, write_json};
+use crate::clock::Stopwatch;
+use crate::exit::{DIVERGED, Error, OK};
+use crate::folder;
+use crate::interrupt;
+use crate::minimizing::Minimizing;
+use crate::numbers;
+use crate::schedules::{self, Loaded};
+use crate::session::Session;
+use crate::shown;
+use clap::Args;
+use misrule_campaign::{commands, failures, fatal};
+use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Replay, replay_recorded};
+use misrule_report as report;
+use misrule_world::{Choice, Header, Schedule};
+use serde_json::{Value, json};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Minimizes a failing schedule: fewer and simpler choices that fail in the same way
+///
+/// Ctrl-C and `--time` end the search; the best schedule so far is kept. Exits with 0 if the file was written, or if the
+/// schedule does not fail and nothing was written.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  misrule minimize found.schedule\n  \
+                  misrule minimize found.schedule --time 1m --out corpus/omnipaxos/trim.schedule")]
+pub(super) struct Arguments {
+    /// The schedule, or the first digits of a failure's fingerprint
+    file: PathBuf,
+    /// New file for the result [default: FILE with the ending `.minimized.schedule`; for a failure of a run, its own file]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Stop after TIME, e.g. 30s or 5m
+    #[arg(long, value_parser = numbers::some_time)]
+    time: Option<Duration>,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+    /// Show no progress
+    #[arg(long)]
+    quiet: bool,
+}
+
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let mut loaded = schedules::load(session, &arguments.file, None)?;
+    commands::announce(session, &loaded)?;
+    let out = arguments.out.clone().unwrap_or_else(|| beside(Path::new(&loaded.path)));
+    // What a campaign has minimized in part is minimized further. `found.schedule` beside it stays as it was.
+    let is_in_place = arguments.out.is_none() && out == Path::new(&loaded.path);
+    if !is_in_place {
+        folder::check_new(session, &out)?;
+    }
+    if loaded.ends_process() && session.program.is_some() {
+        return ends_process(arguments, session, &mut loaded, &out);
+    }
+    let checked = loaded.replay(false, &mut |_, _| {});
+    for note in &checked.notes {
+        session.warn(note)?;
+    }
+    let (target, seed) = (loaded.target, loaded.file.header.seed);
+    let file = loaded.path.clone();
+    let Some(violation) = checked.replay.violation else {
+        return no_violation(arguments, session, &file, checked.replay.steps());
+    };
+    if session.program.is_some() {
+        interrupt::install();
+    }
+    let expect = schedules::expects(&violation.property, Fingerprint::of(&violation));
+    let mut header = schedules::header(target, &loaded.setup, seed, expect);
+    let path = session.at(&out);
+    // A failure's own schedule must agree with its report at all times.
+    let interim = if is_in_place { path.with_file_name("shorter.schedule") } else { path.clone() };
+    // One world minimizes, the other knows the words of schedules.
+    let mut run = target.open(&loaded.setup).map_err(|error| Error::Internal(error.to_string()))?;
+    let text = |header: &Header, choices: &[Choice]| {
+        let schedule = Schedule { choices: choices.to_vec(), tail: None };
+        schedules::print(&*loaded.run, header.clone(), schedule)
+    };
+    let (stopwatch, mut trouble) = (Stopwatch::start(), None);
+    let mut minimizing = Minimizing::new(&violation, checked.replay.choices.len(), arguments.quiet);
+    let mut goes_on = |attempts: &Attempts<'_>| {
+        if let Some(better) = minimizing.tell(session, attempts) {
+            trouble = folder::write(&interim, &text(&header, &better)).err();
+        }
+        let in_time = arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
+        trouble.is_none() && in_time && !interrupt::requested()
+    };
+    let choices = checked.replay.choices;
+    let failure = Failure::examine(&mut *run, seed, violation, choices, Budget::default(), &mut goes_on);
+    minimizing.end(session);
+    let fingerprint = failure.fingerprint.to_string();
+    let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
+    let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
+    let same = replay.fingerprint() == Some(failure.fingerprint);
+    header.trace_hash = target.recorded(&replay.trace_hash);
+    if !(is_in_place && failures::replace(session, &loaded, &failure)?) {
+        folder::write(&path, &text(&header, &failure.minimized))?;
+    }
+    if is_in_place {
+        let _ = std::fs::remove_file(interim);
+    }
+    let told =
+        Told { file: &file, out: &out.display().to_string(), failure: &failure, same, replay: &replay };
+    if arguments.json {
+        write_json(session, &told.as_json())?;
+    } else {
+        loaded.path = out.display().to_string();
+        let shown = shown::failure(&mut loaded, &replay, &session.name);
+        told.in_words(session, shown)?;
+    }
+    Ok(if same { OK } else { DIVERGED })
+}
+
+fn ends_process(
+    arguments: &Arguments,
+    session: &mut Session<'_>,
+    loaded: &mut Loaded<'_>,
+    out: &Path,
+) -> Result<u8, Error> {
+    let (before, stopwatch) = (loaded.file.schedule.choices.len(), Stopwatch::start());
+    let in_time = || arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
+    let Some(minimized) = fatal::minimize(session, loaded, out, &in_time)? else {
+        let file = loaded.path.clone();
+        return no_violation(arguments, session, &file, before as u32);
+    };
+    let (steps, executions, minimal) = (minimized.choices.len(), minimized.executions, minimized.minimal);
+    if out == Path::new(&loaded.path) {
+        failures::shorten_record(session, loaded, &minimized)?;
+    }
+    if arguments.json {
+        let object = json!({
+            "file": loaded.path,
+            "out": out.display().to_string(),
+            "verdict": "fail",
+            "steps_before": before,
+            "steps_minimized": steps,
+            "executions": executions,
+            "minimal": minimal,
+        });
+        write_json(session, &object)?;
+    } else {
+        writeln!(
+            session.out,
+            "file={} out={} verdict=fail steps_before={before} steps_minimized={steps} executions={executions} \
+             minimal={minimal}",
+            word(&loaded.path),
+            word(&out.display().to_string())
+        )?;
+    }
+    Ok(OK)
+}
+
+/// What is printed at the end.
+struct Told<'a> {
+    file: &'a str,
+    out: &'a str,
+    failure: &'a Failure,
+    /// Whether a replay fails in the same way.
+    same: bool,
+    replay: &'a Replay,
+}
+
+impl Told<'_> {
+    fn verdict(&self) -> &'static str {
+        if self.same { "fail" } else { "diverged" }
+    }
+
+    fn as_json(&self) -> Value {
+        json!({
+            "file": self.file,
+            "out": self.out,
+            "verdict": self.verdict(),
+            "property": self.failure.violation.property,
+            "fingerprint": self.failure.fingerprint.to_string(),
+            "class": self.failure.class.name(),
+            "steps_before": self.failure.found.len(),
+            "steps_minimized": self.failure.minimized.len(),
+            "executions": self.failure.executions_minimize,
+            "minimal": self.failure.minimal,
+            "trace_hash": self.replay.trace_hash,
+        })
+    }
+
+    fn in_words(&self, session: &mut Session<'_>, shown: Option<report::Failure>) -> Result<(), Error> {
+        let failure = self.failure;
+        if let Some(shown) = shown {
+            let shown = report::Failure {
+                steps_found: failure.found.len(),
+                minimal: failure.minimal,
+                replayed: (u32::from(self.same), 1),
+                ..shown
+            };
+            session.out.styled(&report::failure(&shown, session.style))?;
+        }
+        writeln!(
+            session.out,
+            "\nfile={} out={} verdict={} fingerprint={} steps_before={} steps_minimized={} executions={} minimal={}",
+            word(self.file),
+            word(self.out),
+            self.verdict(),
+            failure.fingerprint,
+            failure.found.len(),
+            failure.minimized.len(),
+            failure.executions_minimize,
+            failure.minimal
+        )?;
+        Ok(())
+    }
+}
+
+fn no_violation(
+    arguments: &Arguments,
+    session: &mut Session<'_>,
+    file: &str,
+    steps: u32,
+) -> Result<u8, Error> {
+    if arguments.json {
+        write_json(session, &json!({ "file": file, "verdict": "pass", "steps_before": steps }))?;
+    } else {
+        writeln!(session.out, "the schedule does not fail: nothing to minimize, nothing written")?;
+        writeln!(session.out, "file={} verdict=pass steps_before={steps}", word(file))?;
+    }
+    Ok(OK)
+}
+
+/// `found.schedule` becomes `found.minimized.schedule`.
+fn beside(file: &Path) -> PathBuf {
+    if file.file_name().is_some_and(|name| name == "minimized.schedule") {
+        return file.to_owned();
+    }
+    let stem = file.file_stem().unwrap_or_default().to_string_lossy();
+    file.with_file_name(format!("{stem}.minimized.schedule"))
+}

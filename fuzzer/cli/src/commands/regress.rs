@@ -1,0 +1,95 @@
+//! `regress`: replays the corpus and says what no longer behaves as recorded.
+
+use super::fuzz::WorkerFlags;
+use super::write_json;
+use crate::clock::Stopwatch;
+use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
+use crate::folder::write;
+use crate::session::Session;
+use clap::Args;
+use misrule_campaign::regress::{Tested, junit, replay_all, schedules_below};
+use misrule_report::terminal::clean;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+/// Replays the corpus and shows each schedule that no longer behaves as its header records
+///
+/// A schedule fails or passes as recorded, or: it passes now (a fixed bug), fails otherwise, or has drifted (its choices no
+/// longer fit the program). Exit codes are those of `replay`: 0 if all behave as recorded, 1 for a new failure, 3 if one
+/// passes now, has drifted or diverged, and 65 if a file cannot be read; the others are replayed all the same.
+///
+/// If a directory has a file named OPTIONAL, its schedules are skipped by a build that lacks their target.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  misrule regress\n  misrule regress corpus/kv --junit target/junit.xml\n  \
+                  misrule regress --update   # then review the changes with git diff"
+)]
+pub(super) struct Arguments {
+    /// Directory with schedules, at any depth; or one schedule
+    #[arg(value_name = "DIR", default_value = "corpus")]
+    folder: PathBuf,
+    /// Also write the results to FILE, as JUnit XML for CI systems
+    #[arg(long, value_name = "FILE")]
+    junit: Option<PathBuf>,
+    #[command(flatten)]
+    workers: WorkerFlags,
+    /// Record that schedules pass now: their bugs are fixed, and they become guards
+    #[arg(long)]
+    update: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let files = schedules_below(session, std::slice::from_ref(&arguments.folder))?;
+    let watch = Stopwatch::start();
+    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update)?;
+    let seconds = watch.elapsed().as_secs_f64();
+    if arguments.json {
+        write_json(session, &as_json(&tested, seconds))?;
+    } else {
+        for tested in tested.iter().filter(|tested| !tested.text.is_empty()) {
+            writeln!(session.out, "{}", clean(&tested.text))?;
+        }
+        write!(session.out, "schedules={}", tested.len())?;
+        for (word, count) in counts(&tested) {
+            write!(session.out, " {}={count}", word.replace('-', "_"))?;
+        }
+        writeln!(session.out, " seconds={seconds:.1}")?;
+    }
+    if let Some(file) = &arguments.junit {
+        let path = session.at(file);
+        path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
+        write(&path, &junit(&tested, &session.name))?;
+    }
+    if tested.len() < files.len() {
+        session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
+        return Ok(INTERRUPTED);
+    }
+    let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
+    Ok([INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(OK))
+}
+
+/// How many schedules had each outcome.
+fn counts(tested: &[Tested]) -> BTreeMap<&'static str, u64> {
+    let mut counts = BTreeMap::new();
+    for tested in tested {
+        *counts.entry(tested.outcome.word_and_code().0).or_default() += 1;
+    }
+    counts
+}
+
+fn as_json(tested: &[Tested], seconds: f64) -> Value {
+    let results = tested.iter().map(|tested| {
+        let Tested { file, outcome, text, seconds } = tested;
+        json!({ "file": file, "outcome": outcome.word_and_code().0, "text": text, "seconds": seconds })
+    });
+    json!({
+        "schedules": tested.len(),
+        "outcomes": counts(tested),
+        "seconds": seconds,
+        "results": results.collect::<Vec<_>>(),
+    })
+}

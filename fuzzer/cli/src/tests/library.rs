@@ -1,0 +1,90 @@
+//! Campaigns as calls in a test.
+
+use super::Sandbox;
+use crate::toy::toy;
+use crate::{Campaign, CampaignResult};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+
+fn campaign(sandbox: &Sandbox) -> Campaign {
+    Campaign::new(toy()).regressions(sandbox.0.join("saved")).executions(50)
+}
+
+/// What `assert_ok` panics with.
+fn complaint(result: &CampaignResult) -> String {
+    *catch_unwind(AssertUnwindSafe(|| result.assert_ok())).unwrap_err().downcast().unwrap()
+}
+
+fn saved(sandbox: &Sandbox) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(sandbox.0.join("saved/toy")).into_iter().flatten();
+    entries.map(|entry| entry.unwrap().path()).collect()
+}
+
+#[test]
+fn a_failure_panics_with_its_report_and_is_replayed_first_next_time() {
+    let sandbox = Sandbox::new();
+    let first = campaign(&sandbox).seed(2).out(sandbox.0.join("run")).run();
+    assert!(!first.is_ok() && saved(&sandbox).is_empty(), "only `assert_ok` saves");
+    let text = complaint(&first);
+    assert!(text.contains("FAILED  count-bounded: a node counts 5, more than 4"), "{text}");
+    assert!(text.contains("seed 2") && !text.contains("misrule replay"), "{text}");
+    let [file] = &saved(&sandbox)[..] else { panic!("{text}") };
+    assert!(text.contains(file.to_str().unwrap()), "{text}");
+    assert_eq!(sandbox.run(&format!("replay {}", file.display())).last("verdict"), "fail");
+
+    let second = campaign(&sandbox).seed(3).run();
+    assert_eq!((second.executions(), second.failures()[0].file.as_ref()), (0, Some(file)));
+    assert!(complaint(&second).contains("FAILED  count-bounded"));
+    assert_eq!(saved(&sandbox).len(), 1);
+}
+
+#[test]
+fn a_saved_schedule_concerns_only_campaigns_that_could_find_it() {
+    let sandbox = Sandbox::new();
+    complaint(&campaign(&sandbox).seed(2).out(sandbox.0.join("run")).run());
+    campaign(&sandbox).set("safe", "on").run().assert_ok();
+    assert!(campaign(&sandbox).contract("capacity=7").run().executions() > 0);
+}
+
+#[test]
+fn a_saved_schedule_that_passes_is_a_guard_and_a_damaged_one_an_error() {
+    let sandbox = Sandbox::new();
+    let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
+    sandbox.write("saved/toy/fixed.schedule", &schedule.replace("contract", "set safe=on\ncontract"));
+    let result = campaign(&sandbox).set("safe", "on").run();
+    assert!(result.is_ok() && result.executions() == 50, "{result}");
+    sandbox.write("saved/toy/merged.schedule", &format!("{schedule}<<<<<<< HEAD\n"));
+    let error = campaign(&sandbox).try_run().unwrap_err().to_string();
+    assert!(error.contains(&format!("merged.schedule:{}:1", schedule.lines().count() + 1)), "{error}");
+}
+
+#[test]
+fn campaigns_in_parallel_threads_have_the_results_of_the_command() {
+    let sandbox = Sandbox::new();
+    let digest = |seed| campaign(&sandbox).set("safe", "on").seed(seed).run().corpus_digest();
+    let digests = std::thread::scope(|scope| {
+        [7, 8, 9, 7]
+            .map(|seed| (seed, scope.spawn(move || digest(seed))))
+            .map(|(seed, thread)| (seed, thread.join().unwrap()))
+    });
+    for (seed, digest) in digests {
+        let ran = sandbox.run(&format!("fuzz toy --set safe=on --executions 50 --seed {seed}"));
+        assert_eq!(ran.last("corpus_digest"), digest, "seed {seed}");
+    }
+}
+
+#[test]
+fn wrong_options_are_errors_and_never_a_pass() {
+    let sandbox = Sandbox::new();
+    let new = || campaign(&sandbox);
+    for (campaign, text) in [
+        (new().set("saef", "on"), "safe"),
+        (new().strategy("randm"), "did you mean `random`?"),
+        (new().until("nothing"), "unknown property"),
+        (new().steps(0), "more than 0"),
+        (new().steps_max(0), "from 1 to"),
+    ] {
+        let error = campaign.try_run().unwrap_err().to_string();
+        assert!(error.contains(text), "{error}");
+    }
+}
