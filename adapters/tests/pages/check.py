@@ -103,6 +103,13 @@ def links(browser, page):
     expect(browser, "/^(copied|selected)$/.test(document.querySelector('.command button').textContent)", True)
 
 
+def quoted(browser, page):
+    """A long message is split at its semicolons, but not at those inside quotes."""
+    browser.open(page.as_uri())
+    expect(browser, "document.getElementById('headline').textContent", 'n2 has lost the committed entry "set a; set b"')
+    expect(browser, "document.querySelectorAll('#details li').length", 2)
+
+
 def live(browser, misrule):
     """The page of `misrule explore`: clicks execute choices, and lead back."""
     explorer = subprocess.Popen([misrule, "explore", "canary-passes"], stdout=subprocess.PIPE, text=True)
@@ -127,7 +134,7 @@ def main():
     with Browser() as browser:
         for page in sorted(folder.glob("*.html")):
             opens(browser, page, pictures)
-        for check, subject in [(keys, folder / "late.html"), (filters, folder / "late.html"), (links, folder / "late.html"), (live, misrule)]:
+        for check, subject in [(keys, folder / "late.html"), (filters, folder / "late.html"), (links, folder / "late.html"), (quoted, folder / "quoted.html"), (live, misrule)]:
             check(browser, subject)
             print(f"{check.__name__}: works")
         errors = browser.errors()

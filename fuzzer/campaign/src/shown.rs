@@ -25,6 +25,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) 
         number,
         node: told.node.or(step.choice.and_then(|choice| choice.node())),
         choice: step.choice.map_or_else(|| "start".to_owned(), |made| choice(made, step.sent_at, vocabulary)),
+        typed: step.choice.map(|made| misrule_host::choices::named(made, step.sent_at, vocabulary)),
         effects: told.effects.clone(),
         changes,
         model: told.model.iter().map(|change| field(None, change)).collect(),
@@ -130,7 +131,7 @@ pub fn meaning(target: &Target, property: &str) -> &'static str {
 pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]) -> report::Explanation {
     let found = explain::explain(run, seed, replay);
     let late = found.late.map(|late| report::Late {
-        names: [late.taken, late.newer_taken].map(|step| words::message(&shown[step]).to_owned()),
+        names: [late.taken, late.newer_taken].map(|step| words::message(&shown[step])),
         sent: late.sent,
         taken: late.taken,
         newer_taken: late.newer_taken,

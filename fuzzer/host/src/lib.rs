@@ -2,6 +2,7 @@
 //! the build's version.
 
 pub mod build;
+pub mod choices;
 pub mod clock;
 pub mod exit;
 pub mod files;

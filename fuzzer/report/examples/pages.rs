@@ -1,19 +1,26 @@
 //! Writes pages of failures that are hard to show, for tests in a browser: `pages FOLDER`.
 
-use misrule_report::{Explanation, Failure, Fate, Field, Late, Message, Passing, Step, html_page};
+use misrule_report::{
+    Choice, Explanation, Failure, Fate, Field, Late, Link, Message, Passing, Sent, Step, html_page, words,
+};
 use std::path::Path;
 
 /// Text that would do harm if a browser took it for markup, or be drawn from right to left.
 const HOSTILE: &str = "</script><script>document.title='taken'</script><img src=x onerror=\"document.title='taken'\"><!-- \u{202e}txt";
 
+/// A long message with semicolons both inside and outside quotes.
+const QUOTED: &str = "n2 has lost the committed entry \"set a; set b\"; n1 still has \"set a; set b\" at index 1; \
+                      n3 crashed before it stored anything";
+
 fn main() -> std::io::Result<()> {
     let folder = std::env::args().nth(1).unwrap_or_else(|| ".".to_owned());
     for (name, failure) in [
         ("late", late()),
+        ("quoted", Failure { message: QUOTED.to_owned(), ..late() }),
         ("hostile", hostile()),
         ("long", busy(3, 100_000)),
         ("wide", busy(50, 3_000)),
-        ("boot", Failure { steps: vec![step(0, 0, "start", &[])], violates: Some(0), ..Failure::default() }),
+        ("boot", Failure { steps: vec![step(0, 0, None, &[])], violates: Some(0), ..Failure::default() }),
     ] {
         std::fs::write(Path::new(&folder).join(name).with_extension("html"), html_page(&failure))?;
     }
@@ -21,9 +28,29 @@ fn main() -> std::io::Result<()> {
 }
 
 /// A step at a node, counted from 1.
-fn step(number: usize, node: u8, choice: &str, changes: &[(&str, &str, &str)]) -> Step {
+fn step(number: usize, node: u8, typed: Option<Choice>, changes: &[(&str, &str, &str)]) -> Step {
     let changes = changes.iter().map(|(name, before, after)| Field::new(*name, *before, *after)).collect();
-    Step { number, node: node.checked_sub(1), choice: choice.to_owned(), changes, ..Step::default() }
+    let step = Step { number, node: node.checked_sub(1), typed, changes, ..Step::default() };
+    Step { choice: words::event(&step), ..step }
+}
+
+/// A message between two nodes, counted from 1, arrives.
+fn deliver(from: u8, to: u8, kind: &str, sent_at: usize) -> Choice {
+    Choice::Deliver(Sent {
+        link: Link { from: from - 1, to: to - 1 },
+        kind: kind.to_owned(),
+        step: Some(sent_at),
+    })
+}
+
+/// A timer fires at a node, counted from 1.
+fn timer(node: u8, name: &str) -> Choice {
+    Choice::Timer { node: node - 1, name: name.to_owned() }
+}
+
+/// The first client asks the first node.
+fn request(operation: &str) -> Choice {
+    Choice::Request { node: 0, operation: operation.to_owned(), client: Some(0) }
 }
 
 /// The step sends a message to a node.
@@ -45,30 +72,36 @@ fn takes(mut step: Step, from: u8, number: u64, fate: Fate, body: &str) -> Step 
 /// An older message that arrives after a newer one, a client, a fault, and all that can explain them.
 fn late() -> Failure {
     let (old, new) = ("Append { entries: [] }", "Append { entries: [7] }");
-    let mut ask = step(2, 1, "request 1 put k0=7 client=1", &[("n1.log", "", "7")]);
+    let mut ask = step(2, 1, Some(request("put k0=7")), &[("n1.log", "", "7")]);
     ask.effects.push("c1#1 asked".to_owned());
-    let mut answer = step(4, 1, "deliver 2->1 Appended@3", &[("n1.commit", "0", "1")]);
+    let mut answer = step(4, 1, Some(deliver(2, 1, "Appended", 3)), &[("n1.commit", "0", "1")]);
     answer.effects.push("c1#1 answered ok".to_owned());
     let start = [("n1.log", "", ""), ("n1.commit", "", "0"), ("n2.log", "", ""), ("n2.commit", "", "0")];
-    let mut last = step(7, 2, "deliver 1->2 Append@1", &[("n2.log", "7", "")]);
+    let mut last = step(7, 2, Some(deliver(1, 2, "Append", 1)), &[("n2.log", "7", "")]);
     last.model = vec![Field::new("2.log", "[7]", "[]")];
     last.log = vec!["entries cut".to_owned()];
     let steps = vec![
-        step(0, 0, "start", &start),
-        sends(step(1, 1, "timer 1 heartbeat", &[]), 2, 1, old),
+        step(0, 0, None, &start),
+        sends(step(1, 1, Some(timer(1, "heartbeat")), &[]), 2, 1, old),
         sends(ask, 2, 2, new),
         sends(
-            takes(step(3, 2, "deliver 1->2 Append@2", &[("n2.log", "", "7")]), 1, 2, Fate::Delivered, new),
+            takes(
+                step(3, 2, Some(deliver(1, 2, "Append", 2)), &[("n2.log", "", "7")]),
+                1,
+                2,
+                Fate::Delivered,
+                new,
+            ),
             1,
             3,
             "Appended",
         ),
         takes(answer, 2, 3, Fate::Delivered, "Appended"),
-        step(5, 3, "crash 3", &[]),
-        sends(step(6, 1, "timer 1 heartbeat", &[]), 3, 4, new),
+        step(5, 3, Some(Choice::Crash { node: 2, keep: None }), &[]),
+        sends(step(6, 1, Some(timer(1, "heartbeat")), &[]), 3, 4, new),
         takes(last, 1, 1, Fate::Delivered, old),
     ];
-    let passing = vec![step(2, 2, "deliver 1->2 Append@1", &[])];
+    let passing = vec![step(2, 2, Some(deliver(1, 2, "Append", 1)), &[])];
     Failure {
         property: "committed-entries-stay".to_owned(),
         message: "n2 has lost entry 1, which n1 has committed".to_owned(),
@@ -107,7 +140,8 @@ fn hostile() -> Failure {
         step.model.push(Field::new(text(), text(), text()));
     }
     failure.steps[5].choice = text();
-    failure.steps[6].choice = format!("request 1 {HOSTILE} client=1");
+    failure.steps[5].typed = None;
+    failure.steps[6].typed = Some(request(HOSTILE));
     failure.explanation.needs.push(text());
     failure.explanation.fields.push(format!("n1.{HOSTILE}"));
     failure.settings = vec![(text(), text())];
@@ -136,9 +170,9 @@ fn busy(nodes: u8, steps: usize) -> Failure {
         let counted: Vec<_> =
             counted.iter().map(|(name, before, after)| (&**name, &**before, &**after)).collect();
         let mut step = match number {
-            0 => step(0, 0, "start", &[]),
-            1 => step(1, node, "timer 2 tick", &counted),
-            _ => step(number, node, &format!("deliver {from}->{node} Gossip@{}", number - 1), &counted),
+            0 => step(0, 0, None, &[]),
+            1 => step(1, node, Some(timer(2, "tick")), &counted),
+            _ => step(number, node, Some(deliver(from, node, "Gossip", number - 1)), &counted),
         };
         for to in (1..=nodes).filter(|to| number > 0 && *to != node) {
             sent += 1;

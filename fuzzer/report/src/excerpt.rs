@@ -1,20 +1,22 @@
 //! Which steps of a trace a page has: all of a short one; of a long one those that matter, and the last ones.
 
+use crate::choice::Choice;
+use crate::html::PageStep;
 use crate::values::{Failure, Field, Step};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A page has at most so many steps, and so many bytes of them: it must open at once.
+/// A page has at most this many steps and bytes of steps, so that it opens quickly.
 const STEPS_MAX: usize = 2000;
 const BYTES_MAX: usize = 6 << 20;
-/// A short schedule is shown whole where nothing says which steps matter.
+/// A short schedule is shown whole if no explanation says which steps matter.
 const SHORT: usize = 30;
 
 /// A step, or what several steps that are left out have changed together.
 #[derive(Serialize)]
 #[serde(untagged)]
 pub(crate) enum Entry<'a> {
-    Step(&'a Step),
+    Step(PageStep<'a>),
     Gap { number: usize, left_out: usize, changes: Vec<Field>, model: Vec<Field> },
 }
 
@@ -27,12 +29,13 @@ pub(crate) fn matter(failure: &Failure) -> Vec<usize> {
         matter.extend(scheduled().map(|step| step.number));
     } else if matter.is_empty() {
         let numbers = |number: usize| failure.steps.binary_search_by_key(&number, |step| step.number);
-        let sender = |at: &usize| numbers(failure.steps[*at].sent_at()?).ok().filter(|sender| sender < at);
+        let sender =
+            |at: &usize| numbers(failure.steps[*at].message()?.step?).ok().filter(|sender| sender < at);
         let last = failure.violates.and_then(|number| numbers(number).ok());
         matter.extend(std::iter::successors(last, sender).map(|at| failure.steps[at].number));
-        matter.extend(
-            scheduled().filter(|step| step.choice.starts_with("crash")).map(|step| step.number).take(SHORT),
-        );
+        let crashes =
+            |step: &&Step| matches!(step.typed, Some(Choice::Crash { .. } | Choice::CrashAt { .. }));
+        matter.extend(scheduled().filter(crashes).map(|step| step.number).take(SHORT));
     }
     matter.extend(failure.explanation.late.iter().flat_map(|late| [late.sent, late.newer_taken, late.taken]));
     matter.extend(failure.violates);
@@ -56,7 +59,7 @@ pub(crate) fn excerpt<'a>(steps: &'a [Step], matter: &[usize]) -> Vec<Entry<'a>>
         if at > next {
             entries.push(gap(&steps[next..at]));
         }
-        entries.push(Entry::Step(&steps[at]));
+        entries.push(Entry::Step(PageStep::of(&steps[at])));
         next = at + 1;
     }
     entries
@@ -89,6 +92,7 @@ fn gap<'a>(steps: &[Step]) -> Entry<'a> {
 #[cfg(test)]
 mod tests {
     use super::{Entry, STEPS_MAX, excerpt, matter};
+    use crate::choice::{Choice, sent};
     use crate::values::{Explanation, Failure, Field, Step};
 
     fn steps(count: usize) -> Vec<Step> {
@@ -112,9 +116,9 @@ mod tests {
         else {
             panic!("start, gap, cause");
         };
-        assert_eq!((start.number, cause.number), (0, 50_000));
+        assert_eq!((start.step.number, cause.step.number), (0, 50_000));
         assert_eq!(changes[..], [Field::new("n1.count", "1", "50000")], "the state behind the gap is right");
-        assert!(matches!(entries.last(), Some(Entry::Step(step)) if step.number == 99_999));
+        assert!(matches!(entries.last(), Some(Entry::Step(last)) if last.step.number == 99_999));
     }
 
     #[test]
@@ -126,7 +130,7 @@ mod tests {
         let entries = excerpt(&steps, &[7]);
         let shown: Vec<_> = entries
             .iter()
-            .filter_map(|entry| if let Entry::Step(step) = entry { Some(step.number) } else { None })
+            .filter_map(|entry| if let Entry::Step(one) = entry { Some(one.step.number) } else { None })
             .collect();
         assert_eq!(shown, [0, 7, 46, 47, 48, 49]);
     }
@@ -134,10 +138,13 @@ mod tests {
     #[test]
     fn without_an_explanation_faults_and_the_path_of_messages_matter() {
         let mut steps = steps(60);
-        for (number, choice) in
-            [(9, "crash 1"), (20, "timer 1 tick"), (40, "deliver 1->2 Ask@20"), (59, "deliver 2->1 Tell@40")]
-        {
-            steps[number].choice = choice.to_owned();
+        for (number, choice) in [
+            (9, Choice::Crash { node: 0, keep: None }),
+            (20, Choice::Timer { node: 0, name: "tick@7".to_owned() }),
+            (40, Choice::Deliver(sent(0, 1, "Ask", 20))),
+            (59, Choice::Deliver(sent(1, 0, "Tell", 40))),
+        ] {
+            steps[number].typed = Some(choice);
         }
         let mut failure = Failure { steps, violates: Some(59), ..Failure::default() };
         assert_eq!(matter(&failure), [9, 20, 40, 59]);

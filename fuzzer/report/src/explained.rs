@@ -1,9 +1,10 @@
-//! A failure for terminals: what broke, the steps that matter, what should have happened, whose fault it is, and what to do
+//! A failure for terminals: what broke, the steps that matter, what should have happened, the cause, and what to do
 //! next. No line is longer than 79 characters, unless a word or a command is.
 
+use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{change, event, message, node, value, within, wrap};
+use crate::words::{change, event, node, value, within, wrap};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -14,7 +15,7 @@ const EVENT_CHARS_MAX: usize = 38;
 const MARGIN: usize = 11;
 /// More steps than this lose those in the middle.
 const STEPS_MAX: usize = 24;
-/// So many differences between two messages are shown.
+/// At most this many differences between two messages are shown.
 const PARTS_MAX: usize = 3;
 
 /// The report of a failure.
@@ -44,13 +45,10 @@ pub fn failure(failure: &Failure, style: Style) -> String {
     out
 }
 
-/// The message, without who waits for what where nothing goes on; that is a list.
+/// The message, and for a stall the list of who waits for what.
 fn waits(failure: &Failure) -> (&str, Vec<&str>) {
     let is_stall = ["progress", "rate"].contains(&failure.checker.as_str());
-    match failure.message.split_once(": ").filter(|_| is_stall) {
-        Some((message, waits)) => (message, waits.split("; ").collect()),
-        None => (&failure.message, Vec::new()),
-    }
+    if is_stall { clauses::list(&failure.message) } else { (&failure.message, Vec::new()) }
 }
 
 /// The steps that matter, with what each did. Returns how many there are.
@@ -132,7 +130,7 @@ fn sends(step: &Step, failure: &Failure) -> Vec<String> {
     for sent in &step.sent {
         let mut takers = failure.steps.iter().filter(matters);
         if let Some(taker) = takers.find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent)) {
-            let kind = message(taker).split('@').next().unwrap_or_default();
+            let kind = taker.message().map_or("a message", |sent| &sent.kind);
             told.entry(kind).or_default().push(node(sent.to));
         }
     }

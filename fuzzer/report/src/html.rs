@@ -1,10 +1,13 @@
-//! One page for a failure, that stands alone: no network, no framework, light and dark, prints. The data is JSON in the
-//! page; its script puts it there as text, so nothing in it is ever interpreted.
+//! A failure as one self-contained HTML file. The data is JSON inside the page. The script inserts it as text, never as
+//! markup.
 
+use crate::choice::{Choice, On, Role, Sent};
+use crate::clauses;
 use crate::excerpt::{Entry, excerpt, matter};
 use crate::explained;
 use crate::terminal::Style;
-use crate::values::Failure;
+use crate::values::{Failure, Step};
+use crate::words::sentence;
 use serde::Serialize;
 
 const STYLE: &str = include_str!("page/page.css");
@@ -65,19 +68,74 @@ pub fn page_start(title: &str, style: &str) -> String {
     )
 }
 
-/// What the script of the page reads.
+/// What the page's script reads.
 #[derive(Serialize)]
 struct Data<'a> {
     failure: &'a Failure,
-    /// The seed as text: JavaScript has no such large numbers.
+    /// The failure's message, split for display.
+    headline: &'a str,
+    details: Vec<&'a str>,
+    /// The seed as text: it may not fit into a JavaScript number.
     seed: String,
     steps: Vec<Entry<'a>>,
+    /// The steps of the nearest schedule that passes.
+    passing: Vec<PageStep<'a>>,
     /// How many steps the trace has; the page may have fewer.
     total: usize,
     /// The numbers of the steps that the page opens with.
     matter: Vec<usize>,
-    /// What can follow the last step, where somebody can pick it.
-    choices: Option<&'a [String]>,
+    /// On a live page, the choices that can come next: as lines of a schedule, and as steps.
+    choices: Option<Vec<&'a str>>,
+    next: Vec<PageStep<'a>>,
+}
+
+/// A step with all that the script needs to know about its choice. Nodes count from 1 in `from` and `to`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct PageStep<'a> {
+    #[serde(flatten)]
+    pub(crate) step: &'a Step,
+    phrase: String,
+    verb: &'static str,
+    fault: bool,
+    /// The heading under which a live page offers it.
+    group: &'static str,
+    from: Option<u16>,
+    to: Option<u16>,
+    message: Option<String>,
+    kind: Option<&'a str>,
+    sent_at: Option<usize>,
+    operation: Option<&'a str>,
+}
+
+impl<'a> PageStep<'a> {
+    pub(crate) fn of(step: &'a Step) -> Self {
+        let (choice, sent) = (step.typed.as_ref(), step.message());
+        let untyped = (if step.is_start() { "start" } else { "" }, Role::Protocol, On::Other);
+        let (verb, role, _) = choice.map_or(untyped, Choice::row);
+        let link = choice.and_then(Choice::link);
+        Self {
+            step,
+            phrase: sentence(step),
+            verb,
+            fault: role == Role::Fault,
+            group: match role {
+                Role::Protocol => "Protocol",
+                Role::Client => "Clients",
+                Role::Fault | Role::EndOfFault => "Faults",
+            },
+            from: link.map(|link| u16::from(link.from) + 1),
+            to: link.map(|link| u16::from(link.to) + 1),
+            message: sent.map(Sent::name),
+            kind: sent.map(|sent| sent.kind.as_str()),
+            sent_at: sent.and_then(|sent| sent.step),
+            operation: if let Some(Choice::Request { operation, .. }) = choice {
+                Some(operation)
+            } else {
+                None
+            },
+        }
+    }
 }
 
 /// The page of a failure.
@@ -85,18 +143,23 @@ pub fn html_page(failure: &Failure) -> String {
     page(failure, None)
 }
 
-/// The page of an execution that goes on: it offers `choices` for the next step, and sends the number of one to its own
-/// address.
-pub fn live_page(failure: &Failure, choices: &[String]) -> String {
-    page(failure, Some(choices))
+/// The page of an unfinished execution. It offers `choices` for the next step, and posts the number of the chosen one to its
+/// own URL.
+pub fn live_page(failure: &Failure, choices: &[Step]) -> String {
+    page(failure, Some(&next_steps(failure, choices)))
 }
 
-/// What a live page shows after that, as JSON.
-pub fn live_data(failure: &Failure, choices: &[String]) -> String {
-    data(failure, Some(choices))
+/// The answer to that request, as JSON.
+pub fn live_data(failure: &Failure, choices: &[Step]) -> String {
+    data(failure, Some(&next_steps(failure, choices)))
 }
 
-fn page(failure: &Failure, choices: Option<&[String]>) -> String {
+fn next_steps(failure: &Failure, choices: &[Step]) -> Vec<Step> {
+    let number = failure.steps.last().map_or(1, |last| last.number + 1);
+    choices.iter().map(|choice| Step { number, ..choice.clone() }).collect()
+}
+
+fn page(failure: &Failure, choices: Option<&[Step]>) -> String {
     page_start(&format!("{}: {}", failure.property, failure.target), STYLE)
         + &format!(
             include_str!("page/page.html"),
@@ -110,16 +173,22 @@ fn escape_lines(text: &str) -> String {
     text.lines().map(|line| escape(line) + "\n").collect()
 }
 
-/// JSON that can stand in a `script` element: nothing in it ends the element.
-fn data(failure: &Failure, choices: Option<&[String]>) -> String {
+/// JSON that is safe inside a `script` element.
+fn data(failure: &Failure, choices: Option<&[Step]>) -> String {
     let matter = matter(failure);
+    let (headline, details) = clauses::headline(&failure.message);
+    let passing = failure.explanation.passing.iter().flat_map(|passing| &passing.steps);
     let data = Data {
         failure,
+        headline,
+        details,
+        passing: passing.map(PageStep::of).collect(),
         seed: failure.seed.to_string(),
         steps: excerpt(&failure.steps, &matter),
         total: failure.steps.len(),
         matter,
-        choices,
+        choices: choices.map(|steps| steps.iter().map(|step| step.choice.as_str()).collect()),
+        next: choices.unwrap_or_default().iter().map(PageStep::of).collect(),
     };
     // Strings, numbers and lists: there is nothing that could fail.
     serde_json::to_string(&data).unwrap_or_default().replace('<', "\\u003c")
@@ -127,7 +196,8 @@ fn data(failure: &Failure, choices: Option<&[String]>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{escape, html_page, prose};
+    use super::{escape, html_page, live_data, prose};
+    use crate::choice::{Choice, sent};
     use crate::values::{Explanation, Failure, Field, Step};
 
     const HOSTILE: &str = "</script><!--<script><img src=x onerror=alert(1)>\"'&\u{1b}\n";
@@ -176,6 +246,33 @@ mod tests {
         for markup in ["<script", "</script", "<!--", "<img", "http:", "https:"] {
             assert_eq!(hostile.matches(markup).count(), empty.matches(markup).count(), "{markup}");
         }
+    }
+
+    #[test]
+    fn the_script_gets_choices_as_data_whatever_their_names_hold() {
+        let step = |typed| Step { typed: Some(typed), ..Step::default() };
+        let timer = Choice::Timer { node: 0, name: "client=2 1->2 x@3".to_owned() };
+        let offered = [
+            step(Choice::Drop(sent(0, 2, "a@b c", 7))),
+            step(timer),
+            Step { choice: "crash 1".to_owned(), ..Step::default() },
+        ];
+        let data: serde_json::Value =
+            serde_json::from_str(&live_data(&Failure::default(), &offered)).unwrap();
+        let of = |at: usize| {
+            let keys = ["phrase", "verb", "group", "fault", "kind", "sentAt", "to"];
+            serde_json::json!(keys.map(|key| &data["next"][at][key])).to_string()
+        };
+        assert_eq!(of(0), r#"["a@b c@7 from n1 to n3 is lost","drop","Faults",true,"a@b c",7,3]"#);
+        assert_eq!(
+            of(1),
+            r#"["Timer `client=2 1->2 x@3` fires at n1","timer","Protocol",false,null,null,null]"#
+        );
+        assert_eq!(
+            of(2),
+            r#"["crash 1","","Protocol",false,null,null,null]"#,
+            "a model's action is only text"
+        );
     }
 
     #[test]

@@ -1,14 +1,15 @@
-//! Reports of failures and traces: values in, one string out. No files, no clock, no terminal, and nothing
-//! known of worlds or engines: the caller copies what is to be shown into the plain values here.
+//! Reports of failures and traces: values in, one string out. The crate uses no files, clock or terminal and
+//! knows nothing of the simulator: the caller fills in the plain values defined here.
 //!
-//! [`failure`] and [`terminal`] write for terminals, [`html_page`] and [`campaign_page`] pages that stand alone, [`chart`] charts
-//! for other pages, [`export`] files for other tools. [`compare`] shows two traces beside each other.
+//! [`failure`] and [`terminal`] write for terminals, [`html_page`] and [`campaign_page`] self-contained pages, [`chart`] charts
+//! for other pages, [`export`] files for other tools. [`compare`] shows two traces side by side.
 //!
 //! ```
-//! use misrule_report::{Failure, Field, Step, Style, failure};
+//! use misrule_report::{Choice, Failure, Field, Link, Sent, Step, Style, failure};
 //!
 //! let changes = vec![Field::new("n2.count", "4", "5")];
-//! let step = Step { number: 1, node: Some(1), choice: "deliver 1->2 Count@0".into(), changes, ..Step::default() };
+//! let sent = Sent { link: Link { from: 0, to: 1 }, kind: "Count".into(), step: Some(0) };
+//! let step = Step { number: 1, node: Some(1), typed: Some(Choice::Deliver(sent)), changes, ..Step::default() };
 //! let found = Failure {
 //!     property: "count-bounded".into(),
 //!     message: "a node counts 5".into(),
@@ -23,6 +24,8 @@
 
 mod campaign;
 pub mod chart;
+mod choice;
+mod clauses;
 pub mod compare;
 mod excerpt;
 mod explained;
@@ -34,6 +37,7 @@ mod values;
 pub mod words;
 
 pub use campaign::{Advice, Campaign, Exercised, FailureEntry, campaign_page};
+pub use choice::{Choice, Link, Sent};
 pub use explained::failure;
 pub use html::{escape, html_page, live_data, live_page, page_start, prose};
 pub use share::wilson;

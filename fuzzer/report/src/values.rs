@@ -1,5 +1,6 @@
 //! What reports are made of.
 
+use crate::choice::{Choice, Sent};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -16,9 +17,9 @@ pub struct Failure {
     pub message: String,
     /// The fingerprint, 16 hex digits.
     pub fingerprint: String,
-    /// Whose fault it is, in a word.
+    /// The cause, in one word.
     pub class: String,
-    /// Why that class.
+    /// The evidence for the cause.
     pub evidence: String,
     /// Whether the regression corpus records it.
     pub known: bool,
@@ -35,13 +36,13 @@ pub struct Failure {
     pub seed: u64,
     /// How many nodes there are.
     pub nodes: u8,
-    /// How many steps the execution took that found it.
+    /// The length of the execution that found it.
     pub steps_found: usize,
     /// Executions that minimizing took.
     pub executions_minimize: u64,
     /// Whether no single choice can be left out.
     pub minimal: bool,
-    /// How many replays showed it again, and of how many.
+    /// How many replays reproduced it, and how many ran.
     pub replayed: (u32, u32),
     /// The steps of the minimized schedule, the start first.
     #[serde(skip)]
@@ -50,7 +51,7 @@ pub struct Failure {
     pub violates: Option<usize>,
     /// Commands to paste, each with what it does.
     pub commands: Vec<(String, String)>,
-    /// What the property promises, in one sentence; empty where nothing says it.
+    /// What the property promises, in one sentence; empty if the target does not say.
     pub meaning: String,
     /// Why it failed.
     pub explanation: Explanation,
@@ -67,7 +68,7 @@ pub struct Explanation {
     pub late: Option<Late>,
     /// A schedule that differs in one place and does not fail.
     pub passing: Option<Passing>,
-    /// What the failure cannot do without, a phrase each: `a link that reorders (n3->n2)`.
+    /// The faults that the failure needs, a phrase each: `a link that reorders (n3->n2)`.
     pub needs: Vec<String>,
 }
 
@@ -92,6 +93,7 @@ pub struct Passing {
     /// What is different, as a sentence: `n2 gets AcceptSync@7 before step 17`.
     pub change: String,
     /// The steps from the first that differs, with numbers of their own trace.
+    #[serde(skip)]
     pub steps: Vec<Step>,
 }
 
@@ -102,8 +104,11 @@ pub struct Step {
     pub number: usize,
     /// The node that it was about, counted from 0.
     pub node: Option<u8>,
-    /// The choice as a line of a schedule.
+    /// The choice as a line of a schedule, for display.
     pub choice: String,
+    /// The choice itself. The start, a model's actions and the steps of a `trace.jsonl` have only their text.
+    #[serde(skip)]
+    pub typed: Option<Choice>,
     /// Input, sends, disk operations and draws, a line each.
     pub effects: Vec<String>,
     /// Fields of the implementation that changed.
@@ -149,9 +154,13 @@ impl Step {
         })
     }
 
-    /// The step that sent the message that the choice is about: `deliver 1->2 Vote@7` names it.
-    pub(crate) fn sent_at(&self) -> Option<usize> {
-        self.choice.rsplit_once('@')?.1.parse().ok()
+    pub(crate) fn is_start(&self) -> bool {
+        self.number == 0
+    }
+
+    /// The message that it delivers, drops or duplicates.
+    pub(crate) fn message(&self) -> Option<&Sent> {
+        self.typed.as_ref()?.message()
     }
 }
 
@@ -179,14 +188,14 @@ pub struct Message {
     pub number: u64,
 }
 
-/// What became of a message.
+/// What happened to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum Fate {
     /// It was handed to its receiver.
     Delivered,
     /// It was lost by a choice.
     Dropped,
-    /// It was copied, and waits on.
+    /// It was copied, and is still in flight.
     Copied,
 }
 

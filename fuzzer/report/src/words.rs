@@ -1,58 +1,102 @@
 //! Steps and values in words.
 
+use crate::choice::{Choice, Link, Sent};
 use crate::values::{Field, Step};
 
-/// Longer values are cut, at the front: what changed is mostly at the end of a log.
+/// Longer values are cut at the front: a log usually changes at its end.
 const VALUE_CHARS_MAX: usize = 24;
 
-/// What happened in a step, at the node that it is about: `gets Vote@8 from n1`.
+/// What happened in a step, for a table that has the node in another column: `gets Vote@8 from n1`.
 pub fn event(step: &Step) -> String {
-    let mut words = step.choice.split(' ');
-    let (word, first) = (words.next().unwrap_or_default(), words.next().unwrap_or_default());
-    let rest = words.collect::<Vec<_>>().join(" ");
-    let (from, to) = first.split_once("->").unwrap_or((first, ""));
-    match word {
-        "deliver" => format!("gets {rest} from n{from}"),
-        "drop" => format!("{rest} from n{from} to n{to} is lost"),
-        "duplicate" => format!("{rest} from n{from} to n{to} is copied"),
-        "timer" => format!("{rest} (timer)"),
-        "request" => match rest.rsplit_once(" client=") {
-            Some((asked, client)) => format!("c{client} asks: {asked}"),
-            None => format!("asked: {rest}"),
-        },
-        "retry" => format!("{} asks again", rest.replace("client=", "c")),
-        "abandon" => format!("{} gives up", first.replace("client=", "c")),
-        "crash" => match rest.split_once("at=") {
-            Some((_, "1")) => "will crash after 1 disk operation".to_owned(),
-            Some((_, at)) => format!("will crash after {at} disk operations"),
-            None => with("crashes", &rest),
-        },
-        "restart" => "starts again".to_owned(),
-        "disk" => format!("disk: {rest}"),
-        "jump" => format!("clock jumps by {rest}"),
-        "cut" => format!("link n{from}->n{to} is cut"),
-        "heal" => format!("link n{from}->n{to} works again"),
-        "clog" => format!("link n{from}->n{to} stands still"),
-        "unclog" => format!("link n{from}->n{to} moves again"),
-        "recover" => format!("faults stop, n{} must make progress", first.replace(',', ", n")),
-        "draw" => format!("will draw {rest}"),
-        "start" => "all nodes start".to_owned(),
-        _ => rest,
+    let Some(choice) = &step.typed else {
+        return if step.is_start() { "all nodes start".to_owned() } else { step.choice.clone() };
+    };
+    let arrow = |link: &Link| format!("link {}->{}", node(link.from), node(link.to));
+    match choice {
+        Choice::Deliver(sent) => format!("gets {} from {}", sent.name(), node(sent.link.from)),
+        Choice::Drop(sent) => format!("{} is lost", route(sent)),
+        Choice::Duplicate(sent) => format!("{} is copied", route(sent)),
+        Choice::Timer { name, .. } => format!("{name} (timer)"),
+        Choice::Local { name, .. } => name.clone(),
+        Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
+        Choice::Request { operation, client: None, .. } => format!("asked: {operation}"),
+        Choice::Retry { client: by, .. } => format!("{} asks again", client(*by)),
+        Choice::Abandon { client: by } => format!("{} gives up", client(*by)),
+        Choice::Crash { keep: None, .. } => "crashes".to_owned(),
+        Choice::Crash { keep: Some(keep), .. } => format!("crashes, keep={keep}"),
+        Choice::CrashAt { at: 1, .. } => "will crash after 1 disk operation".to_owned(),
+        Choice::CrashAt { at, .. } => format!("will crash after {at} disk operations"),
+        Choice::Restart { .. } => "starts again".to_owned(),
+        Choice::Cut(link) => format!("{} is cut", arrow(link)),
+        Choice::Heal(link) => format!("{} works again", arrow(link)),
+        Choice::Clog(link) => format!("{} stands still", arrow(link)),
+        Choice::Unclog(link) => format!("{} moves again", arrow(link)),
+        Choice::Disk { outcome, at, .. } => format!("disk: {}", disk(outcome, *at)),
+        Choice::Draw { name, value, .. } => format!("will draw {name} {value}"),
+        Choice::Jump { ticks, .. } => format!("clock jumps by {ticks:+}"),
+        Choice::Recover { core } => format!("faults stop, {} must make progress", nodes(core)),
     }
 }
 
-fn with(text: &str, rest: &str) -> String {
-    if rest.is_empty() { text.to_owned() } else { format!("{text}, {rest}") }
+/// What happened in a step, as a sentence without its period: `n2 gets Vote@8 from n1`. Names are between backticks.
+pub fn sentence(step: &Step) -> String {
+    let Some(choice) = &step.typed else {
+        return if step.is_start() { "All nodes start".to_owned() } else { step.choice.clone() };
+    };
+    let the = |link: &Link| format!("The link from {} to {}", node(link.from), node(link.to));
+    match choice {
+        Choice::Deliver(sent) => format!("{} {}", node(sent.link.to), event(step)),
+        Choice::Drop(_) | Choice::Duplicate(_) | Choice::Abandon { .. } => event(step),
+        Choice::Timer { node: at, name } => format!("Timer `{name}` fires at {}", node(*at)),
+        Choice::Local { node: at, name } => format!("{} does `{name}`", node(*at)),
+        Choice::Request { node: at, operation, client: Some(by) } => {
+            format!("{} asks {}: `{operation}`", client(*by), node(*at))
+        }
+        Choice::Request { node: at, operation, client: None } => {
+            format!("{} gets the request `{operation}`", node(*at))
+        }
+        Choice::Retry { node: at, client: by } => format!("{} asks {} again", client(*by), node(*at)),
+        Choice::Crash { node: at, .. } => format!("{} crashes", node(*at)),
+        Choice::CrashAt { node: at, .. } => format!("{} will crash in its next call", node(*at)),
+        Choice::Restart { node: at } => format!("{} restarts", node(*at)),
+        Choice::Cut(link) => format!("{} is cut", the(link)),
+        Choice::Heal(link) => format!("{} works again", the(link)),
+        Choice::Clog(link) => format!("{} holds its messages back", the(link)),
+        Choice::Unclog(link) => format!("{} delivers again", the(link)),
+        Choice::Disk { node: of, outcome, at } => {
+            format!("Disk fault at {}: `{}`", node(*of), disk(outcome, *at))
+        }
+        Choice::Draw { node: at, name, value } => format!("{} will draw `{name} = {value}`", node(*at)),
+        Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),
+        Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(core)),
+    }
 }
 
-/// A node, counted from 0, as people call it: `n1`.
+/// `Vote@8 from n1 to n2`.
+fn route(sent: &Sent) -> String {
+    format!("{} from {} to {}", sent.name(), node(sent.link.from), node(sent.link.to))
+}
+
+fn disk(outcome: &str, at: u16) -> String {
+    if at == 1 { outcome.to_owned() } else { format!("{outcome} at={at}") }
+}
+
+/// The name of a node that is counted from 0: `n1`.
 pub(crate) fn node(node: u8) -> String {
     format!("n{}", u32::from(node) + 1)
 }
 
-/// The message of a choice about one, `Vote@8`.
-pub fn message(step: &Step) -> &str {
-    step.choice.rsplit(' ').next().unwrap_or_default()
+fn nodes(nodes: &[u8]) -> String {
+    nodes.iter().copied().map(node).collect::<Vec<_>>().join(", ")
+}
+
+fn client(client: u8) -> String {
+    format!("c{}", u32::from(client) + 1)
+}
+
+/// The name of the message that a step delivers, drops or duplicates: `Vote@8`. Empty for other steps.
+pub fn message(step: &Step) -> String {
+    step.message().map(Sent::name).unwrap_or_default()
 }
 
 /// A change without its node: `log 1 -> 1 2`.

@@ -55,7 +55,7 @@ fn lines(step: &Step, nodes: u8) -> String {
         Some((message, fate @ (Fate::Delivered | Fate::Dropped))) => {
             let arrow = if fate == Fate::Dropped { "-x" } else { "->>" };
             let [from, to] = [message.from, message.to].map(|node| super::place(Some(node)));
-            format!("    {from}{arrow}{to}: {number} {}\n", text(words::message(step)))
+            format!("    {from}{arrow}{to}: {number} {}\n", text(&words::message(step)))
         }
         _ => format!("    Note over {place}: {number} {}\n", text(&words::event(step))),
     };
@@ -96,6 +96,7 @@ fn text(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::{BYTES_MAX, mermaid};
+    use crate::Choice;
     use crate::export::tests::{HOSTILE, steps, trace};
     use crate::values::Step;
 
@@ -135,7 +136,11 @@ sequenceDiagram
     #[test]
     fn long_traces_keep_their_end() {
         let steps: Vec<Step> = (0..5_000)
-            .map(|number| Step { number, choice: "timer 1 tick".to_owned(), ..Step::default() })
+            .map(|number| Step {
+                number,
+                typed: Some(Choice::Timer { node: 0, name: "tick".to_owned() }),
+                ..Step::default()
+            })
             .collect();
         let diagram = mermaid(&trace(&steps, "safe: no"));
         assert!(diagram.len() < BYTES_MAX + 1_000);

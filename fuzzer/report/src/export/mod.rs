@@ -50,6 +50,7 @@ fn array(values: impl Iterator<Item = Value>) -> String {
 #[cfg(test)]
 mod tests {
     use super::Trace;
+    use crate::choice::{Choice, Link, sent};
     use crate::values::{Field, Message, Step};
     use crate::{Fate, export};
 
@@ -61,7 +62,8 @@ mod tests {
     /// Two nodes: a message that is delivered, one that is lost, a copy, a cut and a crash.
     pub(super) fn steps(text: &str) -> Vec<Step> {
         let message = |from, to, number| Message { from, to, number };
-        let step = |number, node, choice: &str| Step {
+        let step = |number, node, choice: &str, typed| Step {
+            typed,
             number,
             node,
             choice: choice.to_owned(),
@@ -73,27 +75,35 @@ mod tests {
             Step {
                 sent: vec![message(0, 1, 1), message(0, 1, 2)],
                 changes: vec![Field::new("n1.count", "", "0"), Field::new("n2.count", "", "0")],
-                ..step(0, None, "start")
+                ..step(0, None, "start", None)
             },
             Step {
                 taken: Some((message(0, 1, 1), Fate::Delivered)),
                 sent: vec![message(1, 0, 1)],
                 changes: vec![Field::new("n2.count", "0", "1"), Field::new(format!("n2.{text}"), text, text)],
                 model: vec![Field::new("count", "0", "1")],
-                ..step(1, Some(1), &format!("deliver 1->2 {text}@0"))
+                ..step(
+                    1,
+                    Some(1),
+                    &format!("deliver 1->2 {text}@0"),
+                    Some(Choice::Deliver(sent(0, 1, text, 0))),
+                )
             },
-            Step { taken: Some((message(0, 1, 2), Fate::Dropped)), ..step(2, None, "drop 1->2 Count@0") },
+            Step {
+                taken: Some((message(0, 1, 2), Fate::Dropped)),
+                ..step(2, None, "drop 1->2 Count@0", Some(Choice::Drop(sent(0, 1, "Count", 0))))
+            },
             Step {
                 taken: Some((message(1, 0, 1), Fate::Copied)),
                 sent: vec![message(1, 0, 2)],
-                ..step(3, None, "duplicate 2->1 Count@1")
+                ..step(3, None, "duplicate 2->1 Count@1", Some(Choice::Duplicate(sent(1, 0, "Count", 1))))
             },
-            step(4, None, "cut 1->2"),
+            step(4, None, "cut 1->2", Some(Choice::Cut(Link { from: 0, to: 1 }))),
             Step {
                 taken: Some((message(1, 0, 2), Fate::Delivered)),
-                ..step(5, Some(0), "deliver 2->1 Count@3")
+                ..step(5, Some(0), "deliver 2->1 Count@3", Some(Choice::Deliver(sent(1, 0, "Count", 3))))
             },
-            step(6, Some(1), "crash 2"),
+            step(6, Some(1), "crash 2", Some(Choice::Crash { node: 1, keep: None })),
         ]
     }
 

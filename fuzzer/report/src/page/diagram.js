@@ -25,7 +25,7 @@ function isShown(step) {
   if (step.passes) return view.passing;
   if (!isFiltered()) return !view.cause || matter.has(step.number);
   const text = () => [
-    phrase(step),
+    step.phrase,
     step.choice,
     ...step.effects,
     ...step.log,
@@ -133,7 +133,7 @@ function drawStep(step) {
     `div.row${classes}`,
     { role: "option", onclick: () => select(step) },
     make("span.number", step.number, step.passes ? "\u2032" : ""),
-    make("span.text", make("span.what", rich(phrase(step)), " ", badges(step)), make("span.changed", summary(step))),
+    make("span.text", make("span.what", rich(step.phrase), " ", badges(step)), make("span.changed", summary(step))),
   );
 }
 

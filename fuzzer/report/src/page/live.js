@@ -34,11 +34,8 @@ function liveSection(step) {
 function choiceGroups(last) {
   if (!data.choices.length) return make("p.soft", "Nothing can follow. Select an earlier step to go back.");
   const groups = { Protocol: [], Clients: [], Faults: [] };
-  data.choices.forEach((choice, at) => {
-    const step = readStep({ choice, effects: [], sent: [] }, at);
-    const isFault = step.fault || /^(restart|heal|unclog)$/.test(step.verb);
-    const group = /^(request|retry|abandon)$/.test(step.verb) ? "Clients" : isFault ? "Faults" : "Protocol";
-    groups[group].push(make("button.pick", { onclick: () => ask(`${last.number} ${at}`) }, rich(phrase(step))));
+  data.next.forEach(({ group, phrase }, at) => {
+    groups[group].push(make("button.pick", { onclick: () => ask(`${last.number} ${at}`) }, rich(phrase)));
   });
   return Object.entries(groups)
     .filter(([, picks]) => picks.length)

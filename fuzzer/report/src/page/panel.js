@@ -24,7 +24,7 @@ function showStep() {
   drawHeads(fields);
   fill(
     "step",
-    section("", make("h2", rich(phrase(step))), notes(step)),
+    section("", make("h2", rich(step.phrase)), notes(step)),
     liveSection(step),
     stateSection(step, fields),
     messageSection(step),

@@ -1,7 +1,7 @@
 // ---- The story above the diagram; clients, commands and facts below it ----
 
 function drawHeader() {
-  const { failure } = data;
+  const { failure, headline, details } = data;
   fill(
     "about-run",
     failure.violates != null && [make("span.badge.bad", "violation"), " "],
@@ -9,16 +9,11 @@ function drawHeader() {
     ` ${failure.target}${failure.nodes ? `, ${many(failure.nodes, "node")}` : ""}`,
     failure.known && ", known",
   );
-  const isLong = failure.message.length > 110;
-  const [, headline, details] = (isLong && /^(.{20,}?)[:;] (.*)$/s.exec(failure.message)) || ["", failure.message, ""];
   fill("headline", rich(headline.replace(/^[a-z]+\b/, word => word[0].toUpperCase() + word.slice(1))));
   byId("headline").classList.toggle("long", headline.length > 110);
   fill(
     "details",
-    details
-      .split("; ")
-      .filter(Boolean)
-      .map(part => make("li", rich(part))),
+    details.map(part => make("li", rich(part))),
   );
   fill("meaning", failure.meaning && ["Must hold: ", rich(failure.meaning)]);
 }
@@ -39,7 +34,7 @@ function turningPoints(start, end, most) {
     .sort((a, b) => weight(b) - weight(a) || b.at - a.at)
     .slice(0, most)
     .sort((a, b) => a.at - b.at);
-  return best.map(step => card(step, [rich(phrase(step)), "."]));
+  return best.map(step => card(step, [rich(step.phrase), "."]));
 }
 
 function drawStory() {
@@ -88,7 +83,7 @@ function endCard(end, late) {
     return card(end, `Faults have stopped, and after ${many(count, "more step")} there is still no progress.`, "");
   }
   const isLate = late && late.taken === end.number;
-  return card(end, rich(isLate ? oldArrives(end, late.names[0]) : `${phrase(end)}.`));
+  return card(end, rich(isLate ? oldArrives(end, late.names[0]) : `${end.phrase}.`));
 }
 
 const oldArrives = (step, name) => `The old ${name} arrives at n${step.to}.`;
@@ -183,7 +178,7 @@ function drawAbout() {
     "about",
     make(
       "div",
-      failure.commands.length > 0 && make("h2", "See it again"),
+      failure.commands.length > 0 && make("h2", "Reproduce it"),
       failure.commands.filter(([word]) => word !== "page").map(([, command]) => copied(command)),
     ),
     make(

@@ -1,15 +1,12 @@
 // ---- The trace: what the steps of `data` say, and the state behind each ----
 
-const FAULTS = new Set(["drop", "duplicate", "crash", "cut", "clog", "disk", "jump"]);
-
 let data, steps, passing, byNumber, messages, operations, matter;
 
 /** Reads `data` into the variables above. */
 function readTrace(from) {
   data = from;
   steps = data.steps.map(readStep);
-  const nearest = data.failure.explanation.passing;
-  passing = nearest ? nearest.steps.map(step => ({ ...readStep(step), passes: true })) : [];
+  passing = data.passing.map((step, at) => ({ ...readStep(step, at), passes: true }));
   byNumber = new Map(steps.map(step => [step.number, step]));
   matter = new Set(data.matter);
   messages = new Map();
@@ -18,26 +15,9 @@ function readTrace(from) {
   steps.forEach(followClients);
 }
 
-/** A step with what its choice names. */
+/** A step with its position on the page. A gap gets the fields that it lacks. */
 function readStep(step, at) {
-  if (step.left_out) return { ...step, at, choice: "", verb: "", effects: [], log: [], sent: [] };
-  const [verb, on = "", third = "", ...rest] = step.choice.split(" ");
-  const link = /^(\d+)->(\d+)$/.exec(on);
-  const [kind, sentAt] = link && third ? third.split("@") : [""];
-  const client = /client=(\d+)/.exec(step.choice);
-  return {
-    ...step,
-    at,
-    verb,
-    kind,
-    message: third,
-    sentAt: sentAt == null ? null : Number(sentAt),
-    from: link && Number(link[1]),
-    to: link && Number(link[2]),
-    client: client && `c${client[1]}`,
-    operation: [third, ...rest].filter(word => !word.startsWith("client=")).join(" "),
-    fault: FAULTS.has(verb),
-  };
+  return { choice: "", phrase: "", verb: "", effects: [], log: [], sent: [], ...step, at };
 }
 
 const isViolation = step => !step.passes && step.number === data.failure.violates;

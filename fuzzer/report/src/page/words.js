@@ -70,44 +70,6 @@ function stepLink(number, text = `step ${number}`) {
   return make("button.link", { title: `Go to step ${number}`, onclick: go }, text);
 }
 
-// What each kind of choice does, in words: `a` are its words, `step` has what was read from them.
-const PHRASES = {
-  start: () => "All nodes start",
-  deliver: (a, step) => `n${step.to} gets ${step.message} from n${step.from}`,
-  drop: (a, step) => `${step.message} from n${step.from} to n${step.to} is lost`,
-  duplicate: (a, step) => `${step.message} from n${step.from} to n${step.to} is copied`,
-  timer: a => `Timer \`${a[2]}\` fires at n${a[1]}`,
-  local: a => `n${a[1]} does \`${a[2]}\``,
-  request: (a, step) =>
-    step.client
-      ? `${step.client} asks n${a[1]}: \`${step.operation}\``
-      : `n${a[1]} gets the request \`${step.operation}\``,
-  retry: (a, step) => `${step.client} asks n${a[1]} again`,
-  abandon: (a, step) => `${step.client} gives up`,
-  crash: a => (a.some(word => word.startsWith("at=")) ? `n${a[1]} will crash in its next call` : `n${a[1]} crashes`),
-  restart: a => `n${a[1]} restarts`,
-  cut: (a, step) => `The link from n${step.from} to n${step.to} is cut`,
-  heal: (a, step) => `The link from n${step.from} to n${step.to} works again`,
-  clog: (a, step) => `The link from n${step.from} to n${step.to} holds its messages back`,
-  unclog: (a, step) => `The link from n${step.from} to n${step.to} delivers again`,
-  disk: a => `Disk fault at n${a[1]}: \`${a.slice(2).join(" ")}\``,
-  draw: a => `n${a[1]} will draw \`${a[2]} = ${a[3]}\``,
-  jump: a => `The clock of n${a[1]} jumps by ${a[2]} ticks`,
-  recover: a =>
-    `Faults stop. ${(a[1] || "")
-      .split(",")
-      .map(node => `n${node}`)
-      .join(", ")} must make progress`,
-};
-
-/** What happens in a step, as a sentence without its period. */
-function phrase(step) {
-  const words = step.choice.split(" ");
-  return Object.hasOwn(PHRASES, step.verb) && (words.length > 1 || step.verb === "start")
-    ? PHRASES[step.verb](words, step)
-    : step.choice;
-}
-
 /** Two long values with the beginning cut off that they share. */
 function trimmed(before, after) {
   let same = 0;

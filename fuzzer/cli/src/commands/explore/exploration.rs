@@ -6,7 +6,8 @@ use crate::exit::Error;
 use crate::schedules::{self, Loaded};
 use crate::shown;
 use misrule_engine::{Replay, replay_recorded};
-use misrule_report::Failure;
+use misrule_host::choices::named;
+use misrule_report::{Failure, Step};
 use misrule_world::{Choice, Expectation, Header, Run, Schedule, Setup, Target};
 
 /// An execution that grows choice by choice. It is replayed from its start each time.
@@ -58,7 +59,7 @@ impl<'a> Exploration<'a> {
     }
 
     /// The offered choices as reports write them.
-    fn choices(&self) -> Vec<String> {
+    fn choices(&self) -> Vec<Step> {
         let enabled = self.run.enabled();
         let sent_at = |choice: &Choice| {
             let message = choice.message()?;
@@ -66,7 +67,12 @@ impl<'a> Exploration<'a> {
             waiting.find(|(other, _)| *other == message).map(|(_, step)| step)
         };
         let vocabulary = self.run.about().vocabulary;
-        self.offered.iter().map(|choice| shown::choice(*choice, sent_at(choice), vocabulary)).collect()
+        let step = |choice: &Choice| Step {
+            typed: Some(named(*choice, sent_at(choice), vocabulary)),
+            choice: shown::choice(*choice, sent_at(choice), vocabulary),
+            ..Step::default()
+        };
+        self.offered.iter().map(step).collect()
     }
 
     fn report(&self) -> Failure {
@@ -98,7 +104,7 @@ impl Explored for Exploration<'_> {
         Some(())
     }
 
-    fn shown(&self) -> (Failure, Vec<String>) {
+    fn shown(&self) -> (Failure, Vec<Step>) {
         (self.report(), self.choices())
     }
 

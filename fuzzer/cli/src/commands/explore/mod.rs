@@ -14,7 +14,7 @@ use clap::Args;
 use exploration::Exploration;
 use misrule_campaign::commands::check_consent;
 use misrule_campaign::http::{self, Request, Response};
-use misrule_report::{Failure, live_data, live_page};
+use misrule_report::{Failure, Step, live_data, live_page};
 use misrule_world::Setup;
 use of_model::OfModel;
 use serde_json::json;
@@ -61,7 +61,7 @@ trait Explored {
     /// Takes one of the choices that are offered, counted from 0.
     fn pick(&mut self, choice: usize) -> Option<()>;
     /// The steps so far, and the choices.
-    fn shown(&self) -> (Failure, Vec<String>);
+    fn shown(&self) -> (Failure, Vec<Step>);
     /// The steps as a file.
     fn file(&self) -> String;
 }

@@ -39,7 +39,7 @@ impl Explored for OfModel {
         self.go(picks)
     }
 
-    fn shown(&self) -> (Failure, Vec<String>) {
+    fn shown(&self) -> (Failure, Vec<Step>) {
         let states = &self.path.states;
         let value = |at: usize, name: &str| {
             let before = states.get(at.checked_sub(1)?)?;
@@ -63,7 +63,8 @@ impl Explored for OfModel {
             violates: broken.map(|_| states.len() - 1),
             ..Failure::default()
         };
-        (failure, self.path.next.clone())
+        let next = |action: &String| Step { choice: action.clone(), ..Step::default() };
+        (failure, self.path.next.iter().map(next).collect())
     }
 
     /// The actions, a line each.
