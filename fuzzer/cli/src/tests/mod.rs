@@ -8,6 +8,7 @@ mod export;
 mod fuzz;
 mod generate;
 mod history;
+mod json;
 #[cfg(feature = "lab")]
 mod lens;
 mod library;

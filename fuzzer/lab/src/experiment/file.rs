@@ -6,7 +6,6 @@ use misrule_host::exit::Error;
 use misrule_host::numbers;
 use std::collections::BTreeSet;
 use std::ops::Range;
-use toml::de::DeTable;
 
 /// Words for how long strong random needs.
 pub(crate) const TIERS: [&str; 3] = ["seconds", "minutes", "beyond"];
@@ -55,11 +54,8 @@ impl File {
     /// The first thing that is wrong, with its line and column.
     pub(crate) fn read(name: &str, text: String) -> Result<Self, Error> {
         let source = Source { name, text: &text };
-        let parsed = DeTable::parse(&text).map_err(|error| {
-            let message = error.message().trim_end().replace('\n', "; ");
-            source.error(&error.span().unwrap_or_default(), &message)
-        })?;
-        let top = Table::new(source, 0..0, parsed.get_ref(), &TOP)?;
+        let parsed = source.parse()?;
+        let top = Table::new(source, 0..0, &parsed, &TOP)?;
         let experiment = experiment(&top)?;
         Ok(Self { name: name.to_owned(), text, experiment })
     }
@@ -168,7 +164,7 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
 
 /// One arm for each combination of what stands in lists; these words become part of its name.
 fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
-    table.must_have("guidance", "an arm is a way of looking")?;
+    table.must_have("guidance", "an arm needs a search strategy")?;
     let (guidances, several) = table.texts("guidance")?.unwrap_or_default();
     let (name, program) = (table.text("name")?, table.text("program")?);
     let optional = |key: &str| -> Result<(Vec<Option<String>>, bool), Error> {
@@ -263,53 +259,45 @@ mod tests {
             (
                 "campaigns = 20",
                 "campagins = 20",
-                "x.toml: line 3, column 1: unknown key `campagins` (did you mean `campaigns`?)",
+                "x.toml:3:1: unknown key `campagins` (did you mean `campaigns`?)",
             ),
-            (
-                "campaigns = 20",
-                "campaigns = 1",
-                "line 3, column 13: `campaigns` is 1: a cell needs at least 2",
-            ),
-            ("campaigns = 20", "campaigns = -2", "line 3, column 13: `campaigns`: must be a whole number"),
-            ("campaigns = 20\n", "", "line 1, column 1: `campaigns` is missing"),
-            ("budget = \"20s\"", "budget = \"0s\"", "line 4, column 10: `budget` is zero"),
-            ("budget = \"20s\"", "executions = 0", "line 4, column 14: `executions` is zero"),
+            ("campaigns = 20", "campaigns = 1", "x.toml:3:13: `campaigns` is 1: a cell needs at least 2"),
+            ("campaigns = 20", "campaigns = -2", "x.toml:3:13: `campaigns`: must be a whole number"),
+            ("campaigns = 20\n", "", "x.toml:1:1: `campaigns` is missing"),
+            ("budget = \"20s\"", "budget = \"0s\"", "x.toml:4:10: `budget` is zero"),
+            ("budget = \"20s\"", "executions = 0", "x.toml:4:14: `executions` is zero"),
             (
                 "budget = \"20s\"",
                 "budget = \"20 parsecs\"",
-                "line 4, column 10: `budget`: `20 parsecs` is not a time",
+                "x.toml:4:10: `budget`: `20 parsecs` is not a time",
             ),
-            ("budget = \"20s\"\n", "", "line 5, column 1: no budget"),
-            (
-                "target = \"toy\"\n",
-                "",
-                "line 6, column 1: `target` is missing: a bug is looked for in a target",
-            ),
+            ("budget = \"20s\"\n", "", "x.toml:5:1: no budget"),
+            ("target = \"toy\"\n", "", "x.toml:6:1: `target` is missing: a bug is looked for in a target"),
             (
                 "target = \"toy\"\nset = { bug = \"stale\", nodes = 3 }\n",
                 "",
-                "line 6, column 1: `target` is missing",
+                "x.toml:6:1: `target` is missing",
             ),
-            ("target = \"toy\"", "target = \"\"", "line 7, column 10: `target` is empty"),
-            ("nodes = 3", "nodes = 3.5", "line 8, column 32: must be a text or a whole number"),
+            ("target = \"toy\"", "target = \"\"", "x.toml:7:10: `target` is empty"),
+            ("nodes = 3", "nodes = 3.5", "x.toml:8:32: must be a text or a whole number"),
             (
                 "[\"pairs\", \"waiting\"]",
                 "[]",
-                "line 15, column 8: `lens` is an empty list: there would be no cell",
+                "x.toml:15:8: `lens` is an empty list: there would be no cell",
             ),
-            ("guidance = \"random\"\n", "", "line 10, column 1: `guidance` is missing"),
-            ("seed = 1", "seed = \"x\"", "line 2, column 8: `seed`: `x` is not a seed"),
+            ("guidance = \"random\"\n", "", "x.toml:10:1: `guidance` is missing"),
+            ("seed = 1", "seed = \"x\"", "x.toml:2:8: `seed`: `x` is not a seed"),
             (
                 "seed = 1",
                 "seed = 1\nagainst = \"rondom\"",
-                "line 3, column 11: `against`: no arm `rondom`; known: random, frontier",
+                "x.toml:3:11: `against`: no arm `rondom`; known: random, frontier",
             ),
             (
                 "guidance = \"frontier\"\nlens = [\"pairs\", \"waiting\"]",
                 "guidance = \"random\"",
-                "line 13, column 1: two arms are called `random`",
+                "x.toml:13:1: two arms are called `random`",
             ),
-            ("seed = 1", "seed = ", "line 2, column 8: "),
+            ("seed = 1", "seed = ", "x.toml:2:8: "),
         ] {
             let text = GOOD.replace(from, to);
             assert_ne!(text, GOOD, "{from}");
