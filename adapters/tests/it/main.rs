@@ -10,6 +10,7 @@ mod failure_files;
 mod hostile;
 mod identity;
 mod kv;
+mod limits;
 mod outages;
 mod process;
 mod program;

@@ -21,6 +21,13 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile) -> Vec<Strin
             grouped(summary.executions)
         ));
     }
+    if summary.recovery.inconclusive > 0 {
+        problems.push(format!(
+            "{} of {} progress checks were inconclusive: a limit ended them while the nodes were still advancing",
+            grouped(summary.recovery.inconclusive),
+            grouped(summary.recovery.executions)
+        ));
+    }
     let calls = summary.calls;
     if calls.asked >= CALLS_TO_TELL && calls.answered == calls.failed {
         problems.push(format!(

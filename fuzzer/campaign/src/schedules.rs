@@ -176,7 +176,7 @@ impl Loaded<'_> {
             notes.push(format!("the header expects {property} ({fingerprint})"));
         }
         if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay)) {
-            notes.push(format!("no progress, but a perpetual partition refutes nothing: {why}"));
+            notes.push(why);
             if code == OK {
                 (verdict, code) = ("unknown", UNKNOWN);
             }
@@ -202,12 +202,16 @@ impl Loaded<'_> {
         Checked { verdict, code, replay, notes }
     }
 
-    /// Why a recovery without progress says nothing, where it ended in one.
+    /// Why a replay without a violation is no pass either, if it is none.
     fn refutes_nothing(&self, replay: &Replay) -> Option<String> {
+        if let Some(why) = replay.inconclusive() {
+            return Some(why);
+        }
         let recovered = replay.recovery.filter(|recovered| recovered.end == RecoveryEnd::Unknown)?;
         let promises =
             self.run.recovery().map(|policy| policy.refusal(recovered.core, self.run.enabled().nodes));
-        Some(promises.flatten().unwrap_or_else(|| format!("{} promises no progress", self.target.name)))
+        let why = promises.flatten().unwrap_or_else(|| format!("{} promises no progress", self.target.name));
+        Some(format!("no progress, but a perpetual partition refutes nothing: {why}"))
     }
 
     /// The line of a choice in the file.

@@ -3,7 +3,10 @@
 use crate::cluster::Cluster;
 use crate::{Replicated, Replication};
 use misrule_models::{NodeId, Replicas};
-use misrule_world::{Answer, Choice, ClientEvent, Recovering, Recovers, Recovery, Seen};
+use misrule_world::{Answer, Choice, ClientEvent, Core, Recovering, Recovers, Recovery, Seen};
+
+/// Counts as work left until [`Progress::wanted`] is known. More than any backlog.
+const NOTHING_NEW: u64 = 1 << 62;
 
 /// A recovery policy, and how far a recovery has come.
 #[derive(Clone, Debug)]
@@ -19,11 +22,13 @@ pub(crate) struct Progress {
     /// answers, one entry more than the log had when something new was first committed: only from then on is it known which
     /// log goes on.
     wanted: Option<u64>,
+    /// The length of the longest log when the recovery began. New entries commit only after these.
+    backlog: u64,
 }
 
 impl Progress {
     pub(crate) fn new(policy: Recovery) -> Self {
-        Self { policy, calls: 0, calls_before: None, committed_before: None, wanted: None }
+        Self { policy, calls: 0, calls_before: None, committed_before: None, wanted: None, backlog: 0 }
     }
 
     /// A new execution.
@@ -44,6 +49,7 @@ impl Progress {
         };
         if let Choice::Recover { .. } = seen.choice {
             self.calls_before = Some(self.calls);
+            self.backlog = cluster.all().map(|node| cluster.replica(node).length).max().unwrap_or(0);
             let waits = seen.system.vocabulary().clients > 0;
             (self.committed_before, self.wanted) = ((!waits).then(|| farthest().commit), None);
         }
@@ -83,6 +89,15 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
             .all()
             .filter(|node| now.core >> node & 1 != 0 && self.cluster.replica(*node).commit >= wanted);
         has.count() as u32 >= if core == count { count } else { count / 2 + 1 }
+    }
+
+    /// The entries that nodes have yet to commit: first of the backlog, then of what is wanted. Both goals are fixed, so
+    /// terms and logs that grow forever do not count as advancing.
+    fn remaining(&self, now: &Recovering<'_, S>) -> Option<u64> {
+        let progress = self.progress.as_ref()?;
+        let (goal, base) = progress.wanted.map_or((progress.backlog, NOTHING_NEW), |wanted| (wanted, 0));
+        let lacks = Core(now.core).nodes().map(|node| goal.saturating_sub(self.cluster.replica(node).commit));
+        Some(lacks.fold(base, u64::saturating_add))
     }
 
     fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {

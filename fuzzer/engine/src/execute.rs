@@ -30,6 +30,8 @@ pub struct Execution {
     pub violation: Option<Violation>,
     /// What became of the recovery, where the execution ended in one.
     pub recovery: Option<Recovered>,
+    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator.
+    pub disk_full: bool,
 }
 
 impl Execution {
@@ -50,6 +52,7 @@ impl Execution {
         self.drift.clear();
         self.violation = None;
         self.recovery = None;
+        self.disk_full = false;
     }
 }
 
@@ -126,6 +129,9 @@ pub fn execute(
             if step(run, mode.misfit, *choice, report) {
                 out.choices.push(report.choice);
                 note(run, watcher, report, out);
+            } else if report.effect == Effect::DISK_FULL {
+                out.disk_full = true;
+                return;
             } else {
                 out.skipped += 1;
                 if let Effect::Skipped(why) = report.effect {
@@ -136,7 +142,7 @@ pub fn execute(
         if let Some(chooser) = chooser {
             choose(run, chooser, watcher, report, out);
         }
-        if let (Some(core), None) = (core, &out.violation) {
+        if let (Some(core), None) = (core.filter(|_| !out.disk_full), &out.violation) {
             recover(run, core, watcher, report, out);
         }
     });
@@ -169,6 +175,9 @@ fn choose(
         if report.effect == Effect::Applied {
             out.choices.push(report.choice);
             note(run, watcher, report, out);
+        } else if report.effect == Effect::DISK_FULL {
+            out.disk_full = true;
+            break;
         } else {
             out.skipped += 1;
         }

@@ -3,21 +3,24 @@
 //! Faults have stopped, and a core of nodes can talk. Everything is computed from the world, so that nothing of it
 //! stands in the schedule: a minimizer that could delete a delivery of a recovery would make up its stalls.
 
+mod limit;
+
 use crate::execute::{Execution, Watcher};
+use limit::{Overtime, Trend};
 use misrule_world::{
     Argument, Choice, Core, Effect, Keep, Keyed, KeyedValues, NO_CLIENT, NodeId, Recovery, Report, Run,
     Standing, TIMERS_MAX, Violation, bits, mix, nth_bit, whole_core,
 };
 
-/// Clients ask once in so many rounds.
+/// Rounds between two client requests.
 const REQUEST_EVERY: u32 = 4;
-/// So many rounds may go by before the backlog of the faults must be gone.
+/// Rounds until the messages that piled up during the faults must be gone.
 const BACKLOG_ROUNDS: u32 = 8;
 /// Rounds that a node may need for a request that it missed: one round trip to find the gap, and one to fill it.
 const CATCH_UP_ROUNDS: u64 = 4;
 /// The bounds of a policy cover catching up with this many requests.
 const REQUESTS_COVERED: u64 = 100;
-/// A timer that fired so often takes its rounds once more: timeouts grow beyond every delay, as partially synchronous
+/// After this many firings a timer takes its rounds once more: timeouts grow beyond every delay, as partially synchronous
 /// protocols need it (Dwork, Lynch and Stockmeyer 1988, section 4).
 const FIRED_TO_GROW: u32 = 16;
 
@@ -33,6 +36,8 @@ pub enum RecoveryEnd {
     /// It made none, and none was promised: the core is too small, or the target has no policy. A perpetual
     /// partition refutes nothing.
     Unknown,
+    /// A limit ended the check while the core was still advancing: neither a pass nor a failure.
+    Inconclusive,
 }
 
 impl RecoveryEnd {
@@ -43,6 +48,7 @@ impl RecoveryEnd {
             Self::Stalled => "stalled",
             Self::Failed => "failed",
             Self::Unknown => "unknown",
+            Self::Inconclusive => "inconclusive",
         }
     }
 }
@@ -94,14 +100,19 @@ pub fn recover(
         fired: vec![0; timers],
         waiting: Vec::with_capacity(links),
         overflow: 0,
+        trend: Trend::default(),
+        overtime: None,
         run,
         watcher,
         report,
     };
     let over = driver.drive();
+    out.disk_full |= matches!(over, Over::DiskFull);
     let (end, violation) = match over {
         Over::Progressed => (RecoveryEnd::Progressed, None),
         Over::Failed(violation) => (RecoveryEnd::Failed, Some(violation)),
+        Over::Inconclusive | Over::DiskFull if promised => (RecoveryEnd::Inconclusive, None),
+        Over::Inconclusive | Over::DiskFull => (RecoveryEnd::Unknown, None),
         Over::Stalled(_) if !promised => (RecoveryEnd::Unknown, None),
         Over::Stalled(violation) => (RecoveryEnd::Stalled, Some(violation)),
     };
@@ -127,6 +138,10 @@ enum Over {
     Failed(Violation),
     /// The core does not do what is promised.
     Stalled(Violation),
+    /// A limit was reached while the core was advancing.
+    Inconclusive,
+    /// A disk has outgrown the simulator.
+    DiskFull,
 }
 
 struct Driver<'a> {
@@ -151,6 +166,9 @@ struct Driver<'a> {
     waiting: Vec<u16>,
     /// Messages lost because links were full, when the backlog was gone.
     overflow: u64,
+    trend: Trend,
+    /// Set once the step limit is reached without progress.
+    overtime: Option<Overtime>,
     run: &'a mut dyn Run,
     watcher: &'a mut dyn Watcher,
     report: &'a mut Report,
@@ -158,26 +176,57 @@ struct Driver<'a> {
 
 impl Driver<'_> {
     fn drive(&mut self) -> Over {
-        match self.rounds_until_progress().and_then(|()| self.quiet()) {
-            Ok(()) => Over::Progressed,
-            Err(over) => over,
-        }
+        let result = self.rounds_until_progress();
+        let Some(overtime) = self.overtime.take() else {
+            return result.and_then(|()| self.quiet()).err().unwrap_or(Over::Progressed);
+        };
+        let advances = matches!(result, Ok(()) | Err(Over::DiskFull))
+            || overtime.advances(&*self.run, &self.policy, &self.trend, self.rounds);
+        (self.rounds, self.steps) = (overtime.rounds, self.policy.steps_max);
+        if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) }
     }
 
     fn rounds_until_progress(&mut self) -> Result<(), Over> {
         self.begin()?;
-        while self.rounds < self.policy.rounds_max {
+        while self.rounds < self.rounds_max() {
             self.round()?;
             self.request()?;
             self.progressed = self.checked()?.progressed;
             if self.progressed {
                 return Ok(());
             }
+            self.trend.note(self.rounds, self.run.remaining());
+            if let Some(overtime) = &mut self.overtime {
+                overtime.end_round(&*self.run);
+            }
         }
-        Err(self.stalled())
+        Err(if self.trend.falls(self.rounds) { Over::Inconclusive } else { Over::Stalled(self.stall()) })
     }
 
-    /// Nobody asks for anything any more: what goes on must not grow.
+    fn rounds_max(&self) -> u32 {
+        match self.overtime {
+            Some(_) => Overtime::rounds_max(&self.policy, &self.trend),
+            None => self.policy.rounds_max,
+        }
+    }
+
+    /// Decides whether the check may take a step beyond its step limit.
+    #[cold]
+    fn beyond_limit(&mut self) -> Result<(), Over> {
+        if self.progressed {
+            // Only growth is checked after the progress, and that is not worth more steps.
+            return Err(Over::Progressed);
+        }
+        if self.overtime.is_none() {
+            if !self.promised || self.trend.falls(self.rounds) {
+                return Err(Over::Inconclusive);
+            }
+            self.overtime = Some(Overtime::begin(&*self.run, self.core, self.stall(), self.rounds));
+        }
+        if self.steps < Overtime::steps_max(&self.policy) { Ok(()) } else { Err(Over::Inconclusive) }
+    }
+
+    /// Clients have stopped: messages and disks must not keep growing.
     fn quiet(&mut self) -> Result<(), Over> {
         let before = self.standing()?.disk_bytes;
         for _ in 0..self.policy.quiet_rounds {
@@ -297,14 +346,13 @@ impl Driver<'_> {
 
     fn step(&mut self, choice: Choice) -> Result<(), Over> {
         if self.steps >= self.policy.steps_max {
-            // After the progress only the growth is checked, and steps beyond the bound are not spent on that.
-            return Err(if self.progressed { Over::Progressed } else { self.stalled() });
+            self.beyond_limit()?;
         }
         let node = choice.caller();
         let before = node.map_or(0, |node| self.run.enabled().timers[usize::from(node)]);
         self.run.step(choice, self.report);
         if self.report.effect != Effect::Applied {
-            return Ok(());
+            return if self.report.effect == Effect::DISK_FULL { Err(Over::DiskFull) } else { Ok(()) };
         }
         self.steps += 1;
         let armed = self.run.take_armed();
@@ -316,12 +364,14 @@ impl Driver<'_> {
                 self.set(node, timer);
             }
         }
-        self.tell(self.first + self.steps)
+        self.tell(self.first.saturating_add(self.steps))
     }
 
     /// Shows the step to the watcher.
     fn tell(&mut self, number: u32) -> Result<(), Over> {
-        self.watcher.saw_recovery(number, &*self.run, self.report);
+        if self.overtime.is_none() {
+            self.watcher.saw_recovery(number, &*self.run, self.report);
+        }
         match self.report.violation.take() {
             Some(violation) => Err(Over::Failed(violation)),
             None => Ok(()),
@@ -361,7 +411,7 @@ impl Driver<'_> {
         Err(Over::Stalled(Violation::new("rate", "messages-bounded", text)))
     }
 
-    fn stalled(&self) -> Over {
+    fn stall(&self) -> Violation {
         let away = !self.core & whole_core(self.run.enabled().nodes);
         let away = if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names(away)) };
         let text = format!(
@@ -370,7 +420,7 @@ impl Driver<'_> {
             self.steps,
             if self.promised { self.run.stall() } else { String::new() }
         );
-        Over::Stalled(Violation::new("progress", "recovers-after-heal", text))
+        Violation::new("progress", "recovers-after-heal", text)
     }
 }
 

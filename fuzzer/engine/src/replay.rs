@@ -3,8 +3,10 @@
 use crate::execute::{Chooser, Execution, Misfit, Mode, TailChooser, Watcher, execute};
 use crate::failure::WATCHES;
 use crate::fingerprint::Fingerprint;
-use crate::recover::Recovered;
-use misrule_world::{Choice, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Watch};
+use crate::recover::{Recovered, RecoveryEnd};
+use misrule_world::{
+    Choice, Effect, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Watch,
+};
 
 /// A recorded step.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,12 +47,27 @@ pub struct Replay {
     pub violation: Option<Violation>,
     /// What became of the recovery, where the schedule ends in one.
     pub recovery: Option<Recovered>,
+    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator.
+    pub disk_full: bool,
 }
 
 impl Replay {
     /// The fingerprint of the violation.
     pub fn fingerprint(&self) -> Option<Fingerprint> {
         self.violation.as_ref().map(Fingerprint::of)
+    }
+
+    /// Why the replay is neither a pass nor a failure, if one of misrule's limits ended it.
+    pub fn inconclusive(&self) -> Option<String> {
+        if let (true, Effect::Skipped(why)) = (self.disk_full, Effect::DISK_FULL) {
+            return Some(format!("inconclusive: {why}"));
+        }
+        let Recovered { rounds, steps, .. } =
+            self.recovery.filter(|recovered| recovered.end == RecoveryEnd::Inconclusive)?;
+        Some(format!(
+            "inconclusive: the progress check reached its limit after {steps} steps ({rounds} rounds) while the nodes \
+             were still advancing"
+        ))
     }
 
     /// Executed steps, without those of a recovery.
@@ -128,6 +145,7 @@ pub fn replay(
         drift: execution.drift,
         violation: execution.violation,
         recovery: execution.recovery,
+        disk_full: execution.disk_full,
     }
 }
 

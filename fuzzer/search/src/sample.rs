@@ -39,6 +39,9 @@ pub struct RecoverySummary {
     pub progressed: u64,
     /// Those in which the core did not do what is promised.
     pub stalled: u64,
+    /// Those that a limit ended while the core was still advancing.
+    #[serde(default)]
+    pub inconclusive: u64,
 }
 
 impl RecoverySummary {
@@ -48,6 +51,7 @@ impl RecoverySummary {
         self.steps += other.steps;
         self.progressed += other.progressed;
         self.stalled += other.stalled;
+        self.inconclusive += other.inconclusive;
     }
 
     /// Counts an execution.
@@ -57,6 +61,7 @@ impl RecoverySummary {
         self.steps += u64::from(recovered.steps);
         self.progressed += u64::from(recovered.end == RecoveryEnd::Progressed);
         self.stalled += u64::from(recovered.end == RecoveryEnd::Stalled);
+        self.inconclusive += u64::from(recovered.end == RecoveryEnd::Inconclusive);
     }
 }
 

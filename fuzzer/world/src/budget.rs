@@ -2,7 +2,14 @@
 //! becomes a failure. A loop that calls nothing of ours cannot be stopped from inside the process.
 
 use crate::panics;
+use crate::report::Effect;
 use std::panic::resume_unwind;
+
+impl Effect {
+    /// The effect of every choice once a disk has outgrown the simulator. The execution is over, and undecided.
+    pub const DISK_FULL: Self =
+        Self::Skipped("a node's files have grown beyond the 128 MiB that misrule simulates");
+}
 
 /// Which budget a step exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

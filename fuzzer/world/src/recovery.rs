@@ -38,7 +38,8 @@ pub struct Recovery {
     pub restarting: u32,
     /// There must be progress within so many rounds. After more than 100 requests, each further one adds four rounds for catching up.
     pub rounds_max: u32,
-    /// There must be progress within so many steps. This bound grows in proportion to the rounds.
+    /// The step limit of the check; it grows in proportion to the rounds. Reaching it is a stall only if the core is not
+    /// [advancing](Recovers::remaining) and makes no progress in eight times as many steps either.
     pub steps_max: u32,
     /// Once the backlog is delivered, at most so many messages wait at the end of a round.
     pub waiting_max: u32,
@@ -160,6 +161,16 @@ pub trait Recovers<S: System> {
 
     /// What `node` waits for, in a few words, for the report of a stall.
     fn waits_for(&self, now: &Recovering<'_, S>, node: NodeId) -> String;
+
+    /// How much work is left until [`progressed`](Self::progressed), such as the entries that nodes have yet to commit.
+    /// A check that reaches a limit while this number still falls is inconclusive. Count down to a fixed goal, so that
+    /// a livelock cannot lower it forever.
+    ///
+    /// With `None`, misrule tells a slow core from a stalled one by running it longer, and by whether the text of
+    /// [`waits_for`](Self::waits_for) still changes.
+    fn remaining(&self, _now: &Recovering<'_, S>) -> Option<u64> {
+        None
+    }
 
     /// Whether `node` has given up by itself, as after an error of its disk, and wants to be started again. The
     /// recovery does that, as an operator would.

@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use std::any::Any;
 use std::rc::Rc;
 
-/// A target in its world: a passive step machine. All generic code ends here. No method has a default body, since a run
-/// that wraps another one would lose what it forgets to forward.
+/// A target in its world: a passive step machine. All generic code ends here. A run that wraps another one must
+/// forward every method, also those with a default body.
 pub trait Run {
     /// Back to the start: empty disks and links, every node booted. `seed` gives the values of draws that no
     /// choice fixes. A violation to start is in `report`.
@@ -55,6 +55,16 @@ pub trait Run {
     /// # Errors
     /// The violation that stands for a panic of the checker.
     fn standing(&self) -> Result<Standing, Violation>;
+
+    /// The checker's [measure](crate::Recovers::remaining) of the work left in the recovery, if it has one.
+    fn remaining(&self) -> Option<u64> {
+        None
+    }
+
+    /// What each node of the recovery's core [waits for](crate::Recovers::waits_for).
+    fn waits(&self) -> Vec<String> {
+        Vec::new()
+    }
 
     /// What a stalled recovery waits for, on one line for people.
     fn stall(&self) -> String;

@@ -55,6 +55,9 @@ pub struct World<S: System, J> {
     faults: [FaultCount; ChoiceKind::COUNT],
     overflow: u64,
     recorder: Recorder,
+    /// Whether a full disk has ended this execution, and how many executions ended that way.
+    is_full: bool,
+    ended_full: u64,
     /// The recovery that ends the execution.
     recovery: Option<Box<Ongoing>>,
 }
@@ -108,6 +111,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
             faults: [FaultCount::default(); ChoiceKind::COUNT],
             overflow: 0,
             recorder: Recorder::default(),
+            is_full: false,
+            ended_full: 0,
             recovery: None,
             system,
             checker,
@@ -228,6 +233,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Executes a choice.
     #[inline]
     fn act(&mut self, choice: Choice, report: &mut Report) -> Result<Option<NodeId>, Effect> {
+        if self.is_full {
+            return Err(Effect::DISK_FULL);
+        }
         let (node, input) = match choice {
             Choice::Deliver(id) => self.deliver(id, report)?,
             Choice::Timer { node, timer } => {
@@ -296,7 +304,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
 
     /// Ends the execution that ran, if there was one: its nodes are gone.
     fn end_execution(&mut self, watch: Watch) {
-        self.watch = watch;
+        (self.watch, self.is_full) = (watch, false);
         if let Some(recovery) = self.recovery.take() {
             (self.faults, self.overflow) = (recovery.faults, recovery.overflow);
         }
@@ -439,6 +447,14 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         self.recovery_standing()
     }
 
+    fn remaining(&self) -> Option<u64> {
+        self.recovery_remaining()
+    }
+
+    fn waits(&self) -> Vec<String> {
+        self.recovery_waits()
+    }
+
     fn stall(&self) -> String {
         self.stall_text()
     }
@@ -454,10 +470,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             .map_or((self.faults, self.overflow), |begun| (begun.faults, begun.overflow));
         About {
             vocabulary: &self.vocabulary,
-            tally: self
-                .model
-                .iter()
-                .fold(self.checker.tally(), |own, model| model.follower.tally().joined(own)),
+            tally: self.tally(),
             faults,
             overflow,
             calls: self.clients.counts,

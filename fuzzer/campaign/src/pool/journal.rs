@@ -133,6 +133,14 @@ impl Run for Journal {
         self.run.standing()
     }
 
+    fn remaining(&self) -> Option<u64> {
+        self.run.remaining()
+    }
+
+    fn waits(&self) -> Vec<String> {
+        self.run.waits()
+    }
+
     fn stall(&self) -> String {
         self.run.stall()
     }

@@ -6,5 +6,6 @@ mod common;
 mod disk;
 mod explain;
 mod jumps;
+mod limits;
 mod network;
 mod recovery;

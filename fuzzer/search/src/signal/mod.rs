@@ -152,6 +152,14 @@ impl Run for Signalled {
         self.run.standing()
     }
 
+    fn remaining(&self) -> Option<u64> {
+        self.run.remaining()
+    }
+
+    fn waits(&self) -> Vec<String> {
+        self.run.waits()
+    }
+
     fn stall(&self) -> String {
         self.run.stall()
     }

@@ -3,7 +3,7 @@
 use super::files::{Files, Landing, Op, OpKind, Place, block_off};
 use super::outcome::{Class, DiskError, DiskOutcome};
 use super::units::{Group, Unit, What};
-use super::{DISK_BYTES_MAX, Disk, DiskHandle, DiskOperation, operate};
+use super::{Disk, DiskHandle, DiskOperation, operate};
 use crate::budget::{self, Budget};
 
 /// A file on a node's disk: a `Copy` value without content, good until the file is gone or the node starts again.
@@ -314,9 +314,9 @@ fn copy(content: &[u8], offset: usize, out: &mut [u8]) -> usize {
     read
 }
 
-/// Unwinds a node whose files would grow beyond what the disk holds.
+/// Unwinds a node whose files would grow by more than one step allows.
 fn within_quota(disk: &Disk, more: usize) {
-    if disk.files.bytes().saturating_add(more) > DISK_BYTES_MAX {
+    if disk.files.bytes().saturating_add(more) > disk.quota {
         budget::exceed(Budget::DiskBytes);
     }
 }

@@ -9,8 +9,12 @@ use super::units::{Unit, What};
 use crate::rng::mix;
 use crate::storage::{Completion, Namespace, StorageContract, TearMode};
 
-/// Bytes of files and of pending writes that one node may hold: 64 MiB. More is a failure.
+/// Bytes of files and of pending writes that a node may add in one step: 64 MiB. More is a failure.
 pub const DISK_BYTES_MAX: usize = 64 << 20;
+
+/// Bytes of files and of pending writes that misrule simulates for a node. Sound code can reach this in a long execution,
+/// so more ends the execution without a verdict.
+pub(super) const CAPACITY: usize = 128 << 20;
 
 /// The buffer of pending bytes is packed when it is larger than this and more than half of it is not needed.
 const PACK_FROM: usize = 1 << 16;

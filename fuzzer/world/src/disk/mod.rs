@@ -53,6 +53,8 @@ pub(crate) struct Disk {
     count: u32,
     /// Operations since the step began that are no reads.
     changes: u32,
+    /// The size that files may reach in this step.
+    quota: usize,
     watch: DiskWatch,
 }
 
@@ -68,6 +70,7 @@ crate::clone_in_place!(Disk {
     lines,
     count,
     changes,
+    quota,
     watch
 });
 
@@ -222,7 +225,7 @@ fn operate<R>(
         disk.count += 1;
         disk.changes += u32::from(!class.is_read());
         let spent = disk.count > OPERATIONS_MAX;
-        if spent || disk.files.bytes() > DISK_BYTES_MAX {
+        if spent || disk.files.bytes() > disk.quota {
             drop(current);
             budget::exceed(if spent { Budget::DiskOperations } else { Budget::DiskBytes });
         }
@@ -261,6 +264,7 @@ impl Disk {
             lines: Vec::new(),
             count: 0,
             changes: 0,
+            quota: DISK_BYTES_MAX,
             watch: DiskWatch::Nothing,
         }
     }
@@ -311,6 +315,7 @@ impl Disk {
     #[inline]
     pub(crate) fn start_step(&mut self, watch: DiskWatch) {
         self.watch = watch;
+        self.quota = self.files.bytes() + DISK_BYTES_MAX;
         // Nothing is recorded but of operations, and those are counted.
         if self.count > 0 {
             self.forget_operations();
@@ -347,6 +352,11 @@ impl Disk {
     /// How much is on the disk, in bytes: records, files, and what of former content a crash could bring back.
     pub(crate) fn bytes(&self) -> usize {
         self.log.bytes() + self.files.bytes()
+    }
+
+    /// Whether the files have outgrown the simulator.
+    pub(crate) fn is_full(&self) -> bool {
+        self.files.bytes() > files::CAPACITY
     }
 
     /// Operations since the step began that are no reads: as crash points count them.

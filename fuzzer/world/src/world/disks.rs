@@ -2,7 +2,8 @@
 
 use super::World;
 use super::violations::panic_violation;
-use crate::checker::Checker;
+use crate::budget::Budget;
+use crate::checker::{Checker, Tally};
 use crate::choice::{Choice, ChoiceKind};
 use crate::disk::DiskWatch;
 use crate::keep::Keep;
@@ -75,6 +76,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
         }
         if disk.has_files() {
             self.enabled.files |= 1 << node;
+            if disk.is_full() && !std::mem::replace(&mut self.is_full, true) {
+                self.ended_full += 1;
+            }
         }
         for line in disk.lines() {
             self.recorder.effect(format!("disk {line}"));
@@ -83,6 +87,16 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.faults[ChoiceKind::Disk as usize].applied += u64::from(struck.outcomes);
         self.enabled.media_faults += struck.media;
         struck.crash
+    }
+
+    /// The counts of the checker and the model, and the executions that a full disk left undecided.
+    pub(super) fn tally(&self) -> Tally {
+        let mut tally =
+            self.model.iter().fold(self.checker.tally(), |own, model| model.follower.tally().joined(own));
+        if self.ended_full > 0 {
+            tally.undecided.push((Budget::DiskBytes.property(), self.ended_full));
+        }
+        tally
     }
 
     /// Decides about a node's next call.

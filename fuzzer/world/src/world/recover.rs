@@ -105,16 +105,29 @@ impl<S: System, J: Checker<S>> World<S, J> {
         }
     }
 
-    /// Which node of the core waits for what, which messages wait, and which timers are set.
-    pub(super) fn stall_text(&self) -> String {
+    /// The checker's measure of the work that is left; `None` if it has none, or panics.
+    pub(super) fn recovery_remaining(&self) -> Option<u64> {
+        let (now, recovers) = (self.recovering(self.recovery.as_ref()?), self.checker.recovers()?);
+        guard(CHECKER, || recovers.remaining(&now)).ok()?
+    }
+
+    /// What each node of the core waits for.
+    pub(super) fn recovery_waits(&self) -> Vec<String> {
         let (Some(ongoing), Some(recovers)) = (&self.recovery, self.checker.recovers()) else {
-            return String::new();
+            return Vec::new();
         };
         let now = self.recovering(ongoing);
+        let waits = Core(ongoing.core).nodes().map(|node| guard(CHECKER, || recovers.waits_for(&now, node)));
+        waits.map(|text| text.unwrap_or_else(|_| "what its checker panics about".to_owned())).collect()
+    }
+
+    /// Which node of the core waits for what, which messages wait, and which timers are set.
+    pub(super) fn stall_text(&self) -> String {
+        let (Some(ongoing), Some(_)) = (&self.recovery, self.checker.recovers()) else {
+            return String::new();
+        };
         let (mut out, mut timers) = (String::new(), String::new());
-        for node in Core(ongoing.core).nodes() {
-            let told = guard(CHECKER, || recovers.waits_for(&now, node))
-                .unwrap_or_else(|_| "what its checker panics about".to_owned());
+        for (node, told) in Core(ongoing.core).nodes().zip(self.recovery_waits()) {
             // Writing to a string cannot fail.
             let _ = write!(out, "n{} waits for {told}; ", node + 1);
             for timer in bits(self.enabled.timers[usize::from(node)]) {

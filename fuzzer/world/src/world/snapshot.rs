@@ -31,7 +31,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// A snapshot, where the system and its checker offer one and no recovery runs. It does not hold the thread-locals of the
     /// target, so there is none of an execution that may have filled some.
     pub(super) fn save_state(&self) -> Option<Snapshot> {
-        if self.recovery.is_some() || self.watch.trace || misrule_interpose::has_answered() {
+        if self.recovery.is_some() || self.is_full || self.watch.trace || misrule_interpose::has_answered() {
             return None;
         }
         let fork = |node: &Option<S::Node>| match node {

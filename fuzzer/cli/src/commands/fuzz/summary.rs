@@ -57,6 +57,7 @@ fn recovery(plan: &Plan<'_>, summary: &Summary) -> Value {
         "steps": summary.recovery.steps,
         "progressed": summary.recovery.progressed,
         "stalled": summary.recovery.stalled,
+        "inconclusive": summary.recovery.inconclusive,
     })
 }
 

@@ -1,0 +1,76 @@
+//! Tells a slow core from a stalled one when a progress check reaches a limit.
+//!
+//! Rounds are simulated time, and the policy promises progress within them. Steps only bound the cost of the check: a
+//! busy core can use them up early. So the check runs *overtime* after its step limit. Overtime is in no trace and no
+//! count, and it can only withdraw the stall that was noted at the limit.
+
+use misrule_world::{Core, Recovery, Run, Violation};
+
+/// Overtime ends at this multiple of the policy's limits.
+const OVERTIME: u32 = 8;
+
+/// Follows the checker's measure of the work that is left.
+#[derive(Default)]
+pub(super) struct Trend {
+    least: Option<u64>,
+    /// The last round that ended with a new minimum.
+    fell: Option<u32>,
+}
+
+impl Trend {
+    pub(super) fn note(&mut self, round: u32, remaining: Option<u64>) {
+        let Some(remaining) = remaining else { return };
+        if self.least.is_some_and(|least| remaining < least) {
+            self.fell = Some(round);
+        }
+        self.least = Some(self.least.map_or(remaining, |least| least.min(remaining)));
+    }
+
+    /// Whether the work left reached a new minimum in the last quarter of `rounds`.
+    pub(super) fn falls(&self, rounds: u32) -> bool {
+        self.fell.is_some_and(|fell| rounds - fell <= rounds.div_ceil(4))
+    }
+
+    pub(super) fn is_measured(&self) -> bool {
+        self.least.is_some()
+    }
+}
+
+/// The state of a check at its step limit.
+pub(super) struct Overtime {
+    pub(super) stall: Violation,
+    pub(super) rounds: u32,
+    waits: Vec<String>,
+    /// Bit set of the nodes that have had a local step left after every round since. They are working off a queue, such
+    /// as entries to apply, and the driver lets them take one step per round.
+    busy: u32,
+}
+
+impl Overtime {
+    pub(super) fn begin(run: &dyn Run, core: u32, stall: Violation, rounds: u32) -> Self {
+        Self { stall, rounds, waits: run.waits(), busy: core }
+    }
+
+    pub(super) fn end_round(&mut self, run: &dyn Run) {
+        for node in Core(self.busy).nodes().filter(|node| run.enabled().locals[usize::from(*node)] == 0) {
+            self.busy &= !(1 << node);
+        }
+    }
+
+    pub(super) fn steps_max(policy: &Recovery) -> u32 {
+        policy.steps_max.saturating_mul(OVERTIME)
+    }
+
+    /// Without a measure, only more time can show that a core is merely slow.
+    pub(super) fn rounds_max(policy: &Recovery, trend: &Trend) -> u32 {
+        policy.rounds_max.saturating_mul(if trend.is_measured() { 1 } else { OVERTIME })
+    }
+
+    /// Whether a core that has made no progress in overtime either, after `rounds` in all, may still get there.
+    pub(super) fn advances(&self, run: &dyn Run, policy: &Recovery, trend: &Trend, rounds: u32) -> bool {
+        let has_time = rounds < policy.rounds_max;
+        // A measure that stands still shows a livelock, unless a node has work that the measure may not see.
+        let may_be_work = !trend.is_measured() || self.busy != 0;
+        trend.falls(rounds) || has_time && may_be_work && run.waits() != self.waits
+    }
+}

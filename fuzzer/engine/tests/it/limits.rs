@@ -1,0 +1,201 @@
+//! A limit of misrule is no failure of the target, and a real stall stays one.
+
+use misrule_engine::{RecoveryEnd, Replay, replay};
+use misrule_world::{
+    BootError, Checker, Choice, Context, Contract, Fields, Input, NodeId, Recovering, Recovers, Recovery,
+    Report, Run, Schedule, Seen, System, Vocabulary, Watch, World,
+};
+use std::fmt::Display;
+
+const TICK: Choice = Choice::Timer { node: 0, timer: 0 };
+const STEPS_MAX: u32 = 100;
+const NEVER: u64 = u64::MAX;
+
+/// One node that counts its steps, one per round. Its timer makes a file `bytes` longer.
+struct Counter {
+    vocabulary: Vocabulary,
+    bytes: u64,
+    /// Whether it counts in local steps, like a node that works off a queue, or in messages to itself.
+    has_queue: bool,
+}
+
+impl Counter {
+    fn next(&self, cx: &mut Context<()>) {
+        if self.has_queue { cx.enable_local(0) } else { cx.send(0, ()) }
+    }
+}
+
+#[derive(Clone, Default)]
+struct Count(u64);
+
+impl Fields for Count {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        visit("count", &self.0);
+    }
+}
+
+impl System for Counter {
+    type Node = Count;
+    type Message = ();
+    type View = Count;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, cx: &mut Context<()>) -> Result<Count, BootError> {
+        self.next(cx);
+        cx.set_timer(0);
+        Ok(Count(0))
+    }
+
+    fn handle(&self, node: &mut Count, input: Input<()>, cx: &mut Context<()>) {
+        if let Input::Timer(timer) = input {
+            node.0 += 1;
+            let file = cx.disk().open_or_create("file").expect("a file");
+            file.set_len(node.0 * self.bytes).expect("room");
+            return cx.set_timer(timer);
+        }
+        node.0 += 1;
+        self.next(cx);
+    }
+
+    fn view(&self, node: &Count, out: &mut Count) {
+        out.0 = node.0;
+    }
+
+    fn kind(&self, (): &()) -> u8 {
+        0
+    }
+}
+
+/// What the checker tells about the count.
+#[derive(Clone, Copy, Debug)]
+enum Tells {
+    Nothing,
+    /// The count, in words only.
+    Text,
+    /// The count in words, and a measure that falls until the count has this value.
+    MeasureUntil(u64),
+}
+
+struct Promise {
+    goal: u64,
+    rounds_max: u32,
+    tells: Tells,
+}
+
+impl Checker<Counter> for Promise {
+    fn reset(&mut self, _: &Seen<'_, Counter>, _: &mut Report) {}
+
+    fn after(&mut self, _: &Seen<'_, Counter>, _: &mut Report) {}
+
+    fn recovers(&self) -> Option<&dyn Recovers<Counter>> {
+        Some(self)
+    }
+}
+
+impl Recovers<Counter> for Promise {
+    fn policy(&self) -> Recovery {
+        let (rounds_max, timers) = (self.rounds_max, vec![1_000_000]);
+        Recovery { rounds_max, steps_max: STEPS_MAX, timers, ..Recovery::default() }
+    }
+
+    fn progressed(&self, now: &Recovering<'_, Counter>) -> bool {
+        now.views[0].0 >= self.goal
+    }
+
+    fn remaining(&self, now: &Recovering<'_, Counter>) -> Option<u64> {
+        let Tells::MeasureUntil(until) = self.tells else { return None };
+        Some(until.saturating_sub(now.views[0].0))
+    }
+
+    fn waits_for(&self, now: &Recovering<'_, Counter>, _: NodeId) -> String {
+        match self.tells {
+            Tells::Nothing => "the goal".to_owned(),
+            Tells::Text | Tells::MeasureUntil(_) => format!("more than {}", now.views[0].0),
+        }
+    }
+}
+
+fn world(bytes: u64, has_queue: bool, goal: Promise) -> World<Counter, Promise> {
+    let vocabulary = Vocabulary {
+        nodes: 1,
+        kinds: vec!["Next"],
+        timers: vec!["write"],
+        locals: vec!["count"],
+        ..Vocabulary::default()
+    };
+    World::new(Counter { vocabulary, bytes, has_queue }, goal, Contract::default())
+}
+
+fn replayed(run: &mut dyn Run, choices: &[Choice]) -> Replay {
+    let schedule = Schedule { choices: choices.to_vec(), tail: None };
+    replay(run, 1, &schedule, Watch::default(), true, &mut |_, _| {})
+}
+
+/// The count rises by one per step and round.
+#[test]
+fn a_core_that_still_advances_is_inconclusive_and_a_livelock_stalls() {
+    use RecoveryEnd::{Inconclusive, Progressed, Stalled};
+    for (goal, rounds_max, tells, end) in [
+        (80, 400, Tells::Nothing, Progressed),
+        // Gets there after the step limit.
+        (101, 400, Tells::Nothing, Inconclusive),
+        (700, 400, Tells::Nothing, Inconclusive),
+        (300, 400, Tells::MeasureUntil(10), Inconclusive),
+        // Far from there, and visibly on its way.
+        (1_000_000, 400, Tells::MeasureUntil(1_000_000), Inconclusive),
+        (1_000_000, 50, Tells::MeasureUntil(1_000_000), Inconclusive),
+        (1_000_000, 2_000_000, Tells::Text, Inconclusive),
+        // The count grows forever and achieves nothing.
+        (NEVER, 50, Tells::Text, Stalled),
+        (NEVER, 400, Tells::Text, Stalled),
+        (NEVER, 2_000_000, Tells::Nothing, Stalled),
+        (NEVER, 50, Tells::MeasureUntil(10), Stalled),
+        (NEVER, 2_000_000, Tells::MeasureUntil(10), Stalled),
+    ] {
+        let case = format!("goal {goal}, {rounds_max} rounds, {tells:?}");
+        let shown = replayed(
+            &mut world(0, false, Promise { goal, rounds_max, tells }),
+            &[Choice::Recover { core: 1 }],
+        );
+        let recovered = shown.recovery.unwrap();
+        assert_eq!(recovered.end, end, "{case}");
+        assert_eq!(shown.violation.is_some(), end == Stalled, "{case}");
+        assert_eq!(shown.inconclusive().is_some(), end == Inconclusive, "{case}");
+        // Overtime is in no trace and no count.
+        assert!(recovered.steps <= STEPS_MAX, "{case}");
+        assert_eq!(shown.trace.steps.len(), recovered.steps as usize + 2, "{case}");
+    }
+}
+
+#[test]
+fn a_queue_that_the_measure_does_not_see_counts_until_the_promised_time_is_over() {
+    for (rounds_max, end) in [(2_000_000, RecoveryEnd::Inconclusive), (400, RecoveryEnd::Stalled)] {
+        let promise = Promise { goal: 1_000_000, rounds_max, tells: Tells::MeasureUntil(10) };
+        let shown = replayed(&mut world(0, true, promise), &[Choice::Recover { core: 1 }]);
+        assert_eq!(shown.recovery.unwrap().end, end);
+    }
+}
+
+#[test]
+fn a_stall_is_described_as_it_was_at_the_step_limit() {
+    let goal = Promise { goal: NEVER, rounds_max: 400, tells: Tells::Text };
+    let message =
+        replayed(&mut world(0, false, goal), &[Choice::Recover { core: 1 }]).violation.unwrap().message;
+    assert!(message.contains("(100 steps), all nodes run: n1 waits for more than 100;"), "{message}");
+}
+
+#[test]
+fn files_that_grow_over_many_steps_end_the_execution_undecided() {
+    let mut run = world(48 << 20, false, Promise { goal: NEVER, rounds_max: 10, tells: Tells::Nothing });
+    let full = replayed(&mut run, &[TICK, TICK, TICK, TICK, Choice::Recover { core: 1 }]);
+    assert_eq!((full.steps(), &full.violation, full.recovery, full.drift.len()), (3, &None, None, 0));
+    assert!(full.inconclusive().unwrap().contains("128 MiB"));
+    let in_recovery = replayed(&mut run, &[TICK, TICK, TICK, Choice::Recover { core: 1 }]);
+    assert_eq!((in_recovery.disk_full, in_recovery.violation), (true, None));
+    let large = replayed(&mut run, &[TICK, TICK]);
+    assert_eq!((large.steps(), large.inconclusive(), large.violation), (2, None, None));
+    assert_eq!(run.about().tally.undecided, [("disk-bytes-per-node", 2)]);
+}
