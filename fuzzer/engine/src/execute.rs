@@ -89,18 +89,25 @@ pub struct Mode {
     pub misfit: Misfit,
 }
 
-/// Runs a whole execution, or the rest of one from a snapshot, so that the thread-locals of the target hold the same each
-/// time. Nodes that may hold on to some end with it. [`execute`] and [`resume`] do this by themselves; whoever goes on with the
-/// nodes after them puts all of it in here.
-pub fn apart<R>(run: &mut dyn Run, execution: impl FnOnce(&mut dyn Run) -> R) -> R {
+/// Runs a whole execution, or the rest of one from a snapshot, so that the target's thread-locals hold the same each time.
+/// Nodes that have used fixed entropy or time are dropped at the end. [`execute`] and [`resume`] call this themselves; a
+/// caller that steps the nodes afterwards wraps both parts in one call.
+///
+/// `execution` may run on another thread while this one is blocked. Only `run` may keep values of the target.
+#[expect(unsafe_code, reason = "systems and nodes need not be `Send`")]
+pub fn apart<R: Send>(run: &mut dyn Run, execution: impl FnOnce(&mut dyn Run) -> R) -> R {
     let is_part = misrule_interpose::in_execution();
-    misrule_interpose::execution(|| {
+    let execution = || {
         let result = execution(run);
         if !is_part && misrule_interpose::has_answered() {
             run.end();
         }
         result
-    })
+    };
+    // SAFETY: the result is `Send`. The world keeps each thread that has stepped it alive until that execution's nodes,
+    // messages, views and checker state are gone. `System` rules out values that keep pointers to thread-locals for
+    // longer. Our watchers and choosers use no thread-locals.
+    unsafe { misrule_interpose::lend(execution) }
 }
 
 /// Executes explicit choices, then what `chooser` gives, until it ends or a checker fails. A recovery that ends the

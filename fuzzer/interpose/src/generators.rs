@@ -1,10 +1,11 @@
 //! Generators that look at more than what they get from the system: at addresses, at a counter of the process or at the number
 //! of their thread. Their crates let others seed them.
 
-use crate::here::{CHECKER, inside};
+use crate::here::{HERE, without_trace};
 use ahash::random_state::{RandomSource, RandomState, set_random_source};
 use std::cell::Cell;
 use std::sync::Once;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 thread_local! {
     /// How many hash maps of `ahash` this thread has made since it was seeded.
@@ -12,12 +13,17 @@ thread_local! {
     static SEED: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Numbers the hash maps of an execution.
+/// Seeds the hash maps of an execution with their number.
 struct Numbers;
 
 impl RandomSource for Numbers {
     fn gen_hasher_seed(&self) -> usize {
-        MAPS.replace(MAPS.get() + 1)
+        static OTHERS: AtomicUsize = AtomicUsize::new(0);
+        if HERE.with(|here| here.in_execution.get() || here.is_inside()) {
+            return MAPS.replace(MAPS.get() + 1);
+        }
+        // Other code in the process, such as a neighboring test, keeps getting an order that varies between runs.
+        OTHERS.fetch_add(1, Ordering::Relaxed).wrapping_add((&raw const OTHERS).addr())
     }
 }
 
@@ -25,13 +31,12 @@ impl RandomSource for Numbers {
 pub(crate) fn install() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
-        // Whoever was faster has hash maps already, and keeps their order.
+        // This fails if the process has made a map before.
         let _ = set_random_source(Numbers);
-        // The keys that all its maps share are drawn now. They are fixed on a thread of their own, which leaves no trace here.
-        let draws = std::thread::Builder::new().spawn(|| {
-            inside(CHECKER, RandomState::new);
+        // Draws the keys that all its maps share.
+        without_trace(|| {
+            RandomState::with_seed(0);
         });
-        let _ = draws.map(std::thread::JoinHandle::join);
     });
 }
 

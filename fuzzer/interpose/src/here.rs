@@ -110,9 +110,27 @@ fn nanoseconds(time: Duration) -> u64 {
     time.as_nanos().try_into().unwrap_or(u64::MAX)
 }
 
-/// Of the functions that stand for libc's.
+/// Runs `draw` with the entropy of seed 0, and leaves this thread as it was.
+pub(crate) fn without_trace(draw: impl FnOnce()) {
+    HERE.with(|here| {
+        let words = &here.words[usize::from(CHECKER) + 1];
+        let before = (here.seed.replace(0), words.replace(0), here.is_used.get(), here.answered.get());
+        inside(CHECKER, draw);
+        here.seed.set(before.0);
+        words.set(before.1);
+        here.is_used.set(before.2);
+        here.answered.set(before.3);
+    });
+}
+
+/// For the functions that replace libc's.
 #[cfg_attr(
-    not(all(target_os = "linux", target_env = "gnu", not(target_feature = "crt-static"))),
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        not(target_feature = "crt-static"),
+        not(misrule_portable)
+    )),
     expect(dead_code, reason = "nobody asks there")
 )]
 impl Here {

@@ -16,15 +16,24 @@
 
 mod generators;
 mod here;
-#[cfg(all(target_os = "linux", target_env = "gnu", not(target_feature = "crt-static")))]
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    not(target_feature = "crt-static"),
+    not(misrule_portable)
+))]
 mod libc_calls;
 mod record;
 mod thread;
 
 pub use here::{CHECKER, has_answered, in_execution, inside, outside, seed, set_time, with_any_entropy};
 pub use record::{Asked, Kind, normalized, record, recorded};
-pub use thread::execution;
+pub use thread::{KeepAlive, execution, lend};
 
 /// Whether this program has functions in place of libc's.
-pub const IS_ACTIVE: bool =
-    cfg!(all(target_os = "linux", target_env = "gnu", not(target_feature = "crt-static")));
+pub const IS_ACTIVE: bool = cfg!(all(
+    target_os = "linux",
+    target_env = "gnu",
+    not(target_feature = "crt-static"),
+    not(misrule_portable)
+));

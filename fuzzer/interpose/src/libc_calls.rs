@@ -17,6 +17,16 @@ use std::time::Duration;
 /// What nodes see as the number of their process.
 const PROCESS: pid_t = 1_000;
 
+/// Takes `ahash` over before `main`. Later is too late if another test in the process has made a map.
+#[used]
+#[unsafe(link_section = ".init_array")]
+static BEFORE_MAIN: extern "C" fn() = {
+    extern "C" fn install() {
+        crate::generators::install();
+    }
+    install
+};
+
 /// Libc's own function, found at the first call.
 struct Next {
     name: &'static CStr,

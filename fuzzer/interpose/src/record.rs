@@ -2,9 +2,8 @@
 
 use crate::here::outside;
 use backtrace::Backtrace;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 /// Calls of one function are written down up to this number: each takes some 20 µs.
 const CALLS_MAX: u64 = 10_000;
@@ -86,26 +85,34 @@ struct Calls {
     trace: Backtrace,
 }
 
+/// A recording in progress.
 #[derive(Default)]
-struct Notes {
+pub(crate) struct Notes {
     counts: BTreeMap<&'static str, u64>,
     ways: BTreeMap<Way, Calls>,
     calls: u64,
 }
 
-static IS_ON: AtomicBool = AtomicBool::new(false);
-static NOTES: Mutex<Option<Notes>> = Mutex::new(None);
-
-/// From now on, what nodes ask for is written down, until [`recorded`].
-pub fn record() {
-    *NOTES.lock().unwrap_or_else(PoisonError::into_inner) = Some(Notes::default());
-    IS_ON.store(true, Ordering::Relaxed);
+thread_local! {
+    /// Separate from `NOTES`, whose first use allocates: an allocator may itself call what we replace.
+    static IS_ON: Cell<bool> = const { Cell::new(false) };
+    static NOTES: RefCell<Option<Notes>> = const { RefCell::new(None) };
 }
 
-/// What was written down since [`record`]; what was asked for last comes first.
+/// Records what nodes ask for in this thread and its executions, until [`recorded`].
+pub fn record() {
+    swap(Some(Notes::default()));
+}
+
+/// Replaces this thread's recording.
+pub(crate) fn swap(notes: Option<Notes>) -> Option<Notes> {
+    let is_needed = IS_ON.replace(notes.is_some()) || notes.is_some();
+    if is_needed { NOTES.replace(notes) } else { None }
+}
+
+/// The calls since [`record`], the latest first.
 pub fn recorded() -> Vec<Asked> {
-    IS_ON.store(false, Ordering::Relaxed);
-    let notes = NOTES.lock().unwrap_or_else(PoisonError::into_inner).take().unwrap_or_default();
+    let notes = swap(None).unwrap_or_default();
     let mut ways: Vec<_> = notes.ways.into_iter().collect();
     ways.sort_by_key(|(_, calls)| std::cmp::Reverse(calls.last));
     let mut all: Vec<Asked> = Vec::new();
@@ -123,21 +130,25 @@ pub fn recorded() -> Vec<Asked> {
 
 /// Writes down that a node calls a function of libc, which `call` stands for in Rust.
 #[cfg_attr(
-    not(all(target_os = "linux", target_env = "gnu", not(target_feature = "crt-static"))),
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        not(target_feature = "crt-static"),
+        not(misrule_portable)
+    )),
     expect(dead_code, reason = "nobody calls it there")
 )]
 #[inline]
 pub(crate) fn note(kind: Kind, function: &'static str, call: &'static str) {
-    if IS_ON.load(Ordering::Relaxed) {
-        // What this asks for itself is no node's.
-        outside(|| write_down(kind, function, call));
+    if IS_ON.get() {
+        // Calls made while recording are not the node's.
+        outside(|| NOTES.with_borrow_mut(|notes| write_down(notes.as_mut(), kind, function, call)));
     }
 }
 
 #[cold]
-fn write_down(kind: Kind, function: &'static str, call: &'static str) {
-    let mut notes = NOTES.lock().unwrap_or_else(PoisonError::into_inner);
-    let Some(notes) = notes.as_mut() else { return };
+fn write_down(notes: Option<&mut Notes>, kind: Kind, function: &'static str, call: &'static str) {
+    let Some(notes) = notes else { return };
     notes.calls += 1;
     let count = notes.counts.entry(function).or_default();
     *count += 1;

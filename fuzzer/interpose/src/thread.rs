@@ -1,25 +1,50 @@
-//! Executions begin with thread-locals that hold nothing.
+//! Runs each execution with empty thread-locals, on a new thread if this one has been used.
 
-use crate::generators;
 use crate::here::HERE;
-use std::panic::resume_unwind;
-use std::thread::{Builder, current, scope};
+use crate::{generators, record};
+use std::cell::{Cell, RefCell};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, OnceLock, Weak};
+use std::thread::{Builder, JoinHandle, current};
 
-/// As much as the first thread of a program has.
+/// The stack size of a main thread.
 const STACK: usize = 8 << 20;
 
-/// What is lent to a thread while its owner waits.
-struct Lent<T>(T);
+thread_local! {
+    /// Set on threads that [`lend`] has started.
+    static THIS: RefCell<Weak<Parked>> = const { RefCell::new(Weak::new()) };
+    /// The address in `THIS`, or 0. Cheap enough to read at every step.
+    static ADDRESS: Cell<usize> = const { Cell::new(0) };
+}
 
-// SAFETY: only `fresh` makes one. There the owner waits until the thread has ended, so that one of them at a time uses what is
-// lent, and each sees what the other has written. That leaves types that look at which thread uses them. Those of the
-// standard library either do not, or notice (`StdoutLock` and `MutexGuard` can be dropped anywhere on Linux).
-unsafe impl<T> Send for Lent<T> {}
+/// A thread that waits, once its execution is over, until this value is dropped.
+struct Parked {
+    release: Option<Sender<()>>,
+    thread: OnceLock<JoinHandle<()>>,
+}
 
-impl<T> Lent<T> {
-    /// A method, so that a closure takes the whole value and not what is in it.
-    fn take(self) -> T {
-        self.0
+impl Drop for Parked {
+    fn drop(&mut self) {
+        drop(self.release.take());
+        // Its thread-locals may share an `Rc` with the caller, so their destructors must finish first.
+        let _ = self.thread.take().map(JoinHandle::join);
+    }
+}
+
+/// Keeps threads that [`lend`] has started alive, and with them their thread-locals. Declare it after the values that it
+/// protects, so that it is dropped last.
+#[derive(Default)]
+pub struct KeepAlive(Vec<Arc<Parked>>);
+
+impl KeepAlive {
+    /// Adds the current thread, if [`lend`] has started it.
+    #[inline]
+    pub fn add_current(&mut self) {
+        let address = ADDRESS.get();
+        if address != 0 && self.0.last().is_none_or(|last| Arc::as_ptr(last).addr() != address) {
+            self.0.extend(THIS.with_borrow(Weak::upgrade));
+        }
     }
 }
 
@@ -31,38 +56,117 @@ impl Drop for Ends {
     }
 }
 
-/// Runs a whole execution, from its start to its end, or what makes a system: with the same schedule, thread-locals hold the
-/// same. Where nothing on this thread has asked for entropy and no node for anything that is fixed, `run` runs here; else on a
-/// thread of its own, which takes some 20 µs of processor time. An execution inside another one is part of that.
+/// Runs a whole execution, so that the same schedule leaves the same values in thread-locals.
+///
+/// `run` runs on this thread if the thread has never asked for entropy and no node on it has read a clock. Otherwise it
+/// runs on a new thread. An execution inside another one is part of the outer one.
+///
+/// ```
+/// assert_eq!(*misrule_interpose::execution(|| std::sync::Arc::new(7)), 7);
+/// ```
+///
+/// Values that are tied to a thread can neither enter nor leave; [`lend`] takes those.
+///
+/// ```compile_fail,E0277
+/// misrule_interpose::execution(|| std::rc::Rc::new(7));
+/// ```
+///
+/// ```compile_fail,E0277
+/// let shared = std::rc::Rc::new(7);
+/// misrule_interpose::execution(|| *shared);
+/// ```
 ///
 /// # Panics
-/// If `run` does, or if the system has no thread left.
-pub fn execution<R>(run: impl FnOnce() -> R) -> R {
+/// If `run` does, or if the system cannot start a thread.
+pub fn execution<R: Send>(run: impl FnOnce() -> R + Send) -> R {
+    // SAFETY: the closure and its result are `Send`, so neither is tied to a thread.
+    unsafe { lend(run) }
+}
+
+/// Like [`execution`], for a closure and a result that are not `Send`.
+///
+/// The caller is blocked while `run` runs, so `Rc`, `Cell` and the like are never used by two threads at once.
+///
+/// ```compile_fail,E0133
+/// misrule_interpose::lend(|| std::rc::Rc::new(7));
+/// ```
+///
+/// # Safety
+/// `run` may be called on another thread, which ends when this call has returned and no [`KeepAlive`] holds it.
+///
+/// - A value that `run` returns or stores, and that may point into thread-locals, must be dropped before that thread
+///   ends. Call [`KeepAlive::add_current`] inside `run`, and keep the `KeepAlive` for as long as the value.
+/// - The memory safety of what `run` captures or returns must not depend on which thread uses it.
+///
+/// # Panics
+/// If `run` does, or if the system cannot start a thread.
+pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
     generators::install();
     let (in_execution, is_used) = HERE.with(|here| (here.in_execution.get(), here.is_used.get()));
-    if in_execution || !crate::IS_ACTIVE {
+    if in_execution {
         return run();
     }
-    if is_used {
-        return fresh(run);
+    if !(is_used && crate::IS_ACTIVE) {
+        return here(run);
     }
+    let (seed, mut notes) = (HERE.with(|here| here.seed.get()), record::swap(None));
+    let (mut run, mut result) = (Some(run), None);
+    let mut job = || {
+        crate::seed(seed);
+        record::swap(notes.take());
+        result = run.take().map(|run| catch_unwind(AssertUnwindSafe(|| here(run))));
+        notes = record::swap(None);
+    };
+    // SAFETY: the caller vouches for `run` and its result. All else in `job` is `Send`.
+    let thread = unsafe { on_new_thread(&mut job) };
+    record::swap(notes);
+    // A panic's payload is `Send`, and the caller keeps the thread alive for any other result that needs it.
+    drop(thread);
+    result.expect("the thread has run the job").unwrap_or_else(|panic| resume_unwind(panic))
+}
+
+fn here<R>(run: impl FnOnce() -> R) -> R {
     HERE.with(|here| here.in_execution.set(true));
     let _ends = Ends;
     run()
 }
 
-fn fresh<R>(run: impl FnOnce() -> R) -> R {
-    let (seed, run) = (HERE.with(|here| here.seed.get()), Lent(run));
-    let run = move || {
-        crate::seed(seed);
-        Lent(execution(run.take()))
-    };
-    // What a panic or an overflow of the stack prints is the same as without it.
+/// A pointer to a `&mut dyn FnMut()` on the stack of a blocked thread.
+struct Job(*mut ());
+
+// SAFETY: only `on_new_thread` makes one, and its caller vouches that the closure may run on another thread.
+unsafe impl Send for Job {}
+
+impl Job {
+    /// # Safety
+    /// The closure must be alive, and nobody else may use it until this returns.
+    unsafe fn run(self) {
+        // SAFETY: `on_new_thread` made the pointer from this type, and the caller vouches for the rest.
+        unsafe { (*self.0.cast::<&mut dyn FnMut()>())() }
+    }
+}
+
+/// Calls `job` on a new thread and waits until it has returned. The thread lives until the result is dropped.
+///
+/// # Safety
+/// As for [`lend`].
+unsafe fn on_new_thread(mut job: &mut dyn FnMut()) -> Arc<Parked> {
+    let ((release, released), (running, finished)) = (channel(), channel::<()>());
+    let parked = Arc::new(Parked { release: Some(release), thread: OnceLock::new() });
+    let (this, job) = (Arc::downgrade(&parked), Job((&raw mut job).cast()));
+    // With the same name, a panic or a stack overflow prints the same on either thread.
     let name = current().name().unwrap_or("execution").to_owned();
-    let builder = Builder::new().name(name).stack_size(STACK);
-    let ended = scope(|threads| match builder.spawn_scoped(threads, run) {
-        Ok(thread) => thread.join(),
-        Err(error) => panic!("an execution needs a thread: {error}"),
+    let thread = Builder::new().name(name).stack_size(STACK).spawn(move || {
+        ADDRESS.set(this.as_ptr().addr());
+        THIS.set(this);
+        // SAFETY: the owner of the closure is blocked until `running` is dropped.
+        unsafe { job.run() };
+        drop(running);
+        let _ = released.recv();
     });
-    ended.unwrap_or_else(|panic| resume_unwind(panic)).take()
+    let thread = thread.unwrap_or_else(|error| panic!("an execution needs a thread: {error}"));
+    // Nothing is ever sent: the call returns when the sender is dropped.
+    let _ = finished.recv();
+    let _ = parked.thread.set(thread);
+    parked
 }

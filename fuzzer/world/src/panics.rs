@@ -6,11 +6,24 @@ use misrule_models::NodeId;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Once;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
 
 thread_local! {
     static INSIDE: Cell<bool> = const { Cell::new(false) };
     static LAST: RefCell<Option<Place>> = const { RefCell::new(None) };
+}
+
+/// Whether our panic hook exists. Another test in the process may replace it at any time.
+static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
+
+/// Owned by our hook, and dropped when somebody replaces it.
+struct Installed;
+
+impl Drop for Installed {
+    fn drop(&mut self) {
+        IS_INSTALLED.store(false, Ordering::Release);
+    }
 }
 
 /// Where and why a target panicked.
@@ -45,6 +58,9 @@ impl Unwound {
 /// prints nothing and is returned, boxed, since results are moved at every step.
 #[inline]
 pub(crate) fn guard<R>(node: NodeId, call: impl FnOnce() -> R) -> Result<R, Box<Unwound>> {
+    if !IS_INSTALLED.load(Ordering::Acquire) {
+        install();
+    }
     INSIDE.set(true);
     let result = inside(node, || catch_unwind(AssertUnwindSafe(call)));
     INSIDE.set(false);
@@ -71,31 +87,78 @@ pub fn caught_panic() -> Option<(String, String)> {
     LAST.take().map(|Place { place, message }| (place, message))
 }
 
-/// Installs the hook that records panics of targets, once a process; other panics go to the hook before.
+/// Forgets a panic that an earlier execution on this thread has caught.
+pub(crate) fn begin_execution() {
+    LAST.take();
+}
+
+/// Installs the hook that records panics of targets, unless it exists. Other panics go to the previous hook.
+#[cold]
 pub(crate) fn install() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| {
-        let previous = std::panic::take_hook();
-        std::panic::set_hook(Box::new(move |info| {
-            if !INSIDE.get() {
-                return previous(info);
-            }
-            let place = info.location().map_or_else(
-                || "unknown".to_owned(),
-                |at| format!("{}:{}", normalized(at.file()), at.line()),
-            );
-            record(&place, info.payload_as_str().unwrap_or("no message"));
-        }));
-    });
+    static INSTALLING: Mutex<()> = Mutex::new(());
+    // A thread that unwinds may not change the hook.
+    if IS_INSTALLED.load(Ordering::Acquire) || std::thread::panicking() {
+        return;
+    }
+    let _one_thread = INSTALLING.lock().unwrap_or_else(PoisonError::into_inner);
+    if IS_INSTALLED.load(Ordering::Acquire) {
+        return;
+    }
+    let (previous, installed) = (std::panic::take_hook(), Installed);
+    std::panic::set_hook(Box::new(move |info| {
+        let _owned = &installed;
+        if !INSIDE.get() {
+            return previous(info);
+        }
+        let place = info
+            .location()
+            .map_or_else(|| "unknown".to_owned(), |at| format!("{}:{}", normalized(at.file()), at.line()));
+        record(&place, info.payload_as_str().unwrap_or("no message"));
+    }));
+    IS_INSTALLED.store(true, Ordering::Release);
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Unwound, caught_panic, guard, install};
-    use std::panic::catch_unwind;
+    use super::{Unwound, begin_execution, caught_panic, guard, install};
+    use std::panic::{catch_unwind, set_hook, take_hook};
+    use std::sync::Mutex;
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    /// Held by tests that need the hook, since one of them replaces it.
+    static HOOK: Mutex<()> = Mutex::new(());
+
+    #[test]
+    fn a_hook_of_another_test_gets_its_own_panics_and_none_of_a_target() {
+        static SEEN: AtomicU32 = AtomicU32::new(0);
+        let _hook = HOOK.lock();
+        install();
+        let thread = std::thread::current().id();
+        drop(take_hook());
+        let standard = take_hook();
+        set_hook(Box::new(move |info| {
+            if std::thread::current().id() == thread {
+                SEEN.fetch_add(1, Ordering::Relaxed);
+            }
+            standard(info);
+        }));
+        let unwound = *guard(0, || panic!("of the target")).unwrap_err();
+        assert!(matches!(unwound, Unwound::Panicked(place) if place.message == "of the target"));
+        assert_eq!(SEEN.load(Ordering::Relaxed), 0);
+        assert!(catch_unwind(|| panic!("of the test")).is_err());
+        assert_eq!(SEEN.load(Ordering::Relaxed), 1);
+    }
+
+    #[test]
+    fn a_caught_panic_does_not_reach_the_next_execution() {
+        assert!(matches!(guard(0, || catch_unwind(|| panic!("old")).is_err()), Ok(true)));
+        begin_execution();
+        assert_eq!(caught_panic(), None);
+    }
 
     #[test]
     fn a_panic_is_caught_with_its_place() {
+        let _hook = HOOK.lock();
         install();
         let Unwound::Panicked(place) = *guard(0, || panic!("value {}", 7)).unwrap_err() else {
             panic!("no place")
@@ -107,6 +170,7 @@ mod tests {
 
     #[test]
     fn a_panic_that_the_target_catches_is_told_once() {
+        let _hook = HOOK.lock();
         install();
         assert!(matches!(guard(0, || catch_unwind(|| panic!("value 8")).is_err()), Ok(true)));
         assert_eq!(caught_panic().expect("a panic").1, "value 8");

@@ -13,6 +13,17 @@ use std::fmt::Debug;
 pub const SENDS_MAX: usize = 10_000;
 
 /// A system under test. It is a value: it carries options, peers and planted-bug switches.
+///
+/// # Threads
+///
+/// Nothing here needs to be `Send`. Once a target has used entropy or a clock, though, each execution runs on a new thread
+/// while the caller is blocked. misrule keeps that thread alive until the execution's nodes and messages are gone, and
+/// the thread that built the system and its checker until those are. Safe code needs no more. Two kinds of types
+/// built on `unsafe` do:
+///
+/// - A raw pointer into a thread-local, like `ThreadRng` of rand 0.7, must not outlive the execution that made it: not
+///   in the system, the checker or a view, and not in a [`fork`](Self::fork).
+/// - A handle that is only valid on the thread that made it belongs in a node, not in the system.
 pub trait System: Sized + 'static {
     /// One running node; dropped at a crash.
     type Node;
@@ -38,7 +49,7 @@ pub trait System: Sized + 'static {
     fn view(&self, node: &Self::Node, out: &mut Self::View);
 
     /// A copy of a running node that shares nothing with it, for snapshots; `None`, always, where the system offers
-    /// none. Only what offers it everywhere is returned to without replaying the way.
+    /// none. Snapshots are used only if every node can be forked.
     fn fork(&self, _node: &Self::Node) -> Option<Self::Node> {
         None
     }

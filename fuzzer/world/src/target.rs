@@ -9,7 +9,6 @@ use crate::settings::{Setting, Settings};
 use crate::system::System;
 use crate::world::World;
 use misrule_history::specifications::Named;
-use misrule_interpose::{CHECKER, execution, inside, seed};
 use model::Attached;
 use std::any::{TypeId, type_name};
 use std::sync::Arc;
@@ -129,15 +128,11 @@ where
         system: (TypeId::of::<S>(), type_name::<S>()),
         model: None,
         open: Arc::new(move |setup, model| {
-            // What it makes may hold hash maps, or the time when it was made.
-            let ((system, checker), beside) = execution(|| {
-                seed(0);
-                inside(CHECKER, || {
-                    let (beside, own) = model.map(|model| model.open::<S>(setup)).transpose()?.unzip();
-                    Ok((make(own.as_ref().unwrap_or(setup))?, beside))
-                })
+            let world = World::open(setup.contract, || {
+                let (beside, own) = model.map(|model| model.open::<S>(setup)).transpose()?.unzip();
+                Ok((make(own.as_ref().unwrap_or(setup))?, beside))
             })?;
-            Ok(Box::new(World::new(system, checker, setup.contract).with_model(beside)))
+            Ok(Box::new(world))
         }),
     }
 }

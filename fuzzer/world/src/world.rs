@@ -8,6 +8,7 @@ mod messages;
 mod model;
 mod recover;
 mod snapshot;
+mod threads;
 mod time;
 mod violations;
 
@@ -30,6 +31,7 @@ use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 pub(crate) use model::Beside;
 use recover::Ongoing;
+use threads::Threads;
 use violations::violation;
 
 /// One system with its checker, simulated. It does nothing by itself.
@@ -60,6 +62,8 @@ pub struct World<S: System, J> {
     ended_full: u64,
     /// The recovery that ends the execution.
     recovery: Option<Box<Ongoing>>,
+    /// The last field, so that it is dropped after all values of the target.
+    threads: Threads,
 }
 
 impl<S: System, J: Checker<S>> World<S, J> {
@@ -114,6 +118,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             is_full: false,
             ended_full: 0,
             recovery: None,
+            threads: Threads::default(),
             system,
             checker,
             model: None,
@@ -312,10 +317,13 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.cx.answers.clear();
         self.cx.draws.made.clear();
         self.drop_nodes();
+        self.threads.next_execution();
+        panics::begin_execution();
     }
 
     #[inline]
     fn begin_step(&mut self, report: &mut Report) {
+        self.threads.step();
         report.keys.clear();
         report.sent.clear();
         report.sent_at = None;

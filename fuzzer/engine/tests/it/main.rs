@@ -9,3 +9,4 @@ mod jumps;
 mod limits;
 mod network;
 mod recovery;
+mod threads;

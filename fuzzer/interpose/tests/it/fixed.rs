@@ -1,6 +1,11 @@
 //! What nodes get is fixed and written down; everybody else gets what the system gives.
 
-#![cfg(all(target_os = "linux", target_env = "gnu", not(target_feature = "crt-static")))]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    not(target_feature = "crt-static"),
+    not(misrule_portable)
+))]
 #![expect(
     clippy::disallowed_methods,
     clippy::disallowed_types,
@@ -9,12 +14,9 @@
 
 use misrule_interpose::{Kind, execution, has_answered, inside, outside, record, recorded, seed, set_time};
 use std::collections::HashSet;
-use std::sync::{Mutex, mpsc};
+use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-
-/// What is written down belongs to the process: one test at a time does that.
-static RECORDER: Mutex<()> = Mutex::new(());
 
 fn order() -> Vec<u32> {
     (0..20).collect::<HashSet<u32>>().into_iter().collect()
@@ -107,7 +109,6 @@ fn asks() -> bool {
 
 #[test]
 fn what_is_asked_for_is_written_down_with_its_place() {
-    let _one = RECORDER.lock();
     record();
     assert!(!asks(), "nobody's but a node's");
     for _ in 0..3 {
@@ -119,11 +120,52 @@ fn what_is_asked_for_is_written_down_with_its_place() {
         .position(|line| line.contains("the line that is named"))
         .unwrap();
     let named = asked.iter().find(|asked| asked.kind == Kind::Environment).unwrap();
-    let place = format!("interpose/tests/fixed.rs:{line}");
+    let place = format!("interpose/tests/it/fixed.rs:{line}");
     assert_eq!(
         (named.call.as_str(), named.place.as_str(), named.count),
         ("env::var", place.as_str(), 3),
         "{asked:#?}"
     );
     assert!(!named.kind.is_fixed());
+}
+
+#[test]
+fn a_recording_follows_its_executions_and_ignores_other_threads() {
+    order();
+    record();
+    thread::spawn(|| inside(0, std::process::id)).join().unwrap();
+    let ran_on = execution(|| (inside(0, asks), thread::current().id()).1);
+    assert_ne!(ran_on, thread::current().id());
+    let kinds: Vec<Kind> = recorded().iter().map(|asked| asked.kind).collect();
+    assert_eq!(kinds, [Kind::Environment]);
+}
+
+#[test]
+fn ahash_is_fixed_although_other_code_used_it_first() {
+    let hash = || ahash::RandomState::new().hash_one(7);
+    let before = [hash(), hash()];
+    let executed = || execution(|| (seed(1), inside(0, hash)).1);
+    assert_eq!(executed(), executed());
+    assert_ne!(before[0], before[1]);
+    let elsewhere = || thread::spawn(hash).join().unwrap();
+    assert_ne!(elsewhere(), elsewhere(), "no execution");
+}
+
+#[test]
+fn other_threads_see_the_real_system_while_a_node_runs() {
+    let ((entered, has_entered), (leave, may_leave)) = (mpsc::channel(), mpsc::channel::<()>());
+    let node = thread::spawn(move || {
+        execution(move || {
+            inside(0, || {
+                entered.send(std::process::id()).unwrap();
+                may_leave.recv().unwrap_err();
+            });
+        });
+    });
+    assert_eq!(has_entered.recv(), Ok(1_000));
+    assert_eq!(std::process::id().to_string(), std::fs::read_link("/proc/self").unwrap().to_str().unwrap());
+    let elsewhere = || thread::spawn(order).join().unwrap();
+    assert_ne!(elsewhere(), elsewhere());
+    drop(leave);
+    node.join().unwrap();
 }
