@@ -140,7 +140,7 @@ fn what_no_program_understands_is_refused_with_its_place() {
         (
             "\"frontier\"",
             "\"fronteir\"",
-            "tiny.toml:18:1: bug `canary-fails`, arm `fronteir`: unknown guidance `fronteir`",
+            "tiny.toml:18:1: bug `canary-fails`, arm `fronteir`: unknown strategy `fronteir`",
         ),
         ("commit-on-first-yes", "no-such", "tiny.toml:10:1: bug `no-such`, arm `random`: "),
         (

@@ -5,6 +5,7 @@ use crate::plan::Plan;
 use crate::result::{CampaignFailure, CampaignResult};
 use crate::schedules::{self, Loaded};
 use crate::{folder, shown};
+use misrule_engine::{Fingerprint, Source};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::{self as report, Style};
@@ -41,7 +42,8 @@ pub(crate) fn replay(
             result.warnings.extend(loaded.first_drift(&replay));
             continue;
         };
-        if plan.options.conformance == Conformance::Off && violation.checker == "conformance" {
+        if plan.options.conformance == Conformance::Off && Source::of(violation) == Some(Source::Conformance)
+        {
             continue;
         }
         let Some(mut shown) = shown::failure(&mut loaded, &replay, "") else { continue };
@@ -49,7 +51,7 @@ pub(crate) fn replay(
         result.failures.push(CampaignFailure {
             property: violation.property.clone(),
             message: violation.message.clone(),
-            fingerprint: misrule_engine::Fingerprint::of(violation).to_string(),
+            fingerprint: Fingerprint::of(violation).to_string(),
             steps: replay.choices.len(),
             known: false,
             report: report::failure(&shown, Style::Plain),

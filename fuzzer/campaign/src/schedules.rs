@@ -3,11 +3,10 @@
 use crate::folder;
 use crate::named;
 use crate::resolve;
-use misrule_engine::{Fingerprint, PROPERTIES, RecoveryEnd, Replay, Step, replay_recorded};
+use misrule_engine::{Fingerprint, RecoveryEnd, Replay, Source, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
 use misrule_host::files::quoted;
 use misrule_host::session::Session;
-use misrule_search::PROCESS;
 use misrule_world::text::{self, HeaderLines, ParseError};
 use misrule_world::{
     Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup, Target,
@@ -141,8 +140,7 @@ impl Loaded<'_> {
     /// Whether its replay ends the process, as the header records.
     pub fn ends_process(&self) -> bool {
         let Expectation::Fail { property, .. } = &self.file.header.expect else { return false };
-        let own = PROPERTIES.iter().find(|(checker, _)| *checker == PROCESS);
-        own.is_some_and(|(_, names)| names.contains(&property.as_str()))
+        Source::named(Source::Process.checker(), property).is_some()
     }
 
     /// Replays the schedule and checks what it shows by the header.

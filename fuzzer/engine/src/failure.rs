@@ -2,8 +2,7 @@
 
 mod source;
 
-pub use source::PROPERTIES;
-pub(crate) use source::Source;
+pub use source::{PROPERTIES, Source};
 
 use crate::classify::{Class, classify};
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};

@@ -29,5 +29,5 @@ pub use sample::{RecoverySummary, RecoveryWhen};
 pub use signal::{SIGNALS, open};
 pub use strategy::{Plan, STRATEGIES, Strategy, StrategyEntry, strategy};
 pub use summary::Summary;
-pub use task::{Done, Found, Job, PROCESS, Place, REGRESSION, Task, TaskResult, Work};
+pub use task::{Done, Found, Job, Place, Task, TaskResult, Work};
 pub use tasks::{Checkpoint, Tasks};

@@ -8,7 +8,7 @@ use crate::signal::open;
 use crate::strategy::strategy;
 use crate::summary::Summary;
 use misrule_engine::{
-    Attempts, Class, Execution, Failure, Fingerprint, Misfit, Mode, execute_explicit, replay_recorded,
+    Attempts, Class, Execution, Failure, Fingerprint, Misfit, Mode, Source, execute_explicit, replay_recorded,
 };
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Expectation, Run, Violation, Watch, mix};
@@ -100,11 +100,6 @@ pub struct Found {
     pub steps: u64,
 }
 
-/// The checker of failures that end the process of the target.
-pub const PROCESS: &str = "process";
-/// The checker of schedules in the corpus that no longer behave as recorded.
-pub const REGRESSION: &str = "regression";
-
 impl Found {
     /// A failure of the `execution`-th execution, after this many steps in all.
     pub fn new(violation: Violation, choices: Vec<Choice>, execution: u64, steps: u64) -> Self {
@@ -119,11 +114,11 @@ impl Found {
 
     /// The failure, not minimized.
     pub fn as_found(&self) -> Failure {
-        let (class, evidence) = match self.violation.checker {
-            REGRESSION => {
+        let (class, evidence) = match Source::of(&self.violation) {
+            Some(Source::Regression) => {
                 (Class::Implementation, "an entry of the regression corpus behaves otherwise than recorded")
             }
-            PROCESS => (Class::Implementation, "the process of the target ends"),
+            Some(Source::Process) => (Class::Implementation, "the process of the target ends"),
             _ => (Class::Unsure, "it was not minimized"),
         };
         Failure::as_found(self.violation.clone(), self.choices.clone(), class, evidence)
@@ -132,7 +127,7 @@ impl Found {
     /// Whether minimizing is of use. An entry of the corpus is minimal already; and what ends the process cannot be
     /// executed here.
     pub(crate) fn can_be_minimized(&self) -> bool {
-        !matches!(self.violation.checker, REGRESSION | PROCESS)
+        !matches!(Source::of(&self.violation), Some(Source::Regression | Source::Process))
     }
 }
 
@@ -257,7 +252,7 @@ impl<'a> Running<'a> {
             let saw =
                 replay.violation.as_ref().map_or_else(|| "it passes".to_owned(), |f| f.property.clone());
             let text = format!("{} records {expected}; now {saw}", entry.name);
-            let mut violation = Violation::new(REGRESSION, "behaves-as-recorded", text);
+            let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
             // A tail is drawn: what was executed stands for it.
             let drawn = entry.schedule.tail.is_some();

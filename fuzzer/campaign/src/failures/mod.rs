@@ -18,7 +18,7 @@ use crate::minimizing::Minimizing;
 use crate::plan::Plan;
 use crate::schedules::{self, Loaded};
 use crate::shown;
-use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Minimized, Replay, replay_recorded};
+use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Minimized, Replay, Source, replay_recorded};
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order};
 use misrule_host::exit::Error;
@@ -26,7 +26,6 @@ use misrule_host::files::quoted;
 use misrule_host::session::Session;
 use misrule_host::{build, interrupt};
 use misrule_report::{self as report, Style};
-use misrule_search::{PROCESS, REGRESSION};
 use misrule_world::{Choice, Header, Run, Schedule, Setup, Target, Violation, histories, mix};
 use record::RECORD;
 use serde::{Deserialize, Serialize};
@@ -186,7 +185,7 @@ impl<'a> Saver<'a> {
 
     /// Replays a failure and writes its directory.
     pub(crate) fn save(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
-        if failure.violation.checker == PROCESS {
+        if Source::of(&failure.violation) == Some(Source::Process) {
             return self.save_unreplayed(failure, slot);
         }
         let (setup, mut header) = self.origin(&failure.violation);
@@ -290,7 +289,7 @@ impl<'a> Saver<'a> {
     /// The corpus entry that a failure of the regression replay is about.
     fn recorded(&self, violation: &Violation) -> Option<&Loaded<'_>> {
         let about = |entry: &&Loaded<'_>| entry.path == violation.detail;
-        self.corpus.iter().find(about).filter(|_| violation.checker == REGRESSION)
+        self.corpus.iter().find(about).filter(|_| Source::of(violation) == Some(Source::Regression))
     }
 
     /// The specification that the history is of: the target's, unless its clients did something else.

@@ -1,8 +1,7 @@
 //! `failure.json`.
 
-use misrule_engine::Failure;
+use misrule_engine::{Failure, Source};
 use misrule_report as report;
-use misrule_search::REGRESSION;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::path::Path;
@@ -111,6 +110,6 @@ impl Record {
 
     /// The schedule of the corpus that no longer behaves as recorded, if that is the failure.
     pub(crate) fn corpus_entry(&self) -> Option<&str> {
-        (self.checker == REGRESSION).then_some(&self.detail)
+        (Source::named(&self.checker, &self.property) == Some(Source::Regression)).then_some(&self.detail)
     }
 }

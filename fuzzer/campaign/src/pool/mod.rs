@@ -15,9 +15,9 @@ pub(crate) use worker::{Supervision, Worker};
 pub use worker::{is_worker, serve};
 
 use crate::codec::{decode, encode};
+use misrule_engine::Source;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
-use misrule_search::PROCESS;
 use misrule_world::Violation;
 use processes::{Death, How, Processes};
 use protocol::Greeting;
@@ -181,5 +181,5 @@ fn violation(death: &Death) -> Violation {
         How::Signal(signal) => ("process-survives", format!("the process dies of signal {signal}{said}")),
         How::Exit(code) => ("process-survives", format!("the process exits with code {code}{said}")),
     };
-    Violation::new(PROCESS, property, what)
+    Violation::new(Source::Process.checker(), property, what)
 }

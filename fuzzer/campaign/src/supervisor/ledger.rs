@@ -7,7 +7,7 @@ use crate::failures::{AS_FOUND, MINIMIZED, Name, Record, Saved, Saver, Slot, id}
 use crate::watch::FailureStatus;
 use misrule_engine::{Failure, Fingerprint};
 use misrule_host::exit::Error;
-use misrule_search::{Found, PROCESS, Tasks};
+use misrule_search::{Found, Tasks};
 use misrule_world::Choice;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
@@ -135,10 +135,7 @@ impl<'a> Ledger<'a> {
             self.entries.push(Entry { fingerprint, execution, number, saved: None });
             // What is on disk stays, unless this schedule is better.
             let is_final = |record: &Record| {
-                record.is_of(failure)
-                    && (record.minimal
-                        || record.checker == PROCESS
-                        || record.steps_minimized < failure.minimized.len())
+                record.is_of(failure) && (record.minimal || record.steps_minimized < failure.minimized.len())
             };
             match name.zip(record.filter(is_final)) {
                 Some((name, record)) => {

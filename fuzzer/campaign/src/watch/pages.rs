@@ -5,6 +5,7 @@ use super::outlook::{SECONDS_MIN, outlook};
 use super::records::{about, read, read_samples, read_status};
 use super::text::{count, duration, faults, moment, rate, short, time};
 use super::{FailureStatus, Sample, Samples, Status, WorkerStatus};
+use misrule_engine::Source;
 use misrule_report::{Campaign, FailureEntry, campaign_page};
 use serde_json::Value;
 use std::fs;
@@ -18,8 +19,6 @@ pub const REPORT: &str = "report.html";
 const FAILURE: &str = "failure.html";
 /// The directory of all failures.
 const FAILURES: &str = "failures";
-/// What `failure.json` has as the checker if the target ended its process.
-const PROCESS: &str = "process";
 
 /// A run directory, for people.
 #[derive(Clone, Debug)]
@@ -167,7 +166,7 @@ impl Pages {
             (is_over && json.is_null(), "found after the end, not minimized".to_owned()),
         ];
         // What ends its process would end `replay` too.
-        let command = if json["checker"] == PROCESS { "minimize" } else { "replay" };
+        let command = if json["checker"] == Source::Process.checker() { "minimize" } else { "replay" };
         let entry = FailureEntry {
             property: text("property", &told.property),
             message: text("message", ""),

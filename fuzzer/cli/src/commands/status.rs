@@ -50,7 +50,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if let Ok(read) = watch::read_samples(&path) {
         // Warnings follow the answer, and were told above.
         if let Some(advice) = watch::outlook(&status, &read.samples).first() {
-            writeln!(session.out, "\nWorth going on? {} {}", advice.answer, advice.reason)?;
+            writeln!(session.out, "\nIs it worth continuing? {} {}", advice.answer, advice.reason)?;
         }
     }
     writeln!(

@@ -45,7 +45,7 @@ fn an_exported_test_fails_until_the_bug_is_fixed() {
     assert!(shown.starts_with("count-bounded: a node counts 5") && shown.contains("<- violates"), "{shown}");
     assert_eq!(fails(&text.replace("\ncontract", "\nset safe=on\ncontract")), "");
     assert!(fails(&text.replacen("Low 1\n", "High 1\n", 1)).contains("no such message waits"));
-    assert!(fails(&text.replace("target toy", "target tyo")).contains("did you mean `toy`?"));
+    assert!(fails(&text.replace("target toy", "target tyo")).contains("not of `toy`"));
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn status_tells_whether_a_campaign_runs() {
     assert_eq!((ran.code, ran.last("running"), ran.last("states")), (0, "true", "60"), "{ran:?}");
     assert!(ran.out.starts_with("campaign   kv for 1 min, no limit\n"), "{}", ran.out);
     assert!(
-        ran.out.contains("\nWorth going on? Yes: it has run for only 1 min.")
+        ran.out.contains("\nIs it worth continuing? Yes: it has run for only 1 min.")
             && ran.err.contains("warning: the lens is full"),
         "{ran:?}"
     );

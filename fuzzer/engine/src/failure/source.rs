@@ -4,7 +4,7 @@ use misrule_world::Violation;
 
 /// One of misrule's own checkers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Source {
+pub enum Source {
     /// A node panicked.
     Panic,
     /// A node did too much in one step.
@@ -80,9 +80,19 @@ impl Source {
     /// The source of a violation; `None` for a checker of the target. A target may give its checker any name, so the property
     /// must match too. That cannot work for the three sources of a model: to be sure of those, replay without the model, as
     /// [`classify`](crate::classify) does.
-    pub(crate) fn of(violation: &Violation) -> Option<Self> {
-        let (source, _, properties) = TABLE.iter().find(|(_, checker, _)| *checker == violation.checker)?;
-        (properties.is_empty() || properties.contains(&violation.property.as_str())).then_some(*source)
+    pub fn of(violation: &Violation) -> Option<Self> {
+        Self::named(violation.checker, &violation.property)
+    }
+
+    /// Like [`of`](Self::of), from the names in a file.
+    pub fn named(checker: &str, property: &str) -> Option<Self> {
+        let (source, _, properties) = TABLE.iter().find(|(_, known, _)| *known == checker)?;
+        (properties.is_empty() || properties.contains(&property)).then_some(*source)
+    }
+
+    /// Its name as a checker.
+    pub fn checker(self) -> &'static str {
+        TABLE[self as usize].1
     }
 }
 
@@ -94,6 +104,7 @@ mod tests {
     #[test]
     fn a_name_alone_does_not_make_a_checker_one_of_ours() {
         for (source, checker, properties) in TABLE {
+            assert_eq!(source.checker(), checker);
             for property in properties {
                 assert_eq!(Source::of(&Violation::new(checker, *property, "")), Some(source));
                 assert_eq!(Source::of(&Violation::new(checker, "my-own", "")), None);
