@@ -31,6 +31,7 @@ pub mod schedules;
 pub mod shown;
 mod store;
 mod supervisor;
+pub mod upgrade;
 pub mod watch;
 
 pub use builder::Campaign;

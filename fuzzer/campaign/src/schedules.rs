@@ -3,6 +3,7 @@
 use crate::folder;
 use crate::named;
 use crate::resolve;
+use crate::upgrade::{Origin, Upgraded, upgrade};
 use misrule_engine::{Fingerprint, RecoveryEnd, Replay, Source, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
 use misrule_host::files::quoted;
@@ -25,6 +26,8 @@ pub struct Loaded<'a> {
     pub run: Box<dyn Run>,
     /// Header and choices.
     pub file: ScheduleFile,
+    /// What the file was before it was converted.
+    pub origin: Origin,
 }
 
 /// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is given.
@@ -73,8 +76,9 @@ pub fn parse<'a>(
     let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
     let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
     let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
-    let file = text::parse_body(header, body, run.about().vocabulary).map_err(|error| bad(&error))?;
-    Ok(Loaded { path: shown, target, setup, run, file })
+    let written = text::parse_written(header, body, run.about().vocabulary).map_err(|error| bad(&error))?;
+    let Upgraded { setup, run, file, origin } = upgrade(target, setup, run, &written);
+    Ok(Loaded { path: shown, target, setup, run, file, origin })
 }
 
 /// What a header opens its target with, or line, column and text of what is wrong.
@@ -153,7 +157,7 @@ impl Loaded<'_> {
 
     fn inspect(&self, replay: Replay) -> Checked {
         let header = &self.file.header;
-        let mut notes = Vec::new();
+        let mut notes = self.origin.notes(&replay.trace_hash);
         let other_version = header.version != self.target.version;
         if other_version {
             notes.push(format!(

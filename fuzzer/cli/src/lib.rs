@@ -126,6 +126,8 @@
 mod commands;
 mod config;
 mod corpus_tests;
+mod former;
+mod legacy;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -134,6 +136,8 @@ mod toy;
 mod toy_register;
 
 pub use corpus_tests::{assert_passes, corpus_tests};
+#[doc(hidden)]
+pub use former::*;
 pub use misrule_campaign::{Campaign, CampaignFailure, CampaignResult};
 pub use misrule_checks as checks;
 pub use misrule_history as history;
@@ -226,7 +230,9 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
 /// Runs one command line and returns its exit code.
 fn run(session: &mut Session<'_>, arguments: &[OsString]) -> u8 {
     let mut arguments = arguments.to_vec();
-    let result = match config::expand(session, &mut arguments) {
+    let result = match legacy::rewrite(session, &mut arguments)
+        .and_then(|()| config::expand(session, &mut arguments))
+    {
         Ok(true) => Ok(exit::OK),
         Ok(false) => command(session, &arguments),
         Err(error) => Err(error),

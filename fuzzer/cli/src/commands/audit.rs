@@ -199,7 +199,9 @@ impl Told<'_> {
                     "high": interval.end(),
                 })
             });
-            rows.push(json!({ "failure": failure, "appears": appears.collect::<Vec<_>>() }));
+            rows.push(
+                json!({ "failure": failure, "finding": failure, "appears": appears.collect::<Vec<_>>() }),
+            );
         }
         let settings = self.setups[0].settings.iter().collect::<BTreeMap<_, _>>();
         json!({
@@ -243,11 +245,11 @@ impl Told<'_> {
         let steps: u64 = self.audit.steps.iter().sum();
         writeln!(
             session.out,
-            "\ntarget={} verdict={} failures={} contracts={} executions={of} steps={steps}",
+            "\ntarget={} verdict={} failures={failures} findings={failures} contracts={} executions={of} steps={steps}",
             word(self.target.name),
             self.verdict,
-            self.failures.len(),
-            self.setups.len()
+            self.setups.len(),
+            failures = self.failures.len()
         )?;
         Ok(())
     }

@@ -65,6 +65,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let target = arguments.target.as_ref().map(|name| session.target(name)).transpose()?;
     let mut loaded = schedules::load(session, &arguments.schedule, target)?;
     if arguments.contract.is_some() || !arguments.set.is_empty() {
+        let reset =
+            loaded.setup.contract.reset_by(arguments.contract.as_deref().unwrap_or_default()).join(",");
+        if !reset.is_empty() {
+            session.warn(&format!(
+                "the disk in --contract resets the schedule's {reset}; add `,{reset}` to keep it"
+            ))?;
+        }
         loaded.reopen(&arguments.set, arguments.contract.as_deref())?;
     }
     if session.program.is_some() {
@@ -196,6 +203,7 @@ impl Told<'_> {
             "executions": counts.executions,
             "complete": counts.complete,
             "failures": self.failures,
+            "findings": self.failures,
             "run": folder.map(|folder| folder.shown.display().to_string()),
             "verdict": self.verdict,
         })

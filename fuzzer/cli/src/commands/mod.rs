@@ -14,6 +14,7 @@ mod keep;
 #[path = "without_lab.rs"]
 mod lab;
 mod list;
+mod migrate;
 mod minimize;
 mod model;
 mod new;
@@ -51,6 +52,7 @@ enum Command {
     Replay(replay::Arguments),
     Keep(keep::Arguments),
     Regress(regress::Arguments),
+    Migrate(migrate::Arguments),
     Minimize(minimize::Arguments),
     Show(show::Arguments),
     Compare(compare::Arguments),
@@ -81,6 +83,7 @@ impl Cli {
             Command::Replay(arguments) => replay::run(arguments, session),
             Command::Keep(arguments) => keep::run(arguments, session),
             Command::Regress(arguments) => regress::run(arguments, session),
+            Command::Migrate(arguments) => migrate::run(arguments, session),
             Command::Minimize(arguments) => minimize::run(arguments, session),
             Command::Show(arguments) => show::run(arguments, session),
             Command::Compare(arguments) => compare::run(arguments, session),

@@ -271,6 +271,7 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked) -> Value {
         "verdict": checked.verdict,
         "fingerprint": replay.fingerprint().map(|fingerprint| fingerprint.to_string()),
         "checker": replay.violation.as_ref().map(|violation| violation.checker),
+        "oracle": replay.violation.as_ref().map(|violation| violation.checker),
         "property": replay.violation.as_ref().map(|violation| violation.property.clone()),
         "message": replay.violation.as_ref().map(|violation| violation.message.clone()),
         "class": failure.as_ref().map(|failure| &failure.class),

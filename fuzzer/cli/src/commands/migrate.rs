@@ -1,0 +1,162 @@
+//! `migrate`: rewrites schedules in the newest format.
+
+use super::{word, write_json};
+use crate::exit::{DIVERGED, Error, INPUT, OK, UNWRITTEN};
+use crate::schedules::{self, Loaded};
+use crate::session::Session;
+use clap::Args;
+use misrule_campaign::regress::schedules_below;
+use misrule_host::files::{read, write};
+use misrule_world::Expectation;
+use misrule_world::text::{Dialect, FORMAT, parse_header, print, utf8};
+use serde_json::json;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Rewrites schedules of earlier releases in the newest format
+///
+/// Every command also reads the earlier formats, so this is optional. It saves converting a schedule each time, and it records
+/// a trace hash that this release can compare. Comments stay, and replaced header lines become comments. A schedule that this
+/// build cannot convert completely is left as it is (exit 3).
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  misrule migrate corpus\n  misrule migrate runs/omnipaxos/latest --dry-run"
+)]
+pub(super) struct Arguments {
+    /// Schedules, or directories to search for them, such as a corpus or a run folder
+    #[arg(required = true, value_name = "PATH")]
+    paths: Vec<PathBuf>,
+    /// Say what would change, and write nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+/// What became of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Outcome {
+    Migrated,
+    /// It has the newest format already.
+    Current,
+    /// Converting it would lose something.
+    Left,
+    Unreadable,
+    Unwritten,
+}
+
+/// Each outcome with its name and exit code. The first one that occurs decides the command's code.
+const OUTCOMES: [(Outcome, &str, u8); 5] = [
+    (Outcome::Unwritten, "unwritten", UNWRITTEN),
+    (Outcome::Unreadable, "unreadable", INPUT),
+    (Outcome::Left, "left", DIVERGED),
+    (Outcome::Migrated, "migrated", OK),
+    (Outcome::Current, "current", OK),
+];
+
+impl Outcome {
+    fn name(self) -> &'static str {
+        OUTCOMES.iter().find(|(outcome, ..)| *outcome == self).map_or("", |(_, name, _)| name)
+    }
+}
+
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    for path in &arguments.paths {
+        session.at(path).metadata().map_err(|error| Error::Input(format!("{}: {error}", path.display())))?;
+    }
+    let mut files = schedules_below(session, &arguments.paths)?;
+    files.dedup();
+    let mut results = Vec::new();
+    for path in files {
+        let (outcome, notes) = migrate(session, &path, arguments.dry_run).unwrap_or_else(|error| {
+            let outcome = if error.code() == UNWRITTEN { Outcome::Unwritten } else { Outcome::Unreadable };
+            (outcome, vec![error.to_string()])
+        });
+        let file = path.display().to_string();
+        if !arguments.json && outcome != Outcome::Current {
+            writeln!(session.out, "{:10} {}", outcome.name(), word(&file))?;
+            for note in &notes {
+                writeln!(session.out, "{:10} {note}", "")?;
+            }
+        }
+        results.push((outcome, json!({ "file": file, "outcome": outcome.name(), "notes": notes })));
+    }
+    let count = |wanted: Outcome| results.iter().filter(|(outcome, _)| *outcome == wanted).count();
+    let counts = OUTCOMES.iter().rev().map(|(outcome, name, _)| (*name, count(*outcome)));
+    if arguments.json {
+        let object = json!({
+            "format": FORMAT,
+            "dry_run": arguments.dry_run,
+            "schedules": results.len(),
+            "outcomes": counts.map(|(name, count)| (name.to_owned(), count.into())).collect::<serde_json::Map<_, _>>(),
+            "results": results.iter().map(|(_, result)| result).collect::<Vec<_>>(),
+        });
+        write_json(session, &object)?;
+    } else {
+        let counts: Vec<String> = counts.map(|(name, count)| format!("{name}={count}")).collect();
+        writeln!(
+            session.out,
+            "schedules={} {} dry_run={}",
+            results.len(),
+            counts.join(" "),
+            arguments.dry_run
+        )?;
+    }
+    Ok(OUTCOMES.iter().find(|(outcome, ..)| count(*outcome) > 0).map_or(OK, |(.., code)| *code))
+}
+
+fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome, Vec<String>), Error> {
+    let (shown, bytes) = (path.display().to_string(), read(session, path)?);
+    let (_, body) = utf8(&bytes).and_then(parse_header).map_err(|error| Error::parse(&shown, &error))?;
+    if body.format() == FORMAT {
+        return Ok((Outcome::Current, Vec::new()));
+    }
+    let mut loaded = schedules::parse(shown, &bytes, |name| session.target(name))?;
+    if let Err(why) = record(&mut loaded) {
+        return Ok((Outcome::Left, vec![why]));
+    }
+    if !dry_run {
+        replace(&session.at(path), &print(&loaded.file, loaded.run.about().vocabulary))?;
+    }
+    Ok((Outcome::Migrated, loaded.origin.changes))
+}
+
+/// Gives a converted schedule a trace hash of today's definition, or says why the conversion must not be written.
+fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
+    let is_converted = loaded.origin.dialect == Dialect::Positions;
+    // Nothing else is executed: such a schedule may start programs or end its process.
+    if !is_converted && (loaded.origin.trace_hash.is_none() || loaded.ends_process()) {
+        return Ok(());
+    }
+    let (name, version) = (loaded.target.name, &loaded.file.header.version);
+    if *version != loaded.target.version {
+        return Err(format!("written for {name} {version}; migrate it with a build of that version"));
+    }
+    let replay = loaded.replay(false, &mut |_, _| {}).replay;
+    let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
+    let is_as_recorded = match &loaded.file.header.expect {
+        Expectation::Fail { fingerprint, .. } => shown.as_ref() == Some(fingerprint),
+        Expectation::Pass | Expectation::None => shown.is_none() && replay.drift.is_empty(),
+    };
+    if let Some(line) = loaded.origin.unnamed.first().filter(|_| !is_as_recorded) {
+        let why = replay.violation.filter(|_| replay.drift.is_empty()).map_or_else(
+            || "no such message waits at that position".to_owned(),
+            |violation| format!("{} fails before this line", violation.property),
+        );
+        return Err(format!("line {line} cannot be converted: {why}"));
+    }
+    if is_as_recorded && loaded.origin.trace_hash.is_some() {
+        loaded.file.header.trace_hash = loaded.target.recorded(&replay.trace_hash);
+    }
+    Ok(())
+}
+
+/// Replaces a file's text in one step. A link stays a link, and the file keeps its permissions.
+fn replace(path: &Path, text: &str) -> Result<(), Error> {
+    let problem = |error: std::io::Error| Error::Write(format!("cannot write {}: {error}", path.display()));
+    let real = fs::canonicalize(path).map_err(problem)?;
+    let permissions = fs::metadata(&real).map_err(problem)?.permissions();
+    write(&real, text)?;
+    fs::set_permissions(&real, permissions).map_err(problem)
+}
