@@ -10,6 +10,7 @@ mod builder;
 pub mod codec;
 pub mod commands;
 mod corpus;
+pub mod early_run;
 pub mod exchange;
 pub mod failures;
 pub mod fatal;

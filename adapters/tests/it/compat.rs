@@ -1,0 +1,218 @@
+//! What earlier releases wrote and accepted still works. `compat/` has their files.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+/// Unpacks a bundle of `compat/` into a folder, and returns the text of each file by its path.
+pub(crate) fn unpack(bundle: &str, folder: &Folder) -> BTreeMap<String, String> {
+    let all = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../compat").join(bundle)).unwrap();
+    let mut files: Vec<(String, String)> = Vec::new();
+    for line in all.split_inclusive('\n').skip(1) {
+        match line.strip_prefix("==> ") {
+            Some(name) => files.push((name.trim_end().to_owned(), String::new())),
+            None => files.last_mut().unwrap().1.push_str(line),
+        }
+    }
+    for (name, content) in &files {
+        let path = folder.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, content).unwrap();
+    }
+    files.into_iter().collect()
+}
+
+fn header<'a>(schedule: &'a str, key: &str) -> Option<&'a str> {
+    schedule.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next())
+}
+
+/// Runs a command on a schedule, in the program that has its target: the binary, or an example beside it.
+fn on(folder: &Folder, command: &str, name: &str, schedule: &str) -> Value {
+    let ours = Path::new(env!("CARGO_BIN_EXE_misrule"));
+    let program = match header(schedule, "target ").unwrap() {
+        example @ ("misbehaves" | "openraft") => ours.with_file_name("examples").join(example),
+        _ => ours.to_owned(),
+    };
+    assert!(program.exists(), "{} is not built: cargo build --workspace --examples", program.display());
+    json(&Command::new(program).args([command, "--json", name]).current_dir(folder.path()).output().unwrap())
+}
+
+/// Replays every schedule of a release. Returns the files and their replays.
+fn replay_all(release: &str, folder: &Folder) -> (BTreeMap<String, String>, BTreeMap<String, Value>) {
+    let mut files = unpack(&format!("{release}/schedules.txt"), folder);
+    // Their targets are in the example projects, which `compat/check` runs, or they start a node program.
+    files.retain(|name, schedule| !name.starts_with("adapters/examples/") && header(schedule, "set node=").is_none());
+    let replays = files.iter().map(|(name, schedule)| (name.clone(), on(folder, "replay", name, schedule))).collect();
+    (files, replays)
+}
+
+/// The schedules whose verdict is not the one in their header, each with its verdict.
+fn surprises(files: &BTreeMap<String, String>, replays: &BTreeMap<String, Value>) -> Vec<String> {
+    let surprise = |(name, schedule): (&String, &String)| {
+        let verdict = replays[name]["verdict"].as_str().unwrap_or("unreadable");
+        let short = name.splitn(4, '/').last().unwrap().trim_end_matches(".schedule");
+        (verdict != header(schedule, "expect ").unwrap_or("pass")).then(|| format!("{short}: {verdict}"))
+    };
+    files.iter().filter_map(surprise).collect()
+}
+
+#[test]
+fn schedules_of_fe8df99_keep_their_verdicts() {
+    let (files, replays) = replay_all("fe8df99", &Folder::new("fe8df99"));
+    assert_eq!(files.len(), 124);
+    let expected = [
+        // It fails on omnipaxos 0.2.3 only.
+        "invariant-decided-index-monotone/fails: pass",
+        // It stops short of the old property. A stricter one sees the same bug earlier.
+        "invariant-decided-logs-agree/passes: fail",
+        // This test target renamed one of its operations.
+        "judge/fails: unreadable",
+        // They fail on openraft 0.9.24, raft 0.3.0 and redb 4.1.0 only.
+        "openraft-commit-of-a-minority/fails: pass",
+        "raft-pre-vote-quorum/fails: pass",
+        "redb-commits-rolled-back-by-repair/fails: pass",
+        // Its header is wrong on purpose.
+        "regression/fails: pass",
+        // They plant a bug, and a stricter property sees it earlier.
+        "small-raft-election-safety/passes: fail",
+        "small-raft-term-monotone/passes: fail",
+    ];
+    assert_eq!(surprises(&files, &replays), expected);
+}
+
+#[test]
+fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
+    let (files, replays) = replay_all("0101add", &Folder::new("0101add"));
+    assert_eq!(files.len(), 149);
+    // As at 0101add: one header is wrong on purpose, and the others need an older release of their crate.
+    let expected = [
+        "omnipaxos-decided-index-lowered/fails: pass",
+        "openraft-commit-of-a-minority/fails: pass",
+        "raft-pre-vote-quorum/fails: pass",
+        "redb-commits-rolled-back-by-repair/fails: pass",
+        "regression/fails: pass",
+    ];
+    assert_eq!(surprises(&files, &replays), expected);
+    for (name, schedule) in &files {
+        let replay = &replays[name];
+        if let Some(hash) = header(schedule, "trace ").filter(|_| replay["version"] == replay["version_recorded"]) {
+            assert_eq!(replay["trace_hash"], hash, "{name}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn migrating_changes_no_replay_and_loses_no_comment() {
+    for release in ["fe8df99", "0101add"] {
+        let folder = Folder::new(&format!("migrate-{release}"));
+        let (files, replays) = replay_all(release, &folder);
+        let mut migrated = 0;
+        for (name, old) in &files {
+            let outcome = on(&folder, "migrate", name, old)["results"][0]["outcome"].clone();
+            let new = fs::read_to_string(folder.path().join(name)).unwrap();
+            if outcome != "migrated" {
+                assert_eq!(new, *old, "{name} is {outcome}");
+                continue;
+            }
+            migrated += 1;
+            let replay = on(&folder, "replay", name, old);
+            for field in ["verdict", "fingerprint", "trace_hash", "steps"] {
+                assert_eq!(replay[field], replays[name][field], "{name}: {field}");
+            }
+            let is_kept = |line: &&str| ["#", "expect ", "trace "].iter().any(|start| line.starts_with(start));
+            for line in old.lines().filter(is_kept) {
+                assert!(new.contains(line), "{name} lost `{line}`");
+            }
+            assert_eq!(on(&folder, "migrate", name, old)["results"][0]["outcome"], "current", "{name}");
+            assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), new, "{name}");
+        }
+        assert!(migrated + 10 > files.len(), "{release}: {migrated} of {}", files.len());
+    }
+}
+
+#[test]
+fn a_corpus_of_fe8df99_serves_regress_and_fuzz_before_and_after_migrate() {
+    let folder = Folder::new("old-corpus");
+    let files = unpack("fe8df99/schedules.txt", &folder);
+    let changed = || files.iter().filter(|(name, old)| fs::read_to_string(folder.path().join(name)).unwrap() != **old).count();
+    assert_eq!(json(&folder.run("migrate corpus --dry-run --json"))["outcomes"]["migrated"], 7);
+    for _ in 0..2 {
+        let regress = folder.run("regress");
+        assert_eq!(regress.status.code(), Some(0), "{regress:?}");
+        let fuzz = json(&folder.run("fuzz two-phase-commit --seed 1 --executions 1 --json"));
+        assert_eq!((&fuzz["verdict"], &fuzz["failures"]), (&"pass".into(), &Value::Array(Vec::new())), "{fuzz}");
+        assert!(matches!(changed(), 0 | 7));
+        assert_eq!(folder.run("migrate corpus").status.code(), Some(0));
+        assert_eq!(changed(), 7);
+    }
+}
+
+#[test]
+fn a_position_without_its_message_is_drift_and_is_not_migrated() {
+    let folder = Folder::new("old-drift");
+    let name = "corpus/omnipaxos/leader-changes-before-decide.schedule";
+    let edited = unpack("fe8df99/schedules.txt", &folder)[name].replacen("#1 Prepare", "#1 Promise", 1);
+    fs::write(folder.path().join(name), &edited).unwrap();
+    let replay = json(&folder.run(&format!("replay {name} --json")));
+    assert_eq!((&replay["verdict"], &replay["drift"][0]["line"]), (&"drift".into(), &11.into()), "{replay}");
+    let migrate = folder.run(&format!("migrate {name}"));
+    assert_eq!(migrate.status.code(), Some(3));
+    assert!(text(&migrate.stdout).contains("line 11 cannot be converted"), "{migrate:?}");
+    assert_eq!(fs::read_to_string(folder.path().join(name)).unwrap(), edited);
+    assert_eq!(folder.run("migrate corpus no-such-directory").status.code(), Some(65));
+}
+
+#[test]
+fn renamed_words_of_the_command_line_work() {
+    let folder = Folder::new("renamed");
+    let fuzz = "fuzz small-raft --set bug=vote-ignores-log --seed 3 --workers 0 --json";
+    let old = json(&folder.run(&format!(
+        "{fuzz} --minimize no --set sessions=2 --contract clock=drift-10 --until leader-completeness --out old"
+    )));
+    let new = json(&folder.run(&format!(
+        "{fuzz} --no-minimize --set clients=2 --contract clock=within-10% --until leader-has-committed --out new"
+    )));
+    assert_eq!(old["verdict"], "fail", "{old}");
+    for field in ["corpus_digest", "contract", "settings", "executions"] {
+        assert!(!old[field].is_null() && old[field] == new[field], "{field}: {old}");
+    }
+    assert_eq!(old["failures"][0]["minimal"], false);
+    assert_eq!(json(&folder.run("lens report old --json")), json(&folder.run("lens old --json")));
+    assert_eq!(folder.run("minimise --help").stdout, folder.run("minimize --help").stdout);
+    let replay = json(&folder.run(&format!("replay {} --json", old["failures"][0]["path"].as_str().unwrap())));
+    assert_eq!(replay["oracle"], "replication");
+}
+
+#[test]
+fn what_is_gone_names_its_replacement() {
+    let folder = Folder::new("gone");
+    for (line, instead) in [
+        ("bench --split raft", "fuzz TARGET"),
+        ("lens diagnose raft", "`experiment`"),
+        ("model check two-phase-commit --symmetry", "leave it out"),
+        ("fuzz raft --guidance pos", "--guidance pct"),
+        ("fuzz raft --guidance=frontier-without-mutants", "--guidance frontier"),
+        ("fuzz raft --lens pairs,detailed@impl", "--lens pairs"),
+    ] {
+        let output = folder.run(line);
+        let error = text(&output.stderr);
+        assert_eq!((output.status.code(), error.lines().count()), (Some(64), 1), "{line}: {error}");
+        assert!(error.contains("was removed") && error.contains(instead), "{line}: {error}");
+    }
+}
+
+#[test]
+fn crash_states_says_what_a_disk_preset_resets() {
+    let folder = Folder::new("preset");
+    unpack("0101add/schedules.txt", &folder);
+    let line = "crash-states kv --schedule adapters/kv/workloads/append.schedule --json --contract posix-min";
+    assert!(text(&folder.run(line).stderr).contains("resets the schedule's block=64"));
+    let kept = folder.run(&format!("{line},block=64"));
+    assert_eq!((&json(&kept)["states"], text(&kept.stderr).contains("resets")), (&63.into(), false));
+}

@@ -1,0 +1,37 @@
+//! Run folders of earlier releases open.
+
+use crate::common::{Folder, json, text};
+use crate::compat::unpack;
+use std::fs;
+
+#[test]
+fn every_command_opens_a_run_folder_of_each_release() {
+    for (release, id, executions) in [("fe8df99", "15c9efe1", 7), ("0101add", "193df816", 1)] {
+        let folder = Folder::new(&format!("run-{release}"));
+        let files = unpack(&format!("{release}/run.txt"), &folder);
+        let run = files.keys().find_map(|name| name.strip_suffix("/manifest.json")).unwrap();
+        let ran = |line: &str, code: i32| {
+            let output = folder.run(line);
+            assert_eq!(output.status.code(), Some(code), "{release}: {line}: {output:?}");
+            output
+        };
+        let open = || {
+            let replay = json(&ran(&format!("replay {id} --json"), 1));
+            assert_eq!((&replay["verdict"], &replay["property"]), (&"fail".into(), &"leader-has-committed".into()));
+            assert!(text(&ran(&format!("show {id}"), 0).stdout).contains("RequestVote"));
+            assert_eq!(json(&ran(&format!("lens {run} --json"), 2))["runs"][0]["executions"], executions);
+            let status = json(&ran(&format!("status {run} --json"), 0));
+            assert_eq!((&status["executions"], &status["failures"][0]["id"]), (&executions.into(), &id.into()));
+            ran(&format!("plot {run}"), 0);
+            let page = fs::read_to_string(folder.path().join(run).join("report.html")).unwrap();
+            assert!(page.contains("1 failure") && page.contains("cause: "), "{release}");
+        };
+        open();
+        let kept = json(&ran(&format!("keep {id} --json"), 0));
+        let kept = fs::read_to_string(folder.path().join(kept["file"].as_str().unwrap())).unwrap();
+        assert!(!kept.contains("# Breaks"), "the comment is the failure's message: {kept}");
+        ran("regress", 0);
+        assert_eq!(json(&ran(&format!("migrate {run} --json"), 0))["outcomes"]["migrated"], 2);
+        open();
+    }
+}
