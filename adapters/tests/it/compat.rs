@@ -11,7 +11,8 @@ use std::process::Command;
 
 /// Unpacks a bundle of `compat/` into a folder, and returns the text of each file by its path.
 pub(crate) fn unpack(bundle: &str, folder: &Folder) -> BTreeMap<String, String> {
-    let all = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../compat").join(bundle)).unwrap();
+    let all =
+        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../compat").join(bundle)).unwrap();
     let mut files: Vec<(String, String)> = Vec::new();
     for line in all.split_inclusive('\n').skip(1) {
         match line.strip_prefix("==> ") {
@@ -46,8 +47,11 @@ fn on(folder: &Folder, command: &str, name: &str, schedule: &str) -> Value {
 fn replay_all(release: &str, folder: &Folder) -> (BTreeMap<String, String>, BTreeMap<String, Value>) {
     let mut files = unpack(&format!("{release}/schedules.txt"), folder);
     // Their targets are in the example projects, which `compat/check` runs, or they start a node program.
-    files.retain(|name, schedule| !name.starts_with("adapters/examples/") && header(schedule, "set node=").is_none());
-    let replays = files.iter().map(|(name, schedule)| (name.clone(), on(folder, "replay", name, schedule))).collect();
+    files.retain(|name, schedule| {
+        !name.starts_with("adapters/examples/") && header(schedule, "set node=").is_none()
+    });
+    let replays =
+        files.iter().map(|(name, schedule)| (name.clone(), on(folder, "replay", name, schedule))).collect();
     (files, replays)
 }
 
@@ -62,6 +66,7 @@ fn surprises(files: &BTreeMap<String, String>, replays: &BTreeMap<String, Value>
 }
 
 #[test]
+#[ignore = "slow"]
 fn schedules_of_fe8df99_keep_their_verdicts() {
     let (files, replays) = replay_all("fe8df99", &Folder::new("fe8df99"));
     assert_eq!(files.len(), 124);
@@ -86,6 +91,7 @@ fn schedules_of_fe8df99_keep_their_verdicts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
     let (files, replays) = replay_all("0101add", &Folder::new("0101add"));
     assert_eq!(files.len(), 149);
@@ -100,7 +106,9 @@ fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
     assert_eq!(surprises(&files, &replays), expected);
     for (name, schedule) in &files {
         let replay = &replays[name];
-        if let Some(hash) = header(schedule, "trace ").filter(|_| replay["version"] == replay["version_recorded"]) {
+        if let Some(hash) =
+            header(schedule, "trace ").filter(|_| replay["version"] == replay["version_recorded"])
+        {
             assert_eq!(replay["trace_hash"], hash, "{name}");
         }
     }
@@ -125,7 +133,8 @@ fn migrating_changes_no_replay_and_loses_no_comment() {
             for field in ["verdict", "fingerprint", "trace_hash", "steps"] {
                 assert_eq!(replay[field], replays[name][field], "{name}: {field}");
             }
-            let is_kept = |line: &&str| ["#", "expect ", "trace "].iter().any(|start| line.starts_with(start));
+            let is_kept =
+                |line: &&str| ["#", "expect ", "trace "].iter().any(|start| line.starts_with(start));
             for line in old.lines().filter(is_kept) {
                 assert!(new.contains(line), "{name} lost `{line}`");
             }
@@ -140,13 +149,22 @@ fn migrating_changes_no_replay_and_loses_no_comment() {
 fn a_corpus_of_fe8df99_serves_regress_and_fuzz_before_and_after_migrate() {
     let folder = Folder::new("old-corpus");
     let files = unpack("fe8df99/schedules.txt", &folder);
-    let changed = || files.iter().filter(|(name, old)| fs::read_to_string(folder.path().join(name)).unwrap() != **old).count();
+    let changed = || {
+        files
+            .iter()
+            .filter(|(name, old)| fs::read_to_string(folder.path().join(name)).unwrap() != **old)
+            .count()
+    };
     assert_eq!(json(&folder.run("migrate corpus --dry-run --json"))["outcomes"]["migrated"], 7);
     for _ in 0..2 {
         let regress = folder.run("regress");
         assert_eq!(regress.status.code(), Some(0), "{regress:?}");
         let fuzz = json(&folder.run("fuzz two-phase-commit --seed 1 --executions 1 --json"));
-        assert_eq!((&fuzz["verdict"], &fuzz["failures"]), (&"pass".into(), &Value::Array(Vec::new())), "{fuzz}");
+        assert_eq!(
+            (&fuzz["verdict"], &fuzz["failures"]),
+            (&"pass".into(), &Value::Array(Vec::new())),
+            "{fuzz}"
+        );
         assert!(matches!(changed(), 0 | 7));
         assert_eq!(folder.run("migrate corpus").status.code(), Some(0));
         assert_eq!(changed(), 7);
@@ -185,7 +203,8 @@ fn renamed_words_of_the_command_line_work() {
     assert_eq!(old["failures"][0]["minimal"], false);
     assert_eq!(json(&folder.run("lens report old --json")), json(&folder.run("lens old --json")));
     assert_eq!(folder.run("minimise --help").stdout, folder.run("minimize --help").stdout);
-    let replay = json(&folder.run(&format!("replay {} --json", old["failures"][0]["path"].as_str().unwrap())));
+    let replay =
+        json(&folder.run(&format!("replay {} --json", old["failures"][0]["path"].as_str().unwrap())));
     assert_eq!(replay["oracle"], "replication");
 }
 

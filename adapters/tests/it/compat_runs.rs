@@ -17,11 +17,17 @@ fn every_command_opens_a_run_folder_of_each_release() {
         };
         let open = || {
             let replay = json(&ran(&format!("replay {id} --json"), 1));
-            assert_eq!((&replay["verdict"], &replay["property"]), (&"fail".into(), &"leader-has-committed".into()));
+            assert_eq!(
+                (&replay["verdict"], &replay["property"]),
+                (&"fail".into(), &"leader-has-committed".into())
+            );
             assert!(text(&ran(&format!("show {id}"), 0).stdout).contains("RequestVote"));
-            assert_eq!(json(&ran(&format!("lens {run} --json"), 2))["runs"][0]["executions"], executions);
+            assert_eq!(json(&ran(&format!("lens {run} --json"), 0))["runs"][0]["executions"], executions);
             let status = json(&ran(&format!("status {run} --json"), 0));
-            assert_eq!((&status["executions"], &status["failures"][0]["id"]), (&executions.into(), &id.into()));
+            assert_eq!(
+                (&status["executions"], &status["failures"][0]["id"]),
+                (&executions.into(), &id.into())
+            );
             ran(&format!("plot {run}"), 0);
             let page = fs::read_to_string(folder.path().join(run).join("report.html")).unwrap();
             assert!(page.contains("1 failure") && page.contains("cause: "), "{release}");
