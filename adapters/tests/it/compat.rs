@@ -235,3 +235,15 @@ fn crash_states_says_what_a_disk_preset_resets() {
     let kept = folder.run(&format!("{line},block=64"));
     assert_eq!((&json(&kept)["states"], text(&kept.stderr).contains("resets")), (&63.into(), false));
 }
+
+#[test]
+fn neither_another_spelling_nor_migrate_runs_the_command_of_a_schedule() {
+    let folder = Folder::new("spelled-command");
+    let schedule = "misrule schedule 1\ntarget echo 0.1.0\nset NODE=touch ran\ncontract reorder\nseed 1\n";
+    fs::write(folder.path().join("pasted.schedule"), schedule).unwrap();
+    let show = folder.run("show pasted.schedule");
+    assert!(text(&show.stderr).contains("did you mean `node`?"), "{show:?}");
+    fs::write(folder.path().join("pasted.schedule"), schedule.replace("NODE", "node")).unwrap();
+    assert_eq!(folder.run("migrate pasted.schedule").status.code(), Some(0));
+    assert!(!folder.path().join("ran").exists());
+}

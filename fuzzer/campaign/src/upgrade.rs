@@ -5,6 +5,7 @@
 
 mod names;
 
+use crate::resolve;
 use misrule_engine::{Fingerprint, replay};
 use misrule_world::text::{Dialect, Written};
 use misrule_world::{
@@ -65,6 +66,10 @@ pub fn upgrade(target: &Target, setup: Setup, run: Box<dyn Run>, written: &Writt
     let dialect = if target.processes && written.positions.is_empty() { Dialect::Counts } else { dialect };
     let origin = Origin { format, dialect, trace_hash: None, unnamed: Vec::new(), changes: Vec::new() };
     let mut upgraded = Upgraded { setup, run, file: written.file.clone(), origin };
+    // Callers look settings up by their exact names.
+    if recorded.settings.iter().any(|(name, _)| target.settings.iter().all(|known| known.name != name)) {
+        upgraded.file.header.settings = resolve::changed(target, &upgraded.setup.settings);
+    }
     if dialect != Dialect::Counts && !target.processes {
         upgraded.convert(target, written);
         // The hash covers the text of every step and view, and the early files of format 1 had other texts.

@@ -95,10 +95,12 @@ impl Setting {
         }
     }
 
-    /// The setting that `name` spells, in any case or by its earlier name.
+    /// The setting that `name` spells, in any case or by its earlier name. A text setting needs its exact name: it may
+    /// hold a command, which callers look up by that name to ask before they run it.
     fn find<'a>(known: &'a [Self], name: &str) -> Option<&'a Self> {
         let find = |name: &str| spelling::position(name, known.iter().map(|setting| setting.name));
-        known.get(find(name).or_else(|| find(renamed::setting(&spelling::plain(name))?))?)
+        let setting = known.get(find(name).or_else(|| find(renamed::setting(&spelling::plain(name))?))?)?;
+        (setting.kind != SettingKind::Text || setting.name == name).then_some(setting)
     }
 
     /// The value that `typed` spells, if the setting takes it. Case, spaces and a comment after the value do not
@@ -269,6 +271,7 @@ mod tests {
             assert_eq!(resolve(&known, typed.0, typed.1).unwrap().word(clean.0), clean.1);
         }
         assert_eq!(resolve(&known, "clients", "1 2"), None);
+        assert_eq!(resolve(&known, "NODE", "./node"), None);
     }
 
     #[test]
