@@ -1,7 +1,8 @@
 //! Failures by name: a few digits of the fingerprint are enough.
 
+use crate::early_run::Layout;
 use crate::failures::{AS_FOUND, MINIMIZED, Name};
-use crate::folder::{FAILURES, directories};
+use crate::folder::directories;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use std::cmp::Reverse;
@@ -38,7 +39,7 @@ fn find(session: &Session<'_>, wanted: &str) -> Result<PathBuf, Error> {
     for target in directories(&session.at(Path::new("runs"))) {
         let runs = Path::new("runs").join(target);
         for run in directories(&session.at(&runs)) {
-            let failures = runs.join(&run).join(FAILURES);
+            let failures = runs.join(&run).join(Layout::of(&session.at(&runs.join(&run))).failures);
             let names = directories(&session.at(&failures));
             all.extend(
                 names.iter().filter_map(|name| Some((run.clone(), Name::parse(name)?, failures.join(name)))),

@@ -1,5 +1,6 @@
 //! `failure.json`.
 
+use crate::early_run::Layout;
 use misrule_engine::{Failure, Source};
 use misrule_report as report;
 use serde::{Deserialize, Serialize};
@@ -93,7 +94,8 @@ impl Record {
 
     /// The record in a failure's directory, if it has one that can be read.
     pub fn read(directory: &Path) -> Option<Self> {
-        serde_json::from_slice(&std::fs::read(directory.join(RECORD)).ok()?).ok()
+        let bytes = Layout::ALL.iter().find_map(|layout| std::fs::read(directory.join(layout.json)).ok())?;
+        serde_json::from_slice(&bytes).ok()
     }
 
     /// The JSON object. `oracle` is another name for `checker`.
