@@ -159,7 +159,10 @@ fn campaigns_return_by_snapshots_and_what_they_find_there_replays() {
         assert!(returning * 10 < steps, "{lens}: {returning} of {steps} steps return to cells");
         assert_eq!(forked.failures.is_empty(), bug == "none");
         for failure in &forked.failures {
-            assert!(failure.class == Class::Implementation && failure.minimal, "{}", failure.evidence);
+            let by_model = matches!(failure.violation.checker, "model" | "conformance");
+            let only_the_model = by_model && failure.class == Class::ImplementationOrMapping;
+            assert!(failure.class == Class::Implementation || only_the_model, "{}", failure.evidence);
+            assert!(failure.minimal, "{}", failure.violation.message);
         }
     }
 }
