@@ -20,5 +20,8 @@ pub(crate) fn targets() -> Vec<misrule::Target> {
 }
 
 fn main() -> ExitCode {
+    if let Some(commit) = option_env!("MISRULE_CLONE_COMMIT") {
+        misrule_host::build::stamp(commit);
+    }
     misrule::main(targets())
 }

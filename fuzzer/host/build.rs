@@ -1,25 +1,14 @@
-//! Tells the commit that is built, where there is git and this file belongs to the repository.
+//! Records where cargo took the sources from. A package or a checkout in cargo's cache never changes, so this runs once. The commit
+//! of a clone does change: `adapters/build.rs` stamps it into the binary alone.
 
-use std::path::Path;
-use std::process::Command;
+#[path = "src/build/detect.rs"]
+mod detect;
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    // Without git, or inside another project's repository, the commit is not ours to tell.
-    let ours = git(&["ls-files", "--error-unmatch", "build.rs"]).is_some();
-    let commit = if ours { git(&["rev-parse", "--short=12", "HEAD"]) } else { None };
-    // The log of HEAD changes with every commit and checkout.
-    let is_release = std::env::var("PROFILE").is_ok_and(|profile| profile == "release");
-    for file in ["HEAD", "logs/HEAD"].into_iter().filter(|_| is_release) {
-        if let Some(path) = git(&["rev-parse", "--git-path", file]).filter(|path| Path::new(path).exists()) {
-            println!("cargo:rerun-if-changed={path}");
-        }
-    }
-    println!("cargo:rustc-env=MISRULE_COMMIT={}", commit.as_deref().unwrap_or("unknown"));
-}
-
-fn git(arguments: &[&str]) -> Option<String> {
-    let output = Command::new("git").args(arguments).output().ok()?;
-    let text = String::from_utf8(output.stdout).ok()?.trim().to_owned();
-    (output.status.success() && !text.is_empty()).then_some(text)
+    let package = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it");
+    let found = detect::detect(package.as_ref());
+    println!("cargo:rustc-env=MISRULE_ORIGIN={}", found.origin);
+    println!("cargo:rustc-env=MISRULE_PLACE={}", found.place);
+    println!("cargo:rustc-env=MISRULE_COMMIT={}", found.commit);
 }

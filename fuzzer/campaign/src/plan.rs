@@ -174,7 +174,7 @@ impl<'a> Plan<'a> {
         let manifest = json!({
             "format": 1,
             "misrule": env!("CARGO_PKG_VERSION"),
-            "commit": build::COMMIT,
+            "commit": build::commit(),
             "libafl": LIBAFL_VERSION,
             "target": self.target.name,
             "target_version": self.target.version,
