@@ -1,4 +1,4 @@
-//! `regress` on worker processes, and the page about CI.
+//! `regress` on worker processes, and the CI file of a new project.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -80,7 +80,7 @@ fn guards_fail_with_the_bugs_that_they_name() {
     assert_eq!(object["outcomes"]["fails-otherwise"], guards, "{object:#}");
 }
 
-/// The scripts of a workflow's steps. Enough of YAML for the file on our page, whose schema is checked by hand.
+/// The scripts of a workflow's steps. Enough of YAML for our own file.
 fn scripts(workflow: &str) -> Vec<String> {
     let indent = |line: &str| line.len() - line.trim_start().len();
     let lines: Vec<&str> = workflow.lines().collect();
@@ -100,16 +100,17 @@ fn scripts(workflow: &str) -> Vec<String> {
 
 /// Runs the workflow's steps for two nights, with hours made short and `cargo run` replaced by the program.
 #[test]
-fn the_workflow_on_the_page_about_ci_works() {
+fn the_workflow_of_a_new_project_works() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let page = std::fs::read_to_string(root.join("docs/ci.md")).unwrap();
-    let (_, workflow) = page.split_once("```yaml .github/workflows/misrule.yml\n").unwrap();
-    let mut scripts = scripts(workflow.split_once("```").unwrap().0);
-    // Needs the network.
-    scripts.retain(|script| !script.starts_with("git clone "));
+    let folder = Folder::new("workflow");
+    let mut new = folder.command("new project --misrule");
+    assert!(new.arg(root).status().unwrap().success());
+    let workflow = folder.path().join("project/.github/workflows/misrule.yml");
+    let mut scripts = scripts(&std::fs::read_to_string(workflow).unwrap());
+    // The tests of `new` run these.
+    scripts.retain(|script| !script.contains("git clone "));
     assert_eq!(scripts.len(), 5, "{scripts:?}");
 
-    let folder = Folder::new("workflow");
     let corpus = folder.path().join("corpus/canary-passes");
     std::fs::create_dir_all(&corpus).unwrap();
     std::fs::copy(root.join("corpus/canary-passes/starts-again.schedule"), corpus.join("a.schedule"))

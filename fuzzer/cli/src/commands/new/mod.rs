@@ -1,11 +1,8 @@
 //! `new`: makes a project with a target to start from.
-//!
-//! A project in Rust comes from the clone of misrule that it will use, so that it fits its version: the code is a package of
-//! `adapters/examples/`, which the tests build and run. A project for nodes in other languages needs no clone: this program has
-//! its files.
 
 mod process;
 mod source;
+mod template;
 
 use super::{word, write_json};
 use crate::exit::{Error, OK};
@@ -16,11 +13,12 @@ use serde_json::json;
 use source::Source;
 use std::fs;
 use std::path::{Path, PathBuf};
+use template::Template;
 
 /// Makes a project with a target to start from: code with a planted bug, a test, a corpus, a CI file
 ///
-/// A project in Rust uses the clone of misrule that this program was built from. All projects of a clone share what they compile:
-/// only the first takes minutes to build.
+/// The project depends on misrule the way this program was installed: on the same commit of the git URL, on the same version of the
+/// packages, or on the path of the clone.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule new ../my-protocol\n  misrule new ../my-log --kind replicated-log\n  \
@@ -28,14 +26,14 @@ use std::path::{Path, PathBuf};
                         misrule new my-nodes --kind process"
 )]
 pub(super) struct Arguments {
-    /// Folder to make; in Rust, its last part is the name of the crate and of the target
+    /// Directory to create; in Rust, its last part names the crate and the target
     #[arg(value_name = "NAME")]
     folder: PathBuf,
-    /// What the code is
+    /// What to start from
     #[arg(long, value_enum, default_value = "library")]
     kind: Kind,
-    /// Clone of misrule to use [default: the one that this program was built from]
-    #[arg(long, value_name = "PATH")]
+    /// Depend on this clone of misrule, or on this program's commit at this git URL [default: where this program came from]
+    #[arg(long, value_name = "PATH|URL")]
     misrule: Option<PathBuf>,
     /// Print one JSON object
     #[arg(long)]
@@ -45,9 +43,9 @@ pub(super) struct Arguments {
 /// What a project starts from.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Kind {
-    /// Code that is driven by inputs: two nodes, a checker and a lens by hand
+    /// A state machine without I/O: two nodes, a custom checker and a lens
     Library,
-    /// A replicated log on a published Raft crate: disks, clients, ten properties, recoveries
+    /// A replicated log on a published Raft crate: disks, clients, ten properties, liveness checks
     ReplicatedLog,
     /// A service on tokio: three nodes with sockets and files, and their clients
     Tokio,
@@ -56,38 +54,37 @@ enum Kind {
 }
 
 impl Kind {
-    /// The package in `adapters/examples/`, or the campaign of a project without Rust.
-    fn example(self) -> &'static str {
+    /// The package in Rust, if the project has one.
+    fn template(self) -> Option<Template> {
         match self {
-            Self::Library => "ping-pong",
-            Self::ReplicatedLog => "raft-register",
-            Self::Tokio => "tokio-register",
-            Self::Process => process::CAMPAIGN,
+            Self::Library => Some(template::LIBRARY),
+            Self::ReplicatedLog => Some(template::REPLICATED_LOG),
+            Self::Tokio => Some(template::TOKIO),
+            Self::Process => None,
         }
     }
 }
 
-/// Names that a crate cannot have: words of the language, and crates that are always there.
+/// Names that a crate cannot have: keywords, crates that are always there, and directories of cargo.
 const TAKEN: &str = "abstract alloc as async await become box break const continue core crate do dyn else enum extern \
                      false final fn for gen if impl in let loop macro match mod move mut override priv proc_macro pub \
                      ref return self static std struct super test trait true try type typeof unsafe unsized use virtual \
-                     where while yield";
+                     where while yield build deps examples incremental";
+
+/// Functions in the templates, where the target's function gets the name of the project.
+const FUNCTIONS: [&str; 3] = ["main", "replicated", "target"];
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let shown = arguments.folder.display();
-    let example = arguments.kind.example();
-    let fuzz = if let Kind::Process = arguments.kind {
-        if arguments.misrule.is_some() {
-            let text = "a project of the kind `process` uses no clone of misrule; leave out --misrule";
-            return Err(Error::Usage(text.to_owned()));
-        }
-        create(arguments, session, process::project)?;
-        format!("misrule fuzz {example}")
+    let source = Source::find(session, arguments.misrule.as_deref());
+    let (example, fuzz) = if let Some(template) = arguments.kind.template() {
+        let (name, source) = (name(&arguments.folder)?, source?);
+        create(arguments, session, |folder| template.project(name, &source, folder))?;
+        (template.name, "cargo run --release -- fuzz".to_owned())
     } else {
-        let name = name(&arguments.folder)?;
-        let source = Source::find(session, arguments.misrule.as_deref())?;
-        create(arguments, session, |folder| source.project(example, name, folder))?;
-        "cargo run --release -- fuzz".to_owned()
+        let source = if arguments.misrule.is_some() { Some(source?) } else { source.ok() };
+        create(arguments, session, |folder| process::project(source.as_ref(), folder))?;
+        (process::CAMPAIGN, format!("misrule fuzz {}", process::CAMPAIGN))
     };
     if arguments.json {
         write_json(session, &json!({ "folder": shown.to_string(), "example": example }))?;
@@ -103,7 +100,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(OK)
 }
 
-/// Creates the folder with what `fill` writes into it, or nothing.
+/// Creates the directory with what `fill` writes into it, or nothing.
 fn create(
     arguments: &Arguments,
     session: &Session<'_>,
@@ -127,7 +124,7 @@ fn create(
     made
 }
 
-/// Writes a file, and the folders that it is in.
+/// Writes a file, and creates its directories.
 fn write(path: &Path, text: &str) -> Result<(), Error> {
     let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(path, text));
     written.map_err(|error| Error::Write(format!("cannot write {}: {error}", path.display())))
@@ -146,6 +143,9 @@ fn name(folder: &Path) -> Result<&str, Error> {
     }
     if TAKEN.split(' ').any(|taken| taken == name) {
         return wrong("Rust uses this word");
+    }
+    if FUNCTIONS.contains(&name) {
+        return wrong("the code has a function of this name");
     }
     Ok(name)
 }

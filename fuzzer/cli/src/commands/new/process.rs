@@ -1,5 +1,6 @@
 //! A project for nodes in any language: the installed `misrule` runs them, so there is nothing to compile.
 
+use super::source::{Source, install_step};
 use super::write;
 use crate::exit::Error;
 use std::path::Path;
@@ -7,8 +8,7 @@ use std::path::Path;
 /// The campaign in its `misrule.toml`.
 pub(super) const CAMPAIGN: &str = "store";
 
-const FILES: [(&str, &str); 6] = [
-    (".github/workflows/misrule.yml", include_str!("process/misrule.yml")),
+const FILES: [(&str, &str); 5] = [
     (".gitignore", "/runs\n"),
     ("README.md", include_str!("process/README.md")),
     ("corpus/lin-kv/write-by-way-of-n2.schedule", include_str!("process/write-by-way-of-n2.schedule")),
@@ -16,7 +16,11 @@ const FILES: [(&str, &str); 6] = [
     ("store.py", include_str!("process/store.py")),
 ];
 
-/// Writes the project into an empty folder.
-pub(super) fn project(folder: &Path) -> Result<(), Error> {
+/// Writes the project into an empty directory. Only its CI file needs a `source`.
+pub(super) fn project(source: Option<&Source>, folder: &Path) -> Result<(), Error> {
+    let (key, step) = install_step(source);
+    let workflow =
+        include_str!("process/misrule.yml").replace("@key@", &key).replace("      # @install@\n", &step);
+    write(&folder.join(".github/workflows/misrule.yml"), &workflow)?;
     FILES.iter().try_for_each(|(path, text)| write(&folder.join(path), text))
 }

@@ -10,17 +10,13 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      # Another key installs the newest misrule.
+      # To upgrade misrule, change the key and the version below.
       - uses: actions/cache@v5
         id: installed
         with:
           path: ~/.cargo/bin/misrule
-          key: misrule-1
-      - if: steps.installed.outputs.cache-hit != 'true'
-        run: |
-          git clone --depth 1 https://github.com/misrule/misrule ../misrule
-          cd ../misrule
-          cargo install --locked --path adapters
+          key: misrule-@key@
+      # @install@
       - name: Replay the corpus
         run: misrule regress --junit junit.xml
       - name: Search for a minute
