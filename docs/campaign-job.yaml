@@ -1,4 +1,4 @@
-# Four pods work for one campaign. Build an image with your program and its corpus/, and name it below.
+# Four pods share one campaign. Build an image with your program and its corpus/, and name it below.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -6,18 +6,24 @@ metadata:
 spec:
   completions: 4
   parallelism: 4
-  # A pod that was evicted starts again and goes on.
+  # An evicted pod is replaced. --time counts the time that the campaign has run, so the new pod ends with the others.
   backoffLimit: 100
   template:
     spec:
       restartPolicy: OnFailure
+      terminationGracePeriodSeconds: 120
       containers:
         - name: misrule
           image: registry.example.com/misrule:latest
           command: [sh, -c]
           args:
-            # Exit code 1 says that there are failures: the campaign is done.
-            - 'misrule fuzz omnipaxos --shards 32 --time 8h --stop-after 0 --quiet --join "$MISRULE_REDIS"; [ $? -le 1 ]'
+            - |
+              # Kubernetes sends SIGTERM to the shell only. misrule needs it to upload its last results.
+              trap 'kill -TERM $!; wait $!; exit $?' TERM
+              misrule fuzz omnipaxos --shards 32 --time 8h --stop-after 0 --quiet --join "$MISRULE_REDIS" &
+              wait $!
+              # Exit code 1 means that the campaign is done and found failures. The pod must not be retried.
+              [ $? -le 1 ]
           env:
             - name: MISRULE_REDIS
               valueFrom:

@@ -7,10 +7,8 @@
 #SBATCH --requeue
 #SBATCH --output=misrule-%a.log
 
-# Each task works for the campaign at this server; one that is requeued goes on.
+# All tasks share the campaign on this server. --time counts the time that the campaign has run, so a requeued task ends with the others.
 : "${MISRULE_REDIS:?set it to redis://HOST/NAME}"
 
-misrule fuzz omnipaxos --shards 128 --time 8h --stop-after 0 --quiet --join "$MISRULE_REDIS"
-code=$?
-# Exit code 1 says that there are failures: the campaign is done.
-[ "$code" -le 1 ]
+# With exec, Slurm waits for misrule to upload its last results after SIGTERM. Exit code 1 means that the campaign found failures.
+exec misrule fuzz omnipaxos --shards 128 --time 8h --stop-after 0 --quiet --join "$MISRULE_REDIS"
