@@ -2,46 +2,44 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use crate::common::{Folder, Server, until};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use std::collections::BTreeSet;
+use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-/// A working folder that goes away.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("misrule-{name}-{}", std::process::id()));
-        std::fs::create_dir_all(&path).unwrap();
-        Self(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
-fn misrule(folder: &Folder, line: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
-    command.args(line.split_whitespace()).current_dir(&folder.0);
-    command
-}
-
 fn json(folder: &Folder, line: &str) -> Value {
-    let output = misrule(folder, line).output().unwrap();
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{line}: {error}: {output:?}"))
+    crate::common::json(&folder.run(line))
 }
 
-/// Kills a process of the campaign: the supervisor, or one of its workers.
-fn kill(supervisor: &mut Child, worker: bool) {
-    let id = supervisor.id();
-    let children = std::fs::read_to_string(format!("/proc/{id}/task/{id}/children")).unwrap_or_default();
-    match children.split_whitespace().next().filter(|_| worker) {
-        Some(child) => drop(Command::new("kill").args(["-9", child]).status().unwrap()),
-        None => drop(supervisor.kill()),
-    }
+/// Starts a program whose standard output is kept.
+fn start(command: &mut Command) -> Child {
+    command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap()
+}
+
+/// The results of tasks in a run directory.
+fn results(run: &Path) -> BTreeSet<PathBuf> {
+    let below =
+        |path: &Path| std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let groups = below(&run.join("state"));
+    let groups = groups.filter(|group| group.file_name().unwrap().to_string_lossy().starts_with("results"));
+    groups.flat_map(|group| below(&group)).collect()
+}
+
+/// Waits until a campaign has saved a result that was not there `before`.
+fn advances(run: &Path, before: &BTreeSet<PathBuf>) {
+    assert!(until(|| !results(run).is_subset(before)), "the campaign is over, or stuck");
+}
+
+/// Kills one of the workers, if there is one.
+fn kill_worker(supervisor: &Child) -> bool {
+    let threads = std::fs::read_dir(format!("/proc/{}/task", supervisor.id())).unwrap().flatten();
+    let children: String =
+        threads.filter_map(|thread| std::fs::read_to_string(thread.path().join("children")).ok()).collect();
+    let worker = children.split_whitespace().next().and_then(|id| Pid::from_raw(id.parse().unwrap()));
+    worker.is_some_and(|worker| kill_process(worker, Signal::KILL).is_ok())
 }
 
 #[test]
@@ -63,7 +61,7 @@ fn a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on() {
         assert_eq!(failures.len(), 1, "{misdeed}: {failures:?}");
         assert_eq!(failures[0]["property"], property, "{misdeed}: {failures:?}");
         assert_eq!(told["executions"], 24, "{misdeed}");
-        let schedule = folder.0.join(failures[0]["path"].as_str().unwrap());
+        let schedule = folder.path().join(failures[0]["path"].as_str().unwrap());
         assert!(schedule.exists(), "{}", schedule.display());
         if misdeed == "aborts" {
             let file = schedule.display();
@@ -75,27 +73,34 @@ fn a_target_that_ends_its_process_is_a_failure_and_the_campaign_goes_on() {
     }
 }
 
+const CAMPAIGN: &str = "fuzz small-raft --set bug=vote-not-durable --seed 7 --executions 20000 --stop-after 0 --no-minimize --json";
+
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn kills_do_not_change_the_result() {
     let folder = Folder::new("kills");
-    let line = "fuzz small-raft --set bug=vote-not-durable --seed 7 --executions 20000 --stop-after 0 --json";
-    let alone = json(&folder, &format!("{line} --workers 0"));
+    let alone = json(&folder, &format!("{CAMPAIGN} --workers 0"));
     assert!(!alone["failures"].as_array().unwrap().is_empty());
-    let mut start = format!("{line} --workers 2 --out killed");
-    for round in 0..6 {
-        let mut command = misrule(&folder, &start);
-        let mut supervisor = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        // A campaign folder appears before anything can be lost.
-        while !folder.0.join("killed/campaign.toml").exists() {
-            std::thread::yield_now();
+    let run = folder.path().join("killed");
+    let mut line = format!("{CAMPAIGN} --workers 2 --out killed");
+    // Each kill is followed by new results, so none hits a finished campaign.
+    for round in 0..4 {
+        let before = results(&run);
+        let mut supervisor = start(&mut folder.command(&line));
+        advances(&run, &before);
+        if round % 2 == 1 {
+            assert!(until(|| kill_worker(&supervisor)), "no worker");
+            advances(&run, &results(&run));
         }
-        wait(50 + 70 * round);
-        kill(&mut supervisor, round % 3 == 1);
-        // A campaign that has lost a worker goes on to its end.
-        supervisor.wait().unwrap();
-        "fuzz --resume killed --workers 2 --json".clone_into(&mut start);
+        supervisor.kill().unwrap();
+        assert_eq!(supervisor.wait().unwrap().signal(), Some(Signal::KILL.as_raw()), "round {round}");
+        "fuzz --resume killed --workers 2 --json".clone_into(&mut line);
     }
-    let killed = json(&folder, "fuzz --resume killed --json");
+    let before = results(&run);
+    let mut last = start(&mut folder.command(&line));
+    advances(&run, &before);
+    let killed: Value = serde_json::from_reader(last.stdout.take().unwrap()).unwrap();
+    last.wait().unwrap();
     for part in ["corpus_digest", "executions", "steps"] {
         assert_eq!(killed[part], alone[part], "{part}");
     }
@@ -106,51 +111,25 @@ fn kills_do_not_change_the_result() {
     assert_eq!(names(&killed), names(&alone));
 }
 
-#[expect(clippy::disallowed_methods, reason = "the moment of a kill")]
-fn wait(milliseconds: u64) {
-    std::thread::sleep(std::time::Duration::from_millis(milliseconds));
-}
-
-/// A Redis server on a port of its own.
-struct Server(Child, u16);
-
-impl Server {
-    /// `None` where none is installed: then nothing is tested. CI has one.
-    fn start(folder: &Folder) -> Option<Self> {
-        let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let mut command = Command::new("redis-server");
-        command.args(["--port", &port.to_string(), "--save", "", "--appendonly", "no", "--dir"]);
-        let started = command.arg(&folder.0).stdout(Stdio::null()).spawn();
-        assert!(started.is_ok() || std::env::var_os("CI").is_none(), "install redis-server");
-        let server = Self(started.ok()?, port);
-        while std::net::TcpStream::connect(("127.0.0.1", port)).is_err() {
-            wait(10);
-        }
-        Some(server)
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 #[test]
+#[ignore = "needs redis-server"]
 fn two_machines_get_the_result_of_one_though_the_server_forgets_everything() {
     let folder = Folder::new("machines");
-    let Some(server) = Server::start(&folder) else { return };
-    let line = "fuzz small-raft --set bug=vote-not-durable --seed 7 --executions 20000 --stop-after 0 --json";
-    let alone = json(&folder, &format!("{line} --workers 0"));
-    let url = format!("redis://127.0.0.1:{}/both", server.1);
-    let machines = ["one", "two"].map(|name| {
-        let line = format!("{line} --workers 1 --join {url} --out {name}");
-        misrule(&folder, &line).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap()
-    });
-    wait(300);
-    let flushed = Command::new("redis-cli").args(["-p", &server.1.to_string(), "flushall"]).output().unwrap();
-    assert!(flushed.status.success(), "{flushed:?}");
+    let server = Server::start(&folder);
+    let alone = json(&folder, &format!("{CAMPAIGN} --workers 0"));
+    let url = server.url("both");
+    let names = ["one", "two"];
+    let machines = names
+        .map(|name| start(&mut folder.command(&format!("{CAMPAIGN} --workers 1 --join {url} --out {name}"))));
+    let runs = names.map(|name| folder.path().join(name));
+    for run in &runs {
+        advances(run, &BTreeSet::new());
+    }
+    assert!(until(|| server.ask(&["keys", "*results*"]).contains("results")), "nothing to forget");
+    assert_eq!(server.ask(&["flushall"]).trim(), "OK");
+    for run in &runs {
+        advances(run, &results(run));
+    }
     for machine in machines {
         let output = machine.wait_with_output().unwrap();
         let told: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -161,10 +140,56 @@ fn two_machines_get_the_result_of_one_though_the_server_forgets_everything() {
     }
     let pulled = json(&folder, &format!("pull {url} --json"));
     assert_eq!(pulled["failures"].as_array().unwrap().len(), alone["failures"].as_array().unwrap().len());
-    let other = format!("{line} --contract fifo --join {url}");
-    let refused = misrule(&folder, &other).output().unwrap();
+    let other = format!("{CAMPAIGN} --contract fifo --join {url}");
+    let refused = folder.run(&other);
     let text = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(refused.status.code() == Some(64) && text.contains("contract"), "{text}");
+}
+
+/// Runs the script of a cluster job until it has results, and ends it as the cluster does.
+fn saves_its_results_on_sigterm(shell: &str, script: &str) {
+    let folder = Folder::new(shell);
+    let server = Server::start(&folder);
+    let url = server.url("nightly");
+    let ours = Path::new(env!("CARGO_BIN_EXE_misrule")).parent().unwrap();
+    let path = format!("{}:{}", ours.display(), std::env::var("PATH").unwrap());
+    let mut command = Command::new(shell);
+    // A script that drops the signal must not leave a campaign of hours behind.
+    assert!(script.contains("--time 8h"), "{script}");
+    command.args(["-c", &script.replace("--time 8h", "--time 1m --no-minimize --steps-max 100")]);
+    let job = start(command.env("PATH", path).env("MISRULE_REDIS", &url).current_dir(folder.path()));
+    assert!(until(|| server.ask(&["keys", "*results*"]).contains("results")), "the job does not work");
+    kill_process(Pid::from_child(&job), Signal::TERM).unwrap();
+    let output = job.wait_with_output().unwrap();
+    let summary = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.code() == Some(130) && summary.contains("interrupted"), "{output:?}");
+    assert!(json(&folder, &format!("pull {url} --json"))["executions"].as_u64() > Some(0));
+}
+
+/// The shell script in the manifest.
+fn kubernetes_script() -> String {
+    let (_, script) = include_str!("../../../docs/campaign-job.yaml").split_once("- |\n").unwrap();
+    script.split_once("env:").unwrap().0.to_owned()
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn the_kubernetes_job_saves_its_results_on_sigterm() {
+    saves_its_results_on_sigterm("sh", &kubernetes_script());
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn the_slurm_job_saves_its_results_on_sigterm() {
+    saves_its_results_on_sigterm("bash", include_str!("../../../docs/campaign.sbatch"));
+}
+
+#[test]
+fn kubernetes_retries_a_pod_only_if_its_campaign_did_not_finish() {
+    for (code, is_done) in [(0, true), (1, true), (70, false), (130, false)] {
+        let script = format!("misrule() {{ return {code}; }}\n{}", kubernetes_script());
+        assert_eq!(Command::new("sh").args(["-c", &script]).status().unwrap().success(), is_done, "{code}");
+    }
 }
 
 #[test]
@@ -172,14 +197,14 @@ fn a_folder_is_for_one_campaign() {
     let folder = Folder::new("refused");
     json(&folder, "fuzz canary-passes --seed 1 --executions 500 --workers 1 --out run --json");
     let refused = |line: &str, part: &str| {
-        let output = misrule(&folder, line).output().unwrap();
+        let output = folder.run(line);
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
         assert!(!output.status.success() && text.contains(part), "{line}: {text}");
     };
     refused("fuzz --resume run --seed 2", "seed");
     refused("fuzz small-raft --resume run", "small-raft");
     refused("fuzz --resume nowhere", "nowhere");
-    let state = folder.0.join("run/campaign.toml");
+    let state = folder.path().join("run/campaign.toml");
     std::fs::write(&state, "[campaign]\ntarget = \"canary-passes\"\nsede = 1\n").unwrap();
     refused("fuzz --resume run", "campaign.toml:3:1");
     assert!(Path::new(&state).exists());

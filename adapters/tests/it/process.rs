@@ -2,13 +2,11 @@
 //! it.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
-#![expect(clippy::disallowed_methods, reason = "a test that waits for processes")]
 
-use crate::common::{Folder, json};
+use crate::common::{Folder, json, until};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 fn program(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("process").join(name)
@@ -71,18 +69,6 @@ fn count(word: &str) -> usize {
     lines.filter(|line| String::from_utf8_lossy(line).contains(word)).count()
 }
 
-/// Waits until something holds. Returns false if it does not within a minute.
-fn until(holds: impl Fn() -> bool) -> bool {
-    let begun = Instant::now();
-    while !holds() {
-        if begun.elapsed() > Duration::from_mins(1) {
-            return false;
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
-    true
-}
-
 #[test]
 fn a_killed_campaign_leaves_no_process() {
     let folder = Folder::new("killed");
@@ -98,15 +84,20 @@ fn a_killed_campaign_leaves_no_process() {
     assert!(until(|| count(&mark) == 0), "no process is left");
 }
 
-/// Languages that not every machine has.
+/// As [`finds`], for a script in a language that not every machine has.
+fn script_has(language: &str, workload: &str, file: &str, property: &str) {
+    assert!(Command::new(language).arg("--version").output().is_ok(), "this test needs {language}");
+    finds(workload, &format!("{language} {}", program(file).display()), property);
+}
+
 #[test]
-fn others_where_they_are_installed() {
-    for (language, workload, file, property) in [
-        ("perl", "unique-ids", "unique-ids.pl", "ids-are-unique"),
-        ("node", "txn-rw-register", "txn-rw-register.js", "transactions-are-serializable"),
-    ] {
-        if Command::new(language).arg("--version").output().is_ok_and(|output| output.status.success()) {
-            finds(workload, &format!("{language} {}", program(file).display()), property);
-        }
-    }
+#[ignore = "needs perl"]
+fn perl_repeats_an_id() {
+    script_has("perl", "unique-ids", "unique-ids.pl", "ids-are-unique");
+}
+
+#[test]
+#[ignore = "needs node"]
+fn javascript_interleaves_transactions() {
+    script_has("node", "txn-rw-register", "txn-rw-register.js", "transactions-are-serializable");
 }

@@ -84,10 +84,19 @@ const FOUND: [(&str, &str, u64, &[&str]); 11] = [
     ("validated-before-commit", "explicit-sync", 500_000, &["ring-intact"]),
 ];
 
+/// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
+#[test]
+fn no_bug_is_without_a_test() {
+    let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
+    for (_, bug, _) in BUGS {
+        let is_here = FOUND.iter().any(|(found, ..)| *found == bug);
+        assert_ne!(is_here, planted.join(format!("{bug}.schedule")).exists(), "{bug}");
+    }
+}
+
 #[test]
 fn each_bug_is_found() {
-    for ((bug, disk, steps, properties), (_, known, _)) in FOUND.into_iter().zip(BUGS) {
-        assert_eq!(bug, known, "in the order of the bugs");
+    for (bug, disk, steps, properties) in FOUND {
         let mut given = vec![("bug", bug)];
         match bug {
             // More snapshots make a crash in the middle of one likelier.

@@ -152,10 +152,19 @@ const FOUND: [(&str, u64, &str); 8] = [
     ("read-unconfirmed", 200_000, "linearizable"),
 ];
 
+/// `adapters/tests/it/planted.rs` has the campaigns for bugs with a schedule in `adapters/tests/planted/`.
+#[test]
+fn no_bug_is_without_a_test() {
+    let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
+    for (bug, _) in BUGS {
+        let is_here = FOUND.iter().any(|(found, ..)| *found == bug);
+        assert_ne!(is_here, planted.join(format!("{bug}.schedule")).exists(), "{bug}");
+    }
+}
+
 #[test]
 fn each_bug_is_found() {
-    for ((bug, steps, property), (known, _)) in FOUND.into_iter().zip(BUGS) {
-        assert_eq!(bug, known, "in the order of the bugs");
+    for (bug, steps, property) in FOUND {
         let options = Options { until: vec![property.to_owned()], ..options("random", steps) };
         let outcome = run(&setup(&[("bug", bug)], "reorder", &[]), &options);
         let found = outcome.failures.iter().any(|failure| failure.violation.property == property);

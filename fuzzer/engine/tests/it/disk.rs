@@ -81,15 +81,15 @@ impl System for Store {
     }
 }
 
-struct Uncheckerd;
+struct Unchecked;
 
-impl Checker<Store> for Uncheckerd {
+impl Checker<Store> for Unchecked {
     fn reset(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {}
     fn after(&mut self, _seen: &Seen<'_, Store>, _report: &mut Report) {}
 }
 
 fn store(contract: &str) -> Target {
-    target("store", |_| Ok((Store::new(), Uncheckerd))).contract(contract).controls(&[Control::Disk])
+    target("store", |_| Ok((Store::new(), Unchecked))).contract(contract).controls(&[Control::Disk])
 }
 
 /// Runs 2,000 drawn executions or until one fails, and counts what was drawn.

@@ -63,9 +63,9 @@ impl System for Timers {
     }
 }
 
-struct Uncheckerd;
+struct Unchecked;
 
-impl Checker<Timers> for Uncheckerd {
+impl Checker<Timers> for Unchecked {
     fn reset(&mut self, _seen: &Seen<'_, Timers>, _report: &mut Report) {}
     fn after(&mut self, _seen: &Seen<'_, Timers>, _report: &mut Report) {}
 }
@@ -90,7 +90,7 @@ impl Timed {
                 operations,
                 ..Vocabulary::default()
             };
-            Ok((Timers(vocabulary), Uncheckerd))
+            Ok((Timers(vocabulary), Unchecked))
         });
         let contract = Contract::default().overridden(contract).unwrap();
         let setup = Setup { settings: Settings::default(), contract, lenses: Vec::new() };

@@ -102,15 +102,15 @@ impl System for Teller {
     }
 }
 
-struct Uncheckerd;
+struct Unchecked;
 
-impl Checker<Teller> for Uncheckerd {
+impl Checker<Teller> for Unchecked {
     fn reset(&mut self, _seen: &Seen<'_, Teller>, _report: &mut Report) {}
     fn after(&mut self, _seen: &Seen<'_, Teller>, _report: &mut Report) {}
 }
 
 struct Fixture {
-    run: World<Teller, Uncheckerd>,
+    run: World<Teller, Unchecked>,
     report: Report,
     watch: Watch,
 }
@@ -120,7 +120,7 @@ impl Fixture {
         let contract = Contract::default().overridden(contract).expect("a contract");
         let watch = Watch { model: true, trace: true, ..Watch::default() };
         let mut fixture =
-            Self { run: World::new(Teller::new(), Uncheckerd, contract), report: Report::default(), watch };
+            Self { run: World::new(Teller::new(), Unchecked, contract), report: Report::default(), watch };
         fixture.run.reset(0, fixture.watch, &mut fixture.report);
         fixture
     }

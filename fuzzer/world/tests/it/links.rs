@@ -56,9 +56,9 @@ impl System for Sender {
 /// The operation that sends to the node itself.
 const KEEP: u8 = 1;
 
-struct Uncheckerd;
+struct Unchecked;
 
-impl Checker<Sender> for Uncheckerd {
+impl Checker<Sender> for Unchecked {
     fn reset(&mut self, _seen: &Seen<'_, Sender>, _report: &mut Report) {}
     fn after(&mut self, _seen: &Seen<'_, Sender>, _report: &mut Report) {}
 }
@@ -73,7 +73,7 @@ fn sender() -> Target {
                 operations: vec![operation("send"), operation("keep")],
                 ..Vocabulary::default()
             }),
-            Uncheckerd,
+            Unchecked,
         ))
     })
 }

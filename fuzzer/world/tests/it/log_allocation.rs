@@ -52,14 +52,14 @@ impl System for Logger {
     }
 }
 
-struct Uncheckerd;
+struct Unchecked;
 
-impl Checker<Logger> for Uncheckerd {
+impl Checker<Logger> for Unchecked {
     fn reset(&mut self, _seen: &Seen<'_, Logger>, _report: &mut Report) {}
     fn after(&mut self, _seen: &Seen<'_, Logger>, _report: &mut Report) {}
 }
 
-fn execution(run: &mut World<Logger, Uncheckerd>, report: &mut Report) {
+fn execution(run: &mut World<Logger, Unchecked>, report: &mut Report) {
     run.reset(0, Watch { keys: true, model: true, ..Watch::default() }, report);
     let mut step = |choice| {
         let choice = run.enabled().fitted(choice);
@@ -83,7 +83,7 @@ fn crashes_of_logs_allocate_nothing() {
         let put = Operation { name: "put", argument: Argument::Fresh, weight: 1 };
         let vocabulary = Vocabulary { nodes: 1, operations: vec![put], ..Vocabulary::default() };
         let contract = Contract::default().overridden(contract).expect("a contract");
-        let mut run = World::new(Logger(vocabulary), Uncheckerd, contract);
+        let mut run = World::new(Logger(vocabulary), Unchecked, contract);
         let mut report = Report::default();
         execution(&mut run, &mut report);
         let info = allocation_counter::measure(|| execution(&mut run, &mut report));

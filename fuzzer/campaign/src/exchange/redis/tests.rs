@@ -1,7 +1,7 @@
 use super::*;
 use crate::exchange::suite::{Scratch, behaves};
 use rustix::process::{Pid, Signal, kill_process};
-use std::io::{BufRead, BufReader, ErrorKind as IoErrorKind};
+use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
 
@@ -14,25 +14,15 @@ struct Server {
 }
 
 impl Server {
-    /// Starts one on a free port. Without `redis-server` there is none, which is a failure in CI only.
-    #[expect(clippy::print_stderr, reason = "a test that tests nothing must say so")]
-    fn start(arguments: &[&str]) -> Option<Self> {
+    /// Starts one on a free port.
+    fn start(arguments: &[&str]) -> Self {
         let arguments: Vec<String> = arguments.iter().map(|&argument| argument.to_owned()).collect();
         let folder = Scratch::new();
         for _ in 0..10 {
             let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-            match run(port, &arguments, &folder) {
-                Ok(Some(process)) => return Some(Self { process, port, arguments, folder }),
-                // Somebody else was faster.
-                Ok(None) => {}
-                Err(error) if error.kind() == IoErrorKind::NotFound => {
-                    assert!(std::env::var_os("CI").is_none(), "redis-server is missing: install it");
-                    eprintln!(
-                        "\n*** NOT TESTED: redis-server is missing; install it to test campaigns over Redis ***\n"
-                    );
-                    return None;
-                }
-                Err(error) => panic!("redis-server: {error}"),
+            // Another process may have taken the port since.
+            if let Some(process) = run(port, &arguments, &folder).expect("this test needs redis-server") {
+                return Self { process, port, arguments, folder };
             }
         }
         panic!("redis-server ends at once, on ten ports: {arguments:?}");
@@ -94,14 +84,16 @@ fn error<T>(result: Result<T, Trouble>) -> String {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn a_server_behaves() {
-    let Some(server) = Server::start(&[]) else { return };
+    let server = Server::start(&[]);
     behaves(&mut server.connect());
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn supervisors_share_a_campaign_and_respect_claims() {
-    let Some(server) = Server::start(&[]) else { return };
+    let server = Server::start(&[]);
     let (mut one, mut two) = (server.connect(), server.connect());
     let mut other = Redis::connect(&server.address("nightly-2")).unwrap();
     assert_eq!(one.put("results-1", "0", b"value"), Ok(Put::First));
@@ -122,8 +114,9 @@ fn supervisors_share_a_campaign_and_respect_claims() {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn whatever_is_stored_expires() {
-    let Some(server) = Server::start(&[]) else { return };
+    let server = Server::start(&[]);
     let mut redis = server.connect();
     redis.put("results-1", "0", b"value").unwrap();
     redis.claim("1-0", "").unwrap();
@@ -137,8 +130,9 @@ fn whatever_is_stored_expires() {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn a_killed_server_is_used_again_when_it_is_back_and_empty() {
-    let Some(mut server) = Server::start(&[]) else { return };
+    let mut server = Server::start(&[]);
     let mut redis = server.connect();
     redis.put("results-1", "0", b"value").unwrap();
     // Killed in the middle of a call: the stopped server cannot have answered it.
@@ -163,8 +157,9 @@ fn a_killed_server_is_used_again_when_it_is_back_and_empty() {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn a_frozen_server_fails_calls_and_is_used_again() {
-    let Some(server) = Server::start(&[]) else { return };
+    let server = Server::start(&[]);
     let mut supervisors = [server.connect(), server.connect()];
     for redis in &mut supervisors {
         // Short, since the test waits for it; everything that must succeed has the usual time.
@@ -191,8 +186,9 @@ fn a_frozen_server_fails_calls_and_is_used_again() {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn a_refused_command_keeps_the_connection() {
-    let Some(server) = Server::start(&[]) else { return };
+    let server = Server::start(&[]);
     let mut redis = server.connect();
     redis.ask::<()>(cmd("SET").arg("misrule:{nightly}:results-1").arg("foreign")).unwrap();
     let trouble = error(redis.put("results-1", "0", b"value"));
@@ -201,8 +197,9 @@ fn a_refused_command_keeps_the_connection() {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn passwords_are_used_and_never_shown() {
-    let Some(server) = Server::start(&["--requirepass", "top/secret"]) else { return };
+    let server = Server::start(&["--requirepass", "top/secret"]);
     let with = |password: &str| format!("redis://{password}127.0.0.1:{}/nightly", server.port);
     behaves(&mut Redis::connect(&with(":top%2Fsecret@")).unwrap());
     for password in ["", ":secret@", "secret@", "someone:secret@"] {
@@ -211,10 +208,7 @@ fn passwords_are_used_and_never_shown() {
         assert!(!trouble.contains("secret"), "{trouble}");
     }
     // Such a server repeats the command that it does not know, with the password.
-    let Some(server) = Server::start(&["--rename-command", "AUTH", "x", "--rename-command", "HELLO", "y"])
-    else {
-        return;
-    };
+    let server = Server::start(&["--rename-command", "AUTH", "x", "--rename-command", "HELLO", "y"]);
     for query in ["", "?protocol=resp3"] {
         let address = format!("redis://:secret@127.0.0.1:{}/nightly{query}", server.port);
         let trouble = error(Redis::connect(&address));

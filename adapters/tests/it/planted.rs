@@ -1,0 +1,62 @@
+//! Campaigns find the bugs of kv and raft that take more than a random search. Each has a schedule in `planted/`, which
+//! `checkers.rs` replays with and without the bug.
+
+use crate::common::{Folder, json};
+use std::collections::BTreeSet;
+
+/// Target, bug, and the setting that makes it likely.
+const FOUND: [(&str, &str, &str); 10] = [
+    ("kv", "calls-forgotten-at-restart", "snapshot-every=2"),
+    ("kv", "cut-entries-come-back", "snapshot-every=2"),
+    ("kv", "received-snapshot-unsynced", "snapshot-every=2"),
+    ("kv", "recovery-goes-by-last-index", "snapshot-every=2"),
+    ("kv", "recovery-without-dir-sync", "snapshot-every=2"),
+    ("kv", "replay-skips-truncation", "snapshot-every=2"),
+    ("kv", "snapshot-ahead", "snapshot-every=20"),
+    ("kv", "snapshot-cuts-newer", "snapshot-every=20"),
+    ("kv", "snapshot-without-calls", "snapshot-every=2"),
+    ("raft", "read-asked-again", "nodes=3"),
+];
+
+/// A campaign of this size misses these, so only their schedules are tested. `benches/ladder.toml` searches for them.
+const REPLAYED_ONLY: [&str; 4] = [
+    "acknowledgement-to-next-leader",
+    "commit-past-match",
+    "reads-share-an-index",
+    "torn-older-segment-refused",
+];
+
+#[test]
+fn each_schedule_of_kv_and_raft_is_listed() {
+    let schedules = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/planted")).unwrap();
+    let ours = schedules.map(|entry| entry.unwrap().path()).filter(|path| {
+        let text = std::fs::read_to_string(path).unwrap();
+        text.contains("\ntarget kv ") || text.contains("\ntarget raft ")
+    });
+    let ours: BTreeSet<String> = ours.map(|path| path.file_stem().unwrap().display().to_string()).collect();
+    let listed = FOUND.map(|(_, bug, _)| bug).into_iter().chain(REPLAYED_ONLY);
+    assert_eq!(ours, listed.map(str::to_owned).collect());
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_bug_is_found_and_its_schedule_fails_only_with_it() {
+    let folder = Folder::new("planted");
+    for (target, bug, setting) in FOUND {
+        let line = format!(
+            "fuzz {target} --set bug={bug} --set {setting} --seed 1 --steps 6e5 --workers 0 --no-minimize --json"
+        );
+        let found = json(&folder.run(&line));
+        let path =
+            found["failures"][0]["path"].as_str().unwrap_or_else(|| panic!("{bug} is not found: {found}"));
+        let schedule = std::fs::read_to_string(folder.path().join(path)).unwrap();
+        std::fs::write(
+            folder.path().join("fixed.schedule"),
+            schedule.replace(&format!("set bug={bug}\n"), ""),
+        )
+        .unwrap();
+        // Without the bug, a message that the schedule delivers may never be sent.
+        let fixed = json(&folder.run("replay fixed.schedule --json"));
+        assert!(matches!(fixed["verdict"].as_str(), Some("pass" | "drift")), "{bug}: {fixed}");
+    }
+}
