@@ -1,5 +1,4 @@
-//! What differs between releases of omnipaxos, and nothing else: the only file that knows which release it is
-//! built with.
+//! The parts of omnipaxos's interface that tend to change between releases. These fit 0.2.3 and 0.2.4.
 
 use crate::image::Operation;
 use crate::store::{Store, beyond_workload};
@@ -11,7 +10,6 @@ use omnipaxos::messages::Message;
 use omnipaxos::messages::sequence_paxos::{AcceptSync, PaxosMsg, Promise};
 use omnipaxos::storage::{StopSign, Storage, StorageResult};
 
-#[cfg(feature = "since-0-2-3")]
 mod release {
     use super::{AcceptSync, Ballot, Message, OmniPaxos, PaxosMsg, Promise, ServerConfig};
     use super::{Operation, Store, Value};
@@ -83,67 +81,11 @@ mod release {
     }
 }
 
-#[cfg(not(feature = "since-0-2-3"))]
-mod release {
-    use super::{AcceptSync, Ballot, Message, OmniPaxos, PaxosMsg, Promise, ServerConfig};
-    use super::{StorageResult, Store, Value};
-
-    /// The model does not follow these releases: their rules are others.
-    pub(crate) const MODELLED: bool = false;
-    pub(crate) type Index = u64;
-    pub(super) type Appended = u64;
-
-    /// Appending returns how many entries can be read.
-    pub(super) fn appended(store: &mut Store) -> StorageResult<Appended> {
-        store.commit()?;
-        Ok(store.readable() as u64)
-    }
-
-    /// Indices of the storage count from the first entry that can be read.
-    pub(super) fn place(store: &Store, index: Index) -> usize {
-        store.image.borrow().trimmed() + index as usize
-    }
-
-    pub(crate) fn index(index: Index) -> usize {
-        index as usize
-    }
-
-    /// These releases do not tell.
-    pub(crate) fn accepting(_paxos: &OmniPaxos<Value, Store>) -> bool {
-        false
-    }
-
-    pub(crate) fn take_messages(paxos: &mut OmniPaxos<Value, Store>, into: &mut Vec<Message<Value>>) {
-        into.extend(paxos.outgoing_messages());
-    }
-
-    /// These releases have no logger of the user's and no flush timeout.
-    pub(crate) fn finish(config: ServerConfig) -> ServerConfig {
-        config
-    }
-
-    pub(crate) fn accept_sync(message: &AcceptSync<Value>) -> (usize, &[Value]) {
-        (message.sync_idx as usize, &message.suffix)
-    }
-
-    /// The message does not say where its entries begin; they end at its accepted index.
-    pub(crate) fn promise_sync(message: &Promise<Value>) -> Option<(usize, &[Value])> {
-        let from = (message.accepted_idx as usize).checked_sub(message.suffix.len())?;
-        if message.suffix.is_empty() { None } else { Some((from, &message.suffix)) }
-    }
-
-    /// Release 0.2.0 has no ballot in a request to prepare, so it is not read here.
-    pub(crate) fn asked_ballot(_message: &PaxosMsg<Value>) -> Option<Ballot> {
-        None
-    }
-}
-
 use release::{Appended, appended, place};
 pub(crate) use release::{Index, MODELLED, accept_sync, accepting, asked_ballot};
 pub(crate) use release::{finish, index, promise_sync, take_messages};
 
 impl Storage<Value> for Store {
-    #[cfg(feature = "since-0-2-3")]
     fn write_atomically(
         &mut self,
         operations: Vec<omnipaxos::storage::StorageOp<Value>>,

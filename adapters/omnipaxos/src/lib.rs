@@ -31,7 +31,6 @@
 mod compat;
 mod convert;
 mod image;
-#[cfg(feature = "since-0-2-3")]
 mod logger;
 mod mapping;
 mod message;

@@ -105,10 +105,8 @@ impl Kind {
                 HeartbeatMsg::Request(_) => Self::HeartbeatRequest,
                 HeartbeatMsg::Reply(_) => Self::HeartbeatReply,
             },
-            // Release 0.2.0 has `PrepareReq` without content and no `NotAccepted`, the kind left over here.
-            #[allow(unreachable_patterns, clippy::match_wildcard_for_single_variants, reason = "see above")]
             Wire::Paxos(message) => match message.msg {
-                PaxosMsg::PrepareReq { .. } => Self::PrepareReq,
+                PaxosMsg::PrepareReq(_) => Self::PrepareReq,
                 PaxosMsg::Prepare(_) => Self::Prepare,
                 PaxosMsg::Promise(_) => Self::Promise,
                 PaxosMsg::AcceptSync(_) => Self::AcceptSync,
@@ -119,7 +117,7 @@ impl Kind {
                 PaxosMsg::Compaction(_) => Self::Compaction,
                 PaxosMsg::AcceptStopSign(_) => Self::AcceptStopSign,
                 PaxosMsg::ForwardStopSign(_) => Self::ForwardStopSign,
-                _ => Self::NotAccepted,
+                PaxosMsg::NotAccepted(_) => Self::NotAccepted,
             },
         }
     }
