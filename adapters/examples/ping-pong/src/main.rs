@@ -138,3 +138,10 @@ pub(crate) fn ping_pong() -> Target {
 fn main() -> std::process::ExitCode {
     misrule::main(vec![ping_pong()])
 }
+
+#[test]
+fn a_campaign_finds_the_planted_bug() {
+    let result = misrule::Campaign::new(ping_pong()).seed(1).steps(100_000).run();
+    // Once the bug is fixed, replace this line with `result.assert_ok();`.
+    assert_eq!(result.failures()[0].property, "rounds-were-answered");
+}

@@ -247,3 +247,10 @@ pub(crate) fn raft_register() -> Target {
 fn main() -> std::process::ExitCode {
     misrule::main(vec![raft_register()])
 }
+
+#[test]
+fn a_campaign_finds_the_planted_bug() {
+    let result = misrule::Campaign::new(raft_register()).seed(1).steps(100_000).run();
+    // Once the bug is fixed, replace this line with `result.assert_ok();`.
+    assert_eq!(result.failures()[0].property, "promises-are-durable");
+}

@@ -22,8 +22,12 @@ fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-const KINDS: [(&str, &str); 3] =
-    [("library", "ping-pong"), ("replicated-log", "raft-register"), ("tokio", "tokio-register")];
+const KINDS: [(&str, &str); 4] = [
+    ("library", "ping-pong"),
+    ("replicated-log", "raft-register"),
+    ("tokio", "tokio-register"),
+    ("model", "token-lock"),
+];
 
 #[test]
 fn a_project_has_its_own_name_and_dependencies_that_resolve() {

@@ -31,6 +31,8 @@ macro_rules! template {
 pub(super) const LIBRARY: Template =
     template!("ping-pong": "src/main.rs", "tests/corpus.rs", "corpus/ping-pong/lost-ping.schedule");
 pub(super) const REPLICATED_LOG: Template = template!("raft-register": "src/main.rs", "tests/corpus.rs", "corpus/raft-register/write-is-answered.schedule");
+pub(super) const MODEL: Template =
+    template!("token-lock": "src/main.rs", "tests/corpus.rs", "corpus/token-lock/one-round.schedule");
 pub(super) const TOKIO: Template = template!(
     "tokio-register": "src/main.rs", "src/service.rs", "tests/corpus.rs", "corpus/tokio-register/write-is-read.schedule"
 );
