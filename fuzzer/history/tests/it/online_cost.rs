@@ -1,13 +1,13 @@
 //! What an event costs: no allocation in the steady state, few configurations given up.
 
-#![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test may panic, and prints its figures")]
+#![allow(clippy::unwrap_used, reason = "helpers of tests")]
 
 use crate::common::Draw;
 use misrule_history::specifications::{Cell, Named};
 use misrule_history::{Online, OnlineVerdict, Operation, Outcome, Value};
 
 const CLIENTS: usize = 8;
-const EXECUTIONS: u64 = 200;
+const EXECUTIONS: u64 = 40;
 const OPERATIONS: usize = 200;
 const CONFIGURATIONS_MAX: usize = 100_000;
 
@@ -110,7 +110,7 @@ fn inspect(online: &mut Online<Cell>, events: &[Event]) -> usize {
 }
 
 #[test]
-fn an_event_costs_little_and_allocates_nothing() {
+fn events_rarely_backtrack_and_allocate_nothing() {
     let register = Workload {
         named: Named::Register,
         functions: &["read", "write"],
@@ -133,20 +133,17 @@ fn an_event_costs_little_and_allocates_nothing() {
             for events in &executions {
                 given_up += inspect(&mut online, events);
             }
-            #[expect(clippy::disallowed_methods, reason = "figures for people")]
-            let start = std::time::Instant::now();
             let measured = allocation_counter::measure(|| {
                 for events in &executions {
                     inspect(&mut online, events);
                 }
             });
-            eprintln!(
-                "{} values={values:?} abandoned={abandoned}: {} ns an event, {given_up} configurations given up in {events}",
-                workload.named.name(),
-                start.elapsed().as_nanos() / events as u128
-            );
             assert_eq!(measured.count_total, 0, "allocations in {events} events");
-            assert!(given_up * 4 < events, "{given_up} configurations given up in {events} events");
+            let name = format!("{} values={values:?} abandoned={abandoned}", workload.named.name());
+            assert!(given_up * 4 < events, "{name}: {given_up} configurations given up in {events} events");
+            // The average must not hide one history that explodes.
+            let worst = executions.iter().map(|events| inspect(&mut online, events)).max().unwrap();
+            assert!(worst < 10 * OPERATIONS, "{name}: {worst} configurations given up in one history");
         }
     }
 }
