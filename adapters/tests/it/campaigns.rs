@@ -163,7 +163,9 @@ fn saves_its_results_on_sigterm(shell: &str, script: &str) {
     let output = job.wait_with_output().unwrap();
     let summary = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.code() == Some(130) && summary.contains("interrupted"), "{output:?}");
-    assert!(json(&folder, &format!("pull {url} --json"))["executions"].as_u64() > Some(0));
+    // It is `unknown` if a machine has vanished with results.
+    let pulled = json(&folder, &format!("pull {url} --json"));
+    assert!(matches!(pulled["verdict"].as_str(), Some("pass" | "fail")), "{pulled}");
 }
 
 /// The shell script in the manifest.

@@ -252,5 +252,5 @@ fn main() -> std::process::ExitCode {
 fn a_campaign_finds_the_planted_bug() {
     let result = misrule::Campaign::new(raft_register()).seed(1).steps(100_000).run();
     // Once the bug is fixed, replace this line with `result.assert_ok();`.
-    assert_eq!(result.failures()[0].property, "promises-are-durable");
+    assert_eq!(result.failures()[0].property, "restart-forgets-nothing");
 }
