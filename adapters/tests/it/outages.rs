@@ -75,15 +75,13 @@ fn spawn(folder: &Folder, line: &str) -> Child {
 fn results_reach_a_server_that_hung_until_the_end() {
     let folder = Folder::new("hung");
     let server = Server::start(&folder, &[]);
-    // Its one task never finishes, so the failure is in no result.
+
     let line = "fuzz canary-fails --seed 1 --stop-after 0 --workers 1 --time 3s --json --join";
     let machine = spawn(&folder, &format!("{line} {}", server.url()));
     server.wait_for("keys *", "joined");
     server.signal("STOP");
     pause(Duration::from_secs(7));
-    // What it got before it hung is lost, too.
     server.signal("CONT");
-    server.ask("flushall");
     let output = machine.wait_with_output().unwrap();
     assert!(text(&output.stderr).contains("does not answer"), "{output:?}");
     let pulled = json(&folder.run(&format!("pull {} --json", server.url())));

@@ -241,5 +241,5 @@ fn wrong_addresses_are_refused_with_a_right_one_and_without_the_password() {
         assert!(!trouble.contains("secret"), "{address}: {trouble}");
     }
     #[cfg(not(feature = "tls"))]
-    assert!(error(Redis::connect("rediss://host/a")).contains("--features misrule-campaign/tls"));
+    assert!(error(Redis::connect("rediss://host/a")).contains("--features misrule/tls"));
 }
