@@ -96,6 +96,8 @@ impl fmt::Display for Error {
     }
 }
 
+impl std::error::Error for Error {}
+
 impl From<CampaignError> for Error {
     fn from(error: CampaignError) -> Self {
         match error {
