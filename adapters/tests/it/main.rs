@@ -3,6 +3,8 @@
 mod campaigns;
 mod checkers;
 mod common;
+mod compat;
+mod compat_runs;
 mod crash_points;
 mod experiment;
 mod explore;

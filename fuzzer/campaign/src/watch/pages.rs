@@ -5,6 +5,7 @@ use super::outlook::{SECONDS_MIN, outlook};
 use super::records::{about, read, read_samples, read_status};
 use super::text::{count, duration, faults, moment, rate, short, time};
 use super::{FailureStatus, Sample, Samples, Status, WorkerStatus};
+use crate::early_run::Layout;
 use misrule_engine::Source;
 use misrule_report::{Campaign, FailureEntry, campaign_page};
 use serde_json::Value;
@@ -15,10 +16,6 @@ use std::time::Duration;
 
 /// The page of the campaign, in its run directory.
 pub const REPORT: &str = "report.html";
-/// The page of a failure, in its directory.
-const FAILURE: &str = "failure.html";
-/// The directory of all failures.
-const FAILURES: &str = "failures";
 
 /// A run directory, for people.
 #[derive(Clone, Debug)]
@@ -90,7 +87,8 @@ impl Pages {
 
     /// The page of a failure; none if no directory of a failure has that name.
     pub fn failure(&self, name: &str) -> Option<String> {
-        let page = Path::new(FAILURES).join(name).join(FAILURE);
+        let layout = Layout::of(&self.folder);
+        let page = Path::new(layout.failures).join(name).join(layout.page);
         let path = self.folder.canonicalize().ok()?.join(page);
         // Neither a name like `..` nor a link leads to another file.
         let is_there = is_name(name) && path.canonicalize().is_ok_and(|real| real == path);
@@ -121,7 +119,7 @@ impl Pages {
 
     /// All failures that have a directory, by number, and how many seconds after the start each was found.
     fn failures(&self, status: &Status) -> io::Result<Vec<(FailureEntry, f64)>> {
-        let path = self.folder.join(FAILURES);
+        let path = self.folder.join(Layout::of(&self.folder).failures);
         let names = fs::read_dir(&path).map_err(|error| about("read", &path, &error))?;
         let names = names.flatten().map(|entry| entry.file_name().to_string_lossy().into_owned());
         let mut names: Vec<String> = names.filter(|name| is_name(name)).collect();
@@ -145,9 +143,10 @@ impl Pages {
 
     /// A failure as its directory shows it and, as long as the campaign runs, as the status has `told`.
     fn entry(&self, name: &str, told: &FailureStatus, is_over: bool) -> (FailureEntry, f64) {
-        let within = format!("{FAILURES}/{name}");
-        let has_page = self.folder.join(&within).join(FAILURE).exists();
-        let json = self.json(&format!("{within}/failure.json")).unwrap_or_default();
+        let Layout { failures, json, page } = Layout::of(&self.folder);
+        let within = format!("{failures}/{name}");
+        let has_page = self.folder.join(&within).join(page).exists();
+        let json = self.json(&format!("{within}/{json}")).unwrap_or_default();
         let text = |key: &str, other: &str| json[key].as_str().unwrap_or(other).to_owned();
         let number = |key: &str, other: u64| json[key].as_u64().unwrap_or(other);
         let times = if is_over || told.count == 0 { number("count", told.count) } else { told.count };
@@ -170,7 +169,7 @@ impl Pages {
         let entry = FailureEntry {
             property: text("property", &told.property),
             message: text("message", ""),
-            link: has_page.then(|| format!("{within}/{FAILURE}")),
+            link: has_page.then(|| format!("{within}/{page}")),
             facts: facts.into_iter().filter_map(|(is_known, fact)| is_known.then_some(fact)).collect(),
             command: format!("{} {command} {}/{within}", self.program, self.shown),
             known: told.known || json["known"] == true,

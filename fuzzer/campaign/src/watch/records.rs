@@ -1,6 +1,7 @@
 //! The files of the run directory that tell how a campaign goes: `stats.jsonl` over time, `status.json` now.
 
 use super::Status;
+use crate::early_run;
 use misrule_host::exit::Error;
 use misrule_host::files;
 use serde::{Deserialize, Serialize};
@@ -156,6 +157,9 @@ pub struct Samples {
 /// # Errors
 /// The file cannot be read. A damaged line is no error.
 pub fn read_samples(folder: &Path) -> io::Result<Samples> {
+    if let Some((_, samples)) = early_run::progress(folder) {
+        return Ok(Samples { samples, damaged: 0 });
+    }
     let bytes = read(&folder.join(STATS))?;
     let mut read = Samples::default();
     for line in bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
@@ -177,6 +181,9 @@ pub fn read_samples(folder: &Path) -> io::Result<Samples> {
 /// # Errors
 /// The file cannot be read, or is damaged.
 pub fn read_status(folder: &Path) -> io::Result<(Status, Duration)> {
+    if let Some((status, _)) = early_run::progress(folder) {
+        return Ok((status, Duration::ZERO));
+    }
     let path = folder.join(STATUS);
     let bytes = read(&path)?;
     let status = serde_json::from_slice(&bytes).map_err(|error| about("read", &path, &error.into()))?;
