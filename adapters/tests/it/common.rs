@@ -68,10 +68,15 @@ pub(crate) struct Server {
 
 impl Server {
     pub(crate) fn start(folder: &Folder) -> Self {
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        Self::start_with(folder, &[])
+    }
+
+    /// A server with more arguments.
+    pub(crate) fn start_with(folder: &Folder, more: &[&str]) -> Self {
+        let port = free_port();
         let mut command = Command::new("redis-server");
         command.args(["--bind", "127.0.0.1", "--port", &port.to_string(), "--save", "", "--dir"]);
-        let process = command.arg(folder.path()).stdout(Stdio::null()).spawn();
+        let process = command.arg(folder.path()).args(more).stdout(Stdio::null()).spawn();
         let server = Self { process: process.expect("this test needs redis-server"), port };
         assert!(until(|| TcpStream::connect(("127.0.0.1", port)).is_ok()), "redis-server does not start");
         server
@@ -93,4 +98,8 @@ impl Drop for Server {
         let _ = self.process.kill();
         let _ = self.process.wait();
     }
+}
+
+pub(crate) fn free_port() -> u16 {
+    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }

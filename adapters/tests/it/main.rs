@@ -14,6 +14,7 @@ mod identity;
 mod installed;
 mod kv;
 mod limits;
+mod models_page;
 mod outages;
 mod planted;
 mod process;

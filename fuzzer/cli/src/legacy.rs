@@ -135,5 +135,5 @@ fn flag_of_fuzz(
 }
 
 fn without_view(lens: &str) -> &str {
-    lens.strip_suffix("@model").or_else(|| lens.strip_suffix("@impl")).unwrap_or(lens)
+    lens.split('@').next().unwrap_or(lens)
 }

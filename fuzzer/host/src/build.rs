@@ -66,6 +66,3 @@ pub fn version() -> String {
 pub static LONG: LazyLock<String> = LazyLock::new(|| {
     format!("{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT})", env!("CARGO_PKG_VERSION"), commit())
 });
-
-/// The commit of a package or of cargo's checkout; empty for a clone. Use [`commit`].
-pub const COMMIT: &str = env!("MISRULE_COMMIT");

@@ -71,7 +71,7 @@ pub use storage::{
     SyncFail, Tear, TearMode, WriteOrder,
 };
 pub use system::{BootError, Context, Input, SENDS_MAX, System};
-pub use target::{Control, Setup, SetupError, Target, target};
+pub use target::{Control, MakeModel, Setup, SetupError, Target, target};
 pub use trace::TraceHash;
 pub use vocabulary::{Argument, DrawName, Keyed, KeyedValues, Operation, TIMERS_MAX, Vocabulary, nearest};
 pub use world::World;

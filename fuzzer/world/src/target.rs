@@ -10,6 +10,7 @@ use crate::system::System;
 use crate::world::World;
 use misrule_history::specifications::Named;
 use model::Attached;
+pub use model::MakeModel;
 use std::any::{TypeId, type_name};
 use std::sync::Arc;
 

@@ -178,7 +178,7 @@ fn help_and_version_are_no_errors() {
     let sandbox = Sandbox::new();
     let ran = sandbox.run("--version");
     assert_eq!(ran.code, 0);
-    assert!(ran.out.contains(crate::build::COMMIT) && ran.out.contains("libafl 0.16.1"), "{}", ran.out);
+    assert!(ran.out.contains(&crate::build::commit()) && ran.out.contains("libafl 0.16.1"), "{}", ran.out);
     let ran = sandbox.run("--help");
     assert!(ran.code == 0 && ran.out.contains("130  interrupted"), "{}", ran.out);
     let commands =
