@@ -3,8 +3,9 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use misrule_engine::Budget;
-use misrule_search::{Campaign, Options, Outcome, campaign};
+use misrule_search::{Campaign, Options, Outcome};
 use misrule_small_raft::{BUGS, small_raft};
+use misrule_testing::campaign;
 use misrule_testing::{Drive, Driver};
 use misrule_world::{Choice, ChoiceKind, FaultProfile, NO_CLIENT, Report, Run, Setup, Watch};
 

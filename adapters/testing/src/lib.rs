@@ -1,7 +1,10 @@
-//! What the tests of the adapters share: [`open`] opens a target, and a [`Driver`] runs drawn executions.
+//! What the tests of the adapters share: [`open`] opens a target, a [`Driver`] runs drawn executions, and
+//! [`campaign`] runs the search.
 
 use misrule_engine::Drawer;
+use misrule_search::{Campaign, CampaignError, Done, Observer, Outcome, Tasks};
 use misrule_world::{Choice, Enabled, FaultProfile, NodeId, Report, Rng, Run, Target, Violation, Watch};
+use std::time::Duration;
 
 /// The model follows each step and is compared with the implementation.
 pub const FOLLOWED: Watch = Watch { keys: false, model: true, conformance: true, trace: false };
@@ -111,4 +114,22 @@ impl Default for Driver {
     fn default() -> Self {
         Self::new(FaultProfile::Default)
     }
+}
+
+/// Runs the jobs of a search in order, without the files and reports of a real campaign, and returns all its counts.
+///
+/// # Errors
+/// A target that cannot be opened or a strategy that does not exist, before anything runs; an internal error.
+pub fn campaign(campaign: &Campaign<'_>, observer: &mut dyn Observer) -> Result<Outcome, CampaignError> {
+    let mut tasks = Tasks::new(*campaign);
+    while let Some(work) = tasks.next_work() {
+        let Some(job) = tasks.job(work) else { break };
+        let done = job.run(campaign, observer)?;
+        let is_stopped = matches!(&done, Done::Task(result) if result.is_stopped);
+        tasks.put(work, done, Duration::ZERO);
+        if is_stopped {
+            return Ok(tasks.outcome(true));
+        }
+    }
+    Ok(tasks.outcome(false))
 }

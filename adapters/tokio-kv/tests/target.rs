@@ -3,7 +3,8 @@
 #![expect(clippy::unwrap_used, reason = "tests")]
 
 use misrule_engine::{Budget, check};
-use misrule_search::{Campaign, Options, Outcome, RecoveryWhen, campaign};
+use misrule_search::{Campaign, Options, Outcome, RecoveryWhen};
+use misrule_testing::campaign;
 use misrule_tokio_kv::{BUGS, tokio_kv};
 use misrule_world::{ChoiceKind, FaultProfile};
 

@@ -1,13 +1,10 @@
-//! What a campaign is asked to do, who watches it, and a campaign in this process.
+//! What a campaign is asked to do, who watches it, and how it ended.
 
 use crate::observed::Observed;
 use crate::sample::RecoveryWhen;
 use crate::summary::Summary;
-use crate::task::Done;
-use crate::tasks::Tasks;
 use misrule_engine::{Attempts, Budget, Failure};
 use misrule_world::{Choice, Expectation, FaultProfile, Schedule, Setup, Target, Violation};
-use std::time::Duration;
 
 /// Why a campaign ended without a result.
 #[derive(Debug, thiserror::Error)]
@@ -174,22 +171,4 @@ pub struct Outcome {
     pub failures: Vec<Failure>,
     /// Whether it was stopped before its end.
     pub interrupted: bool,
-}
-
-/// Runs a campaign in this process, one job after the other. Its result is that of any number of workers.
-///
-/// # Errors
-/// A target that cannot be opened or a strategy that does not exist, before anything runs; an internal error.
-pub fn campaign(campaign: &Campaign<'_>, observer: &mut dyn Observer) -> Result<Outcome, CampaignError> {
-    let mut tasks = Tasks::new(*campaign);
-    while let Some(work) = tasks.next_work() {
-        let Some(job) = tasks.job(work) else { break };
-        let done = job.run(campaign, observer)?;
-        let is_stopped = matches!(&done, Done::Task(result) if result.is_stopped);
-        tasks.put(work, done, Duration::ZERO);
-        if is_stopped {
-            return Ok(tasks.outcome(true));
-        }
-    }
-    Ok(tasks.outcome(false))
 }

@@ -19,9 +19,7 @@ mod tasks;
 
 pub use afl::LIBAFL_VERSION;
 pub use archive::{Archive, Cell, Met};
-pub use campaign::{
-    Campaign, CampaignError, Conformance, Entry, Observer, Options, Outcome, Progress, campaign,
-};
+pub use campaign::{Campaign, CampaignError, Conformance, Entry, Observer, Options, Outcome, Progress};
 pub use coverage::{FacetKeys, Sample};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use path::Path;

@@ -4,7 +4,8 @@
 
 use misrule_engine::Budget;
 use misrule_kv::kv;
-use misrule_search::{Campaign, Options, Outcome, campaign};
+use misrule_search::{Campaign, Options, Outcome};
+use misrule_testing::campaign;
 use misrule_world::{FaultProfile, Setup};
 
 pub fn setup(given: &[(&str, &str)], disk: &str, lenses: &[&str]) -> Setup {

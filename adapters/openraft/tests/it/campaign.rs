@@ -4,7 +4,8 @@
 
 use misrule_engine::{Budget, check};
 use misrule_openraft::openraft;
-use misrule_search::{Campaign, Conformance, Options, Outcome, RecoveryWhen, campaign};
+use misrule_search::{Campaign, Conformance, Options, Outcome, RecoveryWhen};
+use misrule_testing::campaign;
 use misrule_world::{ChoiceKind, FaultProfile, Settings, Setup};
 use std::collections::BTreeSet;
 

@@ -4,7 +4,8 @@
 
 use misrule_engine::{Budget, check};
 use misrule_raft::{BUGS, raft};
-use misrule_search::{Campaign, Conformance, Options, Outcome, RecoveryWhen, campaign};
+use misrule_search::{Campaign, Conformance, Options, Outcome, RecoveryWhen};
+use misrule_testing::campaign;
 use misrule_world::{ChoiceKind, FaultProfile, Setup, Violation};
 
 const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "delivery@impl"];

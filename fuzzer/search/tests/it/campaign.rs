@@ -133,7 +133,7 @@ fn an_unknown_strategy_is_an_error_before_anything_runs() {
         options: &options(1, "fronteer", 1),
         corpus: &[],
     };
-    let result = misrule_search::campaign(&campaign, &mut Never);
+    let result = misrule_testing::campaign(&campaign, &mut Never);
     assert!(matches!(result, Err(CampaignError::Strategy(name)) if name == "fronteer"));
 }
 

@@ -2,7 +2,8 @@
 #![allow(dead_code, unreachable_pub, reason = "each test uses a part of it")]
 #![allow(clippy::unwrap_used, reason = "a helper of tests that panics fails the test")]
 
-use misrule_search::{Campaign, Options, Outcome, campaign};
+use misrule_search::{Campaign, Options, Outcome};
+use misrule_testing::campaign;
 use misrule_world::{Setup, Target};
 
 /// Two-phase commit.

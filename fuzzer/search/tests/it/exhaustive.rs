@@ -2,7 +2,8 @@
 
 use crate::common::{setup, two_phase_commit};
 use misrule_engine::{Execution, Misfit, Mode, execute_explicit};
-use misrule_search::{Campaign, Observer, Options, Progress, campaign};
+use misrule_search::{Campaign, Observer, Options, Progress};
+use misrule_testing::campaign;
 use misrule_world::{
     BootError, Checker, Choice, Context, FaultProfile, Fields, Input, Report, Seen, Setup, System, Target,
     Vocabulary, Watch, target,

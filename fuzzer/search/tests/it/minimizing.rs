@@ -4,7 +4,8 @@
 
 use crate::common::{setup, two_phase_commit};
 use misrule_engine::{Attempts, Failure, Fingerprint, replay_recorded};
-use misrule_search::{Campaign, Observer, Options, Progress, campaign};
+use misrule_search::{Campaign, Observer, Options, Progress};
+use misrule_testing::campaign;
 use misrule_world::{Choice, Schedule, Violation, mix};
 
 #[derive(Default)]
