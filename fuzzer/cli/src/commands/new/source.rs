@@ -84,7 +84,7 @@ impl Source {
     /// For the CI file of a project in Rust: the steps that fetch what cargo does not.
     pub(super) fn fetch_steps(&self, folder: &Path) -> String {
         let Self::Clone(clone) = self else { return String::new() };
-        let path = quoted(&relative(folder, clone).to_string_lossy()).to_string();
+        let path = quoted(&relative(folder, clone).to_string_lossy());
         let (url, commit) = remote(Some(clone));
         let script = format!(
             "git clone --no-checkout {URL_IN_SHELL} {path} && git -C {path} checkout --detach {commit}"
