@@ -1,57 +1,87 @@
-//! Raft: Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended version, 2014),
+//! Raft, after Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended version, 2014),
 //! Figure 2, with the history variables of Ongaro's TLA+ specification (his thesis, Appendix B).
 //!
-//! What a node has in memory and what is on its disk are two things here: an action changes memory, [`Action::Persist`]
-//! brings the disk up to it, and only then votes and answers leave. What a leader sends to its followers
-//! leaves at once, as section 10.2.1 of the thesis allows; its own log counts for a commit only as far as it is on its
-//! disk. A crash keeps the disk. An entry is a term and a number.
+//! The model keeps memory and disk apart. An action changes memory, [`Action::Persist`] writes it to disk, and only then do
+//! votes and responses leave. A leader's messages leave at once (thesis, section 10.2.1), but its own log counts toward a
+//! commit only as far as it is on disk. A crash keeps the disk. An entry is a term and a number.
 //!
 //! # Networks
 //!
-//! In a bounded network every message ever sent may arrive at any time and any number of times: loss, order and
-//! duplication need no action. What a node answers waits for its disk and then leaves by itself. [`Raft::new`] makes
-//! such a model, to explore.
+//! [`Raft::new`] makes a model to explore. Its network is *bounded*: every message ever sent may arrive at any time, any
+//! number of times, so loss, reordering and duplication need no action. Responses leave by themselves after `Persist`.
 //!
-//! An open network keeps no messages, for following an implementation: a delivery is believed, and each message that the
-//! implementation sends is an action, [`Action::Send`], which is refused where the protocol does not let this node send
-//! this message now. *When* a leader sends what, how much at once and how often is the implementation's own affair, so
-//! that one model follows implementations of different styles. A message that the implementation heeds in part is
-//! [`Action::Hear`]; one that it drops is a lost message, which needs no action. [`Raft::open`] makes such a model.
+//! [`Raft::open`] makes a model that validates an implementation's trace. Its network is *open*: it keeps no messages and
+//! trusts each delivery. Each message that the implementation sends is an [`Action::Send`], which the model refuses if the
+//! protocol forbids it now. The implementation decides when a leader sends and how much, so the model needs no flow control.
+//! A message that the implementation handles only in part is [`Action::Hear`]; one that it drops needs no action. The
+//! `mapping` modules of the adapters `raft` and `openraft` say how their steps become actions.
 //!
-//! # Rules beyond the paper's figure
+//! # Rules beyond Figure 2
 //!
-//! | switch | with it | without |
+//! [`Rules::paper`] has none of these switches. [`Rules::crate_0_7`] and [`Rules::openraft_0_9`] describe those crates.
+//!
+//! | switch | on | off |
 //! | --- | --- | --- |
 //! | [`empty_entry`](Rules::empty_entry) | a new leader appends an entry of value 0 (thesis, section 6.4) | it appends nothing |
-//! | [`batch`](Rules::batch) | an `Append` carries up to so many entries | one |
-//! | [`heartbeats`](Rules::heartbeats) | a leader without entries to send sends `Heartbeat` with the commit index, as far as the follower is known to have it | it sends an empty `Append` |
-//! | [`hints`](Rules::hints) | a refused `Append` is answered with a hint (section 5.3, end) | the leader goes back by one |
-//! | [`pre_vote`](Rules::pre_vote) | a node asks whether it would be elected before it begins a term (thesis, section 9.6) | it does not |
-//! | [`late_pre_votes`](Rules::late_pre_votes) | an answer to a pre-vote for the term that has begun meanwhile counts for the next one | it does not |
-//! | [`check_quorum`](Rules::check_quorum) | a leader may step down (thesis, section 6.2) | it leads until it hears of a newer term |
-//! | [`transfer`](Rules::transfer) | a leader may ask a node that has its whole log to take over (thesis, section 3.10) | it may not |
-//! | [`snapshots`](Rules::snapshots) | a leader may send what its committed entries have made in place of entries (section 7) | a leader sends entries only |
-//! | [`learns_commit`](Rules::learns_commit) | a node may learn by other messages what is committed of what it has | by its leader only |
-//! | [`owned_terms`](Rules::owned_terms) | a term belongs to one node, and a node begins the next one of its own (see `owned`) | a node begins the next term |
-//! | [`cuts_refused`](Rules::cuts_refused) | a node that refuses an `Append` takes back its entry there and all behind it | it keeps them until others come |
-//! | [`leads_again`](Rules::leads_again) | a node whose disk says that it led leads again after a start, in the same term | it starts as a follower |
-//! | [`commit_kept`](Rules::commit_kept) | the commit index is written to the disk, and may be behind there | it starts from 0 |
-//! | [`commit_unsynced`](Rules::commit_unsynced) | no sync waits for the commit index, so that a node may start with any earlier one | it starts with that of the last sync at least |
-//! | [`membership`](Rules::membership) | a leader may change the configuration by one voter at a time (thesis, section 4.1), or through joint ones too (paper, section 6) | all nodes vote, for ever |
-//! | [`whole_configurations`](Rules::whole_configurations) | an entry says the whole configuration, which has a set of voters of the one before | it says what changes |
-//! | [`applied_configuration`](Rules::applied_configuration) | a node goes by the changes that it has applied ([`Action::Reconfigure`]), and knows them after a start | it goes by the last one in its log |
-//! | [`reads`](Rules::reads) | a leader takes reads that do not go into the log, and confirms them by a quorum (thesis, section 6.4) or its lease (6.4.1) | there are none |
-//! | [`late_flush`](Rules::late_flush) | in an open network a node goes on while messages wait for its disk (thesis, section 10.2.1) | what it sends, its disk has backed in the same step |
+//! | [`batch`](Rules::batch) | an `Append` carries up to this many entries | one |
+//! | [`heartbeats`](Rules::heartbeats) | an idle leader sends `Heartbeat` with the commit index, capped at what the follower has | it sends an empty `Append` |
+//! | [`hints`](Rules::hints) | the rejection of an `Append` says where to retry (section 5.3) | the leader goes back by one |
+//! | [`pre_vote`](Rules::pre_vote) | a node asks whether it would win before it starts a term (thesis, section 9.6) | it does not |
+//! | [`late_pre_votes`](Rules::late_pre_votes) | a pre-vote for a term that has since begun counts for the next one; this is safe | it does not count |
+//! | [`check_quorum`](Rules::check_quorum) | a leader may step down (thesis, section 6.2) | it leads until it sees a newer term |
+//! | [`transfer`](Rules::transfer) | a leader may hand over to a node that has its whole log (thesis, section 3.10) | it may not |
+//! | [`snapshots`](Rules::snapshots) | a leader may send a snapshot of committed entries (section 7) | it sends only entries |
+//! | [`learns_commit`](Rules::learns_commit) | any message may tell a node which of its entries are committed | only its leader's |
+//! | [`owned_terms`](Rules::owned_terms) | each term belongs to one node, which starts only its own terms | a node starts the next term |
+//! | [`cuts_refused`](Rules::cuts_refused) | a node that rejects an `Append` truncates its log at the conflict | it waits for new entries |
+//! | [`leads_again`](Rules::leads_again) | a leader still leads after a restart, in the same term | it restarts as a follower |
+//! | [`commit_kept`](Rules::commit_kept) | the commit index is on disk, where it may lag | it restarts at 0 |
+//! | [`commit_unsynced`](Rules::commit_unsynced) | a node may restart with any earlier commit index | at least that of the last sync |
+//! | [`membership`](Rules::membership) | changes of one voter (thesis, section 4.1), or also joint ones (paper, section 6) | all nodes always vote |
+//! | [`whole_configurations`](Rules::whole_configurations) | an entry holds the whole configuration, which shares a set of voters with the previous one | it holds the change |
+//! | [`applied_configuration`](Rules::applied_configuration) | a node uses the last configuration that it applied ([`Action::Reconfigure`]) | the last one in its log |
+//! | [`reads`](Rules::reads) | reads bypass the log, confirmed by a quorum (thesis, section 6.4) or a lease (6.4.1) | there are no reads |
+//! | [`late_flush`](Rules::late_flush) | in an open network, a node continues while messages wait for its disk; the model checks each when it is created | the disk backs a message in the step that sends it |
+//!
+//! # Membership changes
+//!
+//! A change is a log entry that makes nodes voters or learners, or removes them. A change that the current configuration
+//! forbids, such as removing the last voter, has no effect. Any node may grant a vote; the candidate counts a majority of
+//! its own configuration. A leader ignores responses from non-members, and forgets what it knew of a node when it adds it.
+//! Exploration only adds and removes voters.
+//!
+//! Three rules make changes safe, and `membership/tests.rs` shows what breaks without each: [`Rules::one_change`],
+//! [`Rules::both_majorities`] and [`Rules::change_in_own_term`]. The crate `raft` does without the last because it uses
+//! applied configurations, and `openraft` because each change needs a majority of the previous configuration.
+//!
+//! # Properties
+//!
+//! Always:
+//!
+//! - election safety, leader append-only, log matching, leader completeness and state machine safety (Figure 3);
+//! - a committed entry is on the disks of a majority of the configuration that committed it;
+//! - a node's term and vote never fall behind what others have heard from it;
+//! - with `reads`, a confirmed read sees every entry that any node had committed when the leader accepted the read.
+//!
+//! Sometimes: a leader is elected, an entry is committed, a conflicting suffix is truncated, a node recovers its vote from
+//! disk, the configuration changes, a read is confirmed.
+//!
+//! The only voter of a group in the crate `raft` leads before its vote is on disk. That is unsafe, and the model refuses it.
+//!
+//! # How the model is tested
+//!
+//! `models/tests/raft_naive/` is a second version for Stateright, written from the paper and the thesis alone. Both have the
+//! same numbers of states and transitions within small bounds, also with reads and single-server changes. Those bounds are
+//! too small for a conflicting suffix, so a scripted test covers Figure 8. The other switches have no independent count.
 //!
 //! # What this model leaves out
 //!
-//! The applied index but for changes of the configuration: a read counts when its index is confirmed, not when it is
-//! answered. Clocks, and so whether a lease still holds. Nobody stops a node that is no
-//! member any more, and of those that are told to vote none waits to catch up (thesis, section 4.2). Compaction is not seen: the model keeps whole logs, and
-//! what a snapshot holds are the entries that are committed. Whether a leader has heard of
-//! a majority (`check_quorum`) and whether a lease makes a node drop a request for its vote are timing: the model lets
-//! both happen at any time. Pipelining is free in an open network; in a bounded one a leader sends from where
-//! the last answer left it. A crash falls between actions.
+//! - Clocks. A leader may step down, trust its lease or ignore a vote request at any time.
+//! - The applied index, except for configuration changes. A read ends when it is confirmed, not when it is answered.
+//! - Compaction. The model keeps whole logs, and a snapshot stands for the committed entries.
+//! - Stopping removed nodes, and catching up new ones before they vote (thesis, section 4.2).
+//! - Pipelining in a bounded network, where a leader sends from the position of the last response.
+//! - Crashes in the middle of an action.
 
 mod configuration;
 mod deliver;
