@@ -9,10 +9,11 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 4] = ["README.md", "docs/kv.md", "docs/tutorial.md", "docs/using.md"];
+const PAGES: [&str; 5] =
+    ["README.md", "docs/campaigns.md", "docs/models.md", "docs/targets.md", "docs/tutorial.md"];
 
 /// A command and the lines that it must print.
 struct Session<'a> {
@@ -33,7 +34,7 @@ fn sessions(page: &str) -> Vec<Session<'_>> {
             session.expected.push(line);
         }
     }
-    let ours = ["misrule ", "raftbare-log "];
+    let ours = ["misrule ", "raftbare-log ", "token-lock "];
     sessions.retain(|session| ours.iter().any(|program| session.command.starts_with(program)));
     sessions
 }
@@ -44,6 +45,11 @@ fn files(page: &str) -> impl Iterator<Item = (&str, &str)> {
         let (fence, text) = block.split_once('\n')?;
         Some((fence.split_once(' ')?.1, text))
     })
+}
+
+/// The text of each block of a page whose fence says `info`.
+pub(crate) fn blocks<'a>(page: &'a str, info: &'a str) -> impl Iterator<Item = &'a str> {
+    page.split("\n```").filter_map(move |block| block.strip_prefix(info)?.strip_prefix('\n'))
 }
 
 /// The line with numbers and hashes replaced, and its white space made single.
@@ -90,13 +96,12 @@ fn normal_lines<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<String> {
     lines.map(normal).filter(|line| !line.is_empty()).collect()
 }
 
-/// A search path on which our programs come first.
+/// A search path on which our programs come first. The examples are packages of their own, which `--workspace` builds.
 fn search_path() -> std::ffi::OsString {
     let program = Path::new(env!("CARGO_BIN_EXE_misrule"));
     let folder = program.parent().unwrap();
     let others = std::env::var_os("PATH").unwrap_or_default();
-    let ours: [PathBuf; 2] = [folder.to_owned(), folder.join("examples")];
-    std::env::join_paths(ours.into_iter().chain(std::env::split_paths(&others))).unwrap()
+    std::env::join_paths([folder.to_owned()].into_iter().chain(std::env::split_paths(&others))).unwrap()
 }
 
 #[test]
@@ -137,13 +142,35 @@ fn the_tutorial_shows_all_of_its_code() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let page = std::fs::read_to_string(root.join("docs/tutorial.md")).unwrap();
     let code = std::fs::read_to_string(root.join("adapters/examples/raftbare-log/src/main.rs")).unwrap();
-    let blocks = page.split("\n```rust\n").skip(1).map(|rest| rest.split("\n```").next().unwrap());
+    // The package's own tests run the page's `#[test]`.
+    let blocks = blocks(&page, "rust").filter(|block| !block.starts_with("#[test]"));
     let shown = blocks.flat_map(str::lines).filter(|line| !line.is_empty());
     let mut code = code.lines().filter(|line| !line.is_empty());
     for line in shown {
         assert_eq!(Some(line), code.next());
     }
     assert_eq!(code.next(), None, "not on the page");
+}
+
+fn my_target() -> misrule::Target {
+    misrule_small_raft::small_raft()
+}
+
+/// The test in the README.
+#[test]
+fn survives_crashes() {
+    misrule::Campaign::new(my_target()).set("nodes", "5").seed(1).steps(50_000).run().assert_ok();
+}
+
+#[test]
+fn the_experiment_on_the_page_about_search_is_valid() {
+    let page = include_str!("../../../docs/search.md");
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("search-page.toml");
+    std::fs::write(&file, blocks(page, "toml experiment.toml").next().unwrap()).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
+    let output = command.arg("experiment").arg(&file).arg("--dry-run").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert!(String::from_utf8(output.stdout).unwrap().contains(" cells=2 "));
 }
 
 #[test]

@@ -37,6 +37,11 @@ fn files(endings: &[&str]) -> BTreeMap<String, String> {
     found
 }
 
+/// Whether only tests compile this file.
+fn is_test(path: &str) -> bool {
+    path.contains("/tests/") || path.ends_with("/tests.rs") || path.ends_with("/fixtures.rs")
+}
+
 /// Fails with one line for each problem.
 fn none(problems: &[String]) {
     assert!(problems.is_empty(), "{} problems\n{}", problems.len(), problems.join("\n"));
@@ -93,6 +98,38 @@ fn pages_have_one_title_and_links_that_resolve() {
     none(&problems);
 }
 
+/// Indentation and blank lines aside, each Rust example is a copy of code that the build compiles.
+#[test]
+fn rust_on_the_pages_is_in_the_sources() {
+    let bare = |text: &str| text.lines().map(str::trim).collect::<String>();
+    let sources: Vec<String> = files(&["rs"]).values().map(|text| bare(text)).collect();
+    let mut checked = 0;
+    let mut problems = Vec::new();
+    for (path, page) in files(&["md"]).iter().filter(|(path, _)| is_manual(path)) {
+        for block in crate::sessions::blocks(page, "rust") {
+            checked += 1;
+            let code = bare(block);
+            if !sources.iter().any(|source| source.contains(&code)) {
+                problems.push(format!("{path}: no source file has\n{block}"));
+            }
+        }
+    }
+    assert!(checked >= 9, "only {checked} examples found");
+    none(&problems);
+}
+
+fn is_manual(path: &str) -> bool {
+    path.starts_with("docs/") || !path.contains('/')
+}
+
+#[test]
+fn the_readme_links_to_every_page() {
+    let pages = files(&["md"]);
+    let manual = pages.keys().filter(|path| is_manual(path) && *path != "README.md");
+    let unlisted = manual.filter(|path| !pages["README.md"].contains(&format!("]({path})")));
+    none(&unlisted.map(|path| format!("README.md has no link to {path}")).collect::<Vec<_>>());
+}
+
 /// The anchors that headings get.
 fn anchors(page: &str) -> impl Iterator<Item = String> {
     prose(page).filter(|line| line.starts_with('#')).map(|line| {
@@ -120,7 +157,7 @@ fn no_paths_of_one_machine() {
     {
         for (at, line) in text.lines().enumerate() {
             // A test of how paths are normalized needs one.
-            let example = line.contains("/home/x/") || path.ends_with("tests/tidy.rs");
+            let example = line.contains("/home/x/") || path.ends_with("tests/it/tidy.rs");
             if !example && private.iter().any(|private| line.contains(private)) {
                 problems.push(format!("{path}:{}: {line}", at + 1));
             }
@@ -134,8 +171,9 @@ fn models_say_what_they_leave_out() {
     let mut models = 0;
     let mut problems = Vec::new();
     for (path, text) in files(&["rs"]) {
-        let is_model = text.lines().any(|line| line.starts_with("impl") && line.contains("Model for "));
-        if is_model && path.contains("src/") && !path.ends_with("fixtures.rs") {
+        let names_model = |line: &str| line.contains(" Model for ") || line.contains("::Model for ");
+        let is_model = text.lines().any(|line| line.starts_with("impl") && names_model(line));
+        if is_model && path.contains("src/") && !is_test(&path) {
             models += 1;
             let said =
                 text.lines().any(|line| line.starts_with("//! #") && line.contains("this model leaves out"));
@@ -167,12 +205,13 @@ fn boundaries_hold() {
         let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
         for line in code {
             if pure.iter().any(|start| path.starts_with(start))
+                && !is_test(&path)
                 && outside.iter().any(|word| line.contains(word))
             {
                 problems.push(format!("{path}: does input or output, or reads the clock: {line}"));
             }
             let libafl = line.contains("libafl::") || line.contains("libafl_bolts::");
-            if libafl && !path.starts_with("fuzzer/search/src/afl/") && !path.ends_with("tests/tidy.rs") {
+            if libafl && !path.starts_with("fuzzer/search/src/afl/") && !path.ends_with("tests/it/tidy.rs") {
                 problems.push(format!("{path}: names LibAFL: {line}"));
             }
         }
@@ -236,7 +275,7 @@ fn commands(page: &str) -> Vec<Vec<&str>> {
 fn commands_on_the_pages_exist() {
     let mut problems = Vec::new();
     let mut checked = 0;
-    for (path, text) in files(&["md"]).into_iter().filter(|(path, _)| path != "docs/formats.md") {
+    for (path, text) in files(&["md"]) {
         for words in commands(&text) {
             // A line of output, such as the program's version.
             if words[0].starts_with(|c: char| c.is_ascii_digit()) || words[0] == "schedule" {
