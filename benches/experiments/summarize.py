@@ -1,4 +1,4 @@
-"""Prints the figures in docs/guidance.md that `misrule report` lacks: summarize.py strategies|verdicts|hard FOLDER
+"""Prints the figures in docs/benchmarks.md that `misrule report` lacks: summarize.py strategies|verdicts|hard FOLDER
 
 FOLDER is the `--out` of the experiment with that name. Needs Python 3.11.
 """

@@ -1,4 +1,4 @@
-//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule: docs/peers.md.
+//! The small Raft of this repository under Stateright, Shuttle and turmoil, beside misrule: docs/benchmarks.md.
 //!
 //! ```sh
 //! cargo run --release                                   # 21 seeds a bug and tool, and the table
@@ -46,7 +46,7 @@ use bugs::Bug;
 use host::{Answer, Call, Context, DiskError, Input, NodeId, bits, mix};
 use std::process::ExitCode;
 
-/// Two easy bugs, two middling and two hard ones, going by docs/small-raft.md; chosen before the first measurement.
+/// Two easy bugs, two middling and two hard ones, chosen before the first measurement.
 const BUGS: [&str; 6] = [
     "vote-not-durable",
     "vote-ignores-log",

@@ -63,7 +63,7 @@ fn bugs_show_where_the_contract_permits_it() {
         }
     }
     assert!(wrong.is_empty(), "{matrix}\n{wrong:#?}");
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/kv.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/targets.md");
     let page = std::fs::read_to_string(page).expect("the page about the target");
-    assert!(page.contains(&matrix), "docs/kv.md has another matrix than\n{matrix}");
+    assert!(page.contains(&matrix), "docs/targets.md has another matrix than\n{matrix}");
 }

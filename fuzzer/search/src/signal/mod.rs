@@ -18,7 +18,7 @@ use trace::Trace;
 
 /// The signals that exist, with one sentence each. Any target has them.
 pub const SIGNALS: [(&str, &str); 3] = [
-    (EDGES, "the code edges that a step ran; for a program built to count them (docs/guidance.md)"),
+    (EDGES, "the code edges that a step ran; for a program built to count them (docs/search.md)"),
     (
         "happens-before",
         "an event, the one before it at its node, the one that sent its message, and the one before that",

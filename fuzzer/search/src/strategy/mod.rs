@@ -1,4 +1,4 @@
-//! Strategy: what runs next. One file a strategy; `docs/guidance.md` has a paragraph for each.
+//! Strategy: what runs next. One file a strategy; `docs/search.md` describes each.
 
 mod exhaustive;
 mod frontier;
