@@ -106,8 +106,8 @@ fn what_may_differ_elsewhere_is_named() {
 #[test]
 fn what_differs_without_a_call_is_described() {
     for (source, hint) in [
-        ("static-counter", "goes on from one execution to the next"),
-        ("local-counter", "goes on from one execution to the next"),
+        ("static-counter", "grows from one execution to the next"),
+        ("local-counter", "grows from one execution to the next"),
         ("address", "an address in memory"),
     ] {
         let checked = check(source);

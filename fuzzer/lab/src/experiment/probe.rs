@@ -55,7 +55,7 @@ fn one<'a>(
     let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     if said["target_version"].is_null() {
         let text = said["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
-        let of_arm = ["guidance", "lens"].iter().any(|word| text.contains(word));
+        let of_arm = ["strategy", "guidance", "lens"].iter().any(|word| text.contains(word));
         let at = if of_arm { &arm.at } else { &bug.at };
         return Err(file.error(at, &format!("bug `{}`, arm `{}`: {text}", bug.name, arm.name)));
     }
