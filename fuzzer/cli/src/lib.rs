@@ -99,7 +99,7 @@
 //! | run campaigns | [`Campaign`], [`CampaignResult`], [`CampaignFailure`], [`Conformance`], [`RecoveryWhen`], [`main`], [`exit`] |
 //! | replay schedules in tests | [`corpus_tests`], [`assert_passes`] |
 //! | register a target | [`target()`], [`Target`], [`Setting`], [`Settings`], [`Setup`], [`SetupError`], [`Contract`], [`Control`] |
-//! | attach a system | [`System`], [`Vocabulary`], [`Context`], [`Input`], [`BootError`], [`NodeId`], [`Fields`], [`DrawName`], [`log()`] |
+//! | attach a system | [`System`], [`Vocabulary`], [`Context`], [`Input`], [`BootError`], [`NodeId`], [`Fields`], [`DrawName`], [`log`](mod@log) |
 //! | use the disk | [`DiskHandle`], [`DiskFile`], [`DiskError`] |
 //! | serve clients | [`Operation`], [`Argument`], [`Keyed`], [`Call`], [`Answer`], [`Linearizable`](world::histories::Linearizable), [`Cell`](history::specifications::Cell), [`Named`](history::specifications::Named) |
 //! | check properties | [`Checker`], [`Seen`], [`Report`], [`Violation`], [`Choice`] |
