@@ -18,7 +18,7 @@ fn the_binary_names_the_commit_of_its_clone_and_pins_projects_to_it() {
     let head = text(&Command::new("git").args(["-C", ROOT, "rev-parse", "HEAD"]).output().unwrap().stdout);
     assert!(version.contains(&format!("({}", &head[..12])), "{version}");
     let manifest = std::fs::read_to_string(folder.path().join("project/Cargo.toml")).unwrap();
-    let pinned = format!("misrule = {{ git = \"https://example.com/misrule\", rev = \"{}\" }}", head.trim());
+    let pinned = format!("misrule = {{ git = \"https://example.com/misrule\", rev = \"{}\",", head.trim());
     assert!(manifest.contains(&pinned), "{manifest}");
     assert!(!folder.path().join("project/.cargo").exists());
 }

@@ -119,6 +119,8 @@
 //! | `redis` | campaigns on several machines: `fuzz --join`, `pull`, `status URL` |
 //! | `tls` | `redis`, with `rediss://` addresses |
 //!
+//! `lab` and `redis` are on by default. Tests need neither, and build faster with `default-features = false`.
+//!
 //! On Linux with glibc, this crate replaces the libc functions for random numbers and the time in any binary that links it.
 //! Outside a simulated node they call the system as usual. Make it a dev-dependency to keep it out of what you ship.
 #![expect(clippy::test_attr_in_doctest, reason = "hidden lines run the same campaign")]

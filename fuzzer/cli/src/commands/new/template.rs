@@ -90,6 +90,7 @@ impl Template {
             let value = in_workspace(key);
             let path = value.split_once("path = \"").and_then(|(_, rest)| rest.split('"').next());
             let value = path.map_or_else(|| value.to_owned(), |path| source.dependency(folder, path));
+            let value = if key == "misrule" { lean(&value) } else { value };
             dependencies.push(format!("{key} = {value}"));
         }
         Ok(format!(
@@ -101,6 +102,11 @@ impl Template {
             section(WORKSPACE, "profile.release")
         ))
     }
+}
+
+/// A dependency without its default features.
+fn lean(table: &str) -> String {
+    format!("{}, default-features = false }}", table.trim_end_matches([' ', '}']))
 }
 
 /// The value of a key in the manifest of misrule's workspace.
