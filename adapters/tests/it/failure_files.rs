@@ -87,3 +87,18 @@ fn minimizing_a_failure_in_place_rewrites_its_report() {
         assert_eq!(after[key], before[key], "{key}");
     }
 }
+
+#[test]
+fn a_resumed_campaign_keeps_its_failures_whatever_its_budget() {
+    let folder = Folder::new("smaller-budget");
+    let found = json(&folder.run("fuzz canary-fails --seed 1 --workers 1 --out r --json"));
+    // Without its cache, the campaign starts again and ends before the failure.
+    fs::remove_dir_all(folder.path().join("r/state")).unwrap();
+    let resumed = json(&folder.run("fuzz --resume r --steps 1 --steps-max 1 --json"));
+    assert_eq!(
+        (&resumed["verdict"], &resumed["failures"]),
+        (&"fail".into(), &found["failures"]),
+        "{resumed}"
+    );
+    assert_eq!(json(&folder.run("status r --json"))["failures"][0]["property"], "count-bounded");
+}

@@ -55,6 +55,28 @@ fn a_campaign_is_not_resumed_with_a_changed_node_program() {
 }
 
 #[test]
+fn a_wrapper_hides_no_change_and_a_log_is_none() {
+    let folder = project("wrapped-node");
+    let at = |path: &str| folder.path().join(path);
+    fs::create_dir_all(at("target/release")).unwrap();
+    for file in ["node.py", "replies.py"] {
+        fs::rename(at(file), at("target/release").join(file)).unwrap();
+    }
+    fs::write(
+        at("run.sh"),
+        "date +%N >> \"$1\"\nexec python3 \"$(dirname \"$0\")/target/release/node.py\"\n",
+    )
+    .unwrap();
+    fs::write(at("node.log"), "").unwrap();
+    let line = "fuzz echo --seed 1 --executions 1 --steps-max 10 --workers 1 --set nodes=1 --out r";
+    let output = folder.command(line).args(["--set", "node=sh run.sh node.log"]).output().unwrap();
+    assert!(output.status.success() && !fs::read(at("node.log")).unwrap().is_empty(), "{output:?}");
+    assert_eq!(json(&folder.run("fuzz --resume r --executions 2 --json"))["executions"], 2);
+    fs::write(at("target/release/replies.py"), format!("{REPLIES}# fixed\n")).unwrap();
+    assert_refused(&folder.run("fuzz --resume r --executions 3"), "replies.py");
+}
+
+#[test]
 fn a_campaign_is_resumed_by_a_copy_of_its_executable_and_by_no_other() {
     let folder = Folder::new("changed-executable");
     assert_eq!(
@@ -101,6 +123,9 @@ fn a_strangers_schedule_runs_its_command_only_with_consent() {
             assert_refused(&folder.run(&format!("{command} {file}")), "`python3 node.py`; add --trust");
             assert!(!ran(&folder, "node.py"), "{command} {file}");
         }
+    }
+    for line in ["replay mail.schedule", "crash-states --schedule mail.schedule"] {
+        assert!(text(&folder.run(line).stderr).contains("with `python3 node.py`"), "{line}");
     }
     for line in ["show mail.schedule --trust", "show corpus/echo/a.schedule", &format!("show {own}")] {
         let output = folder.run(line);

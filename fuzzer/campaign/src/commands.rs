@@ -37,7 +37,7 @@ pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) ->
     )))
 }
 
-/// Names the command of a foreign schedule. For commands whose purpose is to run it.
+/// Names the command of a foreign schedule. For commands whose purpose is to run it or to keep it.
 pub fn announce(session: &mut Session<'_>, loaded: &Loaded<'_>) -> Result<(), Error> {
     let Some(command) = foreign(session, loaded) else { return Ok(()) };
     Ok(writeln!(session.err, "{} starts its nodes with `{command}`", loaded.path)?)

@@ -39,7 +39,8 @@ pub(crate) fn replay(
         }
         let replay = loaded.replay(true, &mut |_, _| {}).replay;
         let Some(violation) = &replay.violation else {
-            result.warnings.extend(loaded.first_drift(&replay));
+            let undecided = replay.inconclusive().map(|why| format!("{}: {why}", loaded.path));
+            result.warnings.extend(loaded.first_drift(&replay).or(undecided));
             continue;
         };
         if plan.options.conformance == Conformance::Off && Source::of(violation) == Some(Source::Conformance)
@@ -64,7 +65,7 @@ pub(crate) fn replay(
 
 /// The comment that names the campaign's part that a header lacks.
 pub(crate) fn origin(plan: &Plan<'_>) -> String {
-    format!("Found with faults {}, recovery {}.", plan.options.faults, plan.options.recovery.word())
+    format!("# Found with faults {}, recovery {}.", plan.options.faults, plan.options.recovery.word())
 }
 
 /// Whether the campaign has the schedule's contract and draws all its kinds of choices.

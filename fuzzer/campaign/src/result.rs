@@ -76,7 +76,7 @@ impl CampaignResult {
         for saved in saved {
             let path = folder.failure(&saved.name).join(MINIMIZED);
             let schedule =
-                fs::read_to_string(&path).map(|text| format!("{text}# {}\n", regressions::origin(&plan)));
+                fs::read_to_string(&path).map(|text| format!("{text}{}\n", regressions::origin(&plan)));
             let record = saved.record;
             self.failures.push(CampaignFailure {
                 schedule: schedule.map_err(|error| Error::Input(format!("{}: {error}", path.display())))?,
@@ -92,8 +92,10 @@ impl CampaignResult {
         let summary = outcome.summary;
         (self.executions, self.steps, self.corpus_digest) =
             (summary.executions, summary.steps, summary.corpus_digest);
+        // The warnings so far are about saved schedules that guard nothing.
+        self.is_inconclusive =
+            verdict == Verdict::Unknown || (plan.options.strict && !self.warnings.is_empty());
         self.warnings.extend(problems);
-        self.is_inconclusive = verdict == Verdict::Unknown;
         self.temporary = temporary;
         Ok(())
     }

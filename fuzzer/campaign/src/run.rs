@@ -191,7 +191,10 @@ fn conclude<'a>(
     let mut problems = problems::missed(summary, plan.search.faults);
     let is_in_doubt =
         (plan.options.strict && !problems.is_empty()) || (purpose == Purpose::Pull && missing.is_some());
-    let verdict = Verdict::of(&outcome, is_in_doubt);
+    let verdict = match Verdict::of(&outcome, is_in_doubt) {
+        Verdict::Pass | Verdict::Unknown if !saved.is_empty() => Verdict::Fail,
+        verdict => verdict,
+    };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
     problems.extend(missing);
     let mut errors: Vec<Error> = error.into_iter().collect();

@@ -66,6 +66,11 @@ pub struct Saved {
 }
 
 impl Saved {
+    /// A failure that was saved before the campaign was resumed.
+    pub(crate) fn earlier(name: &Name, record: Record) -> Self {
+        Self { name: name.to_string(), text: String::new(), record, problem: None }
+    }
+
     /// Writes `failure.json` once more, with the final count.
     pub fn finish(&mut self, folder: &Folder, count: u64) -> Result<(), Error> {
         self.record.count = count;

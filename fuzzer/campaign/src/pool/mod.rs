@@ -1,5 +1,5 @@
 //! Worker processes. Each does one order at a time, and may die of it. Campaigns, regression runs and the minimizer all drive them
-//! through [`Pool`].
+//! through `Pool`.
 
 mod frame;
 mod journal;

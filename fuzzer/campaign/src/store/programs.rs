@@ -1,7 +1,7 @@
 //! Finds the files of a node program, to notice when it changes.
 //!
-//! These are the files that its command names, the source files in directories that it names, and the files beside a script that
-//! the script mentions, as it does in an import. An interpreter on `PATH` is none of them: it may differ between machines.
+//! These are the code and configuration files that its command names, the code in directories that it names, and the code that a
+//! script mentions, as it does in an import or an `exec`. An interpreter on `PATH` is none of them: it may differ between machines.
 
 use misrule_host::session::Session;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +16,8 @@ const CODE: [&str; 24] = [
     "c", "class", "clj", "cpp", "cs", "dll", "erl", "ex", "exs", "go", "h", "hs", "jar", "java", "js", "lua",
     "mjs", "php", "pl", "pm", "py", "rb", "sh", "ts",
 ];
+/// Endings of configuration files.
+const CONFIGURATION: [&str; 7] = ["conf", "edn", "ini", "json", "toml", "yaml", "yml"];
 /// Directories that hold results or downloads.
 const SKIPPED: [&str; 5] = ["corpus", "node_modules", "runs", "target", "venv"];
 /// Larger files are not searched for names.
@@ -63,7 +65,12 @@ fn named(session: &Session<'_>, command: &str) -> Vec<PathBuf> {
     // A directory that is named without a slash may be a subcommand.
     let is_path = |word: &&str| {
         let path = session.at(Path::new(word));
-        path.is_file() || (path.is_dir() && *word != "/" && (word.contains('/') || *word == "."))
+        // Any other file may be a log, which changes by itself. The first argument is a script, whatever its name.
+        let is_input = is_code(&path)
+            || has_ending(&path, &CONFIGURATION)
+            || arguments.first().is_some_and(|first| first == word);
+        (path.is_file() && is_input)
+            || (path.is_dir() && *word != "/" && (word.contains('/') || *word == "."))
     };
     let mut paths: Vec<PathBuf> = parts.filter(is_path).map(PathBuf::from).collect();
     let is_interpreted = paths.iter().any(|path| is_code(&session.at(path)));
@@ -86,7 +93,23 @@ fn named(session: &Session<'_>, command: &str) -> Vec<PathBuf> {
 fn is_code(path: &Path) -> bool {
     let is_executable =
         || path.metadata().is_ok_and(|found| found.is_dir() || found.permissions().mode() & 0o111 != 0);
-    path.extension().map_or_else(is_executable, |ending| CODE.iter().any(|code| ending == *code))
+    if path.extension().is_some() {
+        has_ending(path, &CODE) || (path.is_file() && is_executable())
+    } else {
+        is_executable()
+    }
+}
+
+fn has_ending(path: &Path, endings: &[&str]) -> bool {
+    path.extension().is_some_and(|ending| endings.iter().any(|known| ending == *known))
+}
+
+/// Whether a file is a program of the system: it is in a directory of `PATH`, or below `/usr`.
+fn is_of_system(path: &Path) -> bool {
+    let places = std::env::var_os("PATH").unwrap_or_default();
+    path.starts_with("/usr")
+        || path.starts_with("/bin")
+        || std::env::split_paths(&places).any(|place| path.parent() == Some(&place))
 }
 
 fn stem(path: &Path) -> Option<&str> {
@@ -104,16 +127,26 @@ fn code_in(session: &Session<'_>, directory: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// What lies beside a script and is named in it. Scripts of the system, which lie beside all its programs, are not read.
+/// The code that a script names: by its stem if it lies beside the script, else by a path. Scripts of the system, which lie beside all its programs, are not read.
 fn mentioned(session: &Session<'_>, script: &Path) -> Vec<PathBuf> {
     let (path, directory) = (session.at(script), script.parent().unwrap_or(Path::new("")));
-    let is_on_path =
-        std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()).any(|place| place == directory);
     let is_small = path.metadata().is_ok_and(|found| found.len() <= SCRIPT_BYTES_MAX);
-    let text =
-        if is_small && !is_on_path { fs::read_to_string(path).unwrap_or_default() } else { String::new() };
+    let text = if is_small && !is_of_system(script) {
+        fs::read_to_string(path).unwrap_or_default()
+    } else {
+        String::new()
+    };
     let words: BTreeSet<&str> = text.split(|c: char| !c.is_alphanumeric() && c != '_' && c != '-').collect();
     let mut beside = code_in(session, directory);
     beside.retain(|path| stem(path).is_some_and(|stem| words.contains(stem)));
+    // A path may begin with a variable, so each of its tails is tried: from the script's directory, and from ours.
+    let paths =
+        text.split(|c: char| !c.is_alphanumeric() && !"/._-+".contains(c)).filter(|word| word.contains('/'));
+    for word in paths.collect::<BTreeSet<_>>() {
+        let tails = [word].into_iter().chain(word.match_indices('/').map(|(at, _)| &word[at + 1..]));
+        let mut places = tails.flat_map(|tail| [directory.join(tail), PathBuf::from(tail)]);
+        let found = places.find(|path| session.at(path).is_file());
+        beside.extend(found.filter(|path| is_code(&session.at(path)) && !is_of_system(path)));
+    }
     beside
 }

@@ -138,10 +138,7 @@ impl<'a> Ledger<'a> {
                 record.is_of(failure) && (record.minimal || record.steps_minimized < failure.minimized.len())
             };
             match name.zip(record.filter(is_final)) {
-                Some((name, record)) => {
-                    let saved = Saved { name: name.to_string(), text: String::new(), record, problem: None };
-                    self.saved(failure, saved);
-                }
+                Some((name, record)) => self.saved(failure, Saved::earlier(&name, record)),
                 None => self.unsaved.push_back((failure.clone(), Slot { number, is_first })),
             }
         }
@@ -182,9 +179,8 @@ impl<'a> Ledger<'a> {
         }
     }
 
-    /// Forgets the failures of tasks beyond the end of the campaign: whether a worker got to them is chance. Returns the
-    /// directories of failures that an interrupted run had counted, and the complete campaign does not.
-    pub(super) fn drop_uncounted(&mut self) -> Vec<String> {
+    /// Forgets the failures of tasks beyond the end of the campaign: whether a worker got to them is chance.
+    pub(super) fn drop_uncounted(&mut self) {
         let counted: BTreeSet<String> = self.entries.iter().map(|entry| id(entry.fingerprint)).collect();
         self.sightings.retain(|sighting| counted.contains(&id(sighting.found.fingerprint)));
         for name in self.saver.folder.failures() {
@@ -192,7 +188,6 @@ impl<'a> Ledger<'a> {
                 let _ = std::fs::remove_dir_all(self.saver.folder.failure(&name));
             }
         }
-        self.earlier.iter().map(|(name, _)| name.to_string()).collect()
     }
 
     /// One line of the status for each fingerprint.
@@ -211,12 +206,35 @@ impl<'a> Ledger<'a> {
             steps: *steps as u64,
             minimizing: *is_minimizing,
         };
-        self.sightings.iter().map(status).collect()
+        let mut all: Vec<FailureStatus> = self.sightings.iter().map(status).collect();
+        for (name, record) in self.earlier.iter().filter_map(|(name, record)| Some((name, record.as_ref()?)))
+        {
+            if all.iter().all(|shown| shown.id != name.id) {
+                all.push(FailureStatus {
+                    id: name.id.clone(),
+                    property: record.property.clone(),
+                    count: record.count,
+                    known: record.known,
+                    seconds_found: record.seconds_found.unwrap_or_default(),
+                    steps_found: record.steps_execution as u64,
+                    steps: record.steps_minimized as u64,
+                    minimizing: false,
+                });
+            }
+        }
+        all
     }
 
-    /// The saved failures, in the order of their numbers.
-    pub(super) fn into_saved(mut self) -> Vec<Saved> {
-        self.entries.sort_by_key(|entry| entry.number);
-        self.entries.into_iter().filter_map(|entry| entry.saved).collect()
+    /// The saved failures, in the order of their numbers. One from before a resume counts even if a smaller budget ends the
+    /// campaign before it.
+    pub(super) fn into_saved(self) -> Vec<Saved> {
+        let earlier = self
+            .earlier
+            .into_iter()
+            .filter_map(|(name, record)| Some((name.number, Saved::earlier(&name, record?))));
+        let entries = self.entries.into_iter().filter_map(|entry| Some((entry.number, entry.saved?)));
+        let mut all: Vec<(usize, Saved)> = earlier.chain(entries).collect();
+        all.sort_by_key(|(number, _)| *number);
+        all.into_iter().map(|(_, saved)| saved).collect()
     }
 }

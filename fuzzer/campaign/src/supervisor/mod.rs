@@ -160,9 +160,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             self.listen()?;
         }
         if is_over {
-            for name in self.ledger.drop_uncounted() {
-                self.view.note(&format!("failures/{name} was found after the end and does not count"))?;
-            }
+            self.ledger.drop_uncounted();
         }
         let status = self.last_status(&outcome);
         let missing = match purpose {

@@ -64,6 +64,7 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = arguments.target.as_ref().map(|name| session.target(name)).transpose()?;
     let mut loaded = schedules::load(session, &arguments.schedule, target)?;
+    misrule_campaign::commands::announce(session, &loaded)?;
     if arguments.contract.is_some() || !arguments.set.is_empty() {
         let reset =
             loaded.setup.contract.reset_by(arguments.contract.as_deref().unwrap_or_default()).join(",");

@@ -38,6 +38,7 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let source = named::schedule(session, Path::new(&arguments.failure))?;
     let mut loaded = schedules::load(session, &source, None)?;
+    misrule_campaign::commands::announce(session, &loaded)?;
     let Expectation::Fail { property, fingerprint } = &loaded.file.header.expect else {
         let text = format!("{}: no failure: its header has no line `expect fail`", loaded.path);
         return Err(Error::Input(text));

@@ -85,7 +85,8 @@ fn json_is_one_object_with_the_documented_fields() {
 fn the_digest_depends_on_the_seed_only() {
     let sandbox = Sandbox::new();
     let digest = |line: &str| {
-        let ran = sandbox.run(&format!("fuzz toy --set safe=on --executions 300 --steps-max 300 --json {line}"));
+        let ran =
+            sandbox.run(&format!("fuzz toy --set safe=on --executions 300 --steps-max 300 --json {line}"));
         assert_eq!(ran.code, 0, "{ran:?}");
         ran.json()["corpus_digest"].as_str().unwrap().to_owned()
     };
@@ -174,7 +175,8 @@ fn a_campaign_ends_with_the_failure_that_is_asked_for() {
 
 #[test]
 fn coverage_is_told_over_time() {
-    let ran = Sandbox::new().run("fuzz toy --seed 1 --set safe=on --executions 5000 --steps-max 100 --out r --json");
+    let ran = Sandbox::new()
+        .run("fuzz toy --seed 1 --set safe=on --executions 5000 --steps-max 100 --out r --json");
     let object = ran.json();
     let samples = object["coverage"].as_array().unwrap();
     assert!(samples.len() > 10 && samples.len() < 60, "{}", samples.len());

@@ -88,3 +88,26 @@ fn wrong_options_are_errors_and_never_a_pass() {
         assert!(error.contains(text), "{error}");
     }
 }
+
+#[test]
+fn a_campaign_replays_its_own_schedule_even_if_the_minimizer_added_a_fault() {
+    let sandbox = Sandbox::new();
+    let calm = || campaign(&sandbox).faults("none").seed(2);
+    let schedule = calm().run().failures()[0].schedule.clone();
+    let (header, choices) = schedule.split_once("\n\n").unwrap();
+    sandbox.write("saved/toy/a.schedule", &format!("{header}\n\ncut 1->2\nheal 1->2\n{choices}"));
+    let result = calm().run();
+    assert!(result.executions() == 0 || !result.warnings().is_empty(), "it was skipped: {result}");
+}
+
+#[test]
+fn a_strict_campaign_fails_if_a_saved_schedule_guards_nothing() {
+    let sandbox = Sandbox::new();
+    let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
+    let drifted = schedule.replace("contract", "set safe=on\ncontract").replace("Low 1", "Low 99");
+    sandbox.write("saved/toy/a.schedule", &drifted);
+    let safe = || campaign(&sandbox).set("safe", "on").steps_max(50);
+    let result = safe().run();
+    assert!(result.is_ok() && result.warnings()[0].contains("drift"), "{result}");
+    assert!(!safe().strict().run().is_ok());
+}

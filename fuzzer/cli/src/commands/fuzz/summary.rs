@@ -237,10 +237,11 @@ impl Done<'_> {
         }
         out.push_str(&recovery_words(summary));
         out.push_str(&(call_words(summary) + &repeats_words(summary)));
-        // A single one has just been shown.
-        if self.0.saved.len() > 1 {
+        // A single one has just been shown, unless the campaign was resumed.
+        if self.0.saved.len() > 1 || self.0.saved.iter().any(|saved| saved.text.is_empty()) {
             out.extend(self.0.saved.iter().map(failure_words));
         }
+        let failures = self.0.outcome.failures.len().max(self.0.saved.len());
         let folder = quoted(&self.0.folder.shown.display().to_string());
         let _ = writeln!(out, "report     {folder}/{REPORT}");
         if self.0.can_resume {
@@ -251,14 +252,14 @@ impl Done<'_> {
             "\ntarget={} verdict={} failures={} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={} findings={}",
             word(plan.target.name),
             self.0.verdict.word_and_code().0,
-            self.0.outcome.failures.len(),
+            failures,
             summary.executions,
             summary.steps,
             self.0.seconds,
             plan.search.seed,
             self.digest(),
             word(&self.0.folder.shown.display().to_string()),
-            self.0.outcome.failures.len()
+            failures
         );
         out
     }
