@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 
 fn campaign(sandbox: &Sandbox) -> Campaign {
-    Campaign::new(toy()).regressions(sandbox.0.join("saved")).executions(50)
+    Campaign::new(toy()).regressions(sandbox.0.join("saved")).executions(50).steps_max(300)
 }
 
 /// What `assert_ok` panics with.
@@ -68,7 +68,8 @@ fn campaigns_in_parallel_threads_have_the_results_of_the_command() {
             .map(|(seed, thread)| (seed, thread.join().unwrap()))
     });
     for (seed, digest) in digests {
-        let ran = sandbox.run(&format!("fuzz toy --set safe=on --executions 50 --seed {seed}"));
+        let ran =
+            sandbox.run(&format!("fuzz toy --set safe=on --executions 50 --steps-max 300 --seed {seed}"));
         assert_eq!(ran.last("corpus_digest"), digest, "seed {seed}");
     }
 }

@@ -241,27 +241,29 @@ impl Done<'_> {
         if self.0.saved.len() > 1 || self.0.saved.iter().any(|saved| saved.text.is_empty()) {
             out.extend(self.0.saved.iter().map(failure_words));
         }
-        let failures = self.0.outcome.failures.len().max(self.0.saved.len());
         let folder = quoted(&self.0.folder.shown.display().to_string());
         let _ = writeln!(out, "report     {folder}/{REPORT}");
         if self.0.can_resume {
             let _ = writeln!(out, "resume     {program} fuzz --resume {folder}");
         }
-        let _ = writeln!(
-            out,
-            "\ntarget={} verdict={} failures={} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={} findings={}",
+        out + &self.last_line()
+    }
+
+    fn last_line(&self) -> String {
+        let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
+        let failures = self.0.outcome.failures.len().max(self.0.saved.len());
+        format!(
+            "\ntarget={} verdict={} failures={failures} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={} \
+             findings={failures}\n",
             word(plan.target.name),
             self.0.verdict.word_and_code().0,
-            failures,
             summary.executions,
             summary.steps,
             self.0.seconds,
             plan.search.seed,
             self.digest(),
-            word(&self.0.folder.shown.display().to_string()),
-            failures
-        );
-        out
+            word(&self.0.folder.shown.display().to_string())
+        )
     }
 }
 
