@@ -161,10 +161,11 @@ impl CampaignResult {
     }
 }
 
-/// Writes a schedule under a name made from its content, so that tests in parallel do not overwrite each other's.
+/// Writes a schedule under a name that ends in a hash of its content, so that tests in parallel do not overwrite each other's.
 fn save(failure: &CampaignFailure, directory: &Path) -> Result<PathBuf, Error> {
     let hash = misrule_models::stable_hash(&failure.schedule) >> 32;
-    let path = directory.join(format!("{}-{hash:08x}.schedule", safe(&failure.property)));
+    let (property, id) = (safe(&failure.property), &failure.fingerprint[..8]);
+    let path = directory.join(format!("{property}-{id}-{hash:08x}.schedule"));
     fs::create_dir_all(directory)?;
     write(&path, &failure.schedule).map(|()| path)
 }
