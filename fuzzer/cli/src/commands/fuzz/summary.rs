@@ -190,7 +190,7 @@ impl Done<'_> {
 
     /// The end of what people read; the last line is for programs.
     pub(super) fn in_words(&self, program: &str) -> String {
-        let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
+        let summary = &self.0.outcome.summary;
         let tally = &summary.tally;
         let mut out = String::new();
         let _ = writeln!(
