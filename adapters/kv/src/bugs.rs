@@ -76,10 +76,24 @@ pub enum Bug {
     ReceivedSnapshotUnsynced,
     /// `recovery-without-dir-sync`
     RecoveryWithoutDirSync,
+    /// `cut-not-synced`
+    CutNotSynced,
+    /// `promoted-snapshot-unsynced`
+    PromotedSnapshotUnsynced,
+    /// `match-survives-snapshot`
+    MatchSurvivesSnapshot,
+    /// `candidate-keeps-acknowledgement`
+    CandidateKeepsAcknowledgement,
+    /// `calls-lost-in-interrupted-install`
+    CallsLostInInterruptedInstall,
+    /// `parked-reads-unconfirmed`
+    ParkedReadsUnconfirmed,
+    /// `adjacent-reads-coalesced`
+    AdjacentReadsCoalesced,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 23] = [
+pub const BUGS: [(Bug, &str, &str); 30] = [
     (
         Bug::AckBeforeSync,
         "ack-before-sync",
@@ -189,6 +203,45 @@ pub const BUGS: [(Bug, &str, &str); 23] = [
         Bug::RecoveryWithoutDirSync,
         "recovery-without-dir-sync",
         "A recovery that begins a new log file removes the old one before it syncs the directory.",
+    ),
+    // https://github.com/prisma-risk/tsoracle/issues/260, adapted
+    (
+        Bug::CutNotSynced,
+        "cut-not-synced",
+        "A recovery syncs the log file before it cuts the torn end, not after. A second crash brings stale records back.",
+    ),
+    (
+        Bug::PromotedSnapshotUnsynced,
+        "promoted-snapshot-unsynced",
+        "A recovery renames a whole temporary snapshot into place and begins a log file behind it without syncing the directory.",
+    ),
+    // https://github.com/atomix/copycat/issues/29, adapted
+    (
+        Bug::MatchSurvivesSnapshot,
+        "match-survives-snapshot",
+        "A node resets its followers' match indexes when entries truncate its log, but not when a snapshot replaces it.",
+    ),
+    // https://github.com/canonical/raft/pull/367, adapted
+    (
+        Bug::CandidateKeepsAcknowledgement,
+        "candidate-keeps-acknowledgement",
+        "A follower that becomes a candidate keeps the acknowledgement that waited for a sync, and sends it to the winner.",
+    ),
+    (
+        Bug::CallsLostInInterruptedInstall,
+        "calls-lost-in-interrupted-install",
+        "A recovery that finishes the installation of a leader's snapshot restores the keys but not the client sessions.",
+    ),
+    (
+        Bug::ParkedReadsUnconfirmed,
+        "parked-reads-unconfirmed",
+        "A new leader answers the reads that waited for its first commit without confirming that it still leads.",
+    ),
+    // https://github.com/tikv/tikv/pull/7995, adapted
+    (
+        Bug::AdjacentReadsCoalesced,
+        "adjacent-reads-coalesced",
+        "A leader that applies a read also answers the reads directly behind it, which are not committed yet.",
     ),
 ];
 

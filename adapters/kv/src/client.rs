@@ -51,6 +51,17 @@ impl Node {
         Ok(())
     }
 
+    /// For two bugs: a leader that has applied an entry of its term answers the reads directly behind it.
+    pub(crate) fn answer_next_reads(&self, cx: &mut Context<Message>) {
+        if self.role != Role::Leader || self.machine.at.term != self.promise.term {
+            return;
+        }
+        for entry in self.log.from(self.machine.at.index + 1) {
+            let Op::Get(key) = entry.op else { break };
+            answer(entry.call, Outcome::Found(self.machine.values[usize::from(key)]), cx);
+        }
+    }
+
     /// The operation with what a transaction reads, from what is applied here. Others may be committed before it: that
     /// what it has read still holds is checked when it is applied.
     fn read_for(&self, op: Op) -> Option<Op> {

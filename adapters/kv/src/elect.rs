@@ -84,7 +84,9 @@ impl Node {
     fn lead(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
         (self.role, self.leader) = (Role::Leader, Some(self.me));
         self.next = [self.log.last() + 1; _];
-        self.matched = [0; _];
+        if self.bug != Bug::MatchSurvivesSnapshot {
+            self.matched = [0; _];
+        }
         cx.cancel_timer(ELECTION);
         cx.set_timer(HEARTBEAT);
         self.propose(Entry { term: self.promise.term, call: None, op: Op::Noop }, cx)

@@ -5,7 +5,7 @@
 
 use crate::bugs::Bug;
 use crate::client;
-use crate::entry::{Entry, Promise};
+use crate::entry::{Entry, Op, Promise};
 use crate::log::Log;
 use crate::machine::Machine;
 use crate::message::Message;
@@ -98,7 +98,8 @@ impl Node {
     ) -> Result<Self, Trouble> {
         let (store, recovered) = Store::open(cx.disk(), options)?;
         let mut machine = if recovered.machine.at.index == 0 { *first } else { recovered.machine };
-        if options.bug == Bug::CallsForgottenAtRestart {
+        let is_lost = options.bug == Bug::CallsLostInInterruptedInstall && recovered.is_replaced;
+        if options.bug == Bug::CallsForgottenAtRestart || is_lost {
             machine.clients = first.clients;
         }
         let node = Self {
@@ -163,7 +164,9 @@ impl Node {
 
     /// Promises something: nobody is told before it is on the disk.
     pub(crate) fn make(&mut self, promise: Promise, cx: &mut Context<Message>) -> Result<(), Trouble> {
-        if promise.term > self.promise.term && self.bug != Bug::AcknowledgementToNextLeader {
+        let keeps = self.bug == Bug::AcknowledgementToNextLeader
+            || (self.bug == Bug::CandidateKeepsAcknowledgement && self.role == Role::Candidate);
+        if promise.term > self.promise.term && !keeps {
             self.owed = 0;
         }
         self.promise = promise;
@@ -189,6 +192,9 @@ impl Node {
         entries: &[Entry],
         cx: &mut Context<Message>,
     ) -> Result<(), Trouble> {
+        if self.bug == Bug::MatchSurvivesSnapshot && from <= self.log.last() {
+            self.matched = [0; _];
+        }
         self.log.truncate(from);
         self.durable = self.durable.min(from - 1);
         for entry in entries {
@@ -234,6 +240,12 @@ impl Node {
             self.ahead = before.map(|before| Machine { at: self.machine.at, ..before });
             if let (Role::Leader, Some(outcome)) = (self.role, outcome) {
                 client::answer(entry.call, outcome, cx);
+            }
+            if matches!(
+                (self.bug, entry.op),
+                (Bug::ParkedReadsUnconfirmed, Op::Noop) | (Bug::AdjacentReadsCoalesced, Op::Get(_))
+            ) {
+                self.answer_next_reads(cx);
             }
         }
         if self.machine.at.index >= due {

@@ -6,7 +6,7 @@ use crate::entry::Promise;
 use crate::log::{Base, Log};
 use crate::machine::Machine;
 use crate::scan::{Scan, scan};
-use crate::snapshot::{self, UNFINISHED};
+use crate::snapshot::{self, SNAPSHOT, UNFINISHED};
 use crate::store::{Options, Trouble, read_all};
 use crate::wal::{Wal, segment_name, segment_of};
 use misrule_world::{DiskError, DiskFile, DiskHandle};
@@ -22,6 +22,8 @@ pub struct Recovered {
     pub promise: Promise,
     /// Whether a segment that begins at the snapshot is still to be written.
     pub(crate) is_unfinished: bool,
+    /// For a bug: whether a leader's snapshot replaces the old log.
+    pub(crate) is_replaced: bool,
 }
 
 /// Reads the disk. At the end there is one segment, whole, and nothing half written.
@@ -45,7 +47,10 @@ pub(crate) fn open(
     if found.is_none() && (machine.at.index > 0 || segments.iter().any(|segment| *segment > 1)) {
         return Err(Trouble::Contradiction("there is no log"));
     }
-    if has_unfinished {
+    // The bug assumes that a second segment means a finished rename, and then discards the temporary file.
+    let promotes = options.bug == Bug::PromotedSnapshotUnsynced && has_unfinished && segments.len() == 1;
+    let promoted = if promotes { snapshot::read_unfinished(disk, buffer, options)? } else { None };
+    if has_unfinished && promoted.is_none() {
         disk.remove(UNFINISHED)?;
     }
     for segment in stale {
@@ -56,21 +61,30 @@ pub(crate) fn open(
         let wal = Wal::create(disk, 1, nothing, buffer, options)?;
         options.sync_names(disk)?;
         let (log, promise) = (Log::default(), Promise::default());
-        return Ok((wal, Recovered { machine, log, promise, is_unfinished: false }));
+        return Ok((wal, Recovered { machine, log, promise, is_unfinished: false, is_replaced: false }));
     };
     let is_strict = options.bug == Bug::TornOlderSegmentRefused;
     if is_strict && segments.last() != Some(&segment) && file.len()? > scan.end as u64 {
         return Err(Trouble::Contradiction("an older log file is torn"));
     }
     let will_roll = is_strict && scan.log.base().index < machine.at.index;
+    let syncs_first = options.bug == Bug::CutNotSynced;
+    if syncs_first {
+        sync(file, options)?;
+    }
     if file.len()? > scan.end as u64 && !will_roll {
         file.set_len(scan.end as u64)?;
     }
     // The process may have died and not the machine: what was read need not be durable.
     let wal = Wal::recovered(file, segment, scan.end as u64, scan.next);
-    sync(file, options)?;
+    if !syncs_first {
+        sync(file, options)?;
+    }
     options.sync_names(disk)?;
-    let recovered = join(&machine, scan, options)?;
+    if promoted.is_some() {
+        disk.rename(UNFINISHED, SNAPSHOT)?;
+    }
+    let recovered = join(&promoted.unwrap_or(machine), scan, options)?;
     Ok((wal, recovered))
 }
 
@@ -107,6 +121,7 @@ fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, T
     if base.index > machine.at.index {
         return Err(Trouble::Contradiction("the log begins behind the snapshot"));
     }
+    let is_replaced = log.term(machine.at.index) != Some(machine.at.term);
     let mut is_unfinished = base.index < machine.at.index;
     if is_unfinished {
         let known = log.term(machine.at.index);
@@ -124,5 +139,5 @@ fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, T
     } else if base != machine.at {
         return Err(Trouble::Contradiction("the log begins at another entry than the snapshot ends with"));
     }
-    Ok(Recovered { machine: *machine, log, promise: scan.promise, is_unfinished })
+    Ok(Recovered { machine: *machine, log, promise: scan.promise, is_unfinished, is_replaced })
 }

@@ -48,6 +48,16 @@ pub(crate) fn read(disk: DiskHandle, buffer: &mut Vec<u8>, options: &Options) ->
     decode(buffer, options).ok_or(Trouble::Contradiction("the snapshot is not whole"))
 }
 
+/// For a bug: reads the snapshot that was not renamed into place, if it is whole.
+pub(crate) fn read_unfinished(
+    disk: DiskHandle,
+    buffer: &mut Vec<u8>,
+    options: &Options,
+) -> Result<Option<Machine>, DiskError> {
+    read_all(disk.open(UNFINISHED)?, buffer)?;
+    Ok(decode(buffer, options))
+}
+
 fn decode(bytes: &[u8], options: &Options) -> Option<Machine> {
     let head = Head::read(bytes, SEED.0)?;
     let body = bytes.get(HEAD..HEAD + head.body)?;

@@ -70,6 +70,9 @@ impl Node {
             return;
         }
         self.asked += 1;
+        if self.options.bug == Some("read-numbers-reused") {
+            self.reads.push(number(call));
+        }
         let mut context = number(call).to_le_bytes().to_vec();
         context.push(cx.me());
         if self.options.bug != Some("read-asked-again") {

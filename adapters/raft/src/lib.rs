@@ -51,7 +51,7 @@ use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, System, Target};
 
 /// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one place.
-pub const BUGS: [(&str, &str); 10] = [
+pub const BUGS: [(&str, &str); 12] = [
     (
         "vote-not-synced",
         "Term and vote are written before they are told, but synced only with the next entries.",
@@ -75,6 +75,14 @@ pub const BUGS: [(&str, &str); 10] = [
     (
         "reads-share-an-index",
         "A leader answers all waiting reads with the index of the first one that is confirmed.",
+    ),
+    (
+        "read-numbers-reused",
+        "A node matches confirmations to reads by a counter that starts again at a restart. A late one confirms a new read.",
+    ),
+    (
+        "snapshot-releases-reads",
+        "A follower that installs a snapshot answers all confirmed reads, even those that wait for a later index.",
     ),
 ];
 

@@ -69,6 +69,8 @@ pub(crate) struct Node {
     pub(crate) confirmed: Vec<(u64, u32)>,
     /// How often the node has asked for a read since it started.
     pub(crate) asked: u32,
+    /// For a bug: the call of each of these reads.
+    pub(crate) reads: Vec<u32>,
     /// The term in which the node asked for votes since a leader told it to; 0 for none.
     transfer_term: u64,
     /// Those who would vote for this node, since it asked last: bit set.
@@ -92,6 +94,7 @@ impl Node {
             waiting: Vec::new(),
             confirmed: Vec::new(),
             asked: 0,
+            reads: Vec::new(),
             transfer_term: 0,
             pre_votes: 0,
             done: 0,
@@ -326,6 +329,11 @@ impl Node {
         // The bytes are those of another node of this very program.
         self.machine = Machine::read(&snapshot.data).unwrap_or_default();
         self.to_apply.clear();
+        if self.options.bug == Some("snapshot-releases-reads") {
+            for (index, _) in &mut self.confirmed {
+                *index = self.machine.index;
+            }
+        }
         self.done |= SNAPSHOT_INSTALLED;
         Ok(())
     }
@@ -352,7 +360,11 @@ impl Node {
         if self.options.bug == Some("reads-share-an-index") && self.raft.raft.state == StateRole::Leader {
             self.confirmed.extend(self.waiting.iter().map(|(call, _)| (index, number(*call))));
         }
-        if let Some(call) = context.first_chunk() {
+        if self.options.bug == Some("read-numbers-reused") {
+            let asked = context.last_chunk().map_or(0, |asked| u32::from_le_bytes(*asked) as usize);
+            let call = asked.checked_sub(1).and_then(|at| self.reads.get(at));
+            self.confirmed.extend(call.map(|call| (index, *call)));
+        } else if let Some(call) = context.first_chunk() {
             self.confirmed.push((index, u32::from_le_bytes(*call)));
         }
     }

@@ -181,7 +181,8 @@ fn checkers_pass_what_they_must() {
 fn schedules_of_hard_bugs_fail_only_with_their_bug() {
     let (planted, copy) =
         (folder().join("../planted"), Path::new(env!("CARGO_TARGET_TMPDIR")).join("fixed.schedule"));
-    for line in include_str!("../../../benches/experiments/hard.toml").lines() {
+    let hard = include_str!("../../../benches/experiments/hard.toml");
+    for line in hard.lines().chain(include_str!("../../../benches/experiments/unseen.toml").lines()) {
         let Some((bug, _)) = line.strip_prefix("set = { bug = \"").and_then(|rest| rest.split_once('"'))
         else {
             continue;

@@ -19,10 +19,19 @@ const FOUND: [(&str, &str, &str); 10] = [
 ];
 
 /// A campaign of this size misses these, so only their schedules are tested. `benches/ladder.toml` searches for them.
-const REPLAYED_ONLY: [&str; 4] = [
+const REPLAYED_ONLY: [&str; 13] = [
     "acknowledgement-to-next-leader",
+    "adjacent-reads-coalesced",
+    "calls-lost-in-interrupted-install",
+    "candidate-keeps-acknowledgement",
     "commit-past-match",
+    "cut-not-synced",
+    "match-survives-snapshot",
+    "parked-reads-unconfirmed",
+    "promoted-snapshot-unsynced",
+    "read-numbers-reused",
     "reads-share-an-index",
+    "snapshot-releases-reads",
     "torn-older-segment-refused",
 ];
 
