@@ -1,8 +1,8 @@
 //! Abstract models of protocols, the lenses that say how finely their states are told apart, and the
 //! explorer of their state graphs. A model knows nothing of the simulated world.
 //!
-//! What lives where: [`Model`] is the trait; [`Lens`] and [`Key`] are the granularity; [`Walk`] follows an
-//! implementation through a model and counts the six outcomes; [`explore`] counts and checks all states of a
+//! What lives where: [`Model`] is the trait; [`Predicates`], [`Lens`] and [`Key`] are the granularity; [`Walk`]
+//! follows an implementation through a model and counts the six outcomes; [`explore`] counts and checks all states of a
 //! model; [`registry`] has the built-in models by name.
 //!
 //! Two nodes that pass a token, explored and followed:
@@ -71,6 +71,7 @@ mod log;
 mod model;
 mod model_lens;
 mod pick;
+pub mod predicates;
 pub mod presets;
 pub mod raft;
 pub mod registry;
@@ -87,5 +88,6 @@ pub use log::Log;
 pub use model::{Fields, Kind, Model, NodeId, Property, Refusal, Step};
 pub use model_lens::{ModelLens, at_model, model_lens_name};
 pub use pick::{Path, Stop};
+pub use predicates::Predicates;
 pub use presets::{LogRelation, Replica, Replicas};
 pub use walk::{Event, Outcome, Outcomes, Position, Walk, Walked};

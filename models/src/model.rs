@@ -1,7 +1,7 @@
 //! The trait that every model implements.
 
 use crate::model_lens::WholeState;
-use crate::{Lens, ModelLens};
+use crate::{Lens, ModelLens, Predicates};
 use std::fmt::{Debug, Display};
 use std::hash::Hash;
 
@@ -74,6 +74,15 @@ pub trait Model: 'static {
     /// The position of `action` among the [`transitions`](Self::transitions); beyond them where it is left out.
     fn transition(&self, _action: &Self::Action) -> usize {
         0
+    }
+
+    /// The situations that should steer the search, as predicates over a node and its peers: add them to the empty `table`.
+    /// `Target::model` offers them as the lens `predicates@model`. The default adds none.
+    fn predicates(table: Predicates<Self>) -> Predicates<Self>
+    where
+        Self: Sized,
+    {
+        table
     }
 
     /// The lenses over its state. `Target::model` offers each as `NAME@model`.

@@ -31,12 +31,14 @@
 //! - Heuristic decisions: a resource manager in doubt waits for ever.
 //! - Time: a timeout may come at any moment.
 
+mod predicates;
 mod state;
 mod view;
 
+pub use predicates::{Instances, predicates};
 pub use state::{Coordinator, ResourceManager, State};
 
-use crate::{Kind, Model, NodeId, Property, Refusal, Step};
+use crate::{Kind, Model, NodeId, Predicates, Property, Refusal, Step};
 
 /// The most resource managers that a state has room for.
 pub const RESOURCE_MANAGERS_MAX: u8 = 15;
@@ -217,6 +219,10 @@ impl Model for TwoPhaseCommit {
             Action::Restart(node) => state.restart(node),
         }
         Step::Taken
+    }
+
+    fn predicates(table: Predicates<Self>) -> Predicates<Self> {
+        predicates(table)
     }
 
     fn transitions(&self) -> &'static [&'static str] {

@@ -17,6 +17,7 @@ mod limits;
 mod models_page;
 mod outages;
 mod planted;
+mod predicates;
 mod process;
 mod program;
 mod regress;

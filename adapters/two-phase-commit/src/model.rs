@@ -15,9 +15,11 @@
 use crate::state::LANES_MAX;
 use misrule_models::presets::{Facets, Pairs, Waiting};
 use misrule_models::two_phase_commit::{
-    self, Action as One, Coordinator, ResourceManager, State as Instance, Switches, TwoPhaseCommit,
+    self, Action as One, Coordinator, Instances, ResourceManager, State as Instance, Switches, TwoPhaseCommit,
 };
-use misrule_models::{Fields, Key, Kind, Lens, Model, ModelLens, NodeId, Property, Refusal, Step};
+use misrule_models::{
+    Fields, Key, Kind, Lens, Model, ModelLens, NodeId, Predicates, Property, Refusal, Step,
+};
 use std::fmt::{Debug, Display, Formatter};
 
 /// The transaction that a lane's instance stands for: lane, counted from 0, and round; 0 before the first.
@@ -207,12 +209,27 @@ impl Model for Transactions {
         }
     }
 
+    fn predicates(table: Predicates<Self>) -> Predicates<Self> {
+        two_phase_commit::predicates(table)
+    }
+
     fn lenses() -> Vec<ModelLens<State>> {
         vec![ModelLens::of("pairs", EachInstance(Pairs)), ModelLens::of("waiting", EachInstance(Waiting))]
     }
 
     fn unlisted_lens(name: &str) -> Option<Box<dyn Lens<State>>> {
         Some(Box::new(EachInstance(Facets::named(name)?)))
+    }
+}
+
+impl Instances for Transactions {
+    fn instances(state: &State) -> impl Iterator<Item = &Instance> {
+        state.lanes().iter().filter(|lane| lane.round > 0).map(|lane| &lane.state)
+    }
+
+    fn within<'a>(state: &'a State, action: &Action) -> Option<(&'a Instance, One)> {
+        let Action::Of(lane, _, action) = *action else { return None };
+        Some((&state.lanes().get(usize::from(lane))?.state, action))
     }
 }
 

@@ -4,6 +4,7 @@ use crate::folder;
 use misrule_engine::PROPERTIES;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
+use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
 use misrule_search::{SIGNALS, STRATEGIES, StrategyEntry};
@@ -163,7 +164,11 @@ pub fn lenses(
                 let known = || target.lenses.iter().copied().chain(SIGNALS.iter().map(|(name, _)| *name));
                 let full = [name.to_owned(), at_model(name), format!("{name}@impl")];
                 let can = |full: &str| full == name || !unfollowed || model_lens_name(full).is_none();
-                let has = |full: &str| known().any(|known| known == full) || has_facets(target, full);
+                let has = |full: &str| {
+                    known().any(|known| known == full)
+                        || has_facets(target, full)
+                        || picks_predicates(target, full)
+                };
                 let Some(full) = full.into_iter().find(|full| can(full) && has(full)) else {
                     return Err(Error::unknown("lens", name, known()));
                 };
@@ -186,6 +191,12 @@ pub fn lenses(
 fn has_facets(target: &Target, full: &str) -> bool {
     let at = |view: &str, pairs: &str| Facets::at(full, view).is_some() && target.lenses.contains(&pairs);
     at("model", "pairs@model") || at("impl", "pairs@impl")
+}
+
+/// Whether the full name gives parameters to a lens `predicates` that the target has. The target checks them when it opens.
+fn picks_predicates(target: &Target, full: &str) -> bool {
+    let Some((name, view)) = full.split_once('@') else { return false };
+    Granularity::is_named(name) && target.lenses.contains(&format!("{}@{view}", Granularity::LENS).as_str())
 }
 
 /// What a strategy learns from by default: how a delivered message relates to the state of its receiver. A target without

@@ -1,17 +1,22 @@
 //! The ready-made checker of a replicated log.
 
+mod predicates;
+
 use crate::cluster::Cluster;
 use crate::lenses::{LENSES, Lenses};
 use crate::progress::Progress;
 use crate::safety::{PROPERTIES, Safe, Safety, violation};
 use crate::{Promise, Replicated};
+use misrule_models::predicates::{PredicateName, Tracker, of_log};
 use misrule_models::{NodeId, Replica, Replicas, model_lens_name};
 use misrule_world::{
     Checker, Choice, Control, Recovers, Recovery, Report, Seen, Setting, Setup, SetupError, Tally, Target,
     target,
 };
+pub(crate) use predicates::Part;
 use std::any::Any;
 use std::fmt::Display;
+use std::sync::Arc;
 
 /// The setting that switches properties off.
 const WITHOUT: &str = "without";
@@ -24,7 +29,11 @@ pub struct Replication<S: Replicated> {
     safety: Safety,
     lenses: Lenses,
     pub(crate) progress: Option<Progress>,
-    parts: Vec<Box<dyn Checker<S>>>,
+    /// The lenses of predicates at the implementation.
+    tracker: Tracker,
+    /// Whether the campaign has a lens of predicates, here or at the model.
+    pub(crate) reads_predicates: bool,
+    pub(crate) parts: Vec<Part<S>>,
     pub(crate) has_model: bool,
 }
 
@@ -34,6 +43,9 @@ pub fn replicated<S: Replicated>(
     make: impl Fn(&Setup) -> Result<(S, Replication<S>), SetupError> + Send + Sync + 'static,
 ) -> Target {
     let words = std::iter::once(ALL).chain(PROPERTIES.iter().map(|(name, _)| *name)).collect();
+    let make = Arc::new(make);
+    let alone = Arc::clone(&make);
+    let names = move |setup: &Setup| alone(setup).map_or_else(|_| of_log(), |(_, kit)| kit.predicate_names());
     let make = move |setup: &Setup| {
         let (system, checker) = make(setup)?;
         let at_model = setup.lenses.iter().find(|lens| model_lens_name(lens).is_some());
@@ -45,7 +57,14 @@ pub fn replicated<S: Replicated>(
         }
     };
     let without = Setting::some_of(WITHOUT, words, "properties that are not checked");
-    target(name, make).lenses(&LENSES).properties(&PROPERTIES).setting(without).controls(&[Control::Disk])
+    target(name, make)
+        .lenses(&LENSES)
+        .lenses(&["predicates@impl"])
+        .lenses_with_model(&["predicates@model", "branches@model"])
+        .predicates(names)
+        .properties(&PROPERTIES)
+        .setting(without)
+        .controls(&[Control::Disk])
 }
 
 impl<S: Replicated> Replication<S> {
@@ -55,9 +74,11 @@ impl<S: Replicated> Replication<S> {
     /// # Errors
     /// A lens that does not exist.
     pub fn new(setup: &Setup) -> Result<Self, SetupError> {
-        let mut lenses = Lenses::default();
+        let (mut lenses, mut tracker) = (Lenses::default(), Tracker::default());
         for (position, name) in setup.lenses.iter().enumerate() {
-            if model_lens_name(name).is_none() && !lenses.push(position as u8, name) {
+            if let Some(granularity) = predicates::granularity(name)? {
+                tracker.push(position as u8, granularity);
+            } else if model_lens_name(name).is_none() && !lenses.push(position as u8, name) {
                 return Err(SetupError(format!("there is no lens `{name}`")));
             }
         }
@@ -70,6 +91,8 @@ impl<S: Replicated> Replication<S> {
             safety,
             lenses,
             progress: None,
+            reads_predicates: tracker.has_predicates(),
+            tracker,
             parts: Vec::new(),
             has_model: false,
         })
@@ -85,8 +108,40 @@ impl<S: Replicated> Replication<S> {
     /// Adds a checker of the adapter's own, such as one of clients' histories, or a model that follows.
     #[must_use]
     pub fn with(mut self, part: impl Checker<S>) -> Self {
-        self.parts.push(Box::new(part));
+        self.parts.push(Part::Plain(Box::new(part)));
         self
+    }
+
+    fn predicate_names(&self) -> Vec<PredicateName> {
+        let at_model = self.parts.iter().find_map(|part| match part {
+            Part::Model(follower) => Some(follower.names()),
+            Part::Plain(_) => None,
+        });
+        at_model.unwrap_or_else(of_log)
+    }
+
+    fn start_predicates(&mut self, seen: &Seen<'_, S>) {
+        self.tracker.reset(seen.views.len());
+        self.tracker.load(&self.cluster);
+        for part in &mut self.parts {
+            if let Part::Model(follower) = part {
+                follower.start(&self.cluster);
+            }
+        }
+    }
+
+    /// Appends the keys of the lenses of predicates. `before` is the node that ran, if it has changed.
+    #[inline]
+    fn step_predicates(&mut self, seen: &Seen<'_, S>, before: Option<&Replica>, report: &mut Report) {
+        let Some(step) = predicates::step_facts(&self.cluster, seen, before, report) else { return };
+        if self.tracker.has_predicates() {
+            self.tracker.step_of_log(&step, &self.cluster, &(), &mut report.keys);
+        }
+        for part in self.parts.iter_mut().filter(|_| seen.watch.model) {
+            if let Part::Model(follower) = part {
+                follower.step(&step, &self.cluster, &mut report.keys);
+            }
+        }
     }
 
     /// Takes in the node that ran. Returns what it was before, where it is another now.
@@ -137,6 +192,9 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         }
         if seen.watch.keys {
             self.lenses.look(&mut self.cluster, seen, None, &mut report.keys);
+            if self.reads_predicates {
+                self.start_predicates(seen);
+            }
         }
     }
 
@@ -159,6 +217,9 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         }
         if seen.watch.keys {
             self.lenses.look(&mut self.cluster, seen, before, &mut report.keys);
+            if self.reads_predicates {
+                self.step_predicates(seen, before.as_ref(), report);
+            }
         }
     }
 
@@ -167,20 +228,29 @@ impl<S: Replicated> Checker<S> for Replication<S> {
     }
 
     fn reads_input(&self) -> bool {
-        self.lenses.read_deliveries || self.parts.iter().any(|part| part.reads_input())
+        self.lenses.read_deliveries
+            || self.reads_predicates
+            || self.parts.iter().any(|part| part.reads_input())
     }
 
     fn save(&self) -> Option<Box<dyn Any>> {
         let parts = self.parts.iter().map(|part| part.save()).collect::<Option<Vec<_>>>()?;
-        Some(Box::new((self.cluster.clone(), self.safety.clone(), self.progress.clone(), parts)))
+        Some(Box::new((
+            self.cluster.clone(),
+            self.safety.clone(),
+            self.progress.clone(),
+            self.tracker.clone(),
+            parts,
+        )))
     }
 
     fn load(&mut self, saved: &dyn Any) {
-        type Saved = (Cluster, Safety, Option<Progress>, Vec<Box<dyn Any>>);
-        let Some((cluster, safety, progress, parts)) = saved.downcast_ref::<Saved>() else { return };
+        type Saved = (Cluster, Safety, Option<Progress>, Tracker, Vec<Box<dyn Any>>);
+        let Some((cluster, safety, progress, tracker, parts)) = saved.downcast_ref::<Saved>() else { return };
         self.cluster.clone_from(cluster);
         self.safety.clone_from(safety);
         self.progress.clone_from(progress);
+        self.tracker.clone_from(tracker);
         for (part, saved) in self.parts.iter_mut().zip(parts) {
             part.load(&**saved);
         }

@@ -1,7 +1,9 @@
 //! What an adapter adds to the kit: a model that follows, and what clients saw.
 
+use crate::kit::Part;
 use crate::{Replicated, Replication};
 use misrule_history::Specification;
+use misrule_models::predicates::{BRANCHES, Granularity};
 use misrule_models::presets::{Delivery, Facets, LastDelivery, Pairs};
 use misrule_models::{LensSet, Model, Replicas, model_lens_name};
 use misrule_world::histories::{Linearizable, Listener};
@@ -11,7 +13,8 @@ use misrule_world::{Follower, Mapping, Setup, SetupError};
 pub const LENSES_AT_MODEL: [&str; 2] = ["pairs@model", "delivery@model"];
 
 impl<S: Replicated> Replication<S> {
-    /// Checks the system against a model of a replicated log, with [`LENSES_AT_MODEL`]. For snapshots of executions that run
+    /// Checks the system against a model of a replicated log, with [`LENSES_AT_MODEL`], `predicates@model` and
+    /// `branches@model`. For snapshots of executions that run
     /// the model, a mapping with fields implements [`Mapping::fork`]. Any other model goes to
     /// [`Target::model`](misrule_world::Target::model).
     ///
@@ -32,12 +35,16 @@ impl<S: Replicated> Replication<S> {
             match (name, Facets::named(name)) {
                 ("pairs", _) => lenses.push(position, Box::new(Pairs)),
                 ("delivery", _) => lenses.push(position, Box::new(Delivery)),
+                (BRANCHES, _) => {}
+                _ if Granularity::is_named(name) => self.reads_predicates = true,
                 (_, Some(facets)) => lenses.push(position, Box::new(facets)),
                 _ => return Err(SetupError(format!("there is no lens `{full}`"))),
             }
         }
         self.has_model = true;
-        Ok(self.with(Follower::new(model, mapping, lenses)))
+        let follower = Follower::new(model, mapping, lenses).with_replicas(setup)?;
+        self.parts.push(Part::Model(Box::new(follower)));
+        Ok(self)
     }
 
     /// Checks what clients saw.

@@ -105,7 +105,7 @@
 //! | check properties | [`Checker`], [`Seen`], [`Report`], [`Violation`], [`Choice`] |
 //! | check progress | [`Recovery`], [`Recovers`], [`Recovering`] |
 //! | check a replicated log | [`Replicated`](checks::Replicated), [`replicated`](checks::replicated), [`Replication`](checks::Replication), [`Replica`], [`Facts`](checks::Facts) |
-//! | bring a model | [`Model`], [`Step`], [`Refusal`], [`Property`], [`Kind`], [`ModelLens`], [`Mapping`], [`Event`], [`differ`] |
+//! | bring a model | [`Model`], [`Step`], [`Refusal`], [`Property`], [`Kind`], [`Predicates`], [`ModelLens`], [`Mapping`], [`Event`], [`differ`] |
 //! | define coverage | [`Lens`], [`LensSet`], [`Key`], [`KeyWriter`], [`stable_hash`] |
 //!
 //! The modules [`world`], [`checks`], [`history`] and [`models`] have much more, which few targets need. Every public path of this
@@ -146,8 +146,8 @@ pub use misrule_history as history;
 pub use misrule_host::exit;
 pub use misrule_models as models;
 pub use misrule_models::{
-    Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId, Property,
-    Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,
+    Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId, Predicates,
+    Property, Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,
 };
 pub use misrule_search::{Conformance, RecoveryWhen};
 pub use misrule_world as world;

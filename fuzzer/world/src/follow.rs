@@ -2,9 +2,12 @@
 
 use crate::checker::{Checker, Seen, Tally};
 use crate::choice::Choice;
+use crate::predicates::ModelCells;
 use crate::report::{Report, Violation};
 use crate::system::System;
-use misrule_models::{Event, Fields, Kind, LensSet, Model, NodeId, Position, Walk, Walked};
+use crate::target::{Setup, SetupError};
+use misrule_models::predicates::{PredicateName, StepFacts, Tracker};
+use misrule_models::{Event, Fields, Key, Kind, LensSet, Model, NodeId, Position, Replicas, Walk, Walked};
 use std::any::Any;
 use std::fmt::{Debug, Display};
 
@@ -77,6 +80,7 @@ pub struct Follower<S: System, M: Mapping<S>> {
     is_watched: bool,
     walk: Walk<M::Model>,
     lenses: LensSet<<M::Model as Model>::State>,
+    cells: ModelCells<M::Model>,
     events: Vec<Event<<M::Model as Model>::Action>>,
     tally: Tally,
     /// Bit set of nodes that stopped at a crash point and have not started again.
@@ -89,6 +93,7 @@ pub struct Follower<S: System, M: Mapping<S>> {
 pub struct Followed<M, State> {
     mapping: M,
     walk: Position<State>,
+    tracker: Tracker,
     cut_short: u64,
     seen_now: Vec<bool>,
 }
@@ -169,6 +174,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             is_watched: false,
             walk,
             lenses,
+            cells: ModelCells::new(),
             events: Vec::new(),
             tally,
             cut_short: 0,
@@ -176,14 +182,50 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         }
     }
 
+    /// Also computes the lenses `predicates@model` and `branches@model`, if the setup asks for them and the model has them.
+    ///
+    /// # Errors
+    /// A lens picks predicates that the model lacks.
+    pub fn with_predicates(mut self, setup: &Setup) -> Result<Self, SetupError> {
+        self.cells.open(&setup.lenses, false).map(|()| self)
+    }
+
+    /// Like [`with_predicates`](Self::with_predicates), inside a checker that sees the implementation as a replicated log. The
+    /// predicates of a log then read the checker's replicas, and the model adds its own. The checker calls
+    /// [`load_replicas`](Self::load_replicas) after `reset`, and [`step_of_replicas`](Self::step_of_replicas) after `after`.
+    ///
+    /// # Errors
+    /// A lens picks predicates that do not exist.
+    pub fn with_replicas(mut self, setup: &Setup) -> Result<Self, SetupError> {
+        self.cells.open(&setup.lenses, true).map(|()| self)
+    }
+
+    /// Reads the implementation's replicas at the start of an execution.
+    pub fn load_replicas(&mut self, replicas: &impl Replicas) {
+        self.cells.tracker.load(replicas);
+    }
+
+    /// Appends the keys of `predicates@model` for a step that the model has followed.
+    #[inline]
+    pub fn step_of_replicas(&mut self, step: &StepFacts, replicas: &impl Replicas, keys: &mut Vec<Key>) {
+        self.cells.end_lent_step(step, replicas, self.walk.state(), keys);
+    }
+
+    /// The predicates that `predicates@model` picks from.
+    pub fn predicates(&self) -> Vec<PredicateName> {
+        self.cells.names()
+    }
+
     fn saved<T>(&self, mapping: T) -> Followed<T, <M::Model as Model>::State> {
         let (walk, seen_now) = (self.walk.position(), self.seen_now.clone());
-        Followed { mapping, walk, cut_short: self.cut_short, seen_now }
+        let tracker = self.cells.tracker.clone();
+        Followed { mapping, walk, tracker, cut_short: self.cut_short, seen_now }
     }
 
     /// Restores all but the mapping.
     fn restore<T>(&mut self, saved: &Followed<T, <M::Model as Model>::State>) {
         self.walk.go_to(&saved.walk);
+        self.cells.tracker.clone_from(&saved.tracker);
         self.cut_short = saved.cut_short;
         self.seen_now.clone_from(&saved.seen_now);
     }
@@ -196,6 +238,8 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             self.mapping.reset(seen);
             self.cut_short = 0;
             self.seen_now.fill(false);
+            self.cells.tracker.reset(seen.views.len());
+            self.load_cells(seen);
             self.inspect(seen, true, true, report);
         }
     }
@@ -222,17 +266,26 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             self.events.push(Event::Deviation(CRASH_POINT));
         }
         let only = seen.node.filter(|_| resumes && self.walk.state().is_some());
-        if !self.follow(report) {
+        self.cells.begin_step();
+        if !self.follow(seen.node.filter(|_| seen.watch.keys), report) {
             return;
         }
         let lost = self.walk.lost();
         if lost {
             self.walk.resync(|state| self.mapping.project(seen, state, only));
+            self.load_cells(seen);
         } else {
             self.tally.steps_walked += 1;
         }
         let moved = lost || self.events.iter().any(|event| matches!(event, Event::Action(_)));
         self.inspect(seen, moved, !(resumes || seen.died), report);
+    }
+
+    /// Lets the predicates read a state that did not come from actions.
+    fn load_cells(&mut self, seen: &Seen<'_, S>) {
+        if let Some(state) = self.walk.state().filter(|_| seen.watch.keys) {
+            self.cells.load(state);
+        }
     }
 
     /// Whether the step is the start of a node that stopped in the middle of a call.
@@ -247,16 +300,24 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         stopped && !seen.died
     }
 
-    /// Takes the events through the model; false where it refuses one.
-    fn follow(&mut self, report: &mut Report) -> bool {
+    /// Takes the events through the model; false if it refuses one. `watched` is the node that ran, if lenses make keys.
+    fn follow(&mut self, watched: Option<NodeId>, report: &mut Report) -> bool {
         for at in 0..self.events.len() {
             if let Event::Deviation(name) = self.events[at] {
                 self.count_deviation(name);
+            }
+            if let (Some(node), Event::Action(action), Some(state)) =
+                (watched, &self.events[at], self.walk.state())
+            {
+                self.cells.before((self.walk.model(), state), node, action, &mut report.keys);
             }
             if let Walked::Refused(refusal) = self.walk.follow(&self.events[at]) {
                 let text = format!("the model refuses {}: {}", self.told(at), refusal.0);
                 report.violation.get_or_insert(Violation::new("model", kebab(refusal.0), text));
                 return false;
+            }
+            if let (Some(_), Event::Action(_), Some(state)) = (watched, &self.events[at], self.walk.state()) {
+                self.cells.after(state);
             }
         }
         true
@@ -318,6 +379,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         }
         if seen.watch.keys && seen.touched != 0 {
             self.lenses.keys(state, seen.touched, &mut report.keys);
+            self.cells.end_step(seen, state, moved, report);
         }
     }
 

@@ -22,6 +22,7 @@ mod links;
 pub mod log;
 mod names;
 mod panics;
+mod predicates;
 mod profile;
 mod recovery;
 #[doc(hidden)]

@@ -144,6 +144,12 @@ impl Links {
         }
     }
 
+    /// The number of the step that runs or comes next; 0 is the start.
+    #[inline]
+    pub(crate) fn step(&self) -> u32 {
+        self.step
+    }
+
     /// The step has taken place.
     #[inline]
     pub(crate) fn end_step(&mut self) {

@@ -9,6 +9,8 @@ use crate::settings::{Setting, Settings};
 use crate::system::System;
 use crate::world::World;
 use misrule_history::specifications::Named;
+use misrule_models::model_lens_name;
+use misrule_models::predicates::PredicateName;
 use model::Attached;
 pub use model::MakeModel;
 use std::any::{TypeId, type_name};
@@ -64,6 +66,8 @@ impl Control {
 
 type Open = dyn Fn(&Setup, Option<&Attached>) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
 
+type Names = dyn Fn(&Setup) -> Vec<PredicateName> + Send + Sync;
+
 /// A registered target. Made by [`target`], completed by the methods here.
 #[derive(Clone)]
 pub struct Target {
@@ -97,6 +101,9 @@ pub struct Target {
     /// The type of its system, and the name of that type.
     system: (TypeId, &'static str),
     model: Option<Attached>,
+    predicates: Arc<Names>,
+    /// Lenses that come with a model inside the checker.
+    with_model: Vec<&'static str>,
     open: Arc<Open>,
 }
 
@@ -128,6 +135,8 @@ where
         processes: false,
         system: (TypeId::of::<S>(), type_name::<S>()),
         model: None,
+        predicates: Arc::new(|_| Vec::new()),
+        with_model: Vec::new(),
         open: Arc::new(move |setup, model| {
             let world = World::open(setup.contract, || {
                 let (beside, own) = model.map(|model| model.open::<S>(setup)).transpose()?.unzip();
@@ -176,12 +185,37 @@ impl Target {
     /// Names more lenses that the checker can compute.
     #[must_use]
     pub fn lenses(mut self, lenses: &[&'static str]) -> Self {
-        for lens in lenses {
+        let holds_model = self.model.is_none() && lenses.iter().any(|lens| model_lens_name(lens).is_some());
+        let implied = if holds_model { std::mem::take(&mut self.with_model) } else { Vec::new() };
+        for lens in lenses.iter().chain(&implied) {
             if !self.lenses.contains(lens) {
                 self.lenses.push(lens);
             }
         }
         self
+    }
+
+    /// Names lenses that the checker computes if it holds a model. The target offers them once [`lenses`](Self::lenses) names
+    /// any lens at that model.
+    #[must_use]
+    pub fn lenses_with_model(mut self, lenses: &[&'static str]) -> Self {
+        self.with_model.extend_from_slice(lenses);
+        self
+    }
+
+    /// Says what the checker's lens `predicates` picks from, for `list`. [`model`](Self::model) and the replica kit call it.
+    #[must_use]
+    pub fn predicates(
+        mut self,
+        names: impl Fn(&Setup) -> Vec<PredicateName> + Send + Sync + 'static,
+    ) -> Self {
+        self.predicates = Arc::new(names);
+        self
+    }
+
+    /// What the lens `predicates` picks from, with the default settings.
+    pub fn predicate_names(&self) -> Vec<PredicateName> {
+        self.setup(&[], "", &[]).map(|setup| (self.predicates)(&setup)).unwrap_or_default()
     }
 
     /// Names the planted bugs and adds the setting `bug` that plants one of them.

@@ -1,7 +1,7 @@
 //! The lens presets over the model's state.
 
-use super::state::State;
-use crate::presets::{Delivered, Inbox, LastDelivery, WaitingMessage};
+use super::state::{Role, State};
+use crate::presets::{Delivered, Durable, Inbox, LastDelivery, WaitingMessage};
 use crate::{LogRelation, NodeId, Replica, Replicas, relation};
 
 impl Replicas for State {
@@ -20,7 +20,15 @@ impl Replicas for State {
             log_term: u64::from(node.last().1),
             length: u64::from(node.length()),
             commit: u64::from(node.commit),
+            leads: node.role == Role::Leader,
+            vote: node.vote,
             members: node.configuration.members(),
+            durable: Durable {
+                term: u64::from(node.disk.term),
+                vote: node.disk.vote,
+                length: u64::from(node.log.common(&node.disk.log)),
+                commit: u64::from(node.disk.commit),
+            },
             ..Replica::default()
         }
     }

@@ -186,7 +186,7 @@ impl State {
 }
 
 /// The index of the first change behind an index of a log.
-fn change_in(log: &[LogEntry], behind: u32) -> Option<u32> {
+pub(super) fn change_in(log: &[LogEntry], behind: u32) -> Option<u32> {
     let rest = log.get(behind as usize..)?;
     rest.iter().position(|entry| Change::of(entry.value).is_some()).map(|at| behind + at as u32 + 1)
 }

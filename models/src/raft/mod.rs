@@ -90,6 +90,7 @@ mod lenses;
 mod membership;
 mod message;
 mod owned;
+mod predicates;
 mod project;
 mod properties;
 mod reads;
@@ -106,7 +107,7 @@ pub use reads::Read;
 pub use rules::{Bounds, Membership, Reads, Rules};
 pub use state::{Disk, NodeState, Role, State};
 
-use crate::{Model, NodeId, Property, Refusal, Step};
+use crate::{Model, NodeId, Predicates, Property, Refusal, Step};
 
 /// A transition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -328,6 +329,10 @@ impl Model for Raft {
 
     fn properties(&self) -> &'static [Property<Self>] {
         properties::of(self)
+    }
+
+    fn predicates(table: Predicates<Self>) -> Predicates<Self> {
+        predicates::add(table)
     }
 
     fn transitions(&self) -> &'static [&'static str] {

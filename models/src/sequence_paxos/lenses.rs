@@ -1,7 +1,7 @@
 //! The lens presets over the model's state.
 
 use super::message::Ballot;
-use super::state::{State, role_code};
+use super::state::{Phase, Role, State, role_code};
 use crate::presets::{Delivered, Inbox, LastDelivery, WaitingMessage};
 use crate::{LogRelation, NodeId, Replica, Replicas, relation};
 
@@ -19,8 +19,11 @@ impl Replicas for State {
             log_term: node.accepted_round.rank(),
             length: u64::from(node.log.len()),
             commit: u64::from(node.decided),
+            leads: node.is(Role::Leader, Phase::Accept),
+            vote: node.promise.owner(),
             ..Replica::default()
         }
+        .synced()
     }
 
     fn logs(&self, a: NodeId, b: NodeId) -> LogRelation {

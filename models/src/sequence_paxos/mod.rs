@@ -58,6 +58,7 @@ mod follower;
 mod leader;
 mod lenses;
 mod message;
+mod predicates;
 mod properties;
 mod state;
 mod step;
@@ -66,7 +67,7 @@ mod traffic;
 pub use message::{Ballot, Envelope, LogSync, Message, Sequence};
 pub use state::{Leading, NodeState, Phase, Projection, PromiseMeta, Promised, Role, State, role_code};
 
-use crate::{Model, NodeId, Property, Step};
+use crate::{Model, NodeId, Predicates, Property, Step};
 use traffic::Traffic;
 
 /// How messages travel.
@@ -282,6 +283,10 @@ impl Model for SequencePaxos {
 
     fn properties(&self) -> &'static [Property<Self>] {
         properties::PROPERTIES
+    }
+
+    fn predicates(table: Predicates<Self>) -> Predicates<Self> {
+        predicates::add(table)
     }
 
     fn transitions(&self) -> &'static [&'static str] {

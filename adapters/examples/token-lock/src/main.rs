@@ -4,7 +4,7 @@
 //! Hop numbers, duplicates and crashes.
 
 use misrule::{BootError, Context, Input, NodeId, Seen, Setting, Setup, System, Target, Vocabulary};
-use misrule::{Event, Kind, Mapping, Model, Property, Refusal, Step, fields, target, world::differ};
+use misrule::{Event, Kind, Mapping, Model, Predicates, Property, Refusal, Step, differ, fields, target};
 
 struct Ring(Vocabulary);
 
@@ -98,6 +98,10 @@ impl Model for Turns {
             Property { name: "one-holder", kind: Kind::Always, holds: |_, state| holders(state) <= 1 },
             Property { name: "handed-over", kind: Kind::Sometimes, holds: |_, state| state.holds[1] },
         ]
+    }
+    fn predicates(table: Predicates<Self>) -> Predicates<Self> {
+        let table = table.state("holds", "lock", |state, node| state.holds[usize::from(node)]);
+        table.state("has-turn", "lock", |state, node| state.turn == usize::from(node))
     }
 }
 

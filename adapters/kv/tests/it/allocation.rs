@@ -7,7 +7,7 @@ use misrule_world::{FaultProfile, Watch};
 #[test]
 fn steps_allocate_little() {
     let count = |snapshot_every: &str| {
-        let lenses = ["pairs@impl", "waiting@impl", "durable@impl"];
+        let lenses = ["pairs@impl", "waiting@impl", "durable@impl", "predicates@impl"];
         let mut run = open(&kv(), &[("snapshot-every", snapshot_every)], "", &lenses);
         let mut driver = Driver::new(FaultProfile::None);
         let watch = Watch { keys: true, ..Watch::default() };

@@ -141,9 +141,11 @@ fn a_transaction_ends_in_spite_of_faults() {
 /// of older builds useless.
 #[test]
 fn keys_are_stable() {
-    let expected: [(&str, u64); 5] = [
+    let expected: [(&str, u64); 7] = [
         ("pairs@model", 0x6d4b_7441_1200_18d3),
         ("waiting@model", 0x10fd_e9c0_7c20_2980),
+        ("predicates@model", 0xb732_80f0_089d_6c89),
+        ("branches@model", 0xcba2_93fd_6c2f_0307),
         ("pairs@impl", 0x5c2b_1d4d_1f67_920c),
         ("waiting@impl", 0x71be_0812_51bc_7682),
         ("delivery@impl", 0x14a3_5f7f_9e98_ae96),

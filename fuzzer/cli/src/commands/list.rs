@@ -98,6 +98,7 @@ fn in_full(target: &Target, out: &mut String) {
         let mark = if chosen.iter().any(|name| name == lens) { "  (default)" } else { "" };
         let _ = writeln!(out, "  {lens}{mark}");
     }
+    predicates(target, out);
     let _ = writeln!(out, "\nproperties (--until NAME)\n  {}", resolve::properties(target).join(", "));
     let _ = writeln!(out, "\nbugs that can be planted (--set bug=NAME)");
     if target.bugs.is_empty() {
@@ -113,6 +114,23 @@ fn in_full(target: &Target, out: &mut String) {
             writeln!(out, "  {name:<10} {}", if target.controls.contains(&control) { "yes" } else { "no" });
     }
     out.push('\n');
+}
+
+/// The target's predicates, a line for each class.
+fn predicates(target: &Target, out: &mut String) {
+    let mut names = target.predicate_names();
+    if !names.is_empty() {
+        let _ = writeln!(
+            out,
+            "\npredicates by class (--lens predicates:NAME+CLASS+not-NAME:N; up to N of them make a cell)"
+        );
+    }
+    names.sort_by_key(|predicate| predicate.class);
+    let widest = names.iter().map(|predicate| predicate.class.len()).max().unwrap_or(0);
+    for class in names.chunk_by(|a, b| a.class == b.class) {
+        let members: Vec<&str> = class.iter().map(|predicate| predicate.name).collect();
+        let _ = writeln!(out, "  {:<widest$}  {}", class[0].class, members.join(", "));
+    }
 }
 
 fn default_lenses(target: &Target) -> Vec<String> {
@@ -152,6 +170,8 @@ fn as_json(target: &Target) -> Value {
         Control::ALL.iter().filter(|(c, _)| target.controls.contains(c)).map(|(_, name)| *name).collect();
     let contract_words: Vec<Value> =
         Contract::words().map(|(word, about)| json!({ "name": word, "description": about })).collect();
+    let predicates: Vec<Value> =
+        target.predicate_names().iter().map(|it| json!({ "name": it.name, "class": it.class })).collect();
     json!({
         "target": target.name,
         "version": target.version,
@@ -163,6 +183,7 @@ fn as_json(target: &Target) -> Value {
         "settings": settings,
         "lenses": target.lenses,
         "lenses_default": default_lenses(target),
+        "predicates": predicates,
         "properties": resolve::properties(target),
         "bugs": bugs,
         "controls": controls,

@@ -7,7 +7,8 @@ use crate::names;
 use crate::settings::Settings;
 use crate::system::System;
 use crate::world::Beside;
-use misrule_models::{AnyModel, LensSet, Model, ModelLens, at_model, model_lens_name};
+use misrule_models::predicates::Granularity;
+use misrule_models::{AnyModel, LensSet, Model, ModelLens, Predicates, at_model, model_lens_name};
 use std::any::{Any, TypeId, type_name};
 use std::sync::Arc;
 
@@ -70,7 +71,8 @@ impl Attached {
 impl Target {
     /// Checks the system against a model. `mapping` translates each step into actions of the model. A refused action, a
     /// state that differs and a broken `always` property are failures. The model's [lenses](Model::lenses) become
-    /// `NAME@model`, and `model check`, `model graph` and `explore --model` find the model under the target's name.
+    /// `NAME@model`, its [predicates](Model::predicates) `predicates@model`,
+    /// and `model check`, `model graph` and `explore --model` find the model under the target's name.
     ///
     /// `model` is a value, or a function of the setup if it depends on settings: `|setup: &Setup| Ring::new(setup)`.
     /// The mapping is cloned for each run and each snapshot; it can read options from [`Seen::system`](crate::Seen::system).
@@ -97,11 +99,17 @@ impl Target {
             model: Arc::new(move |setup| Ok(Box::new(alone.make(setup)?))),
             follower: Arc::new(move |setup| {
                 let follower = Follower::new(model.make(setup)?, mapping.clone(), lenses::<M::Model>(setup)?);
+                let follower = follower.with_predicates(setup)?;
                 Ok(Box::new(Box::new(follower.cloning()) as Box<dyn Checker<S>>))
             }),
         });
-        let declared = M::Model::lenses();
-        self.lenses(&declared.iter().map(|lens| names::kept(&at_model(lens.name()))).collect::<Vec<_>>())
+        let table = Predicates::<M::Model>::declared();
+        if table.lenses().any(|lens| lens == Granularity::LENS) {
+            let names = table.names(false);
+            self = self.predicates(move |_| names.clone());
+        }
+        let declared = M::Model::lenses().into_iter().map(|lens| lens.name()).chain(table.lenses());
+        self.lenses(&declared.map(|name| names::kept(&at_model(name))).collect::<Vec<_>>())
     }
 
     /// Whether the target has a model: one given to [`model`](Self::model), or one inside its checker that it names a lens
@@ -153,11 +161,15 @@ impl Target {
     }
 }
 
-/// The model's lenses that the setup asks for, each with its position there.
+/// The model's lenses that the setup asks for, each with its position there. The follower adds those of predicates.
 fn lenses<M: Model>(setup: &Setup) -> Result<LensSet<M::State>, SetupError> {
     let mut lenses = LensSet::default();
     for (position, full) in (0..).zip(&setup.lenses) {
         let Some(name) = model_lens_name(full) else { continue };
+        let plain = if Granularity::is_named(name) { Granularity::LENS } else { name };
+        if Predicates::<M>::declared().lenses().any(|lens| lens == plain) {
+            continue;
+        }
         let listed = M::lenses().into_iter().find(|lens| lens.name() == name).map(ModelLens::into_lens);
         let lens = listed.or_else(|| M::unlisted_lens(name));
         lenses.push(position, lens.ok_or_else(|| SetupError(format!("there is no lens `{full}`")))?);

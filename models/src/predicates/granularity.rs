@@ -1,0 +1,77 @@
+//! Which predicates count and how many combine into a cell, as `--lens` spells it.
+
+use super::PredicateName;
+
+/// The most predicates in a cell.
+const COMBINED_MAX: u8 = 3;
+/// The predicates of a node are the bits of a `u64`.
+const PREDICATES_MAX: usize = 64;
+
+/// A lens of predicates: `predicates[:PICKS][:N]`.
+///
+/// `PICKS` are predicates or classes, joined by `+`; `not-NAME` leaves one out. `N`, from 1 to 3, is the most predicates in
+/// a cell. The defaults are all predicates and 3: `predicates:election+restarted:2`, `predicates:not-guard`, `predicates:1`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Granularity {
+    /// Bit set of the predicates that count.
+    pub(super) counted: u64,
+    pub(super) combined: u8,
+}
+
+impl Granularity {
+    /// The name of the lens.
+    pub const LENS: &'static str = "predicates";
+
+    /// Whether a name without its view is this lens, with or without parameters. They may still be wrong.
+    pub fn is_named(name: &str) -> bool {
+        name.split(':').next() == Some(Self::LENS)
+    }
+
+    /// Reads a name without its view against the predicates of a target.
+    ///
+    /// # Errors
+    /// The reason why the name is no lens of these predicates.
+    pub fn parse(name: &str, known: &[PredicateName]) -> Result<Self, String> {
+        if known.len() > PREDICATES_MAX {
+            return Err(format!("there are {} predicates, and room for {PREDICATES_MAX}", known.len()));
+        }
+        let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+        let (picks, number) = match name.split(':').collect::<Vec<_>>()[..] {
+            [Self::LENS] => (None, None),
+            [Self::LENS, number] if is_number(number) => (None, Some(number)),
+            [Self::LENS, picks] => (Some(picks), None),
+            [Self::LENS, picks, number] => (Some(picks), Some(number)),
+            _ => return Err("expected predicates[:NAME+NAME][:NUMBER]".to_owned()),
+        };
+        let combined = number.map_or(Ok(COMBINED_MAX), |text| {
+            let number = text.parse().ok().filter(|it| is_number(text) && (1..=COMBINED_MAX).contains(it));
+            number.ok_or_else(|| format!("a cell combines 1 to {COMBINED_MAX} predicates, not `{text}`"))
+        })?;
+        let matching = |is: &dyn Fn(&PredicateName) -> bool| {
+            known.iter().rfold(0, |set: u64, predicate| set << 1 | u64::from(is(predicate)))
+        };
+        let named = |pick: &str| matching(&|it| it.name == pick || it.class == pick);
+        let (mut picked, mut left_out) = (0, 0);
+        for pick in picks.into_iter().flat_map(|picks| picks.split('+')) {
+            match (named(pick), pick.strip_prefix("not-").map_or(0, named)) {
+                (0, 0) => return Err(unknown(pick, known)),
+                (0, set) => left_out |= set,
+                (set, _) => picked |= set,
+            }
+        }
+        match if picked == 0 { matching(&|_| true) } else { picked } & !left_out {
+            0 => Err("no predicate is left".to_owned()),
+            counted => Ok(Self { counted, combined }),
+        }
+    }
+}
+
+fn unknown(pick: &str, known: &[PredicateName]) -> String {
+    let mut classes: Vec<_> = known.iter().map(|predicate| predicate.class).collect();
+    classes.sort_unstable();
+    classes.dedup();
+    format!(
+        "no predicate or class is called `{pick}`; the classes are {}, and `list TARGET` shows their predicates",
+        classes.join(", ")
+    )
+}

@@ -1,0 +1,283 @@
+//! Turns the steps of an execution into the keys of the lenses `predicates` and `branches`.
+
+use super::log::{CHANGES, Changed, MESSAGES, STATES, Standings};
+use super::{Granularity, OF_STEPS};
+use crate::{Key, NodeId, Replicas};
+
+/// Where the bits of each table begin in a set of a replicated log; the order is that of [`of_log`](super::of_log).
+const STATES_AT: usize = OF_STEPS.len();
+const CHANGES_AT: usize = STATES_AT + STATES.len();
+const MESSAGES_AT: usize = CHANGES_AT + CHANGES.len();
+const BACKLOG_AT: usize = MESSAGES_AT + MESSAGES.len();
+/// Facets 0 to 2 are the cells of one to three predicates.
+const BACKLOG_FACET: u8 = 3;
+
+/// What the world knows of a step, whatever the protocol.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
+pub struct StepFacts {
+    /// The node that ran, stopped or started.
+    pub node: NodeId,
+    /// Bit set of the nodes that run after the step.
+    pub up: u64,
+    /// The number of the step, counted as `sent_at` is.
+    pub number: u32,
+    /// The step that sent the delivered message.
+    pub sent_at: Option<u32>,
+    /// The receiver of the last message that the node sent.
+    pub sent_to: Option<NodeId>,
+    /// The node may be different now.
+    pub moved: bool,
+    /// The node started again.
+    pub restarted: bool,
+    /// The input was a client's retry.
+    pub retried: bool,
+    /// A client got an answer other than a refusal.
+    pub answered: bool,
+    /// The delivered message has an older term than its receiver had.
+    pub got_stale: bool,
+}
+
+/// A model's own predicates after a step, as bit sets; see [`Predicates::with`](super::Predicates::with). `()` has none.
+pub trait ModelPart {
+    /// The state predicates that hold of a node.
+    fn states(&self, _node: NodeId) -> u64 {
+        0
+    }
+
+    /// The action predicates that held in the step.
+    fn deeds(&self) -> u64 {
+        0
+    }
+
+    /// The role of a node.
+    fn role(&self, _node: NodeId) -> u8 {
+        0
+    }
+}
+
+impl ModelPart for () {}
+
+/// The lenses of predicates and branches over one view, and what they remember of an execution. A snapshot holds a clone.
+///
+/// A cell is reported in the step where it becomes true, and mostly once per execution.
+#[derive(Clone, Debug, Default)]
+pub struct Tracker {
+    /// Each with its position among the lenses of the campaign.
+    lenses: Vec<(u8, Granularity)>,
+    branches: Option<u8>,
+    nodes: Vec<Node>,
+    log: Standings,
+    reported: Reported,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Node {
+    /// The state predicates and the role at the last look. All their cells have been reported.
+    states: u64,
+    role: u8,
+    /// The step of its last start.
+    started: u32,
+    /// The hash of the last named branch that it took.
+    branch: u64,
+}
+
+/// A direct-mapped cache of what the execution has reported. A miss only costs a repeated key.
+#[derive(Clone, Debug, Default)]
+struct Reported(Vec<u32>);
+
+impl Reported {
+    const SLOTS: usize = 256;
+
+    /// Whether the value is new. `kind` keeps values of different meanings apart.
+    #[inline]
+    fn insert(&mut self, kind: u64, value: u64) -> bool {
+        let hash = mix(mix(kind + 1) ^ value);
+        let tag = (hash >> 32) as u32 | 1;
+        std::mem::replace(&mut self.0[hash as usize % Self::SLOTS], tag) != tag
+    }
+}
+
+/// Kinds of reported values; those below 256 are the sets of a role.
+const BACKLOGS: u64 = 256;
+const BRANCHES: u64 = 257;
+
+#[inline]
+fn mix(value: u64) -> u64 {
+    let product = u128::from(value) * 0x9e37_79b9_7f4a_7c15;
+    (product >> 64) as u64 ^ product as u64
+}
+
+impl Tracker {
+    /// Adds a lens of predicates whose keys carry `position`.
+    pub fn push(&mut self, position: u8, granularity: Granularity) {
+        self.lenses.push((position, granularity));
+    }
+
+    /// Adds the lens `branches`.
+    pub fn push_branches(&mut self, position: u8) {
+        self.branches = Some(position);
+    }
+
+    /// Whether there is a lens of predicates.
+    #[inline]
+    pub fn has_predicates(&self) -> bool {
+        !self.lenses.is_empty()
+    }
+
+    /// Whether there is the lens `branches`.
+    #[inline]
+    pub fn has_branches(&self) -> bool {
+        self.branches.is_some()
+    }
+
+    /// Starts an execution of this many nodes.
+    pub fn reset(&mut self, nodes: usize) {
+        if self.has_predicates() || self.has_branches() {
+            self.nodes.clear();
+            self.nodes.resize(nodes, Node::default());
+            self.reported.0.clear();
+            self.reported.0.resize(Reported::SLOTS, 0);
+        }
+    }
+
+    /// Reads all nodes of a replicated log: at the start, and whenever a node changed that did not run.
+    pub fn load<V: Replicas + ?Sized>(&mut self, log: &V) {
+        self.log.load(log);
+    }
+
+    /// Appends the keys of a branch that `node` takes: facet 0 for the branch, facet 1 for it after the one before.
+    pub fn branch(&mut self, node: NodeId, transition: usize, name: &str, out: &mut Vec<Key>) {
+        let Some(lens) = self.branches else { return };
+        let code = xxhash_rust::xxh3::xxh3_64(name.as_bytes()) ^ mix(transition as u64);
+        if self.reported.insert(BRANCHES, code) {
+            out.push(Key { lens, facet: 0, code });
+        }
+        if !name.is_empty() {
+            let before = std::mem::replace(&mut self.nodes[usize::from(node)].branch, code);
+            let code = mix(before) ^ code;
+            if before != 0 && self.reported.insert(BRANCHES, code) {
+                out.push(Key { lens, facet: 1, code });
+            }
+        }
+    }
+
+    /// Appends the keys of a step of a target that is not a replicated log.
+    pub fn step(&mut self, step: &StepFacts, model: &impl ModelPart, out: &mut Vec<Key>) {
+        let own = model.deeds() << OF_STEPS.len();
+        let deeds = own | self.of_step(step, step.moved);
+        for node in (0..self.nodes.len() as NodeId).filter(|node| step.up >> node & 1 != 0) {
+            let deeds = if node == step.node { deeds } else { 0 };
+            if step.moved || deeds != 0 {
+                self.report(node, model.role(node), model.states(node) << OF_STEPS.len(), deeds, out);
+            }
+        }
+    }
+
+    /// Appends the keys of a step of a replicated log.
+    #[inline]
+    pub fn step_of_log<V: Replicas + ?Sized>(
+        &mut self,
+        step: &StepFacts,
+        log: &V,
+        model: &impl ModelPart,
+        out: &mut Vec<Key>,
+    ) {
+        const OWN_AT: usize = BACKLOG_AT + 1;
+        let node = step.node;
+        let changed = if step.moved { self.log.update(log, node) } else { Changed::default() };
+        let mut deeds = self.of_step(step, changed.at_all) | model.deeds() << OWN_AT;
+        // A node that was cut short or has met a disk error says nothing about the protocol.
+        let Some(me) = self.log.working(node) else { return };
+        if changed.at_all || step.has_output() {
+            deeds |= changed.deeds << CHANGES_AT | self.log.messages(me, step) << MESSAGES_AT;
+        } else if deeds == 0 {
+            return;
+        }
+        let states = |log: &Standings, node| log.states(node) << STATES_AT | model.states(node) << OWN_AT;
+        if changed.at_all || deeds != 0 {
+            self.report(node, self.log.role(node), states(&self.log, node), deeds, out);
+        }
+        if changed.for_peers {
+            self.report_backlog(node, out);
+            // Others depose a leader, or commit what it lacks.
+            let mut leaders = self.log.leaders().fold(0_u64, |set, leader| set | 1 << leader) & !(1 << node);
+            while let Some(leader) = pop(&mut leaders) {
+                self.report(leader, self.log.role(leader), states(&self.log, leader), 0, out);
+            }
+        }
+    }
+
+    /// Bit set of [`OF_STEPS`]. An input counts only if the node reacts to it.
+    #[inline]
+    fn of_step(&mut self, step: &StepFacts, changed: bool) -> u64 {
+        let node = &mut self.nodes[usize::from(step.node)];
+        if step.restarted {
+            node.started = step.number;
+        }
+        let (reacts, old) = (changed || step.has_output(), step.sent_at.is_some_and(|at| at < node.started));
+        let holds = [step.answered, reacts && step.retried, step.restarted, reacts && old];
+        holds.into_iter().rfold(0, |set, holds| set << 1 | u64::from(holds))
+    }
+
+    fn report_backlog(&mut self, node: NodeId, out: &mut Vec<Key>) {
+        let code = self.log.backlog(node);
+        if self.reported.insert(BACKLOGS, code) {
+            let counting = self.lenses.iter().filter(|(_, it)| it.counted >> BACKLOG_AT & 1 != 0);
+            out.extend(counting.map(|(lens, _)| Key { lens: *lens, facet: BACKLOG_FACET, code }));
+        }
+    }
+
+    /// Reports the cells of a node that contain a deed, or a state predicate that did not hold at the last look.
+    #[inline]
+    fn report(&mut self, node: NodeId, role: u8, states: u64, deeds: u64, out: &mut Vec<Key>) {
+        let Some(known) = self.nodes.get_mut(usize::from(node)) else { return };
+        let fresh = deeds | if known.role == role { states & !known.states } else { states };
+        (known.role, known.states) = (role, states);
+        if fresh != 0 && self.reported.insert(role.into(), states | deeds) {
+            for (lens, granularity) in &self.lenses {
+                subsets(*lens, *granularity, role, (states | deeds, fresh), out);
+            }
+        }
+    }
+}
+
+impl StepFacts {
+    fn has_output(&self) -> bool {
+        self.sent_to.is_some() || self.answered
+    }
+}
+
+/// Removes the lowest bit of a set and returns its position.
+#[inline]
+fn pop(set: &mut u64) -> Option<u8> {
+    let bit = (*set != 0).then(|| set.trailing_zeros() as u8);
+    *set &= set.wrapping_sub(1);
+    bit
+}
+
+/// Appends a key for each small subset of `set` that has a bit of `fresh`. The bytes of a code are the role and then the
+/// positions of the predicates, in ascending order.
+#[inline(never)]
+fn subsets(lens: u8, granularity: Granularity, role: u8, (set, fresh): (u64, u64), out: &mut Vec<Key>) {
+    let mut push = |facet, bits: u64, code| {
+        if bits & fresh != 0 {
+            out.push(Key { lens, facet, code });
+        }
+    };
+    let mut firsts = set & granularity.counted;
+    while let Some(a) = pop(&mut firsts) {
+        let one = u64::from(role) << 8 | u64::from(a);
+        push(0, 1 << a, one);
+        let mut seconds = if granularity.combined > 1 { firsts } else { 0 };
+        while let Some(b) = pop(&mut seconds) {
+            let two = one << 8 | u64::from(b);
+            push(1, 1 << a | 1 << b, two);
+            let mut thirds = if granularity.combined > 2 { seconds } else { 0 };
+            while let Some(c) = pop(&mut thirds) {
+                push(2, 1 << a | 1 << b | 1 << c, two << 8 | u64::from(c));
+            }
+        }
+    }
+}
