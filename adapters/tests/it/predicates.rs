@@ -1,5 +1,4 @@
 //! The lenses `predicates` and `branches` on the targets of this repository.
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use crate::common::Folder;
 use misrule_testing::{Drive, Driver, FOLLOWED, open};
@@ -32,11 +31,11 @@ fn walk(run: &mut dyn Run, choices: &[Choice]) -> Vec<Vec<Key>> {
 /// The facets and codes that each lens reaches in one execution.
 fn cells<const N: usize>(
     target: &Target,
-    given: &[(&str, &str)],
+    contract: &str,
     lenses: [&str; N],
     steps: u64,
 ) -> [BTreeSet<(u8, u64)>; N] {
-    let mut run = open(target, given, "", &lenses);
+    let mut run = open(target, &[], contract, &lenses);
     let choices = draw(&mut *run, steps);
     run.reset(SEED, KEYS, &mut Report::default());
     let mut cells = lenses.map(|_| BTreeSet::new());
@@ -48,11 +47,9 @@ fn cells<const N: usize>(
 
 #[test]
 fn a_model_only_adds_cells() {
-    for (target, given) in
-        [(misrule_raft::raft(), &[][..]), (misrule_omnipaxos::omnipaxos(), &[("trim", "off")])]
-    {
+    for (target, contract) in [(misrule_raft::raft(), ""), (misrule_omnipaxos::omnipaxos(), "fifo")] {
         let lenses = ["predicates@impl", "predicates@model", "branches@model", "predicates:log:1@model"];
-        let [at_impl, at_model, branches, coarse] = cells(&target, given, lenses, 1_500);
+        let [at_impl, at_model, branches, coarse] = cells(&target, contract, lenses, 1_500);
         assert!(at_impl.len() > 20 && at_model.len() > at_impl.len(), "{}: {}", target.name, at_impl.len());
         assert!(at_impl.is_subset(&at_model) && coarse.is_subset(&at_model), "{}", target.name);
         assert!(!coarse.is_empty() && coarse.iter().all(|(facet, _)| [0, 3].contains(facet)));
@@ -87,8 +84,8 @@ fn a_restored_execution_reports_the_keys_of_a_replay() {
 #[test]
 fn cells_level_off() {
     let lenses = ["predicates@impl"];
-    let [short] = cells(&misrule_small_raft::small_raft(), &[], lenses, 5_000);
-    let [long] = cells(&misrule_small_raft::small_raft(), &[], lenses, 15_000);
+    let [short] = cells(&misrule_small_raft::small_raft(), "", lenses, 5_000);
+    let [long] = cells(&misrule_small_raft::small_raft(), "", lenses, 15_000);
     assert!(
         short.len() > 50 && long.len() < 2 * short.len() && long.len() < 2_000,
         "{} {}",

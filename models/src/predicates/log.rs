@@ -58,8 +58,7 @@ struct Change<'a> {
 
 table!(CHANGES, changes(it: &Change<'_>) {
     "election" "granted-vote" => it.before.vote.is_none() && it.now.vote.is_some_and(|peer| peer != it.node),
-    "election" "changed-vote" => it.now.term == it.before.term
-        && it.before.vote.zip(it.now.vote).is_some_and(|(before, now)| before != now),
+    "election" "changed-vote" => it.now.term == it.before.term && it.before.vote.zip(it.now.vote).is_some_and(|(a, b)| a != b),
     "election" "became-leader" => it.now.leads && !it.before.leads,
     "election" "stepped-down" => it.before.up && it.before.leads && !it.now.leads,
     "log" "committed" => it.now.commit > it.before.commit,

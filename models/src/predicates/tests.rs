@@ -1,6 +1,7 @@
 use super::{Granularity, ModelPart, PredicateName, StepFacts, Tracker, of_log};
 use crate::presets::{Durable, Members};
-use crate::{Key, LogRelation, NodeId, Replica, Replicas};
+use crate::two_phase_commit::{Switches, TwoPhaseCommit};
+use crate::{Key, LogRelation, Model, NodeId, Predicates, Replica, Replicas, Step};
 use std::collections::BTreeSet;
 
 /// Logs conflict if they end in different terms at the same index.
@@ -196,4 +197,77 @@ fn a_spelling_picks_predicates_and_classes() {
     }
     assert!(Granularity::parse("predicates", &[names[0]; 64]).is_ok());
     assert!(Granularity::parse("predicates", &[names[0]; 65]).is_err());
+}
+
+/// The predicates that held in random walks through a model, through the same calls as in a campaign, and the branches taken.
+fn walked<M: Model>(
+    model: &M,
+    nodes: NodeId,
+    actor: fn(&M::Action) -> NodeId,
+) -> [BTreeSet<&'static str>; 2] {
+    let (table, mut random) = (Predicates::<M>::declared(), 1_u64);
+    let (names, mut keys, mut branches) = (table.names(false), Vec::new(), BTreeSet::new());
+    for _ in 0..40 {
+        let (mut states, mut tracker, mut actions) =
+            (Vec::new(), tracker("predicates:1", &names), Vec::new());
+        model.initial(&mut states);
+        let mut state = states.remove(0);
+        tracker.reset(nodes.into());
+        table.replicas(&state).inspect(|log| tracker.load(*log));
+        for _ in 0..80 {
+            actions.clear();
+            model.enabled(&state, &mut actions);
+            random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            let Some(action) = actions.get((random >> 33) as usize % actions.len().max(1)) else { break };
+            let taken = table.taken(&state, action);
+            branches.insert(table.branch_of(&state, action));
+            assert!(matches!(model.step(&mut state, action), Step::Taken));
+            let got_stale = table.got_stale(&state);
+            let step =
+                StepFacts { node: actor(action), up: !0, moved: true, got_stale, ..StepFacts::default() };
+            match table.replicas(&state) {
+                Some(log) => tracker.step_of_log(&step, log, &table.with(&state, taken), &mut keys),
+                None => tracker.step(&step, &table.with(&state, taken), &mut keys),
+            }
+        }
+    }
+    [
+        keys.iter().filter(|key| key.facet == 0).map(|key| names[usize::from(key.code as u8)].name).collect(),
+        branches,
+    ]
+}
+
+#[test]
+fn every_predicate_of_two_phase_commit_can_hold() {
+    let model = TwoPhaseCommit::new(2, Switches { crash: true, timeout: true }).unwrap();
+    let [held, branches] = walked(&model, 3, |_| 0);
+    let own = &Predicates::<TwoPhaseCommit>::declared().names(false)[super::OF_STEPS.len()..];
+    assert_eq!(held, own.iter().map(|it| it.name).collect());
+    assert!(branches.contains("the last vote") && branches.contains("in doubt"), "{branches:?}");
+}
+
+#[test]
+fn a_model_of_a_log_has_its_predicates_without_an_implementation() {
+    use crate::sequence_paxos::{Action, Bounds, Network, Rules, SequencePaxos};
+    let bounds = Bounds { ballot_max: 2, entries_max: 3, faults_max: 1 };
+    let model = SequencePaxos::bounded(3, Rules::crate_0_2(), Network::Fifo, bounds);
+    let [held, branches] = walked(&model, 3, |action| match *action {
+        Action::Deliver { to: node, .. }
+        | Action::Cut { a: node, .. }
+        | Action::Elect { node, .. }
+        | Action::Append { node, .. }
+        | Action::Resend { node }
+        | Action::Tick { node, .. }
+        | Action::Reconnected { node, .. }
+        | Action::Crash { node }
+        | Action::Restart { node } => node,
+    });
+    for name in
+        ["became-leader", "deposed", "committed", "lacks-committed", "recovering", "holds-entries-back"]
+    {
+        assert!(held.contains(name), "{name}: {held:?}");
+    }
+    for name in ["older ballot", "promises an equal log", "decides", "in order"] {
+        assert!(branches.contains(name), "{name}: {branches:?}");
+    }
 }

@@ -129,13 +129,17 @@ fn branch(state: &State, action: &Action) -> &'static str {
         }
         Action::Deliver(Envelope { from, message, .. }) => delivery(it, *from, message),
         Action::Crash { .. } if it.waits_for_disk() => "loses unsynced state",
-        Action::Timeout { .. } | Action::StepDown { .. } | Action::Crash { .. } | Action::Hear(_) => role,
+        Action::Timeout { .. }
+        | Action::StepDown { .. }
+        | Action::Crash { .. }
+        | Action::Hear(_)
+        | Action::Reconfigure { .. }
+        | Action::LearnCommit { .. } => role,
         Action::BecomeLeader { .. } if it.commit < it.length() => "with uncommitted entries",
         Action::BecomeLeader { .. } => "with all committed",
         Action::AdvanceCommit { .. } if it.term_at(it.commit + 1) != Some(it.term) => {
             "entries of an earlier term"
         }
-        Action::Reconfigure { .. } | Action::LearnCommit { .. } => role,
         _ => "",
     }
 }
@@ -180,5 +184,83 @@ fn delivery(it: &NodeState, from: NodeId, message: &Message) -> &'static str {
         Message::HeartbeatReply { read, .. } if it.has_read(read) => "counts for a read",
         Message::TimeoutNow { .. } if it.role == Role::Follower => "campaigns",
         _ => "",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{bare_commit, bare_election, branch, close_vote, old_entry_on_quorum};
+    use crate::raft::tests::Script;
+    use crate::raft::{Action, Envelope, LogEntry, Message, Rules};
+
+    /// n1 leads term 1. It has two entries, n2 has the first, and n3 has none.
+    fn uneven() -> Script {
+        let mut script = Script::new(Rules::paper());
+        script.elect(0, 1);
+        script.take(&Action::Propose { node: 0, value: 1 });
+        script.replicate(0, 1);
+        script.take(&Action::Propose { node: 0, value: 2 });
+        script
+    }
+
+    fn at_n2(from: u8, message: Message) -> Action {
+        Action::Deliver(Envelope { from, to: 1, message })
+    }
+
+    #[test]
+    fn a_vote_has_its_reason() {
+        let script = uneven();
+        for (term, last, reason, is_close) in [
+            (0, (1, 1), "older term", false),
+            (1, (1, 1), "refused: voted for another", false),
+            (2, (0, 0), "refused: older log", false),
+            (2, (5, 0), "refused: older log", true),
+            (2, (0, 1), "refused: shorter log", true),
+            (2, (1, 1), "granted: equal log", false),
+            (2, (2, 1), "granted: newer log", false),
+        ] {
+            let action = at_n2(2, Message::Vote { term, last });
+            assert_eq!((branch(&script.1, &action), close_vote(&script.1, &action)), (reason, is_close));
+        }
+    }
+
+    #[test]
+    fn an_append_has_its_outcome() {
+        let script = uneven();
+        for (previous, terms, outcome) in [
+            ((2, 1), &[1][..], "refused: gap"),
+            ((1, 2), &[2], "refused: other term"),
+            ((0, 0), &[2], "truncates"),
+            ((0, 0), &[], "ends before the log"),
+            ((0, 0), &[1, 1], "overlaps"),
+            ((1, 1), &[1], "appends"),
+        ] {
+            let entries = terms.iter().map(|term| LogEntry { term: *term, value: 1 }).collect();
+            let action = at_n2(0, Message::Append { term: 2, previous, entries, commit: 0 });
+            assert_eq!(branch(&script.1, &action), outcome);
+        }
+    }
+
+    #[test]
+    fn quorums_are_bare_only_against_opposition() {
+        let mut script = uneven();
+        let commit = Action::AdvanceCommit { node: 0 };
+        assert!(!bare_commit(&script.1, &commit));
+        script.take(&Action::Timeout { node: 2 });
+        assert!(bare_commit(&script.1, &commit));
+        let wins = [0, 1, 2].map(|node| bare_election(&script.1, &Action::BecomeLeader { node }));
+        assert_eq!(wins, [false, true, false]);
+    }
+
+    #[test]
+    fn figure_8_begins_when_an_old_entry_reaches_a_quorum() {
+        let mut script = uneven();
+        assert!(!old_entry_on_quorum(&script.1, 0), "the entry is of its own term");
+        script.elect(1, 2);
+        for _ in 0..2 {
+            assert!(!old_entry_on_quorum(&script.1, 1));
+            script.replicate(1, 2);
+        }
+        assert!(old_entry_on_quorum(&script.1, 1));
     }
 }
