@@ -24,6 +24,19 @@ pub struct Projection {
     pub log: u64,
 }
 
+/// What a running node has in memory only; see [`State::resync_volatile`].
+#[derive(Clone, Copy, Debug)]
+pub struct Volatile<'a> {
+    /// The term and the vote on its disk.
+    pub synced: (u32, Option<NodeId>),
+    /// How many entries of its log are on its disk.
+    pub durable: u32,
+    /// Bit set of the votes that it has as a candidate.
+    pub votes: u64,
+    /// For each node, the highest index that it has acknowledged to this leader.
+    pub matched: &'a [u32],
+}
+
 impl State {
     /// What the model says of `node`, to compare.
     pub fn projection(&self, node: NodeId) -> Projection {
@@ -43,6 +56,7 @@ impl State {
     /// for a node that has just started. What cannot be seen starts anew; of a leader's followers, what both have
     /// on their disks counts as acknowledged.
     pub fn resync_node(&mut self, node: NodeId, seen: &Projection, log: &[LogEntry]) {
+        self.marks.resynced |= 1 << node;
         let ours = self.node_mut(node);
         ours.enter(seen.term, seen.vote);
         (ours.up, ours.role) = (seen.up, seen.role);
@@ -59,6 +73,22 @@ impl State {
                 let agreed = self.node(node).log.common(&self.node(peer).disk.log);
                 self.node_mut(node).matched[usize::from(peer)] = agreed;
             }
+        }
+    }
+
+    /// Corrects [`resync_node`](Self::resync_node) for a node that has not just started: its disk may lag behind its
+    /// memory, and it may have counted votes or acknowledgements.
+    pub fn resync_volatile(&mut self, node: NodeId, seen: &Volatile<'_>) {
+        let ours = self.node_mut(node);
+        (ours.disk.term, ours.disk.vote) = seen.synced;
+        ours.disk.log.truncate(seen.durable);
+        match ours.role {
+            Role::Candidate | Role::PreCandidate => ours.votes = seen.votes,
+            Role::Leader => {
+                ours.matched.iter_mut().zip(seen.matched).for_each(|(ours, theirs)| *ours = *theirs);
+                ours.matched[usize::from(node)] = ours.disk.log.len();
+            }
+            Role::Follower => {}
         }
     }
 }

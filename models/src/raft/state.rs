@@ -223,6 +223,8 @@ pub(super) struct Marks {
     pub(super) read: bool,
     /// Its index was below what was committed when the read came.
     pub(super) read_stale: bool,
+    /// Bit set of nodes that were set from an implementation and have not acted since.
+    pub(super) resynced: u8,
 }
 
 impl State {

@@ -41,7 +41,7 @@ impl Raft {
         if state.node(me).up == matches!(action, Action::Restart { .. }) {
             return Err("the node is down, or up already");
         }
-        let mut delivered = None;
+        let (mut delivered, log) = (None, state.node(me).log.digest());
         match action {
             Action::Deliver(envelope) | Action::Hear(envelope) => {
                 self.arrives(state, action, envelope)?;
@@ -66,7 +66,11 @@ impl Raft {
             _ => self.act(state, me, action)?,
         }
         state.delivered = delivered;
-        self.follow_log(state, me);
+        // Reading the configuration takes a pass over the log.
+        if state.node(me).log.digest() != log || state.marks.resynced & 1 << me != 0 {
+            state.marks.resynced &= !(1 << me);
+            self.follow_log(state, me);
+        }
         self.settle(state, me);
         Ok(())
     }
