@@ -55,7 +55,7 @@ impl Role {
 }
 
 /// A running node.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Node {
     pub(crate) me: NodeId,
     pub(crate) nodes: NodeId,

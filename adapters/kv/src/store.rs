@@ -78,6 +78,13 @@ pub struct Store {
     pub(crate) skips_dir_sync: bool,
 }
 
+impl Clone for Store {
+    /// The buffer holds nothing between two calls.
+    fn clone(&self) -> Self {
+        Self { wal: self.wal.clone(), buffer: Vec::new(), ..*self }
+    }
+}
+
 impl Store {
     /// Opens what is on the disk, or begins where nothing is. Whatever it returns is durable.
     ///

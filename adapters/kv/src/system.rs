@@ -27,7 +27,7 @@ pub struct Kv {
 
 /// What runs on a node: the service, or nothing since its disk is in trouble. It does not stop the process: a
 /// node that is in trouble refuses everything, and whoever watches it starts it again.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Server(Result<Node, Trouble>);
 
 /// Ticks of the timers election and heartbeat where the contract has a clock: as many of each as in a recovery, ten a
@@ -137,6 +137,10 @@ impl System for Kv {
             Ok(node) => out.show(node, self.keys),
             Err(trouble) => (out.role, out.trouble) = (Role::Stopped, Some(trouble.clone())),
         }
+    }
+
+    fn fork(&self, server: &Server) -> Option<Server> {
+        Some(server.clone())
     }
 
     fn kind(&self, message: &Message) -> u8 {

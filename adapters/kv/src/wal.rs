@@ -104,7 +104,7 @@ pub(crate) fn write_entries(out: &mut Writer<'_>, from: u64, entries: &[Entry], 
 }
 
 /// A segment that is written to.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Wal {
     file: DiskFile,
     pub(crate) segment: u32,

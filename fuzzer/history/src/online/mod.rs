@@ -63,6 +63,11 @@ pub enum OnlineVerdict {
 pub struct Online<S: Specification> {
     specification: S,
     limit: usize,
+    now: OnlineState<S>,
+}
+
+/// What an [`Online`] knows of a history so far; see [`Online::fork`].
+pub struct OnlineState<S: Specification> {
     /// How many configurations may still be given up.
     left: usize,
     events: u64,
@@ -83,9 +88,7 @@ impl<S: Specification> Online<S> {
     /// Without operations. After more than `limit_of_configurations` that were tried and given up since the last
     /// reset, all is unknown; each takes some 50 bytes while it is remembered, and the states that occur in them.
     pub fn new(specification: S, limit_of_configurations: usize) -> Self {
-        Self {
-            specification,
-            limit: limit_of_configurations,
+        let now = OnlineState {
             left: limit_of_configurations,
             events: 0,
             verdict: OnlineVerdict::Holds,
@@ -95,29 +98,53 @@ impl<S: Specification> Online<S> {
             keyed: FxHashMap::default(),
             operations: Vec::new(),
             misplaced: None,
+        };
+        Self { specification, limit: limit_of_configurations, now }
+    }
+
+    /// A copy of all that depends on the history so far.
+    pub fn fork(&self) -> OnlineState<S> {
+        let now = &self.now;
+        let objects = now.objects[..now.used].to_vec();
+        OnlineState { objects, keyed: now.keyed.clone(), operations: now.operations.clone(), ..*now }
+    }
+
+    /// Continues the history of a [`fork`](Self::fork), made here or by a checker with the same specification and limit.
+    pub fn resume(&mut self, from: &OnlineState<S>) {
+        self.reset();
+        let now = &mut self.now;
+        for (at, object) in from.objects.iter().enumerate() {
+            match now.objects.get_mut(at) {
+                Some(mine) => mine.clone_from(object),
+                None => now.objects.push(object.clone()),
+            }
         }
+        now.keyed.clone_from(&from.keyed);
+        now.operations.clone_from(&from.operations);
+        (now.left, now.events, now.used) = (from.left, from.events, from.used);
+        (now.verdict, now.plain, now.misplaced) = (from.verdict, from.plain, from.misplaced);
     }
 
     /// Forgets all operations and keeps the memory.
     pub fn reset(&mut self) {
         let init = self.specification.init();
-        for object in &mut self.objects[..self.used] {
+        for object in &mut self.now.objects[..self.now.used] {
             object.reset(&init);
         }
-        (self.left, self.events, self.used) = (self.limit, 0, 0);
-        (self.verdict, self.plain, self.misplaced) = (OnlineVerdict::Holds, None, None);
-        self.keyed.clear();
-        self.operations.clear();
+        (self.now.left, self.now.events, self.now.used) = (self.limit, 0, 0);
+        (self.now.verdict, self.now.plain, self.now.misplaced) = (OnlineVerdict::Holds, None, None);
+        self.now.keyed.clear();
+        self.now.operations.clear();
     }
 
     /// The verdict on all answers so far.
     pub fn verdict(&self) -> OnlineVerdict {
-        self.verdict
+        self.now.verdict
     }
 
     /// How many configurations were given up since the last reset: a measure of the work.
     pub fn given_up(&self) -> usize {
-        self.limit - self.left
+        self.limit - self.now.left
     }
 
     /// An operation begins, whose outcome is still [`Outcome::Unknown`]. The result is its number, counted from 0
@@ -130,11 +157,11 @@ impl<S: Specification> Online<S> {
     /// When no such operation exists. It has no number then, and nothing has changed.
     pub fn invoke(&mut self, operation: &Operation) -> Result<usize, Misfit> {
         let call = self.specification.call(operation)?;
-        self.events += 1;
+        self.now.events += 1;
         let object = self.object(operation);
-        let at = self.objects[object].invoke(&self.specification, call, self.events);
-        self.operations.push((object, at));
-        Ok(self.operations.len() - 1)
+        let at = self.now.objects[object].invoke(&self.specification, call, self.now.events);
+        self.now.operations.push((object, at));
+        Ok(self.now.operations.len() - 1)
     }
 
     /// An operation ends: it is the one that was given to [`invoke`](Self::invoke), with its outcome. The result is
@@ -144,30 +171,33 @@ impl<S: Specification> Online<S> {
     /// # Errors
     /// When the operation cannot have that result. The operation is then still open.
     pub fn answer(&mut self, number: usize, operation: &Operation) -> Result<OnlineVerdict, Misfit> {
-        let Some((object, at)) = self.operations.get(number).copied() else { return Ok(self.verdict) };
-        if operation.outcome == Outcome::Unknown || self.verdict != OnlineVerdict::Holds {
-            return Ok(self.verdict);
+        let Some((object, at)) = self.now.operations.get(number).copied() else {
+            return Ok(self.now.verdict);
+        };
+        if operation.outcome == Outcome::Unknown || self.now.verdict != OnlineVerdict::Holds {
+            return Ok(self.now.verdict);
         }
         let call = self.specification.call(operation)?;
-        self.events += 1;
-        let ended = Ended { operation: at, call, event: self.events };
-        self.verdict = match self.objects[object].answer(&self.specification, ended, &mut self.left) {
-            Found::Order => OnlineVerdict::Holds,
-            Found::Nothing => {
-                self.misplaced = Some((object, at));
-                OnlineVerdict::Broken
-            }
-            Found::Unknown => OnlineVerdict::Unknown,
-        };
-        Ok(self.verdict)
+        self.now.events += 1;
+        let ended = Ended { operation: at, call, event: self.now.events };
+        self.now.verdict =
+            match self.now.objects[object].answer(&self.specification, ended, &mut self.now.left) {
+                Found::Order => OnlineVerdict::Holds,
+                Found::Nothing => {
+                    self.now.misplaced = Some((object, at));
+                    OnlineVerdict::Broken
+                }
+                Found::Unknown => OnlineVerdict::Unknown,
+            };
+        Ok(self.now.verdict)
     }
 
     /// What the operation that broke the history could have been answered, along the order that explained all
     /// answers before it; without repetition, and empty where nothing is broken.
     pub fn allowed(&self) -> Vec<String> {
         let mut answers = Vec::new();
-        if let Some((object, at)) = self.misplaced {
-            for answer in self.objects[object].allowed(&self.specification, at) {
+        if let Some((object, at)) = self.now.misplaced {
+            for answer in self.now.objects[object].allowed(&self.specification, at) {
                 if !answers.contains(&answer) {
                     answers.push(answer);
                 }
@@ -179,18 +209,18 @@ impl<S: Specification> Online<S> {
     /// The object that is asked.
     fn object(&mut self, operation: &Operation) -> usize {
         let key = self.specification.partition(operation);
-        let known = key.map_or(self.plain, |key| self.keyed.get(key).copied());
+        let known = key.map_or(self.now.plain, |key| self.now.keyed.get(key).copied());
         if let Some(object) = known {
             return object;
         }
-        if self.used == self.objects.len() {
-            self.objects.push(Witness::new(self.specification.init()));
+        if self.now.used == self.now.objects.len() {
+            self.now.objects.push(Witness::new(self.specification.init()));
         }
         match key {
-            Some(key) => drop(self.keyed.insert(key.clone(), self.used)),
-            None => self.plain = Some(self.used),
+            Some(key) => drop(self.now.keyed.insert(key.clone(), self.now.used)),
+            None => self.now.plain = Some(self.now.used),
         }
-        self.used += 1;
-        self.used - 1
+        self.now.used += 1;
+        self.now.used - 1
     }
 }

@@ -27,6 +27,12 @@ struct Asked<S: Specification> {
     promise: u128,
 }
 
+impl<S: Specification> Clone for Asked<S> {
+    fn clone(&self) -> Self {
+        Self { call: self.call.clone(), needs: self.needs.clone(), ..*self }
+    }
+}
+
 impl<S: Specification> Asked<S> {
     fn answered(&self) -> bool {
         self.returned != u64::MAX
@@ -34,6 +40,7 @@ impl<S: Specification> Asked<S> {
 }
 
 /// A placed operation.
+#[derive(Clone)]
 struct Frame<T> {
     operation: usize,
     before: T,
@@ -79,6 +86,36 @@ pub(super) struct Witness<S: Specification> {
     numbers: FxHashMap<S::State, u32>,
     /// The states in which the operation answered last could have been placed, before a search.
     seen: Vec<S::State>,
+}
+
+impl<S: Specification> Clone for Witness<S> {
+    fn clone(&self) -> Self {
+        let mut copy = Self::new(self.state.clone());
+        copy.clone_from(self);
+        copy
+    }
+
+    fn clone_from(&mut self, other: &Self) {
+        let Self { operations, frames, state, waiting, owed, marks, failed, numbers, seen } = other;
+        self.operations.clone_from(operations);
+        self.frames.clone_from(frames);
+        self.state.clone_from(state);
+        self.waiting.clone_from(waiting);
+        (self.owed, self.marks) = (*owed, *marks);
+        self.seen.clone_from(seen);
+        // A table that an earlier history has blown up would make every copy as expensive as that one.
+        refill(&mut self.failed, failed);
+        self.numbers.clone_from(numbers);
+    }
+}
+
+/// Makes `to` hold what `from` holds, at a cost that depends on the elements and not on the capacity of `from`.
+fn refill<T: Copy + Eq + std::hash::Hash>(to: &mut FxHashSet<T>, from: &FxHashSet<T>) {
+    if from.capacity() > 4 * from.len() {
+        *to = from.iter().copied().collect();
+    } else {
+        to.clone_from(from);
+    }
 }
 
 impl<S: Specification> Witness<S> {

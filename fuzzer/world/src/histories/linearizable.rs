@@ -4,7 +4,7 @@ use super::{Processes, describe, nothing, outcome};
 use crate::clients::{Answer, Call, ClientEvent};
 use crate::report::{Report, Violation};
 use crate::vocabulary::Vocabulary;
-use misrule_history::{Misfit, Online, OnlineVerdict, Operation, Specification, Value};
+use misrule_history::{Misfit, Online, OnlineState, OnlineVerdict, Operation, Specification, Value};
 
 /// Configurations that one execution may try and give up before the checker says that it does not know. Each takes
 /// some 50 bytes until the next execution begins.
@@ -45,12 +45,18 @@ pub struct Linearizable<S: Specification> {
     processes: Processes,
     /// For each client.
     open: Vec<Open>,
-    /// What clients did and saw in this execution, for snapshots.
-    events: Vec<ClientEvent>,
     undecided: u64,
 }
 
+/// A checker's part of a snapshot.
+pub(super) struct Forked<S: Specification> {
+    online: OnlineState<S>,
+    processes: Processes,
+    open: Vec<Open>,
+}
+
 /// The open call of a client.
+#[derive(Clone)]
 struct Open {
     /// The call, if one is open, and the number by which `online` knows it.
     call: Option<(Call, usize)>,
@@ -78,7 +84,6 @@ impl<S: Specification> Linearizable<S> {
             online: Online::new(specification, configurations_max),
             processes: Processes::new(vocabulary),
             open: (0..vocabulary.clients).map(|_| Open::default()).collect(),
-            events: Vec::new(),
             undecided: 0,
         }
     }
@@ -86,7 +91,6 @@ impl<S: Specification> Linearizable<S> {
     /// A new execution.
     pub fn reset(&mut self) {
         self.online.reset();
-        self.events.clear();
         self.processes.reset();
         for open in &mut self.open {
             open.call = None;
@@ -96,7 +100,6 @@ impl<S: Specification> Linearizable<S> {
     /// Looks at what clients did and saw in a step, and puts a violation into the report if there is none yet. Operations
     /// that the specification does not have fail too.
     pub fn after(&mut self, clients: &[ClientEvent], report: &mut Report) {
-        self.events.extend_from_slice(clients);
         for event in clients {
             match self.saw(*event) {
                 Ok(None) => {}
@@ -115,16 +118,14 @@ impl<S: Specification> Linearizable<S> {
         ("linearizable", self.undecided)
     }
 
-    pub(super) fn events(&self) -> &[ClientEvent] {
-        &self.events
+    pub(super) fn fork(&self) -> Forked<S> {
+        Forked { online: self.online.fork(), processes: self.processes.clone(), open: self.open.clone() }
     }
 
-    /// Returns to the state after `events` by checking them again: a specification cannot be copied.
-    pub(super) fn restore(&mut self, events: &[ClientEvent]) {
-        let undecided = self.undecided;
-        self.reset();
-        self.after(events, &mut Report::default());
-        self.undecided = undecided;
+    pub(super) fn resume(&mut self, from: &Forked<S>) {
+        self.online.resume(&from.online);
+        self.processes.clone_from(&from.processes);
+        self.open.clone_from(&from.open);
     }
 
     fn saw(&mut self, event: ClientEvent) -> Result<Option<Violation>, Misfit> {

@@ -1,6 +1,7 @@
 //! What a checker needs of the clients of its target.
 
 use super::Linearizable;
+use super::linearizable::Forked;
 use crate::checker::{Checker, Seen, Tally};
 use crate::choice::Choice;
 use crate::clients::ClientEvent;
@@ -72,8 +73,8 @@ impl<S: Specification> Listener<S> {
 }
 
 /// A listener's part of a snapshot.
-struct Saved {
-    events: Vec<ClientEvent>,
+struct Saved<S: Specification> {
+    checker: Option<Forked<S>>,
     calls: u32,
     calls_before: u32,
 }
@@ -92,15 +93,15 @@ impl<S: System, P: Specification + 'static> Checker<S> for Listener<P> {
     }
 
     fn save(&self) -> Option<Box<dyn Any>> {
-        let events = self.checker.as_ref().map_or_else(Vec::new, |checker| checker.events().to_vec());
-        Some(Box::new(Saved { events, calls: self.calls, calls_before: self.calls_before }))
+        let checker = self.checker.as_ref().map(|checker| checker.fork());
+        Some(Box::new(Saved { checker, calls: self.calls, calls_before: self.calls_before }))
     }
 
     fn load(&mut self, saved: &dyn Any) {
-        let Some(saved) = saved.downcast_ref::<Saved>() else { return };
+        let Some(saved) = saved.downcast_ref::<Saved<P>>() else { return };
         (self.calls, self.calls_before) = (saved.calls, saved.calls_before);
-        if let Some(checker) = &mut self.checker {
-            checker.restore(&saved.events);
+        if let (Some(checker), Some(saved)) = (&mut self.checker, &saved.checker) {
+            checker.resume(saved);
         }
     }
 

@@ -52,6 +52,7 @@ pub fn history<'a>(
 const REFUSED: &str = "refused";
 
 /// For each client the process that it is now.
+#[derive(Clone)]
 struct Processes(Vec<u64>);
 
 impl Processes {
