@@ -4,6 +4,7 @@ use crate::choice::Choice;
 use crate::clients::NO_CLIENT;
 use crate::contract::Contract;
 use crate::disk::DiskOutcome;
+use crate::last_step::LastStep;
 use crate::links::Links;
 use crate::vocabulary::{Argument, Keyed, Vocabulary};
 use misrule_models::NodeId;
@@ -77,6 +78,8 @@ pub struct Enabled {
     pub recent: Vec<u16>,
     /// What has happened so far.
     pub totals: Totals,
+    /// What the last step did.
+    pub last: LastStep,
 }
 crate::clone_in_place!(Enabled {
     nodes,
@@ -105,6 +108,7 @@ crate::clone_in_place!(Enabled {
     served,
     recent,
     totals,
+    last,
 });
 
 impl Enabled {
@@ -132,6 +136,7 @@ impl Enabled {
             draws: vocabulary.draws.iter().map(|d| d.below).collect(),
             fresh: 1,
             totals: Totals::default(),
+            last: LastStep::default(),
             clients: vocabulary.clients,
             asks_once: vocabulary.asks_once,
             clients_waiting: 0,
@@ -160,6 +165,7 @@ impl Enabled {
         self.served.fill(None);
         self.recent.fill(0);
         self.totals = Totals::default();
+        self.last = LastStep::default();
     }
 
     /// Whether `node` runs.

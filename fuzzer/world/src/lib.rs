@@ -18,6 +18,7 @@ mod former;
 pub mod histories;
 mod keep;
 mod kinds;
+mod last_step;
 mod links;
 pub mod log;
 mod names;
@@ -56,6 +57,7 @@ pub use follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
 #[doc(hidden)]
 pub use former::*;
 pub use keep::{Keep, KeepError, KeepShape};
+pub use last_step::LastStep;
 pub use links::{Blocked, Link, Links, Messages};
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::{FacetId, Fields, Key, NodeId};

@@ -19,6 +19,7 @@ use crate::clock::Clock;
 use crate::contract::Contract;
 use crate::disk::{self, CrashStates, Disk};
 use crate::enabled::Enabled;
+use crate::last_step::LastStep;
 use crate::log;
 use crate::panics::{self, Unwound, guard};
 use crate::recovery::{Recovers, Recovery, Standing};
@@ -54,6 +55,8 @@ pub struct World<S: System, J> {
     touched: u64,
     /// Whether the step has passed a crash point.
     died: bool,
+    /// What the step has done so far.
+    doing: LastStep,
     faults: [FaultCount; ChoiceKind::COUNT],
     overflow: u64,
     recorder: Recorder,
@@ -112,6 +115,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             sends: Vec::new(),
             touched: 0,
             died: false,
+            doing: LastStep::default(),
             faults: [FaultCount::default(); ChoiceKind::COUNT],
             overflow: 0,
             recorder: Recorder::default(),

@@ -53,6 +53,8 @@ pub(crate) struct Disk {
     count: u32,
     /// Operations since the step began that are no reads.
     changes: u32,
+    /// A hash of their kinds in order; the lowest four bits are the last kind.
+    shape: u32,
     /// The size that files may reach in this step.
     quota: usize,
     watch: DiskWatch,
@@ -70,6 +72,7 @@ crate::clone_in_place!(Disk {
     lines,
     count,
     changes,
+    shape,
     quota,
     watch
 });
@@ -128,6 +131,24 @@ pub enum DiskOperation {
     },
     /// A choice decided how an operation ended.
     Fault(DiskOutcome),
+}
+
+impl DiskOperation {
+    /// A number from 1 to 15 for each variant.
+    fn kind(self) -> u32 {
+        match self {
+            Self::Append(_) => 1,
+            Self::Sync => 2,
+            Self::Create(_) => 3,
+            Self::Write { .. } => 4,
+            Self::SetLen { .. } => 5,
+            Self::Rename(_) => 6,
+            Self::Remove(_) => 7,
+            Self::SyncFile { .. } => 8,
+            Self::SyncDir { .. } => 9,
+            Self::Fault(_) => 10,
+        }
+    }
 }
 
 thread_local! {
@@ -264,6 +285,7 @@ impl Disk {
             lines: Vec::new(),
             count: 0,
             changes: 0,
+            shape: 0,
             quota: DISK_BYTES_MAX,
             watch: DiskWatch::Nothing,
         }
@@ -292,6 +314,10 @@ impl Disk {
 
     /// Records an operation; `line` tells it to people, who want names.
     fn note_with(&mut self, operation: DiskOperation, line: impl FnOnce(&Files) -> String) {
+        let kind = operation.kind();
+        if self.shape & 15 != kind {
+            self.shape = (self.shape >> 4).wrapping_mul(31).wrapping_add(kind) << 4 | kind;
+        }
         if self.watch != DiskWatch::Nothing {
             self.operations.push(operation);
         }
@@ -326,7 +352,12 @@ impl Disk {
     fn forget_operations(&mut self) {
         self.operations.clear();
         self.lines.clear();
-        (self.count, self.changes) = (0, 0);
+        (self.count, self.changes, self.shape) = (0, 0, 0);
+    }
+
+    /// A hash of the kinds of operations since the step began.
+    pub(crate) fn shape(&self) -> u32 {
+        self.shape
     }
 
     /// Whether the step has done nothing here, and no choice had decided about it.

@@ -3,7 +3,7 @@
 use super::World;
 use crate::checker::Checker;
 use crate::choice::Choice;
-use crate::clients::{ClientEvent, NO_CLIENT};
+use crate::clients::{Answer, ClientEvent, NO_CLIENT};
 use crate::report::Report;
 use crate::system::{Input, System};
 use misrule_models::NodeId;
@@ -54,6 +54,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
         for at in 0..self.cx.answers.len() {
             let (call, answer) = self.cx.answers[at];
             let open = self.clients.answer(&mut self.enabled, self.cx.me, (call, answer));
+            self.doing.answered |= open && answer != Answer::Failed;
+            self.doing.refused |= open && answer == Answer::Failed;
             let ignored = if open { "" } else { " (ignored: not open)" };
             self.tell_call(|| format!("{call} answered {answer}{ignored}"));
         }

@@ -70,6 +70,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         let at = usize::from(node);
         let disk = self.disks[at].as_mut()?;
         self.enabled.unsynced[at] = disk.pending().min(usize::from(u16::MAX)) as u16;
+        (self.doing.writes, self.doing.disk) = (disk.changes(), disk.shape());
         if disk.changes() > 0 {
             self.enabled.totals.writes += u64::from(disk.changes());
             self.enabled.changes[at] = disk.changes().min(u32::from(u16::MAX)) as u16;

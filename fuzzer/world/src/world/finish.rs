@@ -3,6 +3,7 @@
 use super::World;
 use super::violations::panic_violation;
 use crate::checker::{Checker, Seen};
+use crate::last_step::LastStep;
 use crate::links::Messages;
 use crate::log;
 use crate::panics::{Unwound, guard};
@@ -20,6 +21,11 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Lets the checker look at the step and finishes the record of it.
     #[inline]
     pub(super) fn finish(&mut self, node: Option<NodeId>, first: bool, report: &mut Report) {
+        let done = std::mem::take(&mut self.doing);
+        if !first {
+            let (number, choice) = (self.enabled.last.number + 1, Some(report.choice));
+            self.enabled.last = LastStep { number, choice, node, died: self.died, ..done };
+        }
         let watched = self.watch.model || self.watch.keys;
         let operations = match node {
             Some(node) if self.watch.model => self.disks[usize::from(node)].as_ref(),

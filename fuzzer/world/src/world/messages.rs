@@ -17,6 +17,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         for (to, number) in outbox.drain(..) {
             let message = self.cx.contents.get(number);
             let kind = self.system.kind(message);
+            self.doing.sent |= 1 << (kind & 63);
             if self.watch.model {
                 self.sends.push((to, message.clone()));
             }
