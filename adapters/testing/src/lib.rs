@@ -2,7 +2,7 @@
 //! [`campaign`] runs the search.
 
 use misrule_engine::Drawer;
-use misrule_search::{Campaign, CampaignError, Done, Observer, Outcome, Tasks};
+use misrule_search::{Campaign, CampaignError, Done, Observer, Outcome, Snapshots, Tasks};
 use misrule_world::{Choice, Enabled, FaultProfile, NodeId, Report, Rng, Run, Target, Violation, Watch};
 use std::time::Duration;
 
@@ -121,10 +121,10 @@ impl Default for Driver {
 /// # Errors
 /// A target that cannot be opened or a strategy that does not exist, before anything runs; an internal error.
 pub fn campaign(campaign: &Campaign<'_>, observer: &mut dyn Observer) -> Result<Outcome, CampaignError> {
-    let mut tasks = Tasks::new(*campaign);
+    let (mut tasks, mut snapshots) = (Tasks::new(*campaign), Snapshots::default());
     while let Some(work) = tasks.next_work() {
         let Some(job) = tasks.job(work) else { break };
-        let done = job.run(campaign, observer)?;
+        let done = job.run(campaign, &mut snapshots, observer)?;
         let is_stopped = matches!(&done, Done::Task(result) if result.is_stopped);
         tasks.put(work, done, Duration::ZERO);
         if is_stopped {

@@ -7,7 +7,7 @@ use misrule_host::session::Session;
 use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
-use misrule_search::{SIGNALS, STRATEGIES, StrategyEntry};
+use misrule_search::{Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, Target};
 use std::path::Path;
@@ -153,12 +153,12 @@ pub fn lenses(
     given: Option<&str>,
     guidance: &str,
 ) -> Result<Vec<String>, Error> {
-    let learns = StrategyEntry::named(guidance).is_some_and(|strategy| strategy.learns);
+    let listens = StrategyEntry::named(guidance).map_or(Listens::Nothing, |strategy| strategy.listens);
     let mut chosen: Vec<String> = Vec::new();
     let (usable, unfollowed) = (usable(target, settings), is_unfollowed(target, settings));
     match given {
-        None if learns => chosen.push(default_lens(&usable)),
-        None | Some("none" | "") => {}
+        None => chosen = default_lenses(&usable, listens),
+        Some("none" | "") => {}
         Some(names) => {
             for name in names.split(',').map(str::trim) {
                 let known = || target.lenses.iter().copied().chain(SIGNALS.iter().map(|(name, _)| *name));
@@ -179,7 +179,7 @@ pub fn lenses(
             chosen.sort_by_key(|name| SIGNALS.iter().any(|(signal, _)| signal == name));
         }
     }
-    if chosen.is_empty() && learns {
+    if chosen.is_empty() && listens != Listens::Nothing {
         let text =
             format!("strategy `{guidance}` needs a lens; name one with --lens, or use --strategy random");
         return Err(Error::Usage(text));
@@ -199,9 +199,25 @@ fn picks_predicates(target: &Target, full: &str) -> bool {
     Granularity::is_named(name) && target.lenses.contains(&format!("{}@{view}", Granularity::LENS).as_str())
 }
 
-/// What a strategy learns from by default: how a delivered message relates to the state of its receiver. A target without
-/// that lens has its first one, and one without any a signal.
-fn default_lens(usable: &[&str]) -> String {
-    let preferred = ["delivery@impl", "delivery@model"].into_iter().find(|name| usable.contains(name));
-    preferred.or(usable.first().copied()).unwrap_or("happens-before").to_owned()
+/// What a strategy learns from where no lens is named. A lens is read at the model where one follows.
+fn default_lenses(usable: &[&str], listens: Listens) -> Vec<String> {
+    let of_target = |name: &str| {
+        let full = [at_model(name), format!("{name}@impl")];
+        full.into_iter().find(|full| usable.contains(&full.as_str()))
+    };
+    let any = || {
+        let first = usable.iter().find(|name| model_lens_name(name).is_some()).or(usable.first());
+        first.map(|name| (*name).to_owned())
+    };
+    match listens {
+        Listens::Nothing => Vec::new(),
+        Listens::To(name) if SIGNALS.iter().any(|(signal, _)| *signal == name) => vec![name.to_owned()],
+        Listens::To(name) => {
+            vec![of_target(name).or_else(any).unwrap_or_else(|| "happens-before".to_owned())]
+        }
+        Listens::Defaults => {
+            let states = of_target("predicates").or_else(|| of_target("delivery")).or_else(any);
+            states.into_iter().chain([SHAPE.to_owned()]).collect()
+        }
+    }
 }

@@ -25,7 +25,7 @@ pub enum CampaignError {
 pub enum Conformance {
     /// In every execution.
     Always,
-    /// In half of the executions, and in every kept or failing one.
+    /// In half of the executions, and in every failing one.
     #[default]
     Sampled,
     /// Never.

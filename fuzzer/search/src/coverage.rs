@@ -83,7 +83,7 @@ mod tests {
         for run in 0..8 {
             archive.start_run();
             for _ in 0..3 {
-                archive.meet(key(0, 0, 7), 1);
+                archive.meet(key(0, 0, 7), 0);
             }
             archive.meet(key(0, 1, run), 2);
             archive.meet(key(1, 0, run / 4), 3);

@@ -77,7 +77,7 @@ impl Fold {
         summary.keys_beyond = archive.beyond().to_vec();
         summary.keys = keys(archive);
         summary.executions_entering = archive.runs();
-        summary.kept = archive.kept();
+        summary.kept = archive.kept().count();
         summary.digest(archive.digest());
         summary
     }

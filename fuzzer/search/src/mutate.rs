@@ -1,5 +1,6 @@
-//! Mutators, as plain functions over choices. Which of them pays is shown in every campaign's summary.
+//! The edits of `corpus`, as plain functions over choices, and what is counted of any mutator.
 
+use crate::observed::Observed;
 use misrule_engine::draw_keep;
 use misrule_world::{Choice, ChoiceKind, Contract, FaultProfile, Keep, MessageId, NodeId, Rng, WriteOrder};
 use serde::{Deserialize, Serialize};
@@ -43,11 +44,21 @@ pub struct MutatorYield {
     pub steps: u64,
     /// New cells that they met.
     pub new_cells: u64,
+    /// Those that failed.
+    pub failures: u64,
 }
 
 impl MutatorYield {
     pub(crate) fn new(name: &str) -> Self {
-        Self { name: name.to_owned(), executions: 0, steps: 0, new_cells: 0 }
+        Self { name: name.to_owned(), executions: 0, steps: 0, new_cells: 0, failures: 0 }
+    }
+
+    /// Counts a mutant that it had a part in.
+    pub(crate) fn count(&mut self, observed: &Observed) {
+        self.executions += 1;
+        self.steps += u64::from(observed.execution.steps());
+        self.new_cells += u64::from(observed.new_cells);
+        self.failures += u64::from(observed.execution.violation.is_some());
     }
 
     /// Adds what another task counted of it.
@@ -55,6 +66,7 @@ impl MutatorYield {
         self.executions += other.executions;
         self.steps += other.steps;
         self.new_cells += other.new_cells;
+        self.failures += other.failures;
     }
 }
 

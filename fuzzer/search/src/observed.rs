@@ -1,26 +1,34 @@
 //! What one execution of a campaign showed.
 
+use crate::archive::Exemplar;
 use crate::path::Path;
+use crate::recipe::Event;
 use misrule_engine::Execution;
-use misrule_world::Choice;
+use misrule_world::{Choice, Key};
 
 /// The last execution of a campaign, in buffers that are reused.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Observed {
     /// What happened.
     pub(crate) execution: Execution,
-    /// Where it began: the path to the snapshot; empty where it began at the start.
+    /// The choices before the snapshot that it began from.
     pub(crate) before: Path,
-    /// Cells that were new or reached by a shorter path.
-    pub(crate) met: Vec<MetCell>,
-    /// How many of them were new.
-    pub(crate) new_cells: u32,
-    /// Choices of the input that only lead back to a cell, and that were executed.
+    /// Steps that it replayed to get to its origin.
     pub(crate) returned: u32,
-    /// Whether the model and its comparison with the implementation were on.
-    pub(crate) conformance: bool,
-    /// The path of the kept schedule, cut at the last cell met; `None` for a run that was not kept.
-    pub(crate) kept: Option<Path>,
+    /// The keys of the steps after its origin, in order.
+    pub(crate) keys: Vec<Key>,
+    /// The steps that made them.
+    pub(crate) steps: Vec<KeyedStep>,
+    /// How many cells were new.
+    pub(crate) new_cells: u32,
+    /// The last step that reached a new cell.
+    pub(crate) last_new: Option<u32>,
+    /// The cells that would take it as an exemplar.
+    pub(crate) exemplars: Vec<(u32, Exemplar)>,
+    /// Whether lenses looked at it.
+    pub(crate) is_keyed: bool,
+    /// Whether the search can return to it without a replay.
+    pub(crate) has_snapshots: bool,
 }
 
 impl Observed {
@@ -30,13 +38,21 @@ impl Observed {
         choices.extend_from_slice(&self.execution.choices);
         choices
     }
+
+    /// The choices of the last `count` steps up to the step `number`, as far as this execution ran them.
+    pub(crate) fn choices_up_to(&self, number: u32, count: u32) -> &[Choice] {
+        let end = number - self.execution.resumed;
+        &self.execution.choices[end.saturating_sub(count) as usize..end as usize]
+    }
 }
 
-/// A cell of the archive that an execution met.
-#[derive(Clone, Debug)]
-pub(crate) struct MetCell {
-    /// After which step, counted from the start.
-    pub(crate) step: u32,
-    /// The cell.
-    pub(crate) cell: u32,
+/// A step that made keys.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct KeyedStep {
+    /// Its number, counted from the start.
+    pub(crate) number: u32,
+    /// None at the start.
+    pub(crate) event: Option<Event>,
+    /// How many keys it made.
+    pub(crate) keys: u32,
 }

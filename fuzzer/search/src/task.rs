@@ -1,17 +1,14 @@
 //! Jobs: what a worker does. Each is a pure function of its content and the campaign, whatever process runs it.
 
-use crate::afl::{Loop, Settings};
 use crate::archive::{Archive, Learned};
-use crate::campaign::{Campaign, CampaignError, Conformance, Entry, Observer, Progress};
-use crate::path::Path;
+use crate::campaign::{Campaign, CampaignError, Entry, Observer};
+use crate::running::Running;
 use crate::signal::open;
-use crate::strategy::strategy;
+use crate::snapshots::Snapshots;
 use crate::summary::Summary;
-use misrule_engine::{
-    Attempts, Class, Execution, Failure, Fingerprint, Misfit, Mode, Source, execute_explicit, replay_recorded,
-};
+use misrule_engine::{Attempts, Class, Failure, Fingerprint, Source};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Expectation, Run, Violation, Watch, mix};
+use misrule_world::{Choice, Expectation, Violation, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -158,14 +155,19 @@ impl TaskResult {
 }
 
 impl Job {
-    /// Does it.
+    /// Does it. `snapshots` only save time: give a worker's jobs the same ones.
     ///
     /// # Errors
     /// A target that cannot be opened, a strategy that does not exist, an internal error.
-    pub fn run(self, campaign: &Campaign<'_>, observer: &mut dyn Observer) -> Result<Done, CampaignError> {
+    pub fn run(
+        self,
+        campaign: &Campaign<'_>,
+        snapshots: &mut Snapshots,
+        observer: &mut dyn Observer,
+    ) -> Result<Done, CampaignError> {
         match self {
             Self::Task(task) => {
-                Running::run(campaign, *task, observer).map(|result| Done::Task(result.into()))
+                Running::run(campaign, *task, snapshots, observer).map(|result| Done::Task(result.into()))
             }
             Self::Minimize(found) => {
                 let mut run = open(campaign.target, campaign.setup)?;
@@ -176,166 +178,6 @@ impl Job {
                 Ok(Done::Minimize(failure.into()))
             }
         }
-    }
-}
-
-struct Running<'a> {
-    campaign: &'a Campaign<'a>,
-    observer: &'a mut dyn Observer,
-    fuzz: Loop,
-    /// A second world, for checking what is kept.
-    spare: Box<dyn Run>,
-    /// Whether kept schedules run again beside the model. The first one shows whether the target has a model.
-    checks_kept: bool,
-    settings: Settings,
-    seen_before: BTreeMap<Fingerprint, u64>,
-    /// New failures that are to end the task.
-    counted: usize,
-    progress: Progress,
-    result: TaskResult,
-}
-
-impl<'a> Running<'a> {
-    fn run(
-        campaign: &'a Campaign<'a>,
-        task: Task,
-        observer: &'a mut dyn Observer,
-    ) -> Result<TaskResult, CampaignError> {
-        let (options, setup) = (campaign.options, campaign.setup);
-        let Place { generation, shard } = task.place;
-        let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
-        let settings = Settings::of(setup, options, seed);
-        let guidance = strategy(&options.guidance, options.faults, setup.lenses.len(), options.steps_max)
-            .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
-        let before = task.archive.without_snapshots();
-        let mut running = Running {
-            campaign,
-            observer,
-            fuzz: Loop::new(open(campaign.target, setup)?, guidance, settings, before.clone())?,
-            spare: open(campaign.target, setup)?,
-            checks_kept: settings.conformance == Conformance::Sampled,
-            settings,
-            seen_before: task.seen,
-            counted: 0,
-            progress: Progress::default(),
-            result: TaskResult::default(),
-        };
-        if generation == 0 {
-            running.replay(&campaign.corpus[shard as usize])?;
-        } else {
-            running.fuzz(task.executions, task.steps, task.stop_after_failures)?;
-        }
-        let Running { fuzz, mut result, .. } = running;
-        result.summary.close(fuzz.run().about());
-        result.summary.mutators = fuzz.yields();
-        result.learned = fuzz.archive()?.learned_since(&before);
-        Ok(result)
-    }
-
-    /// Replays an entry of the regression corpus, and feeds the archive with it.
-    fn replay(&mut self, entry: &Entry) -> Result<(), CampaignError> {
-        let mut run = self.campaign.target.open(&entry.setup)?;
-        let recorded = match &entry.expect {
-            Expectation::Fail { fingerprint, .. } => Some(fingerprint.as_str()),
-            Expectation::None | Expectation::Pass => None,
-        };
-        let replay = replay_recorded(&mut *run, entry.seed, &entry.schedule, recorded, false, &mut |_, _| {});
-        let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
-        let (as_recorded, expected) = match &entry.expect {
-            Expectation::None => (true, String::new()),
-            Expectation::Pass => (shown.is_none(), "that it passes".to_owned()),
-            Expectation::Fail { property, fingerprint } => {
-                (shown.as_ref() == Some(fingerprint), format!("{property} ({fingerprint})"))
-            }
-        };
-        if !as_recorded {
-            let saw =
-                replay.violation.as_ref().map_or_else(|| "it passes".to_owned(), |f| f.property.clone());
-            let text = format!("{} records {expected}; now {saw}", entry.name);
-            let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
-            violation.detail.clone_from(&entry.name);
-            // A tail is drawn: what was executed stands for it.
-            let drawn = entry.schedule.tail.is_some();
-            let choices = if drawn { &replay.choices } else { &entry.schedule.choices };
-            self.fail(violation, choices.clone());
-        }
-        let (mine, setup) = (self.campaign.setup, &entry.setup);
-        let same = setup.settings == mine.settings && setup.contract == mine.contract;
-        let choices = &replay.choices[..replay.steps() as usize];
-        let drawn = choices.iter().all(|choice| self.settings.faults.draws(choice.kind()));
-        if same && drawn && self.settings.keys {
-            // What a recovery met is none of the archive's business.
-            self.fuzz.feed(choices)?;
-        }
-        Ok(())
-    }
-
-    fn fuzz(
-        &mut self,
-        executions: Option<u64>,
-        steps: Option<u64>,
-        failures: usize,
-    ) -> Result<(), CampaignError> {
-        let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);
-        while !reached(executions, self.progress.executions)
-            && !reached(steps, self.progress.steps)
-            && (failures == 0 || self.counted < failures)
-        {
-            if self.fuzz.done() {
-                self.result.summary.exhausted = true;
-                break;
-            }
-            let observed = self.fuzz.once()?;
-            self.result.summary.count(observed);
-            self.progress.count(observed);
-            if observed.new_cells > 0 {
-                self.result.last_new = self.progress.executions;
-            }
-            if let Some(violation) = observed.execution.violation.clone() {
-                let choices = observed.choices();
-                self.fail(violation, choices);
-            } else if let Some(path) = observed.kept.clone().filter(|_| !observed.conformance) {
-                self.check_kept(&path);
-            }
-            if self.observer.progress(&self.progress) {
-                self.result.is_stopped = true;
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    /// Compares model and implementation on a schedule that is kept, where its execution did not.
-    fn check_kept(&mut self, path: &Path) {
-        if !self.checks_kept {
-            return;
-        }
-        let mut execution = Execution::default();
-        let watch = Watch { model: true, conformance: true, ..Watch::default() };
-        let mode = Mode { seed: self.settings.draw_seed, watch, misfit: Misfit::Skip };
-        execute_explicit(&mut *self.spare, mode, &path.choices(), &mut execution);
-        self.checks_kept = self.spare.about().tally.steps_followed > 0;
-        if let Some(violation) = execution.violation {
-            self.fail(violation, execution.choices);
-        }
-    }
-
-    /// Another bug may fail with the same fingerprint, and minimizing each violation takes too long: the 2nd, 4th, 8th and
-    /// so on are worth a look.
-    fn fail(&mut self, violation: Violation, choices: Vec<Choice>) {
-        let fingerprint = Fingerprint::of(&violation);
-        self.result.summary.digest(fingerprint.0);
-        let seen = self.result.seen.entry(fingerprint).or_default();
-        *seen += 1;
-        let all = *seen + self.seen_before.get(&fingerprint).copied().unwrap_or(0);
-        if !all.is_power_of_two() {
-            return;
-        }
-        self.observer.failed(&violation, &choices);
-        let Progress { executions, steps, .. } = self.progress;
-        let found = Found::new(violation, choices, executions, steps);
-        self.counted += usize::from(all == 1 && self.campaign.ends_with(&found));
-        self.result.found.push(found);
     }
 }
 

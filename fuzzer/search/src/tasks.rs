@@ -7,19 +7,13 @@
 use crate::archive::Archive;
 use crate::campaign::{Campaign, Outcome};
 use crate::fold::Fold;
-use crate::strategy::StrategyEntry;
+use crate::strategy::{Division, StrategyEntry};
 use crate::task::{Done, Found, Job, Place, Task, TaskResult, Work};
 use misrule_engine::{Failure, Fingerprint};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Steps of a task in the first generation, and how often that doubles. Short at first: most bugs fall soon, and what one
-/// shard learns early helps the others.
-const STEPS: (u64, u32) = (100_000, 5);
-/// The same in executions, for campaigns that count them.
-const EXECUTIONS: (u64, u32) = (100, 5);
 
 /// The state of a campaign, without the clock, files and workers.
 pub struct Tasks<'a> {
@@ -200,12 +194,11 @@ impl<'a> Tasks<'a> {
     /// What a generation is counted in, its limit, and the length of its tasks.
     fn limit(&self, generation: u32) -> (Option<u64>, u64) {
         let options = self.campaign.options;
-        let length = |(first, doublings): (u64, u32)| {
-            if self.is_whole() { u64::MAX } else { first << (generation - 1).min(doublings) }
-        };
+        let division =
+            StrategyEntry::named(&options.guidance).map_or(Division::Long, |strategy| strategy.division);
         match options.stop_after_executions {
-            Some(limit) => (Some(limit), length(EXECUTIONS)),
-            None => (options.stop_after_steps, length(STEPS)),
+            Some(limit) => (Some(limit), division.executions(generation)),
+            None => (options.stop_after_steps, division.steps(generation, options.shards)),
         }
     }
 
@@ -241,7 +234,8 @@ impl<'a> Tasks<'a> {
 
     /// Whether all is one task.
     fn is_whole(&self) -> bool {
-        StrategyEntry::named(&self.campaign.options.guidance).is_some_and(|strategy| strategy.is_whole)
+        StrategyEntry::named(&self.campaign.options.guidance)
+            .is_some_and(|strategy| strategy.division == Division::Whole)
     }
 
     /// What a job consists of, for the worker; `None` for one that did not come from [`next_work`](Self::next_work).

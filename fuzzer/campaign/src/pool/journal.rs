@@ -57,12 +57,10 @@ struct Saved {
 
 impl Journal {
     fn begin(&mut self, choices: Vec<Choice>) {
-        (self.end, self.is_recovering) = (HEAD, false);
+        let bytes: Vec<u8> = choices.iter().flat_map(codec::encode).collect();
         let _ = self.file.set_len(HEAD);
-        self.choices.clear();
-        for choice in choices {
-            self.note(choice);
-        }
+        let _ = self.file.write_all_at(&bytes, HEAD);
+        (self.choices, self.end, self.is_recovering) = (choices, HEAD + bytes.len() as u64, false);
     }
 
     fn note(&mut self, choice: Choice) {

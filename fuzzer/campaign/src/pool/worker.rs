@@ -14,7 +14,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::Style;
-use misrule_search::{Campaign, Observer};
+use misrule_search::{Campaign, Observer, Snapshots};
 use misrule_world::{Choice, Violation, Watch};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -41,7 +41,12 @@ pub(crate) struct Worker<'a> {
 }
 
 impl Worker<'_> {
-    pub(crate) fn obey(self, order: Order, supervisor: &mut dyn Supervision) -> Result<Answer, Error> {
+    pub(crate) fn obey(
+        self,
+        order: Order,
+        snapshots: &mut Snapshots,
+        supervisor: &mut dyn Supervision,
+    ) -> Result<Answer, Error> {
         match order {
             Order::Run { job, journal } => {
                 let journal = journal.map(PathBuf::from);
@@ -50,7 +55,9 @@ impl Worker<'_> {
                     Campaign { target: watched.as_ref().unwrap_or(self.campaign.target), ..self.campaign };
                 let mut reporter =
                     Reporter { supervisor, journal, reported: Stopwatch::start(), was_stopped: false };
-                let done = job.run(&campaign, &mut reporter)?;
+                // Snapshots of a journaled target hold their choices too.
+                let snapshots = if watched.is_some() { &mut Snapshots::default() } else { snapshots };
+                let done = job.run(&campaign, snapshots, &mut reporter)?;
                 Ok(Answer::Done { done, was_stopped: reporter.was_stopped })
             }
             Order::Save(failure, slot) => {
@@ -139,11 +146,12 @@ struct Process<'a, 's> {
 impl Process<'_, '_> {
     fn work(&mut self, worker: Option<Worker<'_>>) -> ! {
         self.pipes.write(Kind::Ready, &[]);
+        let mut snapshots = Snapshots::default();
         loop {
             let order = decode(&self.pipes.order()).ok_or_else(wrong_order);
             self.is_stopped = false;
             // Panics of the target are caught inside executions. This one is ours, and must not pass for a failure.
-            let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker))) {
+            let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker, &mut snapshots))) {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
                 Err(payload) => {
                     let text = payload.downcast_ref::<String>().map(String::as_str);
@@ -157,7 +165,12 @@ impl Process<'_, '_> {
         }
     }
 
-    fn obey(&mut self, order: Order, worker: Option<Worker<'_>>) -> Result<Answer, Error> {
+    fn obey(
+        &mut self,
+        order: Order,
+        worker: Option<Worker<'_>>,
+        snapshots: &mut Snapshots,
+    ) -> Result<Answer, Error> {
         let session = self.session;
         match order {
             Order::Replay { file, update } => {
@@ -180,7 +193,7 @@ impl Process<'_, '_> {
             Order::Run { .. } | Order::Save(..) => {
                 let worker = worker.ok_or_else(wrong_order)?;
                 self.confine(worker.campaign.target.processes)?;
-                worker.obey(order, self)
+                worker.obey(order, snapshots, self)
             }
         }
     }

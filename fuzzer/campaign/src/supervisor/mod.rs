@@ -19,7 +19,7 @@ use misrule_host::clock::{Stopwatch, cpu_seconds};
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_report::terminal::grouped;
-use misrule_search::{Campaign, Done, Found, Outcome, Tasks, Work};
+use misrule_search::{Campaign, Done, Found, Outcome, Snapshots, Tasks, Work};
 use orders::Asked;
 use status::Activity;
 use std::collections::BTreeMap;
@@ -40,6 +40,8 @@ pub(crate) struct Supervisor<'m, 's> {
     store: Store,
     /// None if this process does the jobs, as worker 0.
     pool: Option<Pool>,
+    /// For the jobs that this process does.
+    snapshots: Snapshots,
     /// What each busy worker was asked.
     asked: BTreeMap<usize, Asked>,
     ledger: Ledger<'m>,
@@ -83,6 +85,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             before: here.unwrap_or_default().max(store.elapsed()),
             store,
             pool,
+            snapshots: Snapshots::default(),
             asked: BTreeMap::new(),
             ledger: Ledger::new(saver),
             view,

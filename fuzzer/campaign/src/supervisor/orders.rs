@@ -85,8 +85,10 @@ impl Supervisor<'_, '_> {
         if let Some(pool) = &mut self.pool {
             return pool.start(worker, &order);
         }
-        let answer = Worker { campaign: self.campaign, saver: self.saver }.obey(order, self)?;
-        self.answered(worker, answer)
+        let mut snapshots = std::mem::take(&mut self.snapshots);
+        let answer = Worker { campaign: self.campaign, saver: self.saver }.obey(order, &mut snapshots, self);
+        self.snapshots = snapshots;
+        self.answered(worker, answer?)
     }
 
     fn journal(&self, worker: usize) -> PathBuf {

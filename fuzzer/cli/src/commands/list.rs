@@ -6,7 +6,7 @@ use crate::resolve;
 use crate::session::Session;
 use clap::Args;
 use misrule_models::presets::FACETS;
-use misrule_search::{SIGNALS, STRATEGIES};
+use misrule_search::{SIGNALS, STRATEGIES, VARIANTS};
 use misrule_world::{Contract, Control, SettingKind, Target};
 use serde_json::{Value, json};
 use std::fmt::Write;
@@ -30,7 +30,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if arguments.json {
         let targets: Vec<Value> = targets.iter().map(|target| as_json(target)).collect();
         let named = |(name, about): (&str, &str)| json!({ "name": name, "description": about });
-        let strategies: Vec<Value> = STRATEGIES.iter().map(|s| named((s.name, s.about))).collect();
+        let strategies: Vec<Value> =
+            STRATEGIES.iter().chain(&VARIANTS).map(|s| named((s.name, s.about))).collect();
         let signals: Vec<Value> = SIGNALS.iter().copied().map(named).collect();
         let facets: Vec<Value> = FACETS.iter().copied().map(named).collect();
         let all =
@@ -71,10 +72,11 @@ fn guidance(out: &mut String) {
     let mut table = |title: &str, rows: &mut dyn Iterator<Item = (&str, &str)>| {
         let _ = writeln!(out, "\n{title}");
         for (name, about) in rows {
-            let _ = writeln!(out, "  {name:<21}  {about}");
+            let _ = writeln!(out, "  {name:<26}  {about}");
         }
     };
     table("strategies (--guidance NAME)", &mut STRATEGIES.iter().map(|s| (s.name, s.about)));
+    table("variants of `frontier`", &mut VARIANTS.iter().map(|s| (s.name, s.about)));
     table("facets of targets with a lens `pairs`, joined by + to a lens", &mut FACETS.iter().copied());
     table("signals of every target, besides its lenses (--lens NAMES)", &mut SIGNALS.iter().copied());
     out.push('\n');

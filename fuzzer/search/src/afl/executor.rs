@@ -1,247 +1,172 @@
 //! The executor: one input is one execution of the world.
 
-use super::input::Candidate;
+use super::input::{Candidate, Sampler};
 use super::observer::RunObserver;
-use crate::archive::{Archive, Met};
-use crate::campaign::{Conformance, Options};
-use crate::observed::MetCell;
+use super::{Observers, Settings, State};
+use crate::archive::Archive;
+use crate::driver::{Driver, Leg, Route};
+use crate::observed::{KeyedStep, Observed};
 use crate::path::Path;
-use crate::sample::{RecoveryWhen, Sampler};
-use crate::strategy::Strategy;
+use crate::recipe::{Event, Recipe};
+use crate::sample::Sampler as Recoveries;
+use crate::snapshots::{Replay, Snapshots};
+use crate::strategy::{Disks, Strategy};
 use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
-use libafl_bolts::tuples::{Handle, MatchName, MatchNameRef, RefIndexable};
-use misrule_engine::{Chooser, Misfit, Mode, Unwatched, Watcher, apart, execute, recover, resume};
-use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Setup, Snapshot, Watch, mix};
+use libafl_bolts::tuples::RefIndexable;
+use misrule_engine::{Chooser, Unwatched, Watcher, apart, execute, recover, resume};
+use misrule_world::{Choice, Key, Report, Rng, Run};
+use std::cell::RefCell;
 
-/// What stays the same over a task.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Settings {
-    pub(crate) seed: u64,
-    pub(crate) draw_seed: u64,
-    pub(crate) faults: FaultProfile,
-    pub(crate) conformance: Conformance,
-    /// Whether lenses need the model in every execution.
-    pub(crate) model_guides: bool,
-    /// Longest execution, in steps.
-    pub(crate) steps_max: u32,
-    /// Whether there are lenses at all.
-    pub(crate) keys: bool,
-    pub(crate) recovery: RecoveryWhen,
-}
-
-impl Settings {
-    /// What a campaign's options say, with the seed of one of its tasks.
-    pub(crate) fn of(setup: &Setup, options: &Options, seed: u64) -> Self {
-        Self {
-            seed,
-            draw_seed: mix(options.seed),
-            faults: options.faults,
-            conformance: options.conformance,
-            model_guides: setup.lenses.iter().any(|lens| misrule_models::model_lens_name(lens).is_some()),
-            steps_max: options.steps_max,
-            keys: !setup.lenses.is_empty(),
-            recovery: options.recovery,
-        }
-    }
-}
-
-pub(crate) struct WorldExecutor<OT> {
+pub(crate) struct WorldExecutor<'a> {
     pub(crate) run: Box<dyn Run>,
-    pub(crate) guidance: Box<dyn Strategy>,
+    pub(crate) strategy: RefCell<Box<dyn Strategy>>,
     pub(crate) settings: Settings,
-    pub(crate) observers: OT,
-    handle: Handle<RunObserver>,
+    pub(crate) observers: Observers,
+    /// What executions from the start have learned about disks.
+    pub(crate) disks: Disks,
+    /// The mutators that made the last input.
+    pub(crate) mutators: u16,
+    snapshots: &'a mut Snapshots,
+    recoveries: Recoveries,
     report: Report,
-    choices: Vec<Choice>,
-    sampler: Sampler,
-    /// Whether the guidance has nothing left to run.
-    pub(crate) done: bool,
-    /// Whether lenses look at the next execution.
-    pub(crate) keys: bool,
-    /// The snapshot at the end of its path, where there is one.
-    pub(crate) resume: Option<Snapshot>,
-    /// The state at the end of a path that was followed because there was none.
-    pub(crate) reached: Option<Snapshot>,
 }
 
-impl<OT> WorldExecutor<OT> {
+impl<'a> WorldExecutor<'a> {
     pub(crate) fn new(
         run: Box<dyn Run>,
-        guidance: Box<dyn Strategy>,
+        strategy: Box<dyn Strategy>,
         settings: Settings,
-        observers: OT,
-        handle: Handle<RunObserver>,
+        observer: RunObserver,
+        snapshots: &'a mut Snapshots,
     ) -> Self {
-        let (report, choices) = (Report::default(), Vec::new());
-        let sampler = Sampler::new(settings.recovery, &*run, settings.seed);
         Self {
+            recoveries: Recoveries::new(settings.recovery, &*run, settings.seed),
             run,
-            guidance,
+            strategy: RefCell::new(strategy),
             settings,
-            observers,
-            handle,
-            report,
-            choices,
-            sampler,
-            done: false,
-            keys: true,
-            resume: None,
-            reached: None,
+            observers: (observer, ()),
+            disks: Disks::default(),
+            mutators: 0,
+            snapshots,
+            report: Report::default(),
         }
     }
 
-    /// Takes up the snapshot at the end of the input's path, if there is one that can be. Where it lacks the model and
-    /// only the comparison with it would need that, there is no comparison.
-    fn take_up(&mut self, input: &Candidate, watch: &mut Watch) -> bool {
-        let Some(snapshot) = self.resume.take().filter(|_| !input.mutant) else { return false };
-        if self.run.restore(&snapshot, *watch) {
-            return true;
+    fn execute(&mut self, input: &Candidate, archive: &Archive) {
+        let Self { run, strategy, settings, snapshots, recoveries, report, .. } = self;
+        let (mode, faults, depth) =
+            (settings.mode(input.recipe.root, input.is_keyed), settings.faults, input.recipe.depth());
+        let has_snapshots = settings.has_snapshots(input.recipe.root);
+        let origin = input.recipe.parent().filter(|_| has_snapshots);
+        let saved = origin.and_then(|point| snapshots.at(point, Replay { archive, mode, faults }));
+        let Observed { execution, keys, steps, before, returned, .. } = &mut self.observers.0.observed;
+        keys.clear();
+        steps.clear();
+        let listener = (input.sampler == Sampler::Strategy).then_some((&*strategy, archive));
+        let mut recorder = Recorder { from: depth + u32::from(depth > 0), keys, steps, listener };
+        let until = depth.saturating_add(input.steps).min(settings.steps_max);
+        let legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
+        let mut route = Route { driver: Driver::new(faults), legs };
+        apart(&mut **run, |run| {
+            if let Some(saved) = saved.filter(|saved| run.restore(&saved.snapshot, mode.watch)) {
+                (route.driver, *before, *returned) = (saved.driver, saved.path, 0);
+                resume(run, depth, &mut route, &mut recorder, report, execution);
+            } else {
+                (*before, *returned) = (Path::default(), depth);
+                route.legs.extend(ancestors(&input.recipe, archive));
+                let mut drawn =
+                    Drawn { route: &mut route, strategy, rng: Rng::new(input.recipe.id), left: input.steps };
+                let chooser: &mut dyn Chooser = if listener.is_some() { &mut drawn } else { drawn.route };
+                execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
+            }
+            if let Some(core) = recoveries.draw(execution) {
+                recover(run, core, &mut Unwatched, report, execution);
+                recoveries.charge(execution);
+            }
+        });
+        if input.sampler == Sampler::Recipe && depth == 0 {
+            self.disks.clone_from(route.driver.disks());
         }
-        let plain = Watch { model: self.settings.model_guides && watch.keys, conformance: false, ..*watch };
-        if plain != *watch && self.run.restore(&snapshot, plain) {
-            *watch = plain;
-            return true;
-        }
-        false
-    }
-
-    fn watch(&self, execution: u64) -> Watch {
-        let conformance = match self.settings.conformance {
-            Conformance::Always => true,
-            // By a hash, since a strategy may take turns between kinds of executions.
-            Conformance::Sampled => mix(execution) & 1 == 0,
-            Conformance::Off => false,
-        };
-        Watch {
-            keys: self.settings.keys && self.keys,
-            model: conformance || (self.settings.model_guides && self.keys),
-            conformance,
-            trace: false,
-        }
+        let observed = &mut self.observers.0.observed;
+        (observed.is_keyed, observed.has_snapshots) = (mode.watch.keys, has_snapshots);
     }
 }
 
-/// Lets the guidance choose inside the tail.
-struct Guided<'a> {
-    guidance: &'a mut dyn Strategy,
+/// The legs from the start to a recipe's origin, the first one last.
+fn ancestors<'a>(recipe: &Recipe, archive: &'a Archive) -> impl Iterator<Item = Leg<'a>> {
+    let leg = |of: &Recipe| {
+        let parent = of.parent()?;
+        Some(Leg { recipe: archive.recipe(parent.recipe)?, until: parent.depth, has_begun: false })
+    };
+    std::iter::successors(leg(recipe), move |last| leg(last.recipe))
+}
+
+/// A recipe's script, and then what the strategy picks.
+struct Drawn<'a, 'r> {
+    route: &'a mut Route<'r>,
+    strategy: &'a RefCell<Box<dyn Strategy>>,
     rng: Rng,
     left: u32,
-    /// Steps until the execution is as long as one may be.
-    room: u32,
-    /// Whether the state at the end of the path is to be saved.
-    saves: bool,
-    reached: Option<Snapshot>,
 }
 
-impl Chooser for Guided<'_> {
+impl Chooser for Drawn<'_, '_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        if std::mem::take(&mut self.saves) {
-            self.reached = run.save();
-        }
         self.left = self.left.checked_sub(1)?;
-        self.room = self.room.checked_sub(1)?;
-        self.guidance.pick(run, &mut self.rng)
+        let scripted = self.route.advance(run.enabled())?.scripted(run.enabled());
+        scripted.or_else(|| self.strategy.borrow_mut().pick(run, &mut self.rng))
     }
 }
 
-/// Enters the keys of each step into the archive.
-pub(crate) struct Meeting<'a> {
-    pub(crate) archive: &'a mut Archive,
-    pub(crate) met: &'a mut Vec<MetCell>,
-    pub(crate) new_cells: u32,
+/// Records the keys of the steps from `from` on. Those before it have been counted in an earlier execution.
+struct Recorder<'a> {
+    from: u32,
+    keys: &'a mut Vec<Key>,
+    steps: &'a mut Vec<KeyedStep>,
+    listener: Option<(&'a RefCell<Box<dyn Strategy>>, &'a Archive)>,
 }
 
-impl Watcher for Meeting<'_> {
-    fn saw(&mut self, step: u32, _run: &dyn Run, report: &Report) {
-        for key in &report.keys {
-            match self.archive.meet(*key, step) {
-                Met::New(cell) => {
-                    self.met.push(MetCell { step, cell });
-                    self.new_cells += 1;
-                }
-                Met::Shorter(cell) => self.met.push(MetCell { step, cell }),
-                Met::Known | Met::Beyond => {}
-            }
+impl Watcher for Recorder<'_> {
+    fn saw(&mut self, number: u32, run: &dyn Run, report: &Report) {
+        if report.keys.is_empty() || number < self.from {
+            return;
+        }
+        let enabled = run.enabled();
+        self.keys.extend_from_slice(&report.keys);
+        self.steps.push(KeyedStep {
+            number,
+            event: Event::of(&enabled.last, enabled.files),
+            keys: report.keys.len() as u32,
+        });
+        if let Some((strategy, archive)) = self.listener {
+            strategy.borrow_mut().saw(&report.keys, archive);
         }
     }
 }
 
-impl<OT: MatchName, EM, S: HasExecutions + HasMetadata, Z> Executor<EM, Candidate, S, Z>
-    for WorldExecutor<OT>
-{
+impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
     fn run_target(
         &mut self,
-        _fuzzer: &mut Z,
-        state: &mut S,
-        _manager: &mut EM,
+        _: &mut Z,
+        state: &mut State,
+        _: &mut EM,
         input: &Candidate,
     ) -> Result<ExitKind, Error> {
         *state.executions_mut() += 1;
-        let mut watch = self.watch(*state.executions());
-        let resumed = self.take_up(input, &mut watch);
-        let archive = state.metadata_mut::<Archive>()?;
-        // An execution that no lens looks at enters no cell, and is none of those that could have.
-        if watch.keys {
-            archive.start_run();
-        }
-        let mut observers = RefIndexable::from(&mut self.observers);
-        let observer: &mut RunObserver =
-            observers.get_mut(&self.handle).ok_or_else(|| Error::illegal_state("no run observer"))?;
-        let observed = &mut observer.observed;
-        observed.met.clear();
-        observed.conformance = watch.conformance;
-        observed.kept = None;
-        observed.returned = if input.mutant || resumed { 0 } else { input.path.len() };
-        observed.before = if resumed { input.path.clone() } else { Path::default() };
-        self.choices.clear();
-        if !resumed {
-            input.path.append_to(&mut self.choices);
-        }
-        let mut guided = input.tail.map(|tail| Guided {
-            guidance: &mut *self.guidance,
-            rng: Rng::new(tail.seed),
-            left: tail.steps,
-            room: self.settings.steps_max.saturating_sub(input.path.len()),
-            saves: !resumed && !input.mutant && !input.path.is_empty(),
-            reached: None,
-        });
-        let mut meeting = Meeting { archive, met: &mut observed.met, new_cells: 0 };
-        let (report, execution, sampler) = (&mut self.report, &mut observed.execution, &mut self.sampler);
-        let skipped = apart(&mut *self.run, |run| {
-            match &mut guided {
-                Some(guided) if resumed => {
-                    resume(run, input.path.len(), guided, &mut meeting, report, execution);
-                }
-                guided => {
-                    let misfit = if input.mutant { Misfit::Repair } else { Misfit::Skip };
-                    let mode = Mode { seed: self.settings.draw_seed, watch, misfit };
-                    let chooser = guided.as_mut().map(|guided| guided as &mut dyn Chooser);
-                    execute(run, mode, &self.choices, chooser, &mut meeting, report, execution);
-                }
-            }
-            let skipped = execution.skipped;
-            if input.tail.is_some()
-                && let Some(core) = sampler.draw(execution)
-            {
-                recover(run, core, &mut Unwatched, report, execution);
-                sampler.charge(execution);
-            }
-            skipped
-        });
-        observed.new_cells = meeting.new_cells;
-        self.reached = guided.and_then(|guided| guided.reached).filter(|_| skipped == 0);
+        self.mutators = input.mutators;
+        self.execute(input, state.metadata::<Archive>()?);
+        let observed = &self.observers.0.observed;
         Ok(if observed.execution.violation.is_some() { ExitKind::Crash } else { ExitKind::Ok })
     }
 }
 
-impl<OT> HasObservers for WorldExecutor<OT> {
-    type Observers = OT;
-    fn observers(&self) -> RefIndexable<&OT, OT> {
+impl HasObservers for WorldExecutor<'_> {
+    type Observers = Observers;
+    fn observers(&self) -> RefIndexable<&Observers, Observers> {
         RefIndexable::from(&self.observers)
     }
-    fn observers_mut(&mut self) -> RefIndexable<&mut OT, OT> {
+    fn observers_mut(&mut self) -> RefIndexable<&mut Observers, Observers> {
         RefIndexable::from(&mut self.observers)
     }
 }

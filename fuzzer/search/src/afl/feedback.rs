@@ -1,125 +1,110 @@
-//! Feedbacks: a run that met new cells is kept, cut at the last of them; a run that failed is a solution.
+//! Feedbacks: an execution that a cell wants as an exemplar joins the corpus; a failure that is worth a look is a solution.
 
-use super::input::Candidate;
-use super::observer::RunObserver;
-use crate::path::Path;
-use libafl::Error;
-use libafl::HasMetadata;
+use super::input::{Candidate, Sampler};
+use super::observer::{RunObserver, observed};
+use crate::archive::Exemplar;
+use crate::recipe::Recipe;
 use libafl::corpus::Testcase;
 use libafl::executors::ExitKind;
 use libafl::feedbacks::{Feedback, StateInitializer};
-use libafl_bolts::Named;
-use libafl_bolts::impl_serdeany;
-use libafl_bolts::tuples::{Handle, MatchName, MatchNameRef};
+use libafl::{Error, HasMetadata};
+use libafl_bolts::tuples::{Handle, MatchName};
+use libafl_bolts::{Named, impl_serdeany};
+use misrule_engine::Fingerprint;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
-/// Metadata of a kept schedule: the steps after which it met cells.
+/// Choices in the [ending](Recipe::ending) of a recipe, at most.
+const ENDING: u32 = 12;
+
+/// Metadata of a kept schedule: the cells that it is an exemplar of.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct CellDepths(pub(crate) Vec<u32>);
-impl_serdeany!(CellDepths);
+pub(super) struct Exemplifies(pub(super) Vec<(u32, Exemplar)>);
+impl_serdeany!(Exemplifies);
 
-/// Keeps runs that met new cells, or known ones by a clearly shorter path.
+/// Keeps the executions that reach a new cell, or a known one more cheaply or from another root.
 #[derive(Debug)]
-pub(crate) struct NewCellFeedback {
-    handle: Handle<RunObserver>,
-}
+pub(super) struct CellFeedback(pub(super) Handle<RunObserver>);
 
-impl NewCellFeedback {
-    pub(crate) fn new(handle: Handle<RunObserver>) -> Self {
-        Self { handle }
-    }
-}
-
-impl Named for NewCellFeedback {
+impl Named for CellFeedback {
     fn name(&self) -> &Cow<'static, str> {
-        &Cow::Borrowed("new-cell")
+        &Cow::Borrowed("cells")
     }
 }
 
-impl<S> StateInitializer<S> for NewCellFeedback {}
+impl<S> StateInitializer<S> for CellFeedback {}
 
-impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for NewCellFeedback {
+impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
     fn is_interesting(
         &mut self,
-        _state: &mut S,
-        _manager: &mut EM,
-        _input: &Candidate,
+        _: &mut S,
+        _: &mut EM,
+        _: &Candidate,
         observers: &OT,
-        _exit: &ExitKind,
+        exit: &ExitKind,
     ) -> Result<bool, Error> {
-        Ok(run(observers, &self.handle)?.observed.met.iter().any(|met| met.step > 0))
+        // Branches of a failing execution would mostly find its failure again.
+        Ok(*exit == ExitKind::Ok && !observed(observers, &self.0)?.exemplars.is_empty())
     }
 
     fn append_metadata(
         &mut self,
-        _state: &mut S,
-        _manager: &mut EM,
+        _: &mut S,
+        _: &mut EM,
         observers: &OT,
         testcase: &mut Testcase<Candidate>,
     ) -> Result<(), Error> {
-        let observed = &run(observers, &self.handle)?.observed;
-        let keep = observed.met.last().map_or(0, |met| met.step);
-        let (choices, resumed) = (&observed.execution.choices, observed.execution.resumed);
-        // A run that followed its path, or went on from the end of it, shares it.
-        let follows = |input: &&Candidate| !input.mutant && (observed.execution.skipped == 0 || resumed > 0);
-        let path = match testcase.input().as_ref().filter(follows).map(|input| &input.path) {
-            Some(path) if keep <= path.len() => path.cut(keep),
-            Some(path) => path.then(&choices[(path.len() - resumed) as usize..(keep - resumed) as usize]),
-            None => Path::new(&choices[..keep as usize]),
+        let observed = observed(observers, &self.0)?;
+        let Some(input) = testcase.input_mut().take() else { return Ok(()) };
+        let mut recipe = input.recipe;
+        if input.sampler == Sampler::Strategy {
+            let last = observed.exemplars.last().map_or(0, |(_, exemplar)| exemplar.point.depth);
+            recipe = Recipe {
+                root: recipe.root,
+                ..Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec())
+            };
+        }
+        recipe.ending =
+            observed.last_new.map_or_else(Vec::new, |step| observed.choices_up_to(step, ENDING).to_vec());
+        testcase.set_input(Candidate::kept(recipe));
+        testcase.add_metadata(Exemplifies(observed.exemplars.clone()));
+        Ok(())
+    }
+}
+
+/// How often each failure was seen in the campaign, as far as this task knows.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Seen(pub(super) BTreeMap<Fingerprint, u64>);
+impl_serdeany!(Seen);
+
+/// The objective. Another bug may fail with the same fingerprint, and minimizing each violation takes too long: so the 1st, 2nd,
+/// 4th, 8th and so on are solutions.
+#[derive(Debug)]
+pub(super) struct FailureFeedback(pub(super) Handle<RunObserver>);
+
+impl Named for FailureFeedback {
+    fn name(&self) -> &Cow<'static, str> {
+        &Cow::Borrowed("failures")
+    }
+}
+
+impl<S> StateInitializer<S> for FailureFeedback {}
+
+impl<EM, OT: MatchName, S: HasMetadata> Feedback<EM, Candidate, OT, S> for FailureFeedback {
+    fn is_interesting(
+        &mut self,
+        state: &mut S,
+        _: &mut EM,
+        _: &Candidate,
+        observers: &OT,
+        _: &ExitKind,
+    ) -> Result<bool, Error> {
+        let Some(fingerprint) = observed(observers, &self.0)?.execution.fingerprint() else {
+            return Ok(false);
         };
-        testcase.set_input(Candidate { path, tail: None, mutant: false });
-        testcase.add_metadata(CellDepths(observed.met.iter().map(|met| met.step).collect()));
-        Ok(())
+        let seen = state.metadata_mut::<Seen>()?.0.entry(fingerprint).or_default();
+        *seen += 1;
+        Ok(seen.is_power_of_two())
     }
-}
-
-/// Every failing run is a solution; the campaign tells failures apart by fingerprint and does not store them
-/// here.
-#[derive(Debug)]
-pub(crate) struct KeepViolations {
-    handle: Handle<RunObserver>,
-}
-
-impl KeepViolations {
-    pub(crate) fn new(handle: Handle<RunObserver>) -> Self {
-        Self { handle }
-    }
-}
-
-impl Named for KeepViolations {
-    fn name(&self) -> &Cow<'static, str> {
-        &Cow::Borrowed("violation")
-    }
-}
-
-impl<S> StateInitializer<S> for KeepViolations {}
-
-impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for KeepViolations {
-    fn is_interesting(
-        &mut self,
-        _state: &mut S,
-        _manager: &mut EM,
-        _input: &Candidate,
-        observers: &OT,
-        _exit: &ExitKind,
-    ) -> Result<bool, Error> {
-        Ok(run(observers, &self.handle)?.observed.execution.violation.is_some())
-    }
-
-    fn append_metadata(
-        &mut self,
-        _state: &mut S,
-        _manager: &mut EM,
-        _observers: &OT,
-        testcase: &mut Testcase<Candidate>,
-    ) -> Result<(), Error> {
-        // The failure keeps the schedule; a second copy of every duplicate would only fill memory.
-        testcase.set_input(Candidate::default());
-        Ok(())
-    }
-}
-
-fn run<'a, OT: MatchName>(observers: &'a OT, handle: &Handle<RunObserver>) -> Result<&'a RunObserver, Error> {
-    observers.get(handle).ok_or_else(|| Error::illegal_state("no run observer"))
 }

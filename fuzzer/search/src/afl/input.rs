@@ -1,17 +1,50 @@
 //! The fuzz input.
 
-use crate::path::Path;
+use crate::recipe::Recipe;
 use libafl::inputs::Input;
-use misrule_world::Tail;
 use serde::{Deserialize, Serialize};
 
-/// Choices and an optional tail. What the corpus keeps has no tail.
+/// A recipe, and how to run it. The corpus keeps only the recipe.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Candidate {
-    pub(crate) path: Path,
-    pub(crate) tail: Option<Tail>,
-    /// Whether the choices were mutated, so that some may not fit and are repaired.
-    pub(crate) mutant: bool,
+    pub(crate) recipe: Recipe,
+    /// How many steps to run after the recipe's origin, at most.
+    pub(crate) steps: u32,
+    /// Who draws the choices after the recipe's script.
+    pub(crate) sampler: Sampler,
+    /// Whether lenses look at the execution.
+    pub(crate) is_keyed: bool,
+    /// Where `rewind` has put it, relative to the step that reached the cell.
+    pub(crate) place: Place,
+    /// Bit set of the mutators that made it.
+    pub(crate) mutators: u16,
 }
 
 impl Input for Candidate {}
+
+impl Candidate {
+    /// An entry of the corpus.
+    pub(crate) fn kept(recipe: Recipe) -> Self {
+        Self { recipe, ..Self::default() }
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Sampler {
+    /// `rounds`, seeded by the recipe.
+    #[default]
+    Recipe,
+    /// The campaign's strategy. Such an execution cannot be drawn again, so it is kept as a list of choices.
+    Strategy,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Place {
+    #[default]
+    After,
+    JustBefore,
+    /// Some steps earlier, so that the step may come again in another situation.
+    Earlier,
+    /// After it, to go on undisturbed.
+    Onward,
+}

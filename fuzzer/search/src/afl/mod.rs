@@ -1,39 +1,48 @@
-//! The LibAFL campaign: our input, observer, executor, feedback, scheduler, mutators and stage around its
-//! fuzzer. LibAFL is named in this module and nowhere else.
+//! The LibAFL fuzzer of a task: its corpus holds the kept schedules, and its mutational stage makes all guided executions.
+//! LibAFL is named in this module and nowhere else.
 
+mod branching;
 mod executor;
 mod feedback;
 mod input;
 mod mutators;
 mod observer;
 mod scheduler;
-mod stage;
+mod settings;
 
 use crate::archive::Archive;
 use crate::campaign::CampaignError;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
-use crate::path::Path;
-use crate::strategy::Strategy;
+use crate::recipe::Recipe;
+use crate::snapshots::Snapshots;
+use crate::strategy::{Source, Strategy};
 use executor::WorldExecutor;
-use feedback::{CellDepths, KeepViolations, NewCellFeedback};
-use input::Candidate;
+use feedback::{CellFeedback, FailureFeedback, Seen};
+use input::{Candidate, Sampler};
 use libafl::corpus::{Corpus, InMemoryCorpus, Testcase};
-use libafl::events::SimpleEventManager;
-use libafl::fuzzer::{Fuzzer, StdFuzzer};
-use libafl::monitors::NopMonitor;
-use libafl::state::{HasCorpus, StdState};
+use libafl::events::NopEventManager;
+use libafl::fuzzer::{Evaluator, Fuzzer, HasScheduler, NopInputFilter, StdFuzzer};
+use libafl::inputs::BytesInputConverter;
+use libafl::schedulers::Scheduler;
+use libafl::stages::StdMutationalStage;
+use libafl::state::{HasCorpus, HasSolutions, StdState};
 use libafl::{Error, HasMetadata};
 use libafl_bolts::impl_serdeany;
 use libafl_bolts::rands::StdRand;
-use libafl_bolts::tuples::{Handled, tuple_list};
-use misrule_world::{Run, mix};
-use mutators::mutators;
+use libafl_bolts::tuples::Handled;
+use misrule_engine::Fingerprint;
+use misrule_models::stable_hash;
+use misrule_world::{Choice, Rng, Run, bits, mix};
+use mutators::Stack;
 use observer::RunObserver;
 use scheduler::CellScheduler;
-use stage::Explore;
+use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
+use std::sync::{Mutex, PoisonError};
 
-pub(crate) use executor::Settings;
+pub(crate) use scheduler::Focus;
+pub(crate) use settings::Settings;
 
 /// The version of LibAFL that campaigns run on, as pinned in the workspace.
 pub const LIBAFL_VERSION: &str = "0.16.1";
@@ -42,102 +51,117 @@ impl_serdeany!(Archive);
 
 type State = StdState<InMemoryCorpus<Candidate>, Candidate, StdRand, InMemoryCorpus<Candidate>>;
 type Observers = (RunObserver, ());
-type Manager = SimpleEventManager<Candidate, NopMonitor, State>;
-type Engine = StdFuzzer<
-    CellScheduler,
-    NewCellFeedback,
-    libafl::inputs::BytesInputConverter,
-    libafl::fuzzer::NopInputFilter,
-    KeepViolations,
->;
+type Engine = StdFuzzer<CellScheduler, CellFeedback, BytesInputConverter, NopInputFilter, FailureFeedback>;
+type Stage<'a> =
+    StdMutationalStage<WorldExecutor<'a>, NopEventManager, Candidate, Candidate, Stack, State, Engine>;
 
-/// A campaign in LibAFL: each call of [`Loop::once`] executes one plan.
-pub(crate) struct Loop {
-    state: State,
-    manager: Manager,
-    fuzzer: Engine,
-    executor: WorldExecutor<Observers>,
-    stages: (Explore, ()),
+/// What a task starts from.
+pub(crate) struct Start<'a> {
+    pub(crate) run: Box<dyn Run>,
+    pub(crate) strategy: Box<dyn Strategy>,
+    pub(crate) settings: Settings,
+    pub(crate) archive: Archive,
+    /// How often each failure was seen.
+    pub(crate) seen: BTreeMap<Fingerprint, u64>,
+    pub(crate) focus: Option<Focus>,
+    pub(crate) snapshots: &'a mut Snapshots,
 }
 
-/// Puts the archive into the state, and its kept schedules into the corpus.
-fn fill(state: &mut State, mut archive: Archive) -> Result<(), Error> {
-    // LibAFL's loop starts from a corpus entry; the empty schedule is one. It is never removed.
-    state.corpus_mut().add(Testcase::new(Candidate::default()))?;
-    let mut schedules = Vec::new();
-    for cells in archive.schedules().into_values() {
-        let paths = cells.iter().filter_map(|cell| archive.cells()[*cell as usize].path.as_ref());
-        let mut depths: Vec<u32> = paths.clone().map(Path::len).collect();
-        depths.sort_unstable();
-        let path = paths.max_by_key(|path| path.len()).cloned().unwrap_or_default();
-        let mut testcase = Testcase::new(Candidate { path, tail: None, mutant: false });
-        testcase.add_metadata(CellDepths(depths));
-        schedules.push((state.corpus_mut().add(testcase)?.0, cells));
-    }
-    archive.assign(schedules);
-    state.add_metadata(archive);
-    Ok(())
+/// The fuzzer. Each call of [`Loop::once`] runs one execution.
+pub(crate) struct Loop<'a> {
+    state: State,
+    manager: NopEventManager,
+    fuzzer: Engine,
+    executor: WorldExecutor<'a>,
+    stages: (Stage<'a>, ()),
+    /// For plans and the ids of recipes.
+    rng: Rng,
+    yields: Vec<MutatorYield>,
+    is_done: bool,
 }
 
 /// An error of LibAFL itself: a bug of ours.
-pub(crate) fn internal(error: &Error) -> CampaignError {
+#[expect(clippy::needless_pass_by_value, reason = "for `map_err`")]
+fn internal(error: Error) -> CampaignError {
     CampaignError::Internal(error.to_string())
 }
 
-impl Loop {
-    /// A loop that goes on from what `archive` holds.
-    pub(crate) fn new(
-        run: Box<dyn Run>,
-        guidance: Box<dyn Strategy>,
-        settings: Settings,
-        archive: Archive,
-    ) -> Result<Self, CampaignError> {
-        Self::build(run, guidance, settings, archive).map_err(|error| internal(&error))
+impl<'a> Loop<'a> {
+    pub(crate) fn new(start: Start<'a>) -> Result<Self, CampaignError> {
+        Self::build(start).map_err(internal)
     }
 
-    fn build(
-        run: Box<dyn Run>,
-        guidance: Box<dyn Strategy>,
-        settings: Settings,
-        archive: Archive,
-    ) -> Result<Self, Error> {
-        let observer = RunObserver::default();
-        let handle = observer.handle();
-        let mut feedback = NewCellFeedback::new(handle.clone());
-        let mut objective = KeepViolations::new(handle.clone());
-        let mut state = StdState::new(
-            StdRand::with_seed(mix(settings.seed)),
-            InMemoryCorpus::new(),
-            InMemoryCorpus::new(),
-            &mut feedback,
-            &mut objective,
-        )?;
-        fill(&mut state, archive)?;
-        let stage = Explore::new(mutators(run.enabled(), settings.faults), settings.seed);
-        let executor = WorldExecutor::new(run, guidance, settings, tuple_list!(observer), handle);
+    fn build(start: Start<'a>) -> Result<Self, Error> {
+        /// LibAFL numbers its stages in a `static mut`, and tests run campaigns on several threads.
+        static NUMBERING: Mutex<()> = Mutex::new(());
+        let Start { run, strategy, settings, archive, seen, focus, snapshots } = start;
+        let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
+        let observer = RunObserver { depth_max, ..RunObserver::default() };
+        let (mut feedback, mut objective) =
+            (CellFeedback(observer.handle()), FailureFeedback(observer.handle()));
+        let (rand, corpus, solutions) =
+            (StdRand::with_seed(mix(settings.seed)), InMemoryCorpus::new(), InMemoryCorpus::new());
+        let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
+        let scheduler = CellScheduler::new(settings, observer.handle(), focus);
+        let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
+        for recipe in archive.kept() {
+            let id = state.corpus_mut().add(Testcase::new(Candidate::kept(recipe.clone())))?;
+            HasScheduler::<Candidate, State>::scheduler_mut(&mut fuzzer).on_add(&mut state, id)?;
+        }
+        state.add_metadata(archive);
+        state.add_metadata(Seen(seen));
+        let stack = Stack::new(&settings);
+        let yields = stack.names().map(MutatorYield::new).collect();
+        let _numbering = NUMBERING.lock().unwrap_or_else(PoisonError::into_inner);
         Ok(Self {
             state,
-            manager: SimpleEventManager::new(NopMonitor::new()),
-            fuzzer: StdFuzzer::new(CellScheduler::new(mix(settings.seed ^ 1)), feedback, objective),
-            executor,
-            stages: tuple_list!(stage),
+            manager: NopEventManager::new(),
+            fuzzer,
+            executor: WorldExecutor::new(run, strategy, settings, observer, snapshots),
+            // One execution at a time, so that budgets are exact; the scheduler keeps to a cell for its turn.
+            stages: (StdMutationalStage::with_max_iterations(stack, NonZeroUsize::MIN), ()),
+            rng: Rng::new(settings.seed),
+            yields,
+            is_done: false,
         })
     }
 
-    /// Executes one plan, and returns what was observed.
-    pub(crate) fn once(&mut self) -> Result<&Observed, CampaignError> {
-        let result =
-            self.fuzzer.fuzz_one(&mut self.stages, &mut self.executor, &mut self.state, &mut self.manager);
-        result.map_err(|error| internal(&error))?;
-        Ok(self.observed())
+    /// Runs what the strategy plans. Returns whether that is a solution: a failure that is worth a look.
+    pub(crate) fn once(&mut self) -> Result<bool, CampaignError> {
+        let Self { state, manager, fuzzer, executor, stages, rng, .. } = self;
+        let solutions = state.solutions().count();
+        let plan = executor.strategy.get_mut().plan(state.metadata::<Archive>().map_err(internal)?, rng);
+        let fresh = |recipe, sampler| Candidate {
+            recipe,
+            steps: plan.tail,
+            sampler,
+            is_keyed: plan.keys,
+            ..Candidate::default()
+        };
+        let input = match plan.source {
+            Source::Strategy => Some(fresh(Recipe::of(rng.next(), Vec::new()), Sampler::Strategy)),
+            Source::Root => Some(fresh(Recipe::root(rng.next(), executor.disks.clone()), Sampler::Recipe)),
+            Source::Mutant => None,
+        };
+        match input {
+            Some(input) => fuzzer.evaluate_input(state, executor, manager, &input).map(drop),
+            None => fuzzer.fuzz_one(stages, executor, state, manager).map(drop),
+        }
+        .map_err(internal)?;
+        let observed = &executor.observers.0.observed;
+        self.is_done = executor.strategy.get_mut().learn(&plan, &observed.execution).is_break();
+        for mutator in bits(executor.mutators) {
+            self.yields[usize::from(mutator)].count(observed);
+        }
+        Ok(state.solutions().count() > solutions)
     }
 
     /// Executes a known schedule, such as an entry of the regression corpus, so that it feeds the archive.
-    pub(crate) fn feed(&mut self, choices: &[misrule_world::Choice]) -> Result<&Observed, CampaignError> {
-        let result =
-            Explore::feed(&mut self.fuzzer, &mut self.executor, &mut self.state, &mut self.manager, choices);
-        result.map_err(|error| internal(&error))?;
-        Ok(self.observed())
+    pub(crate) fn feed(&mut self, choices: &[Choice]) -> Result<(), CampaignError> {
+        let recipe = Recipe::of(stable_hash(&choices), choices.to_vec());
+        let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
+        let fed = self.fuzzer.evaluate_input(&mut self.state, &mut self.executor, &mut self.manager, &input);
+        fed.map(drop).map_err(internal)
     }
 
     /// What the last execution showed.
@@ -145,23 +169,27 @@ impl Loop {
         &self.executor.observers.0.observed
     }
 
-    /// The archive.
+    /// How often a failure was seen in the campaign, as far as this task knows.
+    pub(crate) fn seen(&self, fingerprint: Fingerprint) -> u64 {
+        self.state.metadata::<Seen>().ok().and_then(|seen| seen.0.get(&fingerprint)).copied().unwrap_or(0)
+    }
+
     pub(crate) fn archive(&self) -> Result<&Archive, CampaignError> {
-        self.state.metadata::<Archive>().map_err(|error| internal(&error))
+        self.state.metadata::<Archive>().map_err(internal)
     }
 
-    /// Whether the guidance has nothing left to run.
-    pub(crate) fn done(&self) -> bool {
-        self.executor.done
+    /// Whether the strategy has nothing left to run.
+    pub(crate) fn is_done(&self) -> bool {
+        self.is_done
     }
 
-    /// The world of the campaign, for its counts.
+    /// The world of the task, for its counts.
     pub(crate) fn run(&self) -> &dyn Run {
         &*self.executor.run
     }
 
-    /// For each mutator: its name, executions, executed steps and new cells.
+    /// What each mutator has found.
     pub(crate) fn yields(&self) -> Vec<MutatorYield> {
-        self.stages.0.yields()
+        self.yields.clone()
     }
 }

@@ -1,89 +1,161 @@
-//! LibAFL mutators around the plain functions of [`crate::mutate`].
+//! LibAFL mutators around our mutations, and the stack that applies them.
 
-use super::feedback::CellDepths;
-use super::input::Candidate;
+use super::branching::BRANCHING;
+use super::input::{Candidate, Sampler};
+use super::scheduler::Turn;
+use super::{Settings, State};
 use crate::archive::Archive;
 use crate::mutate::{MUTATORS, Material, Mutate};
-use crate::path::Path;
+use crate::recipe::Recipe;
+use crate::strategy::{Mutants, Part};
 use libafl::corpus::{Corpus, CorpusId};
 use libafl::mutators::{MutationResult, Mutator};
 use libafl::state::{HasCorpus, HasRand};
 use libafl::{Error, HasMetadata};
 use libafl_bolts::Named;
 use libafl_bolts::rands::Rand;
-use misrule_world::{Choice, Contract, Enabled, FaultProfile, NodeId, Rng};
+use misrule_world::Rng;
 use std::borrow::Cow;
 
-/// One mutator.
-#[derive(Debug)]
-pub(crate) struct ScheduleMutator {
+/// Changes an input, and says whether it did.
+pub(super) type Mutation = fn(&mut Candidate, &mut Context<'_>) -> bool;
+
+/// What a mutation may know.
+pub(super) struct Context<'a> {
+    state: &'a State,
+    pub(super) archive: &'a Archive,
+    pub(super) turn: &'a Turn,
+    pub(super) settings: &'a Settings,
+    pub(super) rng: Rng,
+}
+
+impl<'a> Context<'a> {
+    /// Whether the strategy leaves this part out.
+    pub(super) fn lacks(&self, part: Part) -> bool {
+        self.settings.without == Some(part)
+    }
+
+    /// A random entry of the corpus.
+    pub(super) fn any_kept(&mut self) -> Option<&'a Recipe> {
+        let corpus = self.state.corpus();
+        // Entries are never removed, so their ids have no gaps.
+        let testcase = corpus.get(CorpusId(self.rng.below(corpus.count() as u32) as usize)).ok()?.borrow();
+        self.archive.recipe(testcase.input().as_ref()?.recipe.id)
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Change {
+    Branch(Mutation),
+    /// Edits a list of choices.
+    Edit(Mutate),
+}
+
+/// One mutator. It marks the inputs that it changes, so that their finds count for it.
+struct Marking {
     name: Cow<'static, str>,
-    mutate: Mutate,
-    nodes: NodeId,
-    clients: u8,
-    contract: Contract,
-    faults: FaultProfile,
+    position: usize,
+    change: Change,
+    settings: Settings,
 }
 
-/// All mutators, for a world and the faults that may happen in it.
-pub(crate) fn mutators(enabled: &Enabled, faults: FaultProfile) -> Vec<ScheduleMutator> {
-    let one = |&(name, mutate): &(&'static str, Mutate)| ScheduleMutator {
-        name: Cow::Borrowed(name),
-        mutate,
-        nodes: enabled.nodes,
-        clients: enabled.clients,
-        contract: enabled.contract,
-        faults,
-    };
-    MUTATORS.iter().map(one).collect()
-}
-
-impl Named for ScheduleMutator {
+impl Named for Marking {
     fn name(&self) -> &Cow<'static, str> {
         &self.name
     }
 }
 
-impl<S> Mutator<Candidate, S> for ScheduleMutator
-where
-    S: HasCorpus<Candidate> + HasRand + HasMetadata,
-{
-    fn mutate(&mut self, state: &mut S, input: &mut Candidate) -> Result<MutationResult, Error> {
-        let mut rng = Rng::new(state.rand_mut().next());
-        let cells = match *state.corpus().current() {
-            Some(id) => kept(state, id)?.1,
-            None => Vec::new(),
+impl Mutator<Candidate, State> for Marking {
+    fn mutate(&mut self, state: &mut State, input: &mut Candidate) -> Result<MutationResult, Error> {
+        let rng = Rng::new(state.rand_mut().next());
+        let (archive, turn) = (state.metadata()?, state.metadata()?);
+        let mut cx = Context { state, archive, turn, settings: &self.settings, rng };
+        let has_changed = match self.change {
+            Change::Branch(mutation) => mutation(input, &mut cx),
+            Change::Edit(mutate) => edit(mutate, input, &mut cx),
         };
-        let other = match state.metadata::<Archive>()?.pick_owner(&mut rng) {
-            Some(owner) => kept(state, CorpusId(owner))?,
-            None => (Vec::new(), Vec::new()),
-        };
-        let material = Material {
-            nodes: self.nodes,
-            clients: self.clients,
-            contract: self.contract,
-            faults: self.faults,
-            cells: &cells,
-            other: (&other.0, &other.1),
-        };
-        let mut choices = input.path.choices();
-        if !(self.mutate)(&mut choices, &material, &mut rng) {
-            return Ok(MutationResult::Skipped);
-        }
-        input.path = Path::new(&choices);
-        input.mutant = true;
-        Ok(MutationResult::Mutated)
+        input.mutators |= u16::from(has_changed) << self.position;
+        Ok(if has_changed { MutationResult::Mutated } else { MutationResult::Skipped })
     }
 
-    fn post_exec(&mut self, _state: &mut S, _new: Option<CorpusId>) -> Result<(), Error> {
+    fn post_exec(&mut self, _state: &mut State, _new: Option<CorpusId>) -> Result<(), Error> {
         Ok(())
     }
 }
 
-/// The choices and the cell depths of a kept schedule.
-fn kept<S: HasCorpus<Candidate>>(state: &S, id: CorpusId) -> Result<(Vec<Choice>, Vec<u32>), Error> {
-    let testcase = state.corpus().get(id)?.borrow();
-    let choices = testcase.input().as_ref().map(|input| input.path.choices()).unwrap_or_default();
-    let cells = testcase.metadata::<CellDepths>().map(|depths| depths.0.clone()).unwrap_or_default();
-    Ok((choices, cells))
+/// Steps that the strategy draws after an edited schedule, on average.
+const TAILS: [u32; 3] = [1, 20, 200];
+
+fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
+    let other = cx.any_kept().map_or(&[][..], Recipe::script);
+    let Settings { nodes, clients, contract, faults, .. } = *cx.settings;
+    let (cells, other_cells) = ([cx.turn.exemplar.point.depth], [cx.rng.below(other.len() as u32)]);
+    let material = Material { nodes, clients, contract, faults, cells: &cells, other: (other, &other_cells) };
+    let mut choices = input.recipe.script().to_vec();
+    if !mutate(&mut choices, &material, &mut cx.rng) {
+        return false;
+    }
+    let tail = TAILS[cx.rng.below(TAILS.len() as u32) as usize];
+    input.steps = choices.len() as u32 + cx.rng.geometric(tail);
+    input.recipe = Recipe { root: input.recipe.root, ..Recipe::of(cx.rng.next(), choices) };
+    (input.sampler, input.is_keyed) = (Sampler::Strategy, true);
+    true
+}
+
+/// The mutators of a strategy, stacked.
+pub(super) struct Stack {
+    kind: Option<Mutants>,
+    mutators: Vec<Marking>,
+}
+
+impl Stack {
+    pub(super) fn new(settings: &Settings) -> Self {
+        let changes = match settings.mutants {
+            None => Vec::new(),
+            Some(Mutants::Branches) => BRANCHING.map(|(name, it)| (name, Change::Branch(it))).to_vec(),
+            Some(Mutants::Edits) => MUTATORS.map(|(name, it)| (name, Change::Edit(it))).to_vec(),
+        };
+        let mutators = changes.into_iter().enumerate();
+        let marking = |(position, (name, change))| Marking {
+            name: Cow::Borrowed(name),
+            position,
+            change,
+            settings: *settings,
+        };
+        Self { kind: settings.mutants, mutators: mutators.map(marking).collect() }
+    }
+
+    /// In the order of their bits in [`Candidate::mutators`].
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.mutators.iter().map(|mutator| &*mutator.name)
+    }
+}
+
+impl Named for Stack {
+    fn name(&self) -> &Cow<'static, str> {
+        &Cow::Borrowed("stack")
+    }
+}
+
+impl Mutator<Candidate, State> for Stack {
+    /// Always changes the input, so that each stage runs one execution.
+    fn mutate(&mut self, state: &mut State, input: &mut Candidate) -> Result<MutationResult, Error> {
+        if self.kind == Some(Mutants::Branches) {
+            // Each decides by itself whether it applies.
+            for mutator in &mut self.mutators {
+                mutator.mutate(state, input)?;
+            }
+            return Ok(MutationResult::Mutated);
+        }
+        let mut left = 1 + state.rand_mut().below_or_zero(3);
+        while left > 0 {
+            let at = state.rand_mut().below_or_zero(self.mutators.len());
+            left -= usize::from(self.mutators[at].mutate(state, input)? == MutationResult::Mutated);
+        }
+        Ok(MutationResult::Mutated)
+    }
+
+    fn post_exec(&mut self, _state: &mut State, _new: Option<CorpusId>) -> Result<(), Error> {
+        Ok(())
+    }
 }

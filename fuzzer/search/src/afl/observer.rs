@@ -1,16 +1,33 @@
-//! The observer: carries what the executor saw to the feedbacks.
+//! The observer: carries what the executor saw, and counts its keys in the archive.
 
+use super::input::Candidate;
+use super::scheduler::BRANCHES;
+use crate::archive::{Archive, Exemplar, Met};
 use crate::observed::Observed;
+use crate::recipe::Point;
+use libafl::executors::ExitKind;
 use libafl::observers::Observer;
+use libafl::{Error, HasMetadata};
 use libafl_bolts::Named;
+use libafl_bolts::tuples::{Handle, MatchName, MatchNameRef};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// Holds the last execution. It is never serialized with content: this engine runs in one process.
+/// Holds the last execution. It is never serialized with content: a task runs in one process.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct RunObserver {
     #[serde(skip)]
     pub(crate) observed: Observed,
+    /// Steps after which nothing is left to run; 0 where the strategy returns to nothing.
+    pub(crate) depth_max: u32,
+}
+
+/// The last execution, for feedbacks and the scheduler.
+pub(super) fn observed<'a>(
+    all: &'a impl MatchName,
+    handle: &Handle<RunObserver>,
+) -> Result<&'a Observed, Error> {
+    all.get(handle).map(|observer| &observer.observed).ok_or_else(|| Error::illegal_state("no run observer"))
 }
 
 impl Named for RunObserver {
@@ -19,4 +36,40 @@ impl Named for RunObserver {
     }
 }
 
-impl<I, S> Observer<I, S> for RunObserver {}
+impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
+    fn post_exec(&mut self, state: &mut S, input: &Candidate, _exit: &ExitKind) -> Result<(), Error> {
+        let observed = &mut self.observed;
+        (observed.new_cells, observed.last_new) = (0, None);
+        observed.exemplars.clear();
+        if !observed.is_keyed {
+            return Ok(());
+        }
+        let archive = state.metadata_mut::<Archive>()?;
+        archive.start_run();
+        let (recipe, root, mut keys) = (input.recipe.id, input.recipe.root, observed.keys.iter());
+        for step in &observed.steps {
+            let depth = step.number;
+            // Copying a state takes longer the deeper it is; without snapshots each branch replays all steps.
+            let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(BRANCHES) };
+            for key in keys.by_ref().take(step.keys as usize) {
+                let cell = match archive.meet(*key, root) {
+                    Met::New(cell) => {
+                        observed.new_cells += 1;
+                        observed.last_new = Some(depth);
+                        cell
+                    }
+                    Met::Known(cell) => cell,
+                    Met::Again | Met::Beyond => continue,
+                };
+                if let Some(event) = step.event.filter(|_| depth < self.depth_max)
+                    && archive.wants(cell, root, price)
+                {
+                    observed
+                        .exemplars
+                        .push((cell, Exemplar { point: Point { recipe, depth }, event, root, spent: price }));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -3,22 +3,22 @@
 //! Fuzzers of programs (AFL, libFuzzer) have a key for each edge. A step of a protocol runs hundreds, so that such
 //! keys would cost more than the step; the set of them is one key, and tells the path through the code.
 
-use super::Signal;
-use misrule_world::{NodeId, Report, mix};
+use super::{Emit, Signal};
+use misrule_world::{Enabled, Report, mix};
 
 /// The edges since the last step.
 #[derive(Debug, Default)]
 pub(super) struct Edges;
 
 impl Signal for Edges {
-    fn start(&mut self, _nodes: NodeId, _report: &Report) {
+    fn start(&mut self, _enabled: &Enabled, _report: &Report) {
         misrule_edges::take(&mut |_| {});
     }
 
-    fn step(&mut self, _report: &Report) -> u64 {
+    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
         let mut set = 0;
         misrule_edges::take(&mut |edge| set = mix(set ^ edge as u64));
-        set
+        emit.key(report, 0, set);
     }
 
     /// Forgets the edges that ran since the last step: they belong to no step that follows.

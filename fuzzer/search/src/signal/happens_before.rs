@@ -5,9 +5,9 @@
 //! event directly follows from (Lamport 1978, section "The partial ordering"): the event before it at its node, the
 //! event that sent its message, and the event before that one. Nodes are not named, as in `DistFuzz` (Zou et al. 2025).
 
-use super::Signal;
 use super::event::event;
-use misrule_world::{Choice, NodeId, Report};
+use super::{Emit, Signal};
+use misrule_world::{Choice, Enabled, NodeId, Report};
 
 /// An event and the one before it at its node.
 #[derive(Clone, Copy, Debug, Default)]
@@ -28,15 +28,15 @@ pub(super) struct HappensBefore {
 /// The event that sends what nodes send when they start.
 const START: u16 = u16::MAX;
 
-impl Signal for HappensBefore {
-    fn start(&mut self, nodes: NodeId, _report: &Report) {
+impl HappensBefore {
+    fn begin(&mut self, nodes: NodeId) {
         self.last.clear();
         self.last.resize(usize::from(nodes), START);
         self.steps.clear();
         self.steps.push(Stamp { event: START, before: 0 });
     }
 
-    fn step(&mut self, report: &Report) -> u64 {
+    fn code(&mut self, report: &Report) -> u64 {
         let (node, code) = event(report);
         let sender =
             report.sent_at.and_then(|step| self.steps.get(step as usize)).copied().unwrap_or_default();
@@ -51,6 +51,17 @@ impl Signal for HappensBefore {
             .iter()
             .fold(u64::from(code), |key, part| (key << 16) | u64::from(*part))
     }
+}
+
+impl Signal for HappensBefore {
+    fn start(&mut self, enabled: &Enabled, _report: &Report) {
+        self.begin(enabled.nodes);
+    }
+
+    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
+        let code = self.code(report);
+        emit.key(report, 0, code);
+    }
 
     fn copy(&self) -> Box<dyn Signal> {
         Box::new(self.clone())
@@ -59,16 +70,16 @@ impl Signal for HappensBefore {
 
 #[cfg(test)]
 mod tests {
-    use super::{HappensBefore, Signal};
+    use super::HappensBefore;
     use misrule_world::{Choice, MessageId, Report};
 
     fn step(signal: &mut HappensBefore, choice: Choice, sent_at: Option<u32>) -> u64 {
-        signal.step(&Report { choice, sent_at, ..Report::default() })
+        signal.code(&Report { choice, sent_at, ..Report::default() })
     }
 
     fn started() -> HappensBefore {
         let mut signal = HappensBefore::default();
-        signal.start(3, &Report::default());
+        signal.begin(3);
         signal
     }
 

@@ -1,23 +1,26 @@
 //! Signals besides lenses: keys made of what steps did, not of the state after them.
 //!
 //! A signal is asked for by name where lenses are, and its keys are entered into the archive as theirs are: it wraps the
-//! world, and adds one key to each step report that has keys.
+//! world, and adds its keys to each step report that has keys.
 
 mod edges;
 mod event;
 mod happens_before;
+mod shape;
 mod trace;
 
 use edges::Edges;
 use happens_before::HappensBefore;
 use misrule_world::{
-    About, Choice, CrashStates, Effect, Enabled, Key, NodeId, Recovery, Report, Run, Setup, SetupError,
-    Snapshot, Standing, Target, Violation, Watch,
+    About, Choice, CrashStates, Effect, Enabled, FacetId, Key, NodeId, Recovery, Report, Run, Setup,
+    SetupError, Snapshot, Standing, Target, Violation, Watch,
 };
+use shape::Shape;
 use trace::Trace;
 
 /// The signals that exist, with one sentence each. Any target has them.
-pub const SIGNALS: [(&str, &str); 3] = [
+pub const SIGNALS: [(&str, &str); 4] = [
+    (SHAPE, "the kinds of a step's input, messages and disk operations; how many requests were answered"),
     (EDGES, "the code edges that a step ran; for a program built to count them (docs/search.md)"),
     (
         "happens-before",
@@ -27,17 +30,34 @@ pub const SIGNALS: [(&str, &str); 3] = [
 ];
 
 const EDGES: &str = "edges";
+/// The name of the signal of step shapes.
+pub const SHAPE: &str = "shape";
 
-/// Makes a code of what a step did.
+/// Makes keys of what a step did.
 trait Signal {
     /// A new execution; the report is that of the start.
-    fn start(&mut self, nodes: NodeId, report: &Report);
+    fn start(&mut self, enabled: &Enabled, report: &Report);
 
-    /// After each executed step: its code.
-    fn step(&mut self, report: &Report) -> u64;
+    /// After each executed step.
+    fn step(&mut self, enabled: &Enabled, report: &mut Report, emit: Emit);
 
     /// A copy of what it remembers of the execution.
     fn copy(&self) -> Box<dyn Signal>;
+}
+
+/// Adds a signal's keys to a report; it holds the signal's position among the lenses.
+#[derive(Clone, Copy)]
+struct Emit(u8);
+
+impl Emit {
+    fn key(self, report: &mut Report, facet: u8, code: u64) {
+        report.keys.push(Key { lens: self.0, facet, code });
+    }
+}
+
+/// The facet whose cells are sizes, if the setup has one.
+pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
+    setup.lenses.iter().position(|name| name == SHAPE).map(|lens| (lens as u8, shape::GROWTH))
 }
 
 /// Opens a target whose setup may name signals among its lenses. They come after all lenses of the target.
@@ -63,6 +83,7 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
 
 fn named(name: &str) -> Option<Box<dyn Signal>> {
     match name {
+        SHAPE => Some(Box::new(Shape::default())),
         EDGES => Some(Box::new(Edges)),
         "happens-before" => Some(Box::new(HappensBefore::default())),
         "trace" => Some(Box::new(Trace::default())),
@@ -95,9 +116,8 @@ impl Run for Signalled {
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         self.run.reset(seed, watch, report);
         self.on = watch.keys;
-        let nodes = self.run.enabled().nodes;
         for (_, signal) in &mut self.signals {
-            signal.start(nodes, report);
+            signal.start(self.run.enabled(), report);
         }
     }
 
@@ -111,8 +131,7 @@ impl Run for Signalled {
             return;
         }
         for (lens, signal) in &mut self.signals {
-            let code = signal.step(report);
-            report.keys.push(Key { lens: *lens, facet: 0, code });
+            signal.step(self.run.enabled(), report, Emit(*lens));
         }
     }
 

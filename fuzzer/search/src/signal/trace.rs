@@ -4,9 +4,9 @@
 //! so that nearly every execution is new. The last few events instead are a k-path, of which there are finitely
 //! many.
 
-use super::Signal;
 use super::event::{BITS, event};
-use misrule_world::{NodeId, Report};
+use super::{Emit, Signal};
+use misrule_world::{Enabled, Report};
 
 /// Events of a key.
 const EVENTS: u32 = 3;
@@ -20,16 +20,16 @@ pub(super) struct Trace {
 }
 
 impl Signal for Trace {
-    fn start(&mut self, _nodes: NodeId, _report: &Report) {
+    fn start(&mut self, _enabled: &Enabled, _report: &Report) {
         self.last = 0;
     }
 
-    fn step(&mut self, report: &Report) -> u64 {
+    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
         let (node, code) = event(report);
         let node = node.map_or(0, |node| u64::from(node) + 1) & ((1 << NODE) - 1);
         let all = (1 << (EVENTS * (BITS + NODE))) - 1;
         self.last = ((self.last << (BITS + NODE)) | (node << BITS) | u64::from(code)) & all;
-        self.last
+        emit.key(report, 0, self.last);
     }
 
     fn copy(&self) -> Box<dyn Signal> {

@@ -1,21 +1,22 @@
-//! `mixed`: fixed shares of the cost for strategies that find different bugs.
+//! `mixed`: shares of the cost for strategies that find different bugs.
 //!
 //! No strategy is best for every bug. One that has a sixteenth of the cost needs about 16 times as long as it would alone in a long
-//! campaign, and its share never depends on what was found so far.
+//! campaign, and its share never depends on what was found so far. Most bugs fall to `rounds` at once, so the first generation hardly pays
+//! for guidance.
 
 use super::frontier::Frontier;
 use super::pct::Pct;
 use super::random::Random;
 use super::rounds::Rounds;
-use super::{Plan, Strategy, cost};
+use super::{Context, Plan, Strategy, steps_cost};
 use crate::archive::Archive;
 use misrule_engine::Execution;
-use misrule_world::{Choice, FaultProfile, Rng, Run};
+use misrule_world::{Choice, Rng, Run};
 use std::ops::ControlFlow;
 
 struct Member {
     strategy: Box<dyn Strategy>,
-    /// Its share of the cost, in sixteenths.
+    /// Its share of the cost, in 32nds.
     share: u64,
     spent: u64,
     /// Its next execution, if it plans ahead.
@@ -42,14 +43,19 @@ const GUIDED: usize = 0;
 /// take a third of a short task.
 const FIRST_WALK: usize = 2;
 
+/// A step that lenses look at costs about as much as this many others.
+const LOOK: u64 = 2;
+
 impl Mixed {
-    pub(super) fn new(faults: FaultProfile, lenses: usize, steps_max: u32) -> Self {
+    pub(super) fn new(cx: Context) -> Self {
+        let Context { faults, steps_max, .. } = cx;
         let member = |share, strategy| Member { strategy, share, spent: 0, planned: None };
+        let (guided, walks) = if cx.generation <= 1 { (2, 1) } else { (26, 2) };
         let members = [
-            member(4, Box::new(Frontier::new(faults, lenses, steps_max))),
-            member(10, Box::new(Rounds::new(faults, steps_max))),
-            member(1, Box::new(Random::new(faults, steps_max))),
-            member(1, Box::new(Pct::new(faults, steps_max))),
+            member(guided, Box::new(Frontier::new(cx))),
+            member(32 - guided - 2 * walks, Box::new(Rounds::new(faults, steps_max))),
+            member(walks, Box::new(Random::new(faults, steps_max))),
+            member(walks, Box::new(Pct::new(faults, steps_max))),
         ];
         Self { members, now: GUIDED }
     }
@@ -73,7 +79,7 @@ impl Strategy for Mixed {
 
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()> {
         let member = &mut self.members[self.now];
-        member.spent += cost(plan, run);
+        member.spent += u64::from(steps_cost(run)) * if plan.keys { LOOK } else { 1 };
         member.strategy.learn(plan, run)
     }
 }

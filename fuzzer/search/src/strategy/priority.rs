@@ -42,6 +42,18 @@ impl Priorities {
         self.all[place] = priority;
     }
 
+    /// Redraws what races with a step of the node: the messages for it, and its timers.
+    pub(super) fn redraw(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        let node = usize::from(node);
+        for from in 0..self.nodes {
+            self.all[from * self.nodes + node] = rng.next();
+        }
+        for timer in bits(enabled.timers[node]) {
+            let place = self.place(node, timer);
+            self.all[place] = rng.next();
+        }
+    }
+
     /// The link to deliver from.
     fn link(&self, enabled: &Enabled) -> Option<Place> {
         let waiting = enabled.deliverable.iter().enumerate().filter(|(_, count)| **count > 0);

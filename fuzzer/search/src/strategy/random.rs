@@ -4,7 +4,7 @@ use super::ladder::{EqualShares, lengths};
 use super::{Plan, Strategy};
 use crate::archive::Archive;
 use misrule_engine::{Drawer, Execution};
-use misrule_world::{Choice, Enabled, FaultProfile, Rng, Run};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
 /// The strong random walk.
@@ -20,6 +20,12 @@ impl Random {
         let lengths = lengths(steps_max);
         let shares = EqualShares::new(lengths.len());
         Self { drawer: Drawer::new(faults), lengths, shares, fresh: true }
+    }
+
+    /// A choice of that kind, if one is enabled.
+    pub(super) fn of_kind(&mut self, kind: ChoiceKind, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        self.begin(enabled, rng);
+        self.drawer.of_kind(kind, enabled, rng)
     }
 
     /// At the first pick of an execution.

@@ -4,7 +4,7 @@
 use crate::common::{setup, two_phase_commit};
 use allocation_counter::measure;
 use misrule_engine::{Chooser, Execution, Misfit, Mode, Unwatched, Watcher, execute};
-use misrule_search::{Archive, STRATEGIES, Strategy, open, strategy};
+use misrule_search::{Archive, STRATEGIES, Strategy, StrategyEntry, open};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Setup, Target, Watch};
 
 /// Steps that are counted.
@@ -25,17 +25,17 @@ impl Chooser for Guided<'_> {
     }
 }
 
-/// Enters keys as the campaign does; cells that are new have no path yet.
+/// Enters keys as the campaign does.
 struct Entering<'a> {
     archive: &'a mut Archive,
     new: u64,
 }
 
 impl Watcher for Entering<'_> {
-    fn saw(&mut self, step: u32, _run: &dyn Run, report: &Report) {
+    fn saw(&mut self, _step: u32, _run: &dyn Run, report: &Report) {
         let before = self.archive.cells().len();
         for key in &report.keys {
-            self.archive.meet(*key, step);
+            self.archive.meet(*key, 0);
         }
         self.new += (self.archive.cells().len() - before) as u64;
     }
@@ -55,7 +55,11 @@ impl Bench {
         let lenses = setup.lenses.len();
         Self {
             run: open(target, setup).expect("a valid setup"),
-            guidance: strategy(guidance, FaultProfile::Default, lenses, 30_000).expect("a strategy"),
+            guidance: StrategyEntry::named(guidance).expect("a strategy").make(
+                FaultProfile::Default,
+                30_000,
+                0,
+            ),
             archive: Archive::new(lenses),
             report: Report::default(),
             execution: Execution::default(),
@@ -105,8 +109,8 @@ fn counted(target: &Target, setup: &Setup, conformance: bool, guidance: &str) {
 fn two_phase_commit_with_model_and_default_lenses() {
     let target = two_phase_commit();
     let setup = setup(&target, &[], &["pairs@model", "waiting@impl"]);
-    counted(&target, &setup, true, "frontier");
-    counted(&target, &setup, false, "frontier");
+    counted(&target, &setup, true, "rounds");
+    counted(&target, &setup, false, "rounds");
 }
 
 #[test]
@@ -114,7 +118,7 @@ fn two_phase_commit_with_every_lens() {
     let target = two_phase_commit();
     let lenses = target.lenses.clone();
     // Lenses of whole states meet new cells for ever: the archive stops keeping them, and still allocates nothing.
-    counted(&target, &setup(&target, &[], &lenses), true, "frontier");
+    counted(&target, &setup(&target, &[], &lenses), true, "rounds");
 }
 
 /// Learns and picks as in a campaign; keys are made and shown to the strategy, but no archive grows.
@@ -143,8 +147,9 @@ fn unarchived(bench: &mut Bench, rng: &mut Rng) -> u64 {
 #[test]
 fn no_strategy_and_no_signal_allocates_step_by_step() {
     let target = two_phase_commit();
-    for strategy in STRATEGIES {
-        let setup = setup(&target, &[], &["pairs@impl", "happens-before", "trace"]);
+    // The others draw from recipes, with the sampler of `rounds`.
+    for strategy in STRATEGIES.iter().filter(|it| !["mixed", "frontier"].contains(&it.name)) {
+        let setup = setup(&target, &[], &["pairs@impl", "happens-before", "trace", "shape"]);
         let mut bench = Bench::new(&target, &setup, strategy.name);
         let mut rng = Rng::new(3);
         (0..3).for_each(|_| {

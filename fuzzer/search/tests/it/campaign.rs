@@ -39,7 +39,7 @@ fn no_strategy_draws_faults_that_the_profile_leaves_out() {
     let single = FaultKind::all().map(|kind| FaultProfile::of(none.with(kind, 100)));
     for strategy in STRATEGIES.map(|strategy| strategy.name) {
         // All kinds for those that mutate or decide about faults themselves.
-        let many = matches!(strategy, "frontier" | "rounds");
+        let many = matches!(strategy, "frontier" | "rounds" | "modelfuzz" | "mallory");
         let profiles = single.clone().filter(|_| many).chain([FaultProfile::None]);
         for faults in profiles {
             let options = Options { faults, ..options(1, strategy, 100) };
@@ -55,17 +55,26 @@ fn no_strategy_draws_faults_that_the_profile_leaves_out() {
 }
 
 #[test]
-fn frontier_keeps_cells_returns_to_them_and_leaves_a_share_to_random() {
-    // Its nodes cannot be forked, so that every return is a replay.
+fn most_executions_of_frontier_are_mutants_and_each_mutator_finds_cells() {
+    let target = misrule_kv::kv();
+    let setup = setup(&target, &[], &["delivery@impl", "shape"]);
+    let summary = run(&target, &setup, &Options { steps_max: 1_000, ..options(1, "frontier", 400) }).summary;
+    assert!(summary.kept > 100 && summary.cells.iter().all(|cells| *cells > 20), "{summary:?}");
+    assert!(summary.mutators[0].executions * 4 > summary.executions * 3, "{:?}", summary.mutators);
+    assert!(
+        summary.mutators.iter().all(|row| row.executions > 0 && row.new_cells > 0),
+        "{:?}",
+        summary.mutators
+    );
+}
+
+#[test]
+fn without_snapshots_frontier_replays_its_way_back() {
     let target = misrule_omnipaxos::omnipaxos();
-    let setup = target.setup(&[("trim", "off")], "fifo", &["pairs@impl"]).unwrap();
-    let summary = run(&target, &setup, &options(1, "frontier", 20_000)).summary;
-    assert!(summary.cells[0] > 50, "{:?}", summary.cells);
-    assert!(summary.kept > 10, "{}", summary.kept);
+    let setup = target.setup(&[("trim", "off")], "fifo", &["shape"]).unwrap();
+    let summary = run(&target, &setup, &options(1, "frontier", 200)).summary;
     assert!(summary.steps_returning > 0);
-    // Half of the steps never return, and paths are at most twice as long as what is explored behind them.
-    assert!(summary.steps_returning * 3 <= summary.steps, "{summary:?}");
-    assert!(summary.mutators.iter().all(|row| row.executions > 0), "{:?}", summary.mutators);
+    assert!(summary.steps_returning * 3 <= summary.steps * 2, "a branch is at least half as long as its way");
 }
 
 #[test]

@@ -85,11 +85,11 @@ fn as_many_schedules_as_counted_by_hand_and_then_the_end() {
 
 #[test]
 fn each_schedule_runs_once() {
-    use misrule_search::{Archive, strategy};
+    use misrule_search::{Archive, StrategyEntry};
     let target = three();
     let setup = setup(&target, &[], &[]);
     let mut world = target.open(&setup).unwrap();
-    let mut guidance = strategy("exhaustive", FaultProfile::None, 0, 100).unwrap();
+    let mut guidance = StrategyEntry::named("exhaustive").unwrap().make(FaultProfile::None, 100, 0);
     let (archive, mut rng) = (Archive::new(0), misrule_world::Rng::new(1));
     let mut orders = BTreeSet::new();
     loop {

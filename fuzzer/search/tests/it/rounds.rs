@@ -3,7 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use misrule_engine::Execution;
-use misrule_search::{Archive, Plan, strategy};
+use misrule_search::{Archive, Plan, Source, StrategyEntry};
 use misrule_small_raft::small_raft;
 use misrule_world::{
     Argument, BootError, Checker, Choice, ChoiceKind, Context, Effect, FaultProfile, Fields, Input,
@@ -13,13 +13,17 @@ use std::fmt::Display;
 
 /// Runs a strategy for so many steps, and returns its plans with their choices. Every choice must be possible.
 fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>)> {
-    let mut strategy = strategy(name, FaultProfile::Default, 1, 30_000).unwrap();
+    let mut strategy = StrategyEntry::named(name).unwrap().make(FaultProfile::Default, 30_000, 2);
     let (archive, mut rng, mut report) = (Archive::new(1), Rng::new(1), Report::default());
     let (mut all, mut done) = (Vec::new(), 0);
     while done < steps {
         let plan = strategy.plan(&archive, &mut rng);
         let mut execution = Execution::default();
         run.reset(1, Watch::default(), &mut report);
+        // A recipe would draw it, with the sampler of `rounds`.
+        if plan.source == Source::Root {
+            execution.choices = sample("rounds", run, 1).remove(0).1;
+        }
         while execution.steps() < plan.tail
             && let Some(choice) = strategy.pick(run, &mut rng)
         {

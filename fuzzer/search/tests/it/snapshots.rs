@@ -7,7 +7,7 @@ use misrule_world::{Choice, Enabled, FaultProfile, Key, Report, Rng, Run, Setup,
 
 const KEYS: Watch = Watch { keys: true, model: false, conformance: false, trace: false };
 const ALL: Watch = Watch { keys: true, model: true, conformance: true, trace: false };
-const LENSES: [&str; 5] = ["pairs@impl", "waiting@impl", "delivery@impl", "happens-before", "trace"];
+const LENSES: [&str; 5] = ["pairs@impl", "waiting@impl", "delivery@impl", "happens-before", "shape"];
 
 /// What a step showed.
 #[derive(Debug, PartialEq)]
@@ -79,6 +79,14 @@ fn small_raft_goes_on_from_snapshots() {
         let settings = [("bug", bug), ("nodes", nodes), ("membership", membership)];
         let lenses = [&target.lenses[..], &["happens-before", "trace"]].concat();
         goes_on(&target, &setup(&target, &settings, &lenses));
+    }
+}
+
+#[test]
+fn kv_and_its_history_checker_go_on_from_snapshots() {
+    let target = misrule_kv::kv();
+    for bug in ["none", "stale-read"] {
+        goes_on(&target, &setup(&target, &[("bug", bug), ("snapshot-every", "20")], &LENSES));
     }
 }
 
@@ -154,9 +162,7 @@ fn campaigns_return_by_snapshots_and_what_they_find_there_replays() {
     {
         let setup = setup(&target, &[("bug", bug)], &[lens]);
         let forked = run(&target, &setup, &options);
-        // Each task replays the path to a cell once, and saves the state there.
-        let (returning, steps) = (forked.summary.steps_returning, forked.summary.steps);
-        assert!(returning * 10 < steps, "{lens}: {returning} of {steps} steps return to cells");
+        assert_eq!(forked.summary.steps_returning, 0, "{lens}");
         assert_eq!(forked.failures.is_empty(), bug == "none");
         for failure in &forked.failures {
             let by_model = matches!(failure.violation.checker, "model" | "conformance");

@@ -5,26 +5,27 @@
 
 use crate::common::{run, setup, two_phase_commit};
 use misrule_engine::Budget;
-use misrule_search::{Campaign, Checkpoint, Done, Options, Place, Tasks, Work};
+use misrule_search::{Campaign, Checkpoint, Done, Options, Place, Snapshots, Summary, Tasks, Work};
 use misrule_world::{Rng, Setup, Target};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// What tells two campaigns apart.
-type Told = (u64, u64, Vec<(String, u64, usize)>);
+type Told = (u64, u64, Vec<(String, u64, usize)>, String);
 
 fn told(tasks: &Tasks<'_>) -> Told {
     let outcome = tasks.outcome(false);
     let failures = outcome.failures.iter();
     let failures = failures.map(|one| (one.fingerprint.to_string(), one.count, one.minimized.len()));
-    (outcome.summary.corpus_digest, outcome.summary.executions, failures.collect())
+    let Summary { corpus_digest, executions, tally, choices, calls, mutators, .. } = &outcome.summary;
+    (*corpus_digest, *executions, failures.collect(), format!("{tally:?} {choices:?} {calls:?} {mutators:?}"))
 }
 
 /// As a worker does it: all that goes in and comes out is bytes.
-fn done(campaign: &Campaign<'_>, tasks: &mut Tasks<'_>, work: Work) -> Vec<u8> {
+fn done(campaign: &Campaign<'_>, tasks: &mut Tasks<'_>, work: Work, snapshots: &mut Snapshots) -> Vec<u8> {
     let job = postcard::to_allocvec(&tasks.job(work).unwrap()).unwrap();
     let job: misrule_search::Job = postcard::from_bytes(&job).unwrap();
-    postcard::to_allocvec(&job.run(campaign, &mut ()).unwrap()).unwrap()
+    postcard::to_allocvec(&job.run(campaign, snapshots, &mut ()).unwrap()).unwrap()
 }
 
 /// Runs a campaign with so many workers that finish in random order, and now and then loses all but what was stored.
@@ -34,6 +35,7 @@ fn with_workers(campaign: &Campaign<'_>, workers: usize, seed: u64, kills: bool)
     let mut checkpoint: Option<Vec<u8>> = None;
     let mut tasks = Tasks::new(*campaign);
     let mut running = Vec::new();
+    let mut snapshots: Vec<_> = (0..workers).map(|_| Snapshots::default()).collect();
     loop {
         while running.len() < workers {
             let Some(work) = tasks.next_work() else { break };
@@ -43,7 +45,7 @@ fn with_workers(campaign: &Campaign<'_>, workers: usize, seed: u64, kills: bool)
             return told(&tasks);
         }
         let work = running.swap_remove(rng.below(running.len() as u32) as usize);
-        let bytes = done(campaign, &mut tasks, work);
+        let bytes = done(campaign, &mut tasks, work, &mut snapshots[rng.below(workers as u32) as usize]);
         tasks.put(work, postcard::from_bytes(&bytes).unwrap(), Duration::ZERO);
         stored.insert(work, bytes);
         if rng.chance(1, 4) {
@@ -51,6 +53,7 @@ fn with_workers(campaign: &Campaign<'_>, workers: usize, seed: u64, kills: bool)
         }
         if kills && rng.chance(1, 6) {
             running.clear();
+            snapshots.fill_with(Snapshots::default);
             tasks = match &checkpoint {
                 Some(bytes) => Tasks::resume(*campaign, postcard::from_bytes::<Checkpoint>(bytes).unwrap()),
                 None => Tasks::new(*campaign),
@@ -77,7 +80,7 @@ fn options(executions: u64) -> Options {
 }
 
 fn failing(target: &Target) -> Setup {
-    setup(target, &[("bug", "stale-vote-counted")], &["pairs@model", "trace"])
+    setup(target, &[("bug", "stale-vote-counted")], &["pairs@model", "shape"])
 }
 
 #[test]
@@ -91,6 +94,21 @@ fn workers_and_kills_do_not_change_the_result() {
     assert_eq!((one.0, one.1), (alone.summary.corpus_digest, 2_500));
     for seed in 0..4 {
         assert_eq!(with_workers(&campaign, 1 + seed as usize % 4, seed, seed % 2 == 1), one, "seed {seed}");
+    }
+}
+
+#[test]
+fn workers_do_not_change_a_guided_campaign_with_or_without_snapshots() {
+    let target = misrule_kv::kv();
+    let setup = setup(&target, &[], &["delivery@impl", "shape"]);
+    for (guidance, replays) in [("frontier", false), ("frontier-without-snapshots", true), ("corpus", false)]
+    {
+        let options = Options { guidance: guidance.to_owned(), shards: 2, steps_max: 100, ..options(300) };
+        let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
+        let alone = run(&target, &setup, &options).summary;
+        assert_eq!(alone.steps_returning > 0, replays, "{guidance}");
+        let (one, three) = (with_workers(&campaign, 1, 1, false), with_workers(&campaign, 3, 2, true));
+        assert_eq!((one.0, &one), (alone.corpus_digest, &three), "{guidance}");
     }
 }
 
@@ -117,7 +135,7 @@ fn no_worker_waits_for_the_slowest() {
     assert_eq!(first, (0..4).map(|shard| place(1, shard)).collect::<Vec<_>>());
     // Shard 0 still runs; the others begin the next generation, and then wait.
     for work in &first[1..] {
-        let bytes = done(&campaign, &mut tasks, *work);
+        let bytes = done(&campaign, &mut tasks, *work, &mut Snapshots::default());
         tasks.put(*work, postcard::from_bytes(&bytes).unwrap(), Duration::ZERO);
     }
     let second: Vec<Work> = std::iter::from_fn(|| tasks.next_work()).collect();

@@ -134,7 +134,7 @@ impl Done<'_> {
             .mutators
             .iter()
             .map(|m| {
-                json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells })
+                json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells, "failures": m.failures })
             })
             .collect();
         let failures: Vec<Value> = self.0.saved.iter().map(|saved| saved.record.json()).collect();

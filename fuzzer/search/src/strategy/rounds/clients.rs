@@ -8,7 +8,7 @@ use misrule_engine::Drawer;
 use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 
 /// What clients have learned in this execution.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Clients {
     /// Bit set of the nodes that acted on their last request.
     serving: u64,

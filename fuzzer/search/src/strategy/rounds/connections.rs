@@ -3,7 +3,7 @@
 use misrule_world::{Choice, Enabled, NodeId, Rng};
 
 /// The links as a round wants them. They stay so until a later round draws others.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Connections {
     /// For each link, whether it is broken.
     broken: Vec<bool>,

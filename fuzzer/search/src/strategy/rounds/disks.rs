@@ -4,28 +4,26 @@
 //! kind of call does, and puts faults right before calls with many, such as a compaction. It remembers this across executions, so it
 //! can also interrupt the call that creates a node's first file.
 
+use crate::recipe::input_kind;
 use misrule_engine::{draw_keep, draw_outcome};
-use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
+use misrule_world::{Choice, Enabled, NodeId, Rng};
+use serde::{Deserialize, Serialize};
 
 /// What the sampler has learned about disks.
-#[derive(Debug)]
-pub(super) struct Disks {
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Disks {
     /// Bit set of the nodes that had files in any execution.
     files: u64,
-    /// For each [kind of call](kind_of), the disk operations of the last one that did any.
-    operations: Vec<u16>,
+    /// The [kinds of calls](input_kind) that have written, each with the disk operations of the last one that did.
+    operations: Vec<(u16, u16)>,
     /// The last call: its kind, and the disk operations of the execution before it.
-    running: Option<(usize, u64)>,
+    running: Option<(u16, u64)>,
 }
 
 impl Disks {
-    pub(super) fn new() -> Self {
-        Self { files: 0, operations: vec![0; ChoiceKind::COUNT << u8::BITS], running: None }
-    }
-
     /// A call runs next, without a fault.
     pub(super) fn watch(&mut self, call: Choice, enabled: &Enabled) {
-        self.running = Some((kind_of(call), enabled.totals.writes));
+        self.running = Some((input_kind(call), enabled.totals.writes));
     }
 
     /// An execution begins: the last call belongs to another one.
@@ -39,7 +37,11 @@ impl Disks {
         if let Some((kind, before)) = self.running.take()
             && enabled.totals.writes > before
         {
-            self.operations[kind] = u16::try_from(enabled.totals.writes - before).unwrap_or(u16::MAX);
+            let operations = u16::try_from(enabled.totals.writes - before).unwrap_or(u16::MAX);
+            match self.operations.iter_mut().find(|(known, _)| *known == kind) {
+                Some(known) => known.1 = operations,
+                None => self.operations.push((kind, operations)),
+            }
         }
     }
 
@@ -52,8 +54,13 @@ impl Disks {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let operations = u32::from(self.operations[kind_of(call)]);
-        if self.files & 1 << node == 0 || !rng.chance(operations * operations, 32) {
+        if self.files & 1 << node == 0 {
+            return None;
+        }
+        let kind = input_kind(call);
+        let operations =
+            self.operations.iter().find(|(known, _)| *known == kind).map_or(0, |known| u32::from(known.1));
+        if !rng.chance(operations * operations, 32) {
             return None;
         }
         if rng.chance(1, 2)
@@ -66,14 +73,4 @@ impl Disks {
         let (at, units) = (rng.below(operations + 1) as u16, (1 + operations.min(64)) << rng.below(4));
         enabled.may_crash(node).then(|| Choice::CrashAt { node, at, keep: draw_keep(units, rng) })
     }
-}
-
-/// Tells calls apart by their message kind, timer, local step or operation. All retries are one kind.
-fn kind_of(call: Choice) -> usize {
-    let name = match call {
-        Choice::Deliver(id) => id.kind,
-        Choice::Retry { .. } => 0,
-        _ => call.about().1,
-    };
-    (call.kind() as usize) << u8::BITS | usize::from(name)
 }

@@ -11,7 +11,7 @@ use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
 const LATE_MAX: u16 = 12;
 
 /// Remembers which messages are late.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Messages {
     /// For each link, how many messages at its front are late. It is a count, so after a drop the next message moves up.
     late: Vec<u16>,

@@ -9,17 +9,19 @@ mod connections;
 mod disks;
 mod messages;
 mod parameters;
+mod steering;
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;
 use clients::Clients;
 use connections::Connections;
-use disks::Disks;
+pub(crate) use disks::Disks;
 use messages::Messages;
 use misrule_engine::{Drawer, Execution, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
 use parameters::{Chance, Parameters};
 use std::ops::ControlFlow;
+use steering::Calm;
 
 /// A round gives up on a timer that has fired this often without effect.
 const FIRES_MAX: u32 = 24;
@@ -53,7 +55,8 @@ enum Stage {
 }
 
 /// The sampler.
-pub(super) struct Rounds {
+#[derive(Clone)]
+pub(crate) struct Rounds {
     drawer: Drawer,
     /// The default profile, for which the chances of faults are given.
     usual: FaultWeights,
@@ -75,10 +78,11 @@ pub(super) struct Rounds {
     stage: Stage,
     /// Choices that the stage may still make.
     left: u32,
+    calm: Calm,
 }
 
 impl Rounds {
-    pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
+    pub(crate) fn new(faults: FaultProfile, steps_max: u32) -> Self {
         Self {
             drawer: Drawer::new(faults),
             usual: FaultWeights::default(),
@@ -88,13 +92,41 @@ impl Rounds {
             connections: Connections::default(),
             messages: Messages::default(),
             clients: Clients::default(),
-            disks: Disks::new(),
+            disks: Disks::default(),
             actor: 0,
             last: 0,
             follow_up: None,
             more: 0,
             stage: Stage::Crash,
             left: 0,
+            calm: Calm::default(),
+        }
+    }
+
+    /// The next choice; `None` after the last round.
+    pub(crate) fn next(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if std::mem::take(&mut self.fresh) {
+            self.begin(enabled, rng);
+        }
+        if let Some(choice) = self.follow_up.take() {
+            return Some(choice);
+        }
+        self.clients.observe(enabled, rng);
+        self.disks.observe(enabled);
+        loop {
+            if let Some(choice) = self.drawer.rest(enabled) {
+                if self.drawer.faults().draws(choice.kind()) {
+                    return Some(choice);
+                }
+                continue;
+            }
+            match self.choose(enabled, rng) {
+                Some(choice) if self.drawer.faults().draws(choice.kind()) => {
+                    return Some(self.interrupt(choice, enabled, rng));
+                }
+                Some(_) => {}
+                None => self.next_stage(enabled, rng)?,
+            }
         }
     }
 
@@ -131,10 +163,13 @@ impl Rounds {
                 let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
                 (Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX)
             }
-            Stage::Timer(..) if self.parameters.settle.hits(rng) => (Stage::Deliver, DELIVERIES_MAX),
+            Stage::Timer(..) if self.calm.keeps_actor() || self.parameters.settle.hits(rng) => {
+                (Stage::Deliver, DELIVERIES_MAX)
+            }
             Stage::Timer(..) => (Stage::Deliver, few(rng)),
             Stage::DeliverMore if !self.parameters.more_requests.hits(rng) => {
-                let crashes = self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
+                let crashes =
+                    self.calm.rounds == 0 && self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
                 if crashes && self.parameters.outage.hits(rng) {
                     (Stage::Outage, enabled.nodes.into())
                 } else {
@@ -161,7 +196,7 @@ impl Rounds {
 
     /// Mostly picks another node, one whose timer may fire if there is any.
     fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        if self.parameters.same_actor.hits(rng) {
+        if self.calm.keeps_actor() || self.parameters.same_actor.hits(rng) {
             return;
         }
         let timers = enabled.timers.iter().enumerate();
@@ -173,6 +208,10 @@ impl Rounds {
     /// Decides who can talk to whom.
     fn connect(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let Parameters { same_links, partition, majority, hold, .. } = self.parameters;
+        if self.calm.rounds > 0 {
+            self.calm.rounds -= 1;
+            return;
+        }
         if same_links.hits(rng) {
             return;
         }
@@ -281,30 +320,7 @@ impl Strategy for Rounds {
     }
 
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice> {
-        let enabled = run.enabled();
-        if std::mem::take(&mut self.fresh) {
-            self.begin(enabled, rng);
-        }
-        if let Some(choice) = self.follow_up.take() {
-            return Some(choice);
-        }
-        self.clients.observe(enabled, rng);
-        self.disks.observe(enabled);
-        loop {
-            if let Some(choice) = self.drawer.rest(enabled) {
-                if self.drawer.faults().draws(choice.kind()) {
-                    return Some(choice);
-                }
-                continue;
-            }
-            match self.choose(enabled, rng) {
-                Some(choice) if self.drawer.faults().draws(choice.kind()) => {
-                    return Some(self.interrupt(choice, enabled, rng));
-                }
-                Some(_) => {}
-                None => self.next_stage(enabled, rng)?,
-            }
-        }
+        self.next(run.enabled(), rng)
     }
 
     fn learn(&mut self, _plan: &Plan, _run: &Execution) -> ControlFlow<()> {

@@ -1,0 +1,87 @@
+//! What stays the same over a task.
+
+use crate::campaign::{Campaign, CampaignError, Conformance};
+use crate::sample::RecoveryWhen;
+use crate::signal::{growth_facet, open};
+use crate::snapshots::{CanSave, Snapshots};
+use crate::strategy::{Mutants, Part, StrategyEntry};
+use misrule_engine::{Misfit, Mode};
+use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Settings {
+    pub(crate) seed: u64,
+    draw_seed: u64,
+    pub(crate) nodes: NodeId,
+    pub(crate) clients: u8,
+    pub(crate) contract: Contract,
+    pub(crate) faults: FaultProfile,
+    conformance: Conformance,
+    pub(crate) recovery: RecoveryWhen,
+    /// Longest execution, in steps.
+    pub(crate) steps_max: u32,
+    pub(crate) has_lenses: bool,
+    /// Whether lenses need the model.
+    model_guides: bool,
+    can_save: CanSave,
+    /// The facet whose cells are sizes.
+    pub(crate) growth: Option<FacetId>,
+    pub(crate) mutants: Option<Mutants>,
+    pub(crate) without: Option<Part>,
+}
+
+impl Settings {
+    /// What a campaign's options say, with the seed of one of its tasks.
+    pub(crate) fn of(
+        campaign: &Campaign<'_>,
+        strategy: &StrategyEntry,
+        seed: u64,
+        enabled: &Enabled,
+        snapshots: &mut Snapshots,
+    ) -> Result<Self, CampaignError> {
+        let Campaign { target, setup, options, .. } = *campaign;
+        let draw_seed = mix(options.seed);
+        let returns =
+            strategy.mutants == Some(Mutants::Branches) && strategy.without != Some(Part::Snapshots);
+        let can_save = if returns && !target.processes {
+            snapshots.prepare(draw_seed, || open(target, setup))?
+        } else {
+            CanSave::default()
+        };
+        Ok(Self {
+            seed,
+            draw_seed,
+            nodes: enabled.nodes,
+            clients: enabled.clients,
+            contract: enabled.contract,
+            faults: options.faults,
+            conformance: options.conformance,
+            recovery: options.recovery,
+            steps_max: options.steps_max,
+            has_lenses: !setup.lenses.is_empty(),
+            model_guides: setup.lenses.iter().any(|lens| misrule_models::model_lens_name(lens).is_some()),
+            can_save,
+            growth: growth_facet(setup),
+            mutants: strategy.mutants,
+            without: strategy.without,
+        })
+    }
+
+    /// How to run a descendant of `root`. All that lenses look at are watched alike, so they can share snapshots.
+    pub(crate) fn mode(&self, root: u32, is_keyed: bool) -> Mode {
+        let conformance = match self.conformance {
+            Conformance::Always => true,
+            Conformance::Sampled => mix(root.into()) & 1 == 0,
+            Conformance::Off => false,
+        };
+        let keys = self.has_lenses && is_keyed;
+        let watch =
+            Watch { keys, model: conformance || self.model_guides && keys, conformance, trace: false };
+        Mode { seed: self.draw_seed, watch, misfit: Misfit::Skip }
+    }
+
+    /// Whether the descendants of `root` start from snapshots.
+    pub(crate) fn has_snapshots(&self, root: u32) -> bool {
+        if self.mode(root, true).watch.model { self.can_save.with_model } else { self.can_save.without_model }
+    }
+}

@@ -1,0 +1,215 @@
+//! The archive: the cells that executions have reached, and recipes that reach them.
+
+mod cell;
+mod learned;
+
+pub use cell::Cell;
+pub(crate) use cell::Exemplar;
+pub(crate) use learned::Learned;
+
+use crate::recipe::{Point, Recipe};
+use misrule_world::{FacetId, Key, mix};
+use rustc_hash::{FxHashMap, FxHashSet};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Cells of one lens beyond which new keys are counted but not kept: past a few thousand cells a lens guides nothing.
+pub(crate) const CELLS_MAX: usize = 10_000;
+
+/// Exemplars of a cell. Executions that reach one cell differ in all that its lens ignores.
+const EXEMPLARS: usize = 8;
+/// Cells after this many have one exemplar: every task receives the archive.
+const CELLS_WITH_MANY: u32 = 3_000;
+
+/// What an execution met when it made a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Met {
+    /// A cell that no execution had reached.
+    New(u32),
+    /// A known cell, for the first time in this execution.
+    Known(u32),
+    /// A cell that this execution has reached before.
+    Again,
+    /// A key beyond the limit of its lens.
+    Beyond,
+}
+
+/// The cells of all lenses. While a task runs it lives in LibAFL's state.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(from = "Learned", into = "Learned")]
+pub struct Archive {
+    index: FxHashMap<Key, u32>,
+    cells: Vec<Cell>,
+    /// The cells of each facet that has any.
+    facets: BTreeMap<FacetId, Vec<u32>>,
+    /// For each lens, how many cells it has.
+    counts: Vec<usize>,
+    /// For each lens, how many keys were not kept because it was full.
+    beyond: Vec<u64>,
+    /// The recipes of the exemplars and their ancestors, by id.
+    recipes: FxHashMap<u64, Arc<Recipe>>,
+    run: u64,
+}
+
+impl Archive {
+    /// An archive for this many lenses.
+    pub fn new(lenses: usize) -> Self {
+        Self { counts: vec![0; lenses], beyond: vec![0; lenses], ..Self::default() }
+    }
+
+    /// A new execution begins.
+    pub fn start_run(&mut self) {
+        self.run += 1;
+    }
+
+    /// Counts a key of the execution, which descends from `root`.
+    pub fn meet(&mut self, key: Key, root: u32) -> Met {
+        let Some(at) = self.find_or_add(key) else { return Met::Beyond };
+        let cell = &mut self.cells[at as usize];
+        if std::mem::replace(&mut cell.entered, self.run) == self.run {
+            return Met::Again;
+        }
+        cell.runs += 1;
+        cell.roots |= 1 << (root % u128::BITS);
+        if cell.runs == 1 { Met::New(at) } else { Met::Known(at) }
+    }
+
+    /// Whether the key would make a new cell.
+    pub(crate) fn has_room_for(&self, key: Key) -> bool {
+        self.count(key.lens.into()) < CELLS_MAX && !self.index.contains_key(&key)
+    }
+
+    /// The cell of a key, unless it is new and its lens is full.
+    #[inline]
+    fn find_or_add(&mut self, key: Key) -> Option<u32> {
+        self.index.get(&key).copied().or_else(|| self.add(key))
+    }
+
+    #[cold]
+    fn add(&mut self, key: Key) -> Option<u32> {
+        let lens = usize::from(key.lens);
+        // A lens that the archive was not made for has no room.
+        if self.counts.get(lens).is_none_or(|count| *count >= CELLS_MAX) {
+            self.beyond.get_mut(lens).into_iter().for_each(|beyond| *beyond += 1);
+            return None;
+        }
+        let at = self.cells.len() as u32;
+        self.counts[lens] += 1;
+        self.index.insert(key, at);
+        self.facets.entry((key.lens, key.facet)).or_default().push(at);
+        self.cells.push(Cell { key: (key.lens, key.facet, key.code), ..Cell::default() });
+        Some(at)
+    }
+
+    fn slots(cell: u32) -> usize {
+        if cell < CELLS_WITH_MANY { EXEMPLARS } else { 1 }
+    }
+
+    /// Whether a cell would take an exemplar with this root and price.
+    pub(crate) fn wants(&self, cell: u32, root: u32, price: u32) -> bool {
+        self.cells[cell as usize].slot(root, price, Self::slots(cell)).is_some()
+    }
+
+    /// Keeps a recipe as an exemplar of these cells.
+    pub(crate) fn keep(&mut self, recipe: Recipe, exemplars: &[(u32, Exemplar)]) {
+        self.recipes.insert(recipe.id, Arc::new(recipe));
+        for (cell, exemplar) in exemplars {
+            self.cells[*cell as usize].offer(*exemplar, Self::slots(*cell));
+        }
+    }
+
+    /// Books the cost of a branch from a cell's exemplar with this root.
+    pub(crate) fn charge(&mut self, cell: u32, root: u32, cost: u32) {
+        self.cells[cell as usize].charge(root, cost);
+    }
+
+    pub(crate) fn recipe(&self, id: u64) -> Option<&Recipe> {
+        self.recipes.get(&id).map(|recipe| &**recipe)
+    }
+
+    /// Whether there is anything to return to.
+    pub(crate) fn has_recipes(&self) -> bool {
+        !self.recipes.is_empty()
+    }
+
+    /// The point this many steps earlier, but after the first step. It may lie on an ancestor.
+    pub(crate) fn rewound(&self, point: Point, steps: u32) -> Point {
+        let (mut recipe, depth) = (point.recipe, point.depth.saturating_sub(steps).max(1));
+        while let Some(parent) = self.recipe(recipe).and_then(Recipe::parent).filter(|it| depth <= it.depth) {
+            recipe = parent.recipe;
+        }
+        Point { recipe, depth }
+    }
+
+    /// The recipes of the exemplars, each once, in the order of the cells.
+    pub(crate) fn kept(&self) -> impl Iterator<Item = &Recipe> {
+        let mut seen = FxHashSet::default();
+        let ids = self.cells.iter().flat_map(|cell| &cell.exemplars).map(|exemplar| exemplar.point.recipe);
+        ids.filter(move |id| seen.insert(*id)).filter_map(|id| self.recipe(id))
+    }
+
+    /// The recipes of these cells' exemplars and their ancestors, each once.
+    fn lineages(&self, cells: &[Cell]) -> Vec<&Arc<Recipe>> {
+        let (mut seen, mut recipes) = (FxHashSet::default(), Vec::new());
+        for exemplar in cells.iter().flat_map(|cell| &cell.exemplars) {
+            let mut next = Some(exemplar.point);
+            while let Some(recipe) =
+                next.filter(|it| seen.insert(it.recipe)).and_then(|it| self.recipes.get(&it.recipe))
+            {
+                recipes.push(recipe);
+                next = recipe.parent();
+            }
+        }
+        recipes
+    }
+
+    /// All cells, in the order in which they were found.
+    pub fn cells(&self) -> &[Cell] {
+        &self.cells
+    }
+
+    /// How many lenses the archive was made for.
+    pub fn lenses(&self) -> usize {
+        self.counts.len()
+    }
+
+    /// How many cells a lens has.
+    pub fn count(&self, lens: usize) -> usize {
+        self.counts.get(lens).copied().unwrap_or(0)
+    }
+
+    /// The facets that have cells, in order, and how many.
+    pub fn facets(&self) -> impl Iterator<Item = (FacetId, u64)> {
+        self.facets.iter().map(|(id, cells)| (*id, cells.len() as u64))
+    }
+
+    /// The cells of a facet, as positions in [`cells`](Self::cells).
+    pub(crate) fn cells_of(&self, facet: FacetId) -> &[u32] {
+        self.facets.get(&facet).map_or(&[], Vec::as_slice)
+    }
+
+    /// How many executions lenses have looked at.
+    pub fn runs(&self) -> u64 {
+        self.run
+    }
+
+    /// For each lens, how many keys were not kept because it was full.
+    pub fn beyond(&self) -> &[u64] {
+        &self.beyond
+    }
+
+    /// A hash of all cells and their exemplars, the same for equal archives in every process.
+    pub fn digest(&self) -> u64 {
+        self.cells.iter().fold(0, |digest, cell| {
+            let key = mix(u64::from(cell.key.0) << 8 | u64::from(cell.key.1)) ^ cell.key.2;
+            let digest = mix(digest ^ mix(key) ^ mix(cell.runs));
+            cell.exemplars
+                .iter()
+                .fold(digest, |digest, it| mix(digest ^ it.point.recipe ^ u64::from(it.point.depth)))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,174 @@
+//! Turns recipes into choices.
+
+use crate::recipe::{Event, Kick, Origin, Recipe, Twist, shape};
+use crate::strategy::{Disks, Rounds};
+use misrule_engine::{Chooser, draw_keep, draw_outcome, draw_power_loss};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, NodeId, Rng, Run};
+use std::collections::VecDeque;
+
+/// An execution ends after this many drawn choices in a row that could not apply.
+const MISSES_MAX: u32 = 1_000;
+
+/// Makes the choices of one recipe after the other: first what its twists ask for, then what `rounds` draws.
+#[derive(Clone)]
+pub(crate) struct Driver {
+    rounds: Rounds,
+    rng: Rng,
+    script: VecDeque<Choice>,
+    /// The shape that a kick waits for.
+    ambush: Option<(u32, Kick)>,
+    /// The last step that was looked at, and the choices drawn since.
+    step: u32,
+    misses: u32,
+}
+
+impl Driver {
+    pub(crate) fn new(faults: FaultProfile) -> Self {
+        let (rounds, rng) = (Rounds::new(faults, u32::MAX), Rng::new(0));
+        Self { rounds, rng, script: VecDeque::new(), ambush: None, step: 0, misses: 0 }
+    }
+
+    /// What the sampler has learned about disks.
+    pub(crate) fn disks(&self) -> &Disks {
+        self.rounds.disks()
+    }
+
+    /// The world is at the recipe's origin.
+    fn begin(&mut self, recipe: &Recipe, enabled: &Enabled) {
+        self.rng = Rng::new(recipe.id);
+        self.script.clear();
+        (self.ambush, self.step, self.misses) = (None, enabled.last.number, 0);
+        match &recipe.origin {
+            Origin::Start(disks) => self.rounds.restart(disks),
+            Origin::Branch(_) => self.rounds.prolong(enabled, &mut self.rng),
+        }
+        for twist in &recipe.twists {
+            match twist {
+                Twist::Play(choices) => {
+                    self.rounds.forget_follow_up();
+                    self.script.extend(choices);
+                }
+                Twist::Redraw => self.rounds.redraw(enabled, &mut self.rng),
+                Twist::Aim(event) => self.aim(*event, enabled),
+                Twist::Kick(node, kick) => self.kick(*node, *kick, enabled),
+                Twist::Ambush(shape, kick) => self.ambush = Some((*shape, *kick)),
+            }
+        }
+    }
+
+    /// Repeats a call with a disk fault or a crash point. Mostly the node restarts at once, and sometimes crashes again while it recovers.
+    fn aim(&mut self, event: Event, enabled: &Enabled) {
+        let Self { rounds, rng, script, .. } = self;
+        let Some(node) = event.node else { return };
+        let writes = u32::from(event.writes);
+        let crash_point = |unsynced: u16, rng: &mut Rng| {
+            let at = rng.below(writes + 1);
+            let keep = draw_keep(u32::from(unsynced) + 1 + rng.below(at + 1), rng);
+            Choice::CrashAt { node, at: at as u16, keep }
+        };
+        let crashes = rounds.draws(ChoiceKind::Crash) && enabled.contract.down > 0;
+        let outcome = draw_outcome(enabled, rng).filter(|_| rounds.draws(ChoiceKind::Disk));
+        let fault = match outcome.filter(|_| !crashes || rng.chance(1, 4)) {
+            Some(outcome) => {
+                let bound = 1 + rng.below(writes);
+                Choice::Disk { node, outcome, at: 1 + rng.below(bound) as u16 }
+            }
+            None if crashes => crash_point(enabled.unsynced[usize::from(node)], rng),
+            None => return,
+        };
+        rounds.forget_follow_up();
+        script.extend([fault, event.choice]);
+        if crashes && rounds.draws(ChoiceKind::Restart) && rng.chance(3, 4) {
+            if rng.chance(1, 3) {
+                script.extend([crash_point(0, rng), Choice::Restart { node }]);
+            }
+            script.push_back(Choice::Restart { node });
+        }
+        if rng.chance(1, 3) {
+            rounds.promote(node, enabled, rng);
+        }
+    }
+
+    /// A kick that the fault model or the state does not allow becomes a milder one.
+    fn kick(&mut self, node: NodeId, kick: Kick, enabled: &Enabled) {
+        let Self { rounds, rng, script, .. } = self;
+        rounds.forget_follow_up();
+        let reboots = matches!(kick, Kick::Reboot | Kick::RebootAndPromote);
+        if reboots && enabled.may_crash(node) && rounds.draws(ChoiceKind::Crash) {
+            script.push_back(draw_power_loss(node, enabled, rng));
+            script.extend(rounds.draws(ChoiceKind::Restart).then_some(Choice::Restart { node }));
+        }
+        match kick {
+            Kick::Reboot => {}
+            Kick::RebootAndPromote | Kick::Promote => rounds.promote(node, enabled, rng),
+            Kick::Retry
+                if enabled.clients_waiting != 0 && !enabled.asks_once && rounds.draws(ChoiceKind::Retry) =>
+            {
+                let node = if rng.chance(1, 2) { node } else { rng.bit_of(enabled.up).unwrap_or(node) };
+                script
+                    .extend(rng.bit_of(enabled.clients_waiting).map(|client| Choice::Retry { node, client }));
+            }
+            Kick::Retry | Kick::EndRound => rounds.end_round(),
+            Kick::Isolate => rounds.isolate(node, enabled, rng),
+        }
+    }
+
+    /// The next choice of the script, fitted to the state.
+    pub(crate) fn scripted(&mut self, enabled: &Enabled) -> Option<Choice> {
+        self.script.pop_front().map(|choice| enabled.fitted(choice))
+    }
+
+    fn pick(&mut self, enabled: &Enabled) -> Option<Choice> {
+        let last = &enabled.last;
+        if std::mem::replace(&mut self.step, last.number) != last.number {
+            self.misses = 0;
+            if let Some(node) = last.node
+                && let Some((_, kick)) = self.ambush.take_if(|(wanted, _)| *wanted == shape(last))
+            {
+                self.kick(node, kick, enabled);
+            }
+        }
+        if let Some(choice) = self.scripted(enabled) {
+            return Some(choice);
+        }
+        self.misses += 1;
+        if self.misses > MISSES_MAX { None } else { self.rounds.next(enabled, &mut self.rng) }
+    }
+}
+
+/// A part of a route: a recipe up to the step `until`, counted from the start.
+#[derive(Clone, Copy)]
+pub(crate) struct Leg<'a> {
+    pub(crate) recipe: &'a Recipe,
+    pub(crate) until: u32,
+    /// Whether the driver is inside the recipe already.
+    pub(crate) has_begun: bool,
+}
+
+/// Drives through a recipe's ancestors, and then through the recipe.
+pub(crate) struct Route<'a> {
+    pub(crate) driver: Driver,
+    /// The first one last.
+    pub(crate) legs: Vec<Leg<'a>>,
+}
+
+impl Route<'_> {
+    /// Moves on to the leg that the next step belongs to; `None` at the end.
+    pub(crate) fn advance(&mut self, enabled: &Enabled) -> Option<&mut Driver> {
+        while self.legs.last()?.until <= enabled.last.number {
+            self.legs.pop();
+        }
+        let leg = self.legs.last_mut()?;
+        if !std::mem::replace(&mut leg.has_begun, true) {
+            self.driver.begin(leg.recipe, enabled);
+        }
+        Some(&mut self.driver)
+    }
+}
+
+impl Chooser for Route<'_> {
+    fn next(&mut self, run: &dyn Run) -> Option<Choice> {
+        let enabled = run.enabled();
+        self.advance(enabled)?.pick(enabled)
+    }
+}

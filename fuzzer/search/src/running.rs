@@ -1,0 +1,147 @@
+//! A task while it runs.
+
+use crate::afl::{Loop, Settings, Start};
+use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
+use crate::sample::RecoveryWhen;
+use crate::signal::open;
+use crate::snapshots::Snapshots;
+use crate::strategy::StrategyEntry;
+use crate::task::{Found, Place, Task, TaskResult};
+use misrule_engine::{Fingerprint, Source, replay_recorded};
+use misrule_world::{Choice, Expectation, Violation, mix};
+
+pub(crate) struct Running<'a> {
+    campaign: &'a Campaign<'a>,
+    observer: &'a mut dyn Observer,
+    fuzz: Loop<'a>,
+    /// New failures that are to end the task.
+    counted: usize,
+    progress: Progress,
+    result: TaskResult,
+}
+
+impl<'a> Running<'a> {
+    pub(crate) fn run(
+        campaign: &'a Campaign<'a>,
+        task: Task,
+        snapshots: &'a mut Snapshots,
+        observer: &'a mut dyn Observer,
+    ) -> Result<TaskResult, CampaignError> {
+        let Task { place: Place { generation, shard }, archive: before, seen, .. } = task;
+        let options = campaign.options;
+        let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
+        let entry = StrategyEntry::named(&options.guidance)
+            .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
+        let strategy = entry.make(options.faults, options.steps_max, generation);
+        let run = open(campaign.target, campaign.setup)?;
+        let mut settings = Settings::of(campaign, entry, seed, run.enabled(), snapshots)?;
+        if generation == 0 {
+            settings.recovery = RecoveryWhen::Never;
+        }
+        let start = Start { run, strategy, settings, archive: before.clone(), seen, focus: None, snapshots };
+        let (progress, result) = Default::default();
+        let mut running =
+            Running { campaign, observer, fuzz: Loop::new(start)?, counted: 0, progress, result };
+        if generation == 0 {
+            running.replay(&campaign.corpus[shard as usize])?;
+        } else {
+            running.fuzz(task.executions, task.steps, task.stop_after_failures)?;
+        }
+        let Running { fuzz, mut result, .. } = running;
+        result.summary.close(fuzz.run().about());
+        result.summary.mutators = fuzz.yields();
+        result.learned = fuzz.archive()?.learned_since(&before);
+        Ok(result)
+    }
+
+    /// Replays an entry of the regression corpus, and feeds the archive with it.
+    fn replay(&mut self, entry: &Entry) -> Result<(), CampaignError> {
+        let mut run = self.campaign.target.open(&entry.setup)?;
+        let recorded = match &entry.expect {
+            Expectation::Fail { fingerprint, .. } => Some(fingerprint.as_str()),
+            Expectation::None | Expectation::Pass => None,
+        };
+        let replay = replay_recorded(&mut *run, entry.seed, &entry.schedule, recorded, false, &mut |_, _| {});
+        let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
+        let (as_recorded, expected) = match &entry.expect {
+            Expectation::None => (true, String::new()),
+            Expectation::Pass => (shown.is_none(), "that it passes".to_owned()),
+            Expectation::Fail { property, fingerprint } => {
+                (shown.as_ref() == Some(fingerprint), format!("{property} ({fingerprint})"))
+            }
+        };
+        if !as_recorded {
+            let saw =
+                replay.violation.as_ref().map_or_else(|| "it passes".to_owned(), |f| f.property.clone());
+            let text = format!("{} records {expected}; now {saw}", entry.name);
+            let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
+            violation.detail.clone_from(&entry.name);
+            // A tail is drawn: what was executed stands for it.
+            let drawn = entry.schedule.tail.is_some();
+            let choices = if drawn { &replay.choices } else { &entry.schedule.choices };
+            self.count(Fingerprint::of(&violation));
+            self.found(violation, choices.clone(), true);
+        }
+        let (mine, setup) = (self.campaign.setup, &entry.setup);
+        let same = setup.settings == mine.settings && setup.contract == mine.contract;
+        let choices = &replay.choices[..replay.steps() as usize];
+        let drawn = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
+        if same && drawn && !mine.lenses.is_empty() {
+            // What a recovery met is none of the archive's business.
+            self.fuzz.feed(choices)?;
+        }
+        Ok(())
+    }
+
+    fn fuzz(
+        &mut self,
+        executions: Option<u64>,
+        steps: Option<u64>,
+        failures: usize,
+    ) -> Result<(), CampaignError> {
+        let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);
+        while !reached(executions, self.progress.executions)
+            && !reached(steps, self.progress.steps)
+            && (failures == 0 || self.counted < failures)
+        {
+            if self.fuzz.is_done() {
+                self.result.summary.exhausted = true;
+                break;
+            }
+            let is_solution = self.fuzz.once()?;
+            let observed = self.fuzz.observed();
+            self.result.summary.count(observed);
+            self.progress.count(observed);
+            if observed.new_cells > 0 {
+                self.result.last_new = self.progress.executions;
+            }
+            if let Some(violation) = &observed.execution.violation {
+                let fingerprint = Fingerprint::of(violation);
+                let solution = is_solution.then(|| (violation.clone(), observed.choices()));
+                self.count(fingerprint);
+                if let Some((violation, choices)) = solution {
+                    self.found(violation, choices, self.fuzz.seen(fingerprint) == 1);
+                }
+            }
+            if self.observer.progress(&self.progress) {
+                self.result.is_stopped = true;
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, fingerprint: Fingerprint) {
+        self.result.summary.digest(fingerprint.0);
+        *self.result.seen.entry(fingerprint).or_default() += 1;
+    }
+
+    /// Hands on a failure that is worth a look.
+    fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool) {
+        self.observer.failed(&violation, &choices);
+        let Progress { executions, steps, .. } = self.progress;
+        let found = Found::new(violation, choices, executions, steps);
+        self.counted += usize::from(is_new && self.campaign.ends_with(&found));
+        self.result.found.push(found);
+    }
+}

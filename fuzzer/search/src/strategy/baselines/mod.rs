@@ -1,0 +1,30 @@
+//! Published strategies, for comparison.
+
+mod bonus_max_rl;
+mod corpus;
+mod mallory;
+mod modelfuzz;
+mod pos;
+
+pub(super) use bonus_max_rl::BonusMaxRl;
+pub(super) use corpus::Corpus;
+pub(super) use mallory::Mallory;
+pub(super) use modelfuzz::ModelFuzz;
+pub(super) use pos::Pos;
+
+use crate::archive::Archive;
+use misrule_world::Key;
+use rustc_hash::FxHashSet;
+
+/// The keys of an execution that no earlier one had. The archive learns of them only when it ends.
+#[derive(Default)]
+struct News(FxHashSet<Key>);
+
+impl News {
+    /// Whether one of the keys of a step is new.
+    fn saw(&mut self, keys: &[Key], archive: &Archive) -> bool {
+        let before = self.0.len();
+        self.0.extend(keys.iter().filter(|key| archive.has_room_for(**key)));
+        self.0.len() > before
+    }
+}

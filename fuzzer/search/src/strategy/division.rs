@@ -1,0 +1,39 @@
+//! How long the tasks of a strategy are.
+
+/// How a campaign is divided into tasks. They are short at first, because most bugs fall soon, and grow to seconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Division {
+    /// One task: the strategy keeps all that it learns to itself, or goes through its schedules in one order.
+    Whole,
+    /// For strategies that learn nothing.
+    Long,
+    /// A shard learns what the others have found only two generations later, so guided tasks grow slowly.
+    Short,
+    /// The same after a first generation of [`WARM_UP`] steps.
+    WarmingUp,
+}
+
+/// Steps before the default search turns to guidance.
+const WARM_UP: u64 = 500_000;
+/// Generations after which short tasks double.
+const DOUBLES_EVERY: u32 = 8;
+const SHORTEST: u64 = 12_500;
+const LONGEST: u64 = 3_200_000;
+
+impl Division {
+    /// Steps of a task; generations count from 1.
+    pub(crate) fn steps(self, generation: u32, shards: u32) -> u64 {
+        let doubled = |first: u64, times: u32| (first << times.min(32)).min(LONGEST);
+        match self {
+            Self::Whole => u64::MAX,
+            Self::Long => doubled(100_000, generation - 1),
+            Self::WarmingUp if generation == 1 => (WARM_UP / u64::from(shards)).max(SHORTEST),
+            Self::Short | Self::WarmingUp => doubled(SHORTEST, generation / DOUBLES_EVERY),
+        }
+    }
+
+    /// Executions of a task, in a campaign that counts them.
+    pub(crate) fn executions(self, generation: u32) -> u64 {
+        if self == Self::Whole { u64::MAX } else { 100 << (generation - 1).min(5) }
+    }
+}

@@ -1,0 +1,87 @@
+//! How a branch takes the sampler over in the middle of an execution.
+
+use super::{Disks, Parameters, Rounds, Stage};
+use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
+
+/// Rounds in which the links stay as they are and no round ends with a crash.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Calm {
+    pub(super) rounds: u32,
+    /// Whether the actor stays too, and its exchanges are delivered whole.
+    keeps_actor: bool,
+}
+
+impl Calm {
+    pub(super) fn keeps_actor(self) -> bool {
+        self.rounds > 0 && self.keeps_actor
+    }
+}
+
+impl Rounds {
+    pub(crate) fn disks(&self) -> &Disks {
+        &self.disks
+    }
+
+    /// Whether the fault profile draws such choices in this execution.
+    pub(crate) fn draws(&self, kind: ChoiceKind) -> bool {
+        self.drawer.faults().draws(kind)
+    }
+
+    /// The next pick is the first of an execution.
+    pub(crate) fn restart(&mut self, disks: &Disks) {
+        self.fresh = true;
+        self.disks.clone_from(disks);
+    }
+
+    /// Goes on for as many rounds as are asked for.
+    pub(crate) fn prolong(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        if std::mem::take(&mut self.fresh) {
+            self.begin(enabled, rng);
+        }
+        self.more = 1_000;
+    }
+
+    /// Draws other parameters. The links, the late messages and what clients know stay.
+    pub(crate) fn redraw(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        self.drawer.reset(enabled, rng);
+        self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
+    }
+
+    /// Forgets the choice that had to come next.
+    pub(crate) fn forget_follow_up(&mut self) {
+        self.follow_up = None;
+    }
+
+    pub(crate) fn end_round(&mut self) {
+        (self.stage, self.left) = (Stage::Crash, 0);
+    }
+
+    /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
+    pub(crate) fn promote(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        (self.actor, self.calm) = (node, Calm { rounds: 1 + rng.below(3), keeps_actor: true });
+        self.connections.open(true, enabled);
+        if self.draws(ChoiceKind::Clog) && rng.chance(1, 2) {
+            let server = Some(self.clients.last_server).filter(|server| *server != node);
+            self.connections.majority(node, server.unwrap_or((node + 1) % enabled.nodes), enabled, rng);
+        }
+        self.connect_now(enabled, rng);
+    }
+
+    /// Ends the round, and puts `node` on the small side of a partition until the large side has had time to act.
+    pub(crate) fn isolate(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        let (holds, cuts) = (self.draws(ChoiceKind::Clog), self.draws(ChoiceKind::Cut));
+        let Some(actor) = rng.bit_of(enabled.all_nodes() & !(1 << node)).filter(|_| holds || cuts) else {
+            return self.end_round();
+        };
+        let rounds = if enabled.contract.clock.within.is_some() { 8 + rng.below(64) } else { rng.below(6) };
+        (self.actor, self.calm) = (actor, Calm { rounds, keeps_actor: false });
+        self.connections.open(holds && (!cuts || rng.chance(3, 4)), enabled);
+        self.connections.majority(actor, node, enabled, rng);
+        self.connect_now(enabled, rng);
+    }
+
+    fn connect_now(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        self.messages.begin_round(&self.parameters, enabled, rng);
+        (self.stage, self.left) = (Stage::Connect, u32::MAX);
+    }
+}

@@ -1,0 +1,195 @@
+//! The strategies by name.
+
+use super::baselines::{BonusMaxRl, Corpus, Mallory, ModelFuzz, Pos};
+use super::exhaustive::Exhaustive;
+use super::frontier::Frontier;
+use super::mixed::Mixed;
+use super::pct::Pct;
+use super::random::Random;
+use super::{Context, Division, Rounds, Strategy};
+use misrule_world::FaultProfile;
+
+/// What a strategy learns from where the user names no lens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Listens {
+    /// Nothing: keys would change nothing.
+    Nothing,
+    /// Shapes, predicates and goals, as far as the target has them.
+    Defaults,
+    /// The lens or signal that it was published with, if the target has that.
+    To(&'static str),
+}
+
+/// How a strategy changes kept schedules.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mutants {
+    Branches,
+    Edits,
+}
+
+/// A part of `frontier` that a variant leaves out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part {
+    Picking,
+    Extension,
+    Random,
+    Mutants,
+    Suffixes,
+    Snapshots,
+}
+
+/// A strategy by its name.
+#[derive(Clone, Copy, Debug)]
+pub struct StrategyEntry {
+    /// The name.
+    pub name: &'static str,
+    /// One sentence.
+    pub about: &'static str,
+    /// What it learns from.
+    pub listens: Listens,
+    pub(crate) division: Division,
+    pub(crate) mutants: Option<Mutants>,
+    pub(crate) without: Option<Part>,
+    make: fn(Context) -> Box<dyn Strategy>,
+}
+
+impl StrategyEntry {
+    /// The strategy of that name, among [`STRATEGIES`] and [`VARIANTS`].
+    pub fn named(name: &str) -> Option<&'static Self> {
+        STRATEGIES.iter().chain(&VARIANTS).find(|strategy| strategy.name == name)
+    }
+
+    /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max` steps.
+    pub fn make(&self, faults: FaultProfile, steps_max: u32, generation: u32) -> Box<dyn Strategy> {
+        (self.make)(Context { faults, steps_max, generation, without: self.without })
+    }
+}
+
+const fn unguided(
+    name: &'static str,
+    about: &'static str,
+    make: fn(Context) -> Box<dyn Strategy>,
+) -> StrategyEntry {
+    StrategyEntry {
+        name,
+        about,
+        listens: Listens::Nothing,
+        division: Division::Long,
+        mutants: None,
+        without: None,
+        make,
+    }
+}
+
+const fn frontier(name: &'static str, about: &'static str, without: Option<Part>) -> StrategyEntry {
+    let entry = unguided(name, about, |cx| Box::new(Frontier::new(cx)));
+    StrategyEntry {
+        listens: Listens::Defaults,
+        division: Division::Short,
+        mutants: Some(Mutants::Branches),
+        without,
+        ..entry
+    }
+}
+
+const fn listening(to: &'static str, entry: StrategyEntry) -> StrategyEntry {
+    StrategyEntry { listens: Listens::To(to), division: Division::Whole, ..entry }
+}
+
+/// The strategies, the default first.
+pub const STRATEGIES: [StrategyEntry; 12] = [
+    StrategyEntry {
+        division: Division::WarmingUp,
+        make: |cx| Box::new(Mixed::new(cx)),
+        ..frontier(
+            "mixed",
+            "the default: mostly `rounds` for 500,000 steps, then mostly `frontier`; some `random` and `pct`",
+            None,
+        )
+    },
+    frontier(
+        "frontier",
+        "returns to rare steps and aims faults at them; a quarter `rounds` from the start",
+        None,
+    ),
+    unguided(
+        "rounds",
+        "round by round: one node acts, often with a bare majority; then requests, deliveries, perhaps a crash",
+        |cx| Box::new(Rounds::new(cx.faults, cx.steps_max)),
+    ),
+    unguided("random", "picks enabled choices by weight, in executions of 30 to 30,000 steps", |cx| {
+        Box::new(Random::new(cx.faults, cx.steps_max))
+    }),
+    unguided(
+        "pct",
+        "random priorities of links and timers, and few points at which one falls (Burckhardt et al. 2010)",
+        |cx| Box::new(Pct::new(cx.faults, cx.steps_max)),
+    ),
+    unguided(
+        "pos",
+        "random priorities, redrawn for what races with the step that runs (Yuan et al. 2018)",
+        |cx| Box::new(Pos::new(cx.faults, cx.steps_max)),
+    ),
+    StrategyEntry {
+        mutants: Some(Mutants::Edits),
+        make: |cx| Box::new(Corpus::new(cx.faults, cx.steps_max)),
+        ..frontier(
+            "corpus",
+            "deletes, moves and inserts choices in kept schedules, as AFL does with bytes",
+            None,
+        )
+    },
+    listening(
+        "message",
+        unguided(
+            "modelfuzz",
+            "swaps choices in schedules that reached new model states (Gulcan et al. 2025)",
+            |cx| Box::new(ModelFuzz::new(cx.faults, cx.steps_max, false)),
+        ),
+    ),
+    listening(
+        "message",
+        unguided("modelfuzz-as-published", "the same, with the defects of the published code", |cx| {
+            Box::new(ModelFuzz::new(cx.faults, cx.steps_max, true))
+        }),
+    ),
+    listening(
+        "detailed",
+        unguided(
+            "bonus-max-rl",
+            "tabular Q-learning with a bonus for rare states (Borgarelli et al. 2024)",
+            |cx| Box::new(BonusMaxRl::new(cx.faults, cx.steps_max)),
+        ),
+    ),
+    listening(
+        "happens-before",
+        unguided(
+            "mallory",
+            "Q-learning over the timeline picks the kinds of faults (Meng et al. 2023)",
+            |cx| Box::new(Mallory::new(cx.faults, cx.steps_max)),
+        ),
+    ),
+    StrategyEntry {
+        division: Division::Whole,
+        ..unguided(
+            "exhaustive",
+            "every schedule of 60 steps with at most two delays, then ends (Emmi et al. 2011)",
+            |cx| Box::new(Exhaustive::new(cx.faults, cx.steps_max)),
+        )
+    },
+];
+
+/// Variants of `frontier`, to measure what each part is worth.
+pub const VARIANTS: [StrategyEntry; 7] = [
+    frontier("directed", "another name for `frontier`", None),
+    frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),
+    frontier("frontier-without-extension", "never lengthens a branch", Some(Part::Extension)),
+    frontier("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
+    frontier(
+        "frontier-without-mutants",
+        "only rewinds: no kicks, aimed faults or splices",
+        Some(Part::Mutants),
+    ),
+    frontier("frontier-without-suffixes", "one length of branches instead of four", Some(Part::Suffixes)),
+    frontier("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),
+];
