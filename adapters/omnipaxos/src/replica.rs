@@ -44,6 +44,10 @@ impl Replicated for Omnipaxos {
         Some(Entry { term: 0, hash: view.image().prefix_hash(index as usize) })
     }
 
+    fn timers_and_buffers(&self, view: &View) -> u64 {
+        view.tick().into()
+    }
+
     fn facts(&self, message: &Wire) -> Facts {
         let number = |index| Some(compat::index(index) as u64);
         let (ballot, index, promise) = match message {

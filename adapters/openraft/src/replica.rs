@@ -56,6 +56,12 @@ impl Replicated for Openraft {
         Some(Entry { term, hash: mix(mix(before) ^ term << 32 ^ u64::from(to_entry(entry).value)) | 1 })
     }
 
+    /// The library shows no timers.
+    fn timers_and_buffers(&self, view: &View) -> u64 {
+        let image = view.image();
+        image.waiters.len().min(3) as u64 | u64::from(image.purger.is_some()) << 2
+    }
+
     fn facts(&self, wire: &Wire) -> Facts {
         let asked = wire.asked;
         let nothing = |vote| (Some(vote), Promise::Nothing);

@@ -4,8 +4,8 @@ use crate::image::SharedImage;
 use crate::message::{Shown, Wire, node};
 use crate::system::Raft;
 use misrule_checks::{Entry, Facts, Promise, Replica, Replicated};
-use misrule_models::Fields;
 use misrule_models::raft::Configuration;
+use misrule_models::{Fields, KeyWriter};
 use raft::StateRole;
 use raft::eraftpb::MessageType;
 use std::fmt::Display;
@@ -82,6 +82,14 @@ impl Replicated for Raft {
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         let image = view.image.borrow();
         Some(Entry { term: image.term(index)?, hash: image.hash(index) })
+    }
+
+    fn timers_and_buffers(&self, view: &View) -> u64 {
+        let (state, mut key) = (&view.state, KeyWriter::default());
+        let (elapsed, timeout) = state.elapsed;
+        key.put(timeout.saturating_sub(elapsed) as u64, 3).put(state.reads as u64, 2);
+        key.put(view.image.borrow().held.len() as u64, 2);
+        key.put(state.commit.saturating_sub(state.applied), 2).code()
     }
 
     fn facts(&self, message: &Wire) -> Facts {

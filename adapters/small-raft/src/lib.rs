@@ -9,7 +9,7 @@
 //!
 //! What lives where: `message` and `log` are what servers say and keep, `server` is a server's state and its disk,
 //! `election`, `replication` and `client` the protocol; `view` what checkers and lenses see; `reads` what clients may
-//! rely on; [`BUGS`] what can be planted.
+//! rely on; `mapping` how steps become actions of the Raft model; [`BUGS`] what can be planted.
 //!
 //! What this implementation leaves out: snapshots (the log is never cut), a state machine (a read returns how much is
 //! committed), pre-votes, leader transfer, the catching up of new servers before they are added.
@@ -35,6 +35,7 @@ mod bugs;
 mod client;
 mod election;
 mod log;
+mod mapping;
 mod message;
 mod reads;
 mod record;
@@ -50,18 +51,25 @@ pub use server::{NODES_MAX, Role, Server};
 pub use system::{Node, SmallRaft};
 pub use view::{Seen, View};
 
-use misrule_checks::{Replication, replicated};
-use misrule_world::{NodeId, Recovery, Setting, Target};
+use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
+use misrule_world::{NodeId, Recovery, Setting, Settings, Target};
 use reads::Reads;
 
 /// Rounds of the timers election and heartbeat in a recovery.
 const TIMER_ROUNDS: [u32; 2] = [5, 3];
 
+fn is_modelled(settings: &Settings) -> bool {
+    settings.word("model") != "off"
+}
+
 /// The target `small-raft`.
 pub fn small_raft() -> Target {
     let bugs = BUGS.map(|(_, name, sentence)| (name, sentence));
     replicated("small-raft", |setup| {
-        let checker = Replication::new(setup)?.with(Reads::default());
+        let mut checker = Replication::new(setup)?.with(Reads::default());
+        if is_modelled(&setup.settings) {
+            checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
+        }
         // Who must be there for progress changes with the members.
         let is_fixed = !setup.settings.is_on("membership");
         let nodes = setup.settings.integer("nodes") as NodeId;
@@ -74,10 +82,18 @@ pub fn small_raft() -> Target {
     .setting(Setting::switch("membership", false, "whether clients add and remove servers"))
     .setting(Setting::switch("reads", true, "whether clients read"))
     .setting(Setting::integer("clients", 1, 8, 3, "clients that ask at the same time"))
+    .setting(Setting::words(
+        "model",
+        vec!["guide", "judge", "off"],
+        "guide",
+        "whether the model only guides the search, or also fails on a step that it refuses",
+    ))
     .bugs(&bugs)
     .properties(&[(
         "reads-see-what-was-acknowledged",
         "A read sees every write that was acknowledged before it began.",
     )])
     .contract("reorder,explicit-sync")
+    .lenses(&LENSES_AT_MODEL)
+    .modelled(is_modelled)
 }

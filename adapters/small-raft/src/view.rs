@@ -5,16 +5,17 @@ use crate::message::{Message, Payload, bit};
 use crate::server::{Role, Server};
 use crate::system::SmallRaft;
 use misrule_checks::{Durable, Entry, Facts, Members, Promise, Replica, Replicated};
-use misrule_models::{Fields, NodeId};
+use misrule_models::{Fields, KeyWriter, NodeId};
 use std::fmt::{self, Display};
 
 /// What is seen of a server.
 #[derive(Debug, Default)]
 pub struct View {
     log: Vec<Slot>,
+    held: Vec<(NodeId, Message)>,
     state: Seen,
 }
-misrule_world::clone_in_place!(View { log, state });
+misrule_world::clone_in_place!(View { log, held, state });
 
 /// The numbers of a view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,6 +46,8 @@ pub struct Seen {
     pub quiet: u8,
     /// How many reads wait.
     pub reads: u32,
+    /// Its last round of heartbeats as a leader.
+    pub round: u32,
     /// The members it goes by: bit set.
     pub members: u8,
     /// Whether it is one of them, and so may ask for votes.
@@ -58,6 +61,11 @@ pub struct Seen {
 impl View {
     pub(crate) fn refresh(&mut self, server: &Server) {
         server.log.mirror(&mut self.log);
+        // Messages are queued one by one, and leave all at once.
+        if self.held.len() != server.held.len() {
+            self.held.truncate(server.held.len());
+            self.held.extend_from_slice(&server.held[self.held.len()..]);
+        }
         self.state = Seen {
             role: server.role,
             term: server.term,
@@ -72,6 +80,7 @@ impl View {
             votes: server.votes,
             quiet: server.quiet,
             reads: server.reads.len() as u32,
+            round: server.round,
             members: server.members,
             may_campaign: server.members & bit(server.me) != 0,
             synced: server.synced,
@@ -82,6 +91,15 @@ impl View {
     /// The numbers.
     pub fn state(&self) -> &Seen {
         &self.state
+    }
+
+    pub(crate) fn log(&self) -> &[Slot] {
+        &self.log
+    }
+
+    /// The messages that wait for the sync.
+    pub(crate) fn held(&self) -> &[(NodeId, Message)] {
+        &self.held
     }
 }
 
@@ -112,6 +130,14 @@ impl Replicated for SmallRaft {
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         let slot = view.log.get(index as usize - 1)?;
         Some(Entry { term: slot.entry.term.into(), hash: slot.hash })
+    }
+
+    fn timers_and_buffers(&self, view: &View) -> u64 {
+        let seen = &view.state;
+        let votes = if seen.role == Role::Candidate { seen.votes } else { 0 };
+        let mut key = KeyWriter::default();
+        key.put(seen.quiet.into(), 2).put(seen.held.into(), 2).put(seen.reads.into(), 2);
+        key.put(votes.into(), 8).code()
     }
 
     fn facts(&self, message: &Message) -> Facts {

@@ -215,9 +215,6 @@ fn what_is_gone_names_its_replacement() {
         ("bench --split raft", "fuzz TARGET"),
         ("lens diagnose raft", "`experiment`"),
         ("model check two-phase-commit --symmetry", "leave it out"),
-        ("fuzz raft --guidance pos", "--guidance pct"),
-        ("fuzz raft --guidance=frontier-without-mutants", "--guidance frontier"),
-        ("fuzz raft --lens pairs,detailed@impl", "--lens pairs"),
     ] {
         let output = folder.run(line);
         let error = text(&output.stderr);

@@ -6,12 +6,13 @@ use crate::recovery::Begun;
 use crate::state::LANES_MAX;
 use crate::system::TwoPhaseCommit;
 use misrule_models::LensSet;
-use misrule_models::presets::{Delivery, Facets, Pairs, Waiting};
+use misrule_models::presets::{Delivery, Detail, Facets, Pairs, Waiting};
 use misrule_world::{Checker, Choice, NodeId, Recovers, Report, Seen, SetupError};
 use std::any::Any;
 
 /// The lenses that the checker computes.
-pub(crate) const LENSES: [&str; 3] = ["pairs@impl", "waiting@impl", "delivery@impl"];
+pub(crate) const LENSES: [&str; 6] =
+    ["pairs@impl", "waiting@impl", "delivery@impl", "message@impl", "persistence@impl", "detailed@impl"];
 
 /// Checks two-phase commit.
 pub struct TwoPhaseChecker {
@@ -37,19 +38,21 @@ impl TwoPhaseChecker {
             return Err(SetupError(format!("no checker for {managers} managers and {transactions} at once")));
         }
         let mut at_impl = LensSet::default();
+        let whole = |lens: &str| Detail::named(lens.strip_suffix("@impl")?);
         for (position, lens) in lenses.iter().enumerate() {
             let position = position as u8;
             match lens.as_str() {
                 "pairs@impl" => at_impl.push(position, Box::new(Each::node(Pairs))),
                 "waiting@impl" => at_impl.push(position, Box::new(Each::inbox(Waiting))),
                 "delivery@impl" => at_impl.push(position, Box::new(Each::node(Delivery))),
-                other => match Facets::at(other, "impl") {
-                    Some(facets) => at_impl.push(position, Box::new(Each::node(facets))),
-                    None => return Err(SetupError(format!("two-phase-commit has no lens `{lens}`"))),
+                other => match (whole(other), Facets::at(other, "impl")) {
+                    (Some(detail), _) => at_impl.push(position, Box::new(detail)),
+                    (_, Some(facets)) => at_impl.push(position, Box::new(Each::node(facets))),
+                    _ => return Err(SetupError(format!("two-phase-commit has no lens `{lens}`"))),
                 },
             }
         }
-        let reads = lenses.iter().any(|lens| lens == "waiting@impl");
+        let reads = lenses.iter().any(|lens| lens == "waiting@impl" || whole(lens).is_some());
         Ok(Self {
             checkers: Properties::new(managers),
             projection: Projection::new(transactions, reads),

@@ -43,6 +43,7 @@ mod properties;
 mod recovery;
 mod state;
 mod system;
+mod whole;
 
 pub use bugs::{BUGS, Bug};
 pub use checker::TwoPhaseChecker;

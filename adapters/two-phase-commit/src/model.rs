@@ -13,7 +13,7 @@
 //! - Messages about older transactions of a lane: nobody may act on them.
 
 use crate::state::LANES_MAX;
-use misrule_models::presets::{Facets, Pairs, Waiting};
+use misrule_models::presets::{Detail, Facets, Pairs, Waiting};
 use misrule_models::two_phase_commit::{
     self, Action as One, Coordinator, Instances, ResourceManager, State as Instance, Switches, TwoPhaseCommit,
 };
@@ -214,7 +214,9 @@ impl Model for Transactions {
     }
 
     fn lenses() -> Vec<ModelLens<State>> {
-        vec![ModelLens::of("pairs", EachInstance(Pairs)), ModelLens::of("waiting", EachInstance(Waiting))]
+        let each =
+            [ModelLens::of("pairs", EachInstance(Pairs)), ModelLens::of("waiting", EachInstance(Waiting))];
+        each.into_iter().chain(Detail::lenses()).collect()
     }
 
     fn unlisted_lens(name: &str) -> Option<Box<dyn Lens<State>>> {

@@ -6,9 +6,12 @@
 use crate::inbox::Inboxes;
 use crate::state::{COORDINATOR, LANES_MAX, Lane, Message, Phase};
 use crate::system::TwoPhaseCommit;
-use misrule_models::presets::{Delivered, Inbox, LastDelivery, LogRelation, Replicas, WaitingMessage};
-use misrule_models::{Key, Lens, NodeId, Replica, relation};
+use misrule_models::presets::{
+    Delivered, Detail, Inbox, LastDelivery, LogRelation, Replicas, WaitingMessage, Whole,
+};
+use misrule_models::{Key, KeyWriter, Lens, NodeId, Replica, StableHasher, relation};
 use misrule_world::{Input, MessageId, Seen, bits};
+use std::hash::Hasher;
 
 /// The most nodes: the coordinator and six managers.
 pub(crate) const NODES_MAX: usize = 7;
@@ -182,6 +185,32 @@ impl Inbox for Transaction {
 impl LastDelivery for Transaction {
     fn delivered(&self) -> Option<Delivered> {
         self.delivered
+    }
+}
+
+/// Rounds count by their distance from the newest. A node's timers follow from its phase.
+impl Whole for Projection {
+    fn digest(&self, detail: Detail, hasher: &mut StableHasher) {
+        /// The messages of the receiver's round or a later one.
+        const CURRENT: u32 = 0o6666_6666;
+        for transaction in self.lanes() {
+            let nodes = &transaction.nodes[..usize::from(transaction.count)];
+            let newest = nodes.iter().map(|lane| lane.round).max().unwrap_or(0);
+            for (node, (lane, waiting)) in nodes.iter().zip(transaction.waiting).enumerate() {
+                let mut key = KeyWriter::default();
+                key.put(transaction.up >> node & 1, 1).put((newest - lane.round).into(), 2);
+                key.put(lane.phase as u64, 3).put((waiting & CURRENT).into(), 24);
+                if detail >= Detail::Persistence {
+                    key.put(lane.pending.map_or(0, |record| record as u64), 3).put(lane.recovered.into(), 1);
+                }
+                if detail == Detail::Detailed {
+                    key.put(lane.votes.into(), 7).put(lane.acks.into(), 7);
+                    key.put(lane.voted.into(), 1).put(lane.told.into(), 1);
+                    key.put((waiting & !CURRENT).count_ones().into(), 2);
+                }
+                hasher.write_u64(key.code());
+            }
+        }
     }
 }
 

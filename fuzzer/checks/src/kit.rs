@@ -6,6 +6,7 @@ use crate::cluster::Cluster;
 use crate::lenses::{LENSES, Lenses};
 use crate::progress::Progress;
 use crate::safety::{PROPERTIES, Safe, Safety, violation};
+use crate::whole::{GRANULARITIES, GRANULARITIES_AT_MODEL, Wholes};
 use crate::{Promise, Replicated};
 use misrule_models::predicates::{PredicateName, Tracker, of_log};
 use misrule_models::{NodeId, Replica, Replicas, model_lens_name};
@@ -61,6 +62,8 @@ pub fn replicated<S: Replicated>(
         .lenses(&LENSES)
         .lenses(&["predicates@impl"])
         .lenses_with_model(&["predicates@model", "branches@model"])
+        .lenses(&GRANULARITIES)
+        .lenses_with_model(&GRANULARITIES_AT_MODEL)
         .predicates(names)
         .properties(&PROPERTIES)
         .setting(without)
@@ -75,6 +78,7 @@ impl<S: Replicated> Replication<S> {
     /// A lens that does not exist.
     pub fn new(setup: &Setup) -> Result<Self, SetupError> {
         let (mut lenses, mut tracker) = (Lenses::default(), Tracker::default());
+        lenses.wholes = Wholes::new(&setup.lenses);
         for (position, name) in setup.lenses.iter().enumerate() {
             if let Some(granularity) = predicates::granularity(name)? {
                 tracker.push(position as u8, granularity);

@@ -1,6 +1,7 @@
 //! The lenses of replicated logs, and what of messages they read.
 
 use crate::cluster::Cluster;
+use crate::whole::{GRANULARITIES, Wholes};
 use crate::{Facts, Replicated};
 use misrule_models::presets::{Delivered, Delivery, Pairs, Waiting, WaitingMessage, WaitingSet};
 use misrule_models::{Key, KeyWriter, Lens, NodeId, ProjectionLenses, Replica, Replicas, relation};
@@ -13,6 +14,7 @@ pub const LENSES: [&str; 4] = ["pairs@impl", "waiting@impl", "delivery@impl", "d
 #[derive(Default)]
 pub(crate) struct Lenses {
     made: ProjectionLenses<Cluster>,
+    pub(crate) wholes: Wholes,
     pub(crate) read_deliveries: bool,
     read_waiting: bool,
     /// Kinds of heartbeats, as far as one was seen: bit set.
@@ -33,6 +35,7 @@ impl Lenses {
                 self.read_deliveries = true;
                 self.made.steps.push(position, Box::new(Delivery));
             }
+            _ if GRANULARITIES.contains(&name) => self.read_waiting = true,
             _ => return self.made.states.push_facets(position, name, "impl"),
         }
         true
@@ -68,6 +71,7 @@ impl Lenses {
             }
         }
         self.made.keys(cluster, (states, inboxes), keys);
+        self.wholes.look(cluster, seen, keys);
     }
 
     /// Finds the set of messages that wait for a node. Returns whether it is another now.

@@ -2,7 +2,7 @@
 //!
 //! A [`System`] that replicates a log implements [`Replicated`]: what a node knows and keeps, the entries of its log,
 //! and what its messages say. [`Replication`] is then its ready-made checker:
-//! - it computes all preset lenses ([`LENSES`]);
+//! - it computes all preset lenses ([`LENSES`], [`GRANULARITIES`]);
 //! - it checks what the published proofs of such protocols promise ([`PROPERTIES`]), which fails long before clients
 //!   notice anything; the setting `without` switches properties off;
 //! - after faults stop, it expects progress ([`Replication::recovers`]);
@@ -24,6 +24,7 @@ mod progress;
 mod safety;
 #[cfg(test)]
 mod tests;
+mod whole;
 
 pub use cluster::Cluster;
 pub use kit::{Replication, replicated};
@@ -32,6 +33,7 @@ pub use log::Log;
 pub use misrule_models::presets::{Durable, Members, Replica};
 pub use parts::LENSES_AT_MODEL;
 pub use safety::PROPERTIES;
+pub use whole::GRANULARITIES;
 
 use misrule_world::System;
 
@@ -46,6 +48,12 @@ pub trait Replicated: System {
 
     /// What a message says.
     fn facts(&self, message: &Self::Message) -> Facts;
+
+    /// A code for the node's timers and buffers, for the lens `detailed`: ticks until a timeout, queue lengths. Cap every
+    /// number that can keep growing.
+    fn timers_and_buffers(&self, _view: &Self::View) -> u64 {
+        0
+    }
 }
 
 /// An entry of a log.

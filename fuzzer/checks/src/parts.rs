@@ -1,7 +1,7 @@
 //! What an adapter adds to the kit: a model that follows, and what clients saw.
 
 use crate::kit::Part;
-use crate::{Replicated, Replication};
+use crate::{Replicated, Replication, whole};
 use misrule_history::Specification;
 use misrule_models::predicates::{BRANCHES, Granularity};
 use misrule_models::presets::{Delivery, Facets, LastDelivery, Pairs};
@@ -13,8 +13,8 @@ use misrule_world::{Follower, Mapping, Setup, SetupError};
 pub const LENSES_AT_MODEL: [&str; 2] = ["pairs@model", "delivery@model"];
 
 impl<S: Replicated> Replication<S> {
-    /// Checks the system against a model of a replicated log, with [`LENSES_AT_MODEL`], `predicates@model` and
-    /// `branches@model`. For snapshots of executions that run
+    /// Checks the system against a model of a replicated log, with [`LENSES_AT_MODEL`], `predicates@model`,
+    /// `branches@model`, `message@model`, `persistence@model` and `detailed@model`. For snapshots of executions that run
     /// the model, a mapping with fields implements [`Mapping::fork`]. Any other model goes to
     /// [`Target::model`](misrule_world::Target::model).
     ///
@@ -38,7 +38,13 @@ impl<S: Replicated> Replication<S> {
                 (BRANCHES, _) => {}
                 _ if Granularity::is_named(name) => self.reads_predicates = true,
                 (_, Some(facets)) => lenses.push(position, Box::new(facets)),
-                _ => return Err(SetupError(format!("there is no lens `{full}`"))),
+                _ => {
+                    let lens = whole::at_model::<M::Model>(name);
+                    lenses.push(
+                        position,
+                        lens.ok_or_else(|| SetupError(format!("there is no lens `{full}`")))?,
+                    );
+                }
             }
         }
         self.has_model = true;

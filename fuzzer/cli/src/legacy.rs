@@ -9,29 +9,6 @@ use misrule_world::renamed;
 use std::ffi::OsString;
 use std::path::Path;
 
-const FRONTIER: &str = "use `--guidance frontier`";
-const PCT: &str = "use `--guidance pct`";
-const MIXED: &str = "use `--guidance mixed`, the default";
-
-/// Strategies that are gone, each with what to do instead.
-const STRATEGIES: [(&str, &str); 7] = [
-    ("directed", FRONTIER),
-    ("corpus", FRONTIER),
-    ("modelfuzz", FRONTIER),
-    ("modelfuzz-as-published", FRONTIER),
-    ("pos", PCT),
-    ("bonus-max-rl", MIXED),
-    ("mallory", MIXED),
-];
-
-/// Lenses that are gone, without their `@model` or `@impl`, each with what to do instead.
-const LENSES: [(&str, &str); 4] = [
-    ("detailed", "use `--lens pairs`"),
-    ("message", "use `--lens waiting` or `--lens delivery`"),
-    ("persistence", "use `--lens pairs`"),
-    ("pairs@disk", "use `--lens pairs`"),
-];
-
 fn gone(what: &str, instead: &str) -> Error {
     Error::Usage(format!("{what} was removed; {instead}"))
 }
@@ -90,9 +67,6 @@ fn flag_of_fuzz(
     flag: &str,
     value: &str,
 ) -> Result<Option<Vec<&'static str>>, Error> {
-    let instead = |table: &[(&str, &'static str)], name: &str| {
-        table.iter().find(|(old, _)| *old == name).map(|(_, instead)| *instead)
-    };
     match (flag, value) {
         ("--minimize", "yes") => return Ok(Some(Vec::new())),
         ("--minimize", "no") => return Ok(Some(vec!["--no-minimize"])),
@@ -100,23 +74,6 @@ fn flag_of_fuzz(
             return Err(Error::Usage(
                 "failures are minimized by default; `--no-minimize` turns that off".to_owned(),
             ));
-        }
-        ("--guidance", name) => {
-            let variant = name.starts_with("frontier-without-").then_some(FRONTIER);
-            if let Some(instead) = instead(&STRATEGIES, name).or(variant) {
-                return Err(gone(&format!("guidance `{name}`"), instead));
-            }
-        }
-        ("--lens", names) => {
-            for name in names.split(',').map(str::trim) {
-                let stem = without_view(name);
-                let mut offered = session.targets.iter().flat_map(|target| &target.lenses);
-                if let Some(instead) = instead(&LENSES, stem)
-                    && !offered.any(|lens| without_view(lens) == stem)
-                {
-                    return Err(gone(&format!("lens `{name}`"), instead));
-                }
-            }
         }
         ("--until", old) => {
             let declared = |name: &str| {
@@ -132,8 +89,4 @@ fn flag_of_fuzz(
         _ => {}
     }
     Ok(None)
-}
-
-fn without_view(lens: &str) -> &str {
-    lens.split('@').next().unwrap_or(lens)
 }

@@ -58,6 +58,13 @@ pub trait Mapping<S: System>: 'static {
     {
         None
     }
+
+    /// Whether the model's objections are failures. If not, the model only guides: it runs only in executions that make keys,
+    /// its `always` properties are not checked, and after a refusal or a difference it continues from
+    /// [`project`](Self::project).
+    fn judges(&self) -> bool {
+        true
+    }
 }
 
 /// The result of [`Mapping::compare`] for one variable of a node. `theirs` is the implementation's value, `ours` the model's.
@@ -69,6 +76,9 @@ pub fn differ<T: PartialEq + Debug>(node: NodeId, variable: &str, theirs: &T, ou
 /// The deviation that every follower declares: a node starts after it crashed in the middle of a call. No model action
 /// describes a partial call, so the model continues from the node's view.
 pub const CRASH_POINT: &str = "a node starts after it stopped in the middle of a call";
+
+/// The deviation that is counted when a model that only [guides](Mapping::judges) differs from the implementation.
+const DIFFERS: &str = "the implementation differs from a model that only guides";
 
 /// Checks a system against a model: refusals, differences, properties, keys. [`Target::model`](crate::Target::model) makes one;
 /// a checker can also hold its own.
@@ -232,8 +242,8 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
 
     /// A new execution. Call it from the checker's `reset`.
     pub fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        self.is_watched = seen.watch.model;
-        if seen.watch.model {
+        self.is_watched = self.runs(seen);
+        if self.is_watched {
             self.walk.reset();
             self.mapping.reset(seen);
             self.cut_short = 0;
@@ -248,9 +258,14 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// failure can be classified; it does nothing where the watch does not ask for the model.
     #[inline]
     pub fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
-        if seen.watch.model {
+        if self.runs(seen) {
             self.step(seen, report);
         }
+    }
+
+    #[inline]
+    fn runs(&self, seen: &Seen<'_, S>) -> bool {
+        seen.watch.model && (seen.watch.keys || self.mapping.judges())
     }
 
     fn step(&mut self, seen: &Seen<'_, S>, report: &mut Report) {
@@ -300,7 +315,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         stopped && !seen.died
     }
 
-    /// Takes the events through the model; false if it refuses one. `watched` is the node that ran, if lenses make keys.
+    /// Takes the events through the model; false if it refuses one and judges. `watched` is the node that ran, if lenses make keys.
     fn follow(&mut self, watched: Option<NodeId>, report: &mut Report) -> bool {
         for at in 0..self.events.len() {
             if let Event::Deviation(name) = self.events[at] {
@@ -312,6 +327,10 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
                 self.cells.before((self.walk.model(), state), node, action, &mut report.keys);
             }
             if let Walked::Refused(refusal) = self.walk.follow(&self.events[at]) {
+                // The walk is lost, so the step ends with a projection.
+                if !self.mapping.judges() {
+                    break;
+                }
                 let text = format!("the model refuses {}: {}", self.told(at), refusal.0);
                 report.violation.get_or_insert(Violation::new("model", kebab(refusal.0), text));
                 return false;
@@ -350,7 +369,12 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             difference = found;
             same
         });
-        if let (false, Some(what)) = (narrowed, difference) {
+        let judges = mapping.judges();
+        if !narrowed && !judges {
+            self.walk.resync(|state| mapping.project(seen, state, None));
+            self.count_deviation(DIFFERS);
+            self.load_cells(seen);
+        } else if let (false, Some(what)) = (narrowed, difference) {
             let variable = what.split(':').next().unwrap_or_default();
             let text = format!("model and implementation differ in {what}");
             report.violation.get_or_insert(Violation::new("conformance", kebab(variable), text));
@@ -362,7 +386,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
         for property in properties {
             match property.kind {
                 Kind::Always => {
-                    if !(property.holds)(self.walk.model(), state) {
+                    if judges && !(property.holds)(self.walk.model(), state) {
                         report.model_property = Some(property.name);
                         let text = format!("the model's property {} does not hold", property.name);
                         report.violation.get_or_insert(Violation::new("model-property", property.name, text));

@@ -6,9 +6,11 @@ mod facets;
 mod pairs;
 mod replica;
 mod waiting;
+mod whole;
 
 pub use delivery::{Delivered, Delivery, LastDelivery};
 pub use facets::{FACETS, Facets};
 pub use pairs::{LogRelation, Pairs, Replicas};
 pub use replica::{Durable, Members, Replica};
 pub use waiting::{Inbox, Waiting, WaitingMessage, WaitingSet};
+pub use whole::{Detail, Whole};

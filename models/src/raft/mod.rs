@@ -98,16 +98,18 @@ mod rules;
 mod send;
 mod state;
 mod step;
+mod whole;
 
 pub use configuration::{Change, ChangeKind, Configuration};
 pub use message::{Envelope, LogEntry, Message};
 pub use owned::owned_term;
-pub use project::Projection;
+pub use project::{Projection, Volatile};
 pub use reads::Read;
 pub use rules::{Bounds, Membership, Reads, Rules};
 pub use state::{Disk, NodeState, Role, State};
 
-use crate::{Model, NodeId, Predicates, Property, Refusal, Step};
+use crate::presets::Detail;
+use crate::{Lens, Model, NodeId, Predicates, Property, Refusal, Step};
 
 /// A transition.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -333,6 +335,10 @@ impl Model for Raft {
 
     fn predicates(table: Predicates<Self>) -> Predicates<Self> {
         predicates::add(table)
+    }
+
+    fn unlisted_lens(name: &str) -> Option<Box<dyn Lens<State>>> {
+        Some(Box::new(Detail::named(name)?))
     }
 
     fn transitions(&self) -> &'static [&'static str] {

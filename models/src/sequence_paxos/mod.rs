@@ -63,11 +63,13 @@ mod properties;
 mod state;
 mod step;
 mod traffic;
+mod whole;
 
 pub use message::{Ballot, Envelope, LogSync, Message, Sequence};
 pub use state::{Leading, NodeState, Phase, Projection, PromiseMeta, Promised, Role, State, role_code};
 
-use crate::{Model, NodeId, Predicates, Property, Step};
+use crate::presets::Detail;
+use crate::{Lens, Model, NodeId, Predicates, Property, Step};
 use traffic::Traffic;
 
 /// How messages travel.
@@ -287,6 +289,10 @@ impl Model for SequencePaxos {
 
     fn predicates(table: Predicates<Self>) -> Predicates<Self> {
         predicates::add(table)
+    }
+
+    fn unlisted_lens(name: &str) -> Option<Box<dyn Lens<State>>> {
+        Some(Box::new(Detail::named(name)?))
     }
 
     fn transitions(&self) -> &'static [&'static str] {

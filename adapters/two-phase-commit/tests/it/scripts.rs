@@ -141,14 +141,20 @@ fn a_transaction_ends_in_spite_of_faults() {
 /// of older builds useless.
 #[test]
 fn keys_are_stable() {
-    let expected: [(&str, u64); 7] = [
+    let expected: [(&str, u64); 13] = [
         ("pairs@model", 0x6d4b_7441_1200_18d3),
         ("waiting@model", 0x10fd_e9c0_7c20_2980),
+        ("message@model", 0x9528_437c_e507_7f32),
+        ("persistence@model", 0x28c0_d697_9241_3a07),
+        ("detailed@model", 0xe484_a52c_3516_943d),
         ("predicates@model", 0xb732_80f0_089d_6c89),
         ("branches@model", 0xcba2_93fd_6c2f_0307),
         ("pairs@impl", 0x5c2b_1d4d_1f67_920c),
         ("waiting@impl", 0x71be_0812_51bc_7682),
         ("delivery@impl", 0x14a3_5f7f_9e98_ae96),
+        ("message@impl", 0x3123_7942_3b2c_a690),
+        ("persistence@impl", 0x0982_dc4a_1954_c3e5),
+        ("detailed@impl", 0x3edd_5115_fd27_e7f0),
     ];
     let script = [REFUSED, COMMITTED, "stop 1 \n start 1 \n got 2->1 VoteNo"].concat();
     let found = expected.map(|(lens, _)| (lens, play(open(&TWO, "", &[lens]).as_mut(), &script, ALL).1));

@@ -1,7 +1,5 @@
 //! The target as a whole: silent without a bug, loud with each, deterministic, and without allocations.
 
-#![allow(clippy::unwrap_used, reason = "tests")]
-
 use misrule_engine::Budget;
 use misrule_search::{Campaign, Options, Outcome};
 use misrule_small_raft::{BUGS, small_raft};
@@ -126,7 +124,12 @@ fn every_bug_can_be_named_and_each_is_another() {
 #[test]
 fn steady_state_allocates_nothing() {
     let mut run = small_raft().open(&setup(&[("membership", "on")], "", &small_raft().lenses)).unwrap();
-    let drive = Drive { seed: 3, watch: Watch { keys: true, ..Watch::default() }, ..Drive::default() };
+    let drive = Drive {
+        seed: 3,
+        steps: 10_000,
+        watch: Watch { keys: true, model: true, ..Watch::default() },
+        ..Drive::default()
+    };
     let mut driver = Driver::default();
     // The same executions again: the first times grow what they need, and two buffers may change places.
     for _ in 0..3 {
