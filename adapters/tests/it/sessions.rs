@@ -12,8 +12,14 @@
 use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 5] =
-    ["README.md", "docs/campaigns.md", "docs/models.md", "docs/targets.md", "docs/tutorial.md"];
+const PAGES: [&str; 6] = [
+    "README.md",
+    "docs/campaigns.md",
+    "docs/goals.md",
+    "docs/models.md",
+    "docs/targets.md",
+    "docs/tutorial.md",
+];
 
 /// A command and the lines that it must print.
 struct Session<'a> {
@@ -34,7 +40,7 @@ fn sessions(page: &str) -> Vec<Session<'_>> {
             session.expected.push(line);
         }
     }
-    let ours = ["misrule ", "raftbare-log ", "token-lock "];
+    let ours = ["misrule ", "raftbare-log ", "token-lock ", "tokio-register "];
     sessions.retain(|session| ours.iter().any(|program| session.command.starts_with(program)));
     sessions
 }

@@ -118,6 +118,13 @@ impl Campaign {
         self
     }
 
+    /// Concentrates the search on a goal, and minimizes a [schedule](CampaignResult::goal_schedule) that reaches it. The
+    /// campaign is not ok unless it does. With [`until`](Self::until) and the same name, it stops there.
+    pub fn goal(mut self, name: &str) -> Self {
+        self.options.goal = Some(name.to_owned());
+        self
+    }
+
     /// Says whether failures are minimized. They are by default.
     pub fn minimize(mut self, minimize: bool) -> Self {
         self.options.minimize = minimize;

@@ -15,6 +15,7 @@ pub mod exchange;
 pub mod failures;
 pub mod fatal;
 pub mod folder;
+pub mod goals;
 pub mod http;
 pub mod lenses;
 pub mod minimizing;

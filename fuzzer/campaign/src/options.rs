@@ -35,6 +35,9 @@ pub struct Options {
     pub recovery: RecoveryWhen,
     /// Only these properties or fingerprints end the campaign.
     pub until: Vec<String>,
+    /// The goal to concentrate on.
+    #[serde(default)]
+    pub goal: Option<String>,
     /// Whether failures are minimized.
     pub minimize: bool,
 
@@ -113,6 +116,7 @@ impl Default for Options {
             conformance: Conformance::default(),
             recovery: RecoveryWhen::default(),
             until: Vec::new(),
+            goal: None,
             minimize: true,
             stop_after: 1,
             executions: None,
@@ -137,6 +141,12 @@ impl Options {
         self.steps.is_some() || self.executions.is_some() || self.time.is_some()
     }
 
+    /// Whether reaching the goal ends the campaign: `until` names it, or nothing but a failure would.
+    pub(crate) fn stops_at_goal(&self) -> bool {
+        let is_open_ended = !self.has_budget() && self.until.is_empty() && self.stop_after > 0;
+        self.goal.as_ref().is_some_and(|goal| is_open_ended || self.until.contains(goal))
+    }
+
     /// The options that results depend on, as keys and values of `campaign.toml`.
     pub(crate) fn search_keys(&self) -> Vec<(&'static str, Value)> {
         let set: Vec<String> = self.set.iter().map(|(name, value)| format!("{name}={value}")).collect();
@@ -152,6 +162,7 @@ impl Options {
             ("conformance", self.conformance.word().into()),
             ("recovery", self.recovery.word().into()),
             ("until", self.until.clone().into()),
+            ("goal", self.goal.clone().into()),
             ("no-minimize", (!self.minimize).into()),
         ]
     }

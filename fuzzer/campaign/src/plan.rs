@@ -3,7 +3,7 @@
 use crate::failures::pretty;
 use crate::folder::{Folder, write};
 use crate::options::Options;
-use crate::resolve;
+use crate::{goals, resolve};
 use misrule_engine::Budget;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
@@ -40,8 +40,10 @@ impl<'a> Plan<'a> {
         let settings = resolve::settings(target, &asked.set)?;
         let contract = resolve::contract(target.contract, asked.contract.as_deref())?;
         let strategy = resolve::guidance(asked.strategy.as_deref())?;
-        let lenses = resolve::lenses(target, &settings, asked.lens.as_deref(), strategy)?;
-        resolve::until(target, &asked.until)?;
+        let mut lenses = resolve::lenses(target, &settings, asked.lens.as_deref(), strategy)?;
+        if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
+            goals::add_lenses(target, &settings, goal, &mut lenses);
+        }
         if asked.stop_after == 0 && !asked.until.is_empty() {
             return Err(Error::Usage("--until says when to stop, and --stop-after 0 never does".to_owned()));
         }
@@ -65,6 +67,8 @@ impl<'a> Plan<'a> {
             stop_after_steps: asked.steps,
             stop_after_failures: asked.stop_after,
             until: asked.until.clone(),
+            goal: asked.goal.clone(),
+            stop_at_goal: asked.stops_at_goal(),
             minimize: if asked.minimize { Budget::default() } else { Budget::NONE },
             steps_max: asked.steps_max.unwrap_or(target.steps_max),
             conformance: asked.conformance,
@@ -88,7 +92,8 @@ impl<'a> Plan<'a> {
     /// Opens the target once, so that what cannot run is refused before a directory is made.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let run = misrule_search::open(self.target, &self.setup);
-        let run = run.map_err(|error| Error::Usage(error.to_string()))?;
+        let mut run = run.map_err(|error| Error::Usage(error.to_string()))?;
+        goals::check(self.target, &self.setup, &self.options, &mut *run)?;
         if self.options.recovery == RecoveryWhen::Always && run.recovery().is_none() {
             let name = self.target.name;
             return Err(Error::Usage(format!(
@@ -106,7 +111,8 @@ impl<'a> Plan<'a> {
 
     fn budget(&self) -> String {
         let options = &self.options;
-        let of = match options.until.join(" or ") {
+        let failures = options.until.iter().filter(|name| options.goal.as_ref() != Some(name));
+        let of = match failures.map(String::as_str).collect::<Vec<_>>().join(" or ") {
             names if names.is_empty() => names,
             names => format!(" of {names}"),
         };
@@ -114,7 +120,9 @@ impl<'a> Plan<'a> {
             options.executions.map(|n| format!("{n} executions")),
             options.steps.map(|n| format!("{n} steps")),
             options.time.map(|time| format!("{} s", time.as_secs_f64())),
-            (options.stop_after > 0).then(|| format!("{} new failure(s){of}", options.stop_after)),
+            (options.stop_after > 0 && options.until.is_empty() == of.is_empty())
+                .then(|| format!("{} new failure(s){of}", options.stop_after)),
+            self.search.stop_at_goal.then(|| "the goal".to_owned()),
         ]
         .into_iter()
         .flatten()
@@ -150,7 +158,10 @@ impl<'a> Plan<'a> {
         ] {
             let _ = writeln!(out, "{name:<11} {value}");
         }
-        if !options.has_budget() {
+        if let Some(goal) = &options.goal {
+            let _ = writeln!(out, "{:<11} {goal}", "goal");
+        }
+        if !options.has_budget() && !search.stop_at_goal {
             let until = if options.stop_after > 0 { "a failure or Ctrl-C" } else { "Ctrl-C" };
             let _ = writeln!(out, "no budget was given: runs until {until}");
         }
@@ -194,6 +205,7 @@ impl<'a> Plan<'a> {
             "stop_after_failures": options.stop_after,
             "stop_after_findings": options.stop_after,
             "until": options.until,
+            "goal": options.goal,
             "minimize": options.minimize,
             "steps_max": options.steps_max,
             "start": self.started,

@@ -1,5 +1,6 @@
 //! What a campaign exercised, and what it should have seen and has not.
 
+use crate::goals::{self, Unreached};
 use crate::watch::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Summary};
@@ -12,7 +13,7 @@ const STEPS_TO_TELL: u64 = 1_000_000;
 const CALLS_TO_TELL: u64 = 100;
 
 /// What a long campaign should have seen and has not.
-pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile) -> Vec<String> {
+pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &Unreached) -> Vec<String> {
     let mut problems = Vec::new();
     for (name, executions) in undecided(summary) {
         problems.push(format!(
@@ -40,16 +41,12 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile) -> Vec<Strin
         return problems;
     }
     let steps = grouped(summary.steps);
-    let seen_any = summary.tally.sometimes.iter().any(|(_, executions)| *executions > 0);
-    // A checker may look for them itself, without a model.
-    if summary.tally.steps_followed > 0 || seen_any {
-        for (name, executions) in &summary.tally.sometimes {
-            if *executions == 0 {
-                problems.push(format!("the `sometimes` property `{name}` was never seen in {steps} steps"));
-            }
-        }
-    } else if !summary.tally.sometimes.is_empty() {
-        problems.push("no `sometimes` property could be seen: the model was never on".to_owned());
+    for name in &unreached.names {
+        problems.push(format!("the goal `{name}` was never reached in {steps} steps"));
+    }
+    if unreached.lacks_model {
+        problems
+            .push("no `sometimes` property of the model could be seen: the model was never on".to_owned());
     }
     for (kind, count) in faults(summary) {
         if count.drawn > 0 && count.applied == 0 {
@@ -95,7 +92,7 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
     let groups: [(bool, &str, Vec<_>); 4] = [
         (summary.steps > 0, "Faults that had an effect", faults.collect()),
         (calls.asked > 0, "Requests of clients", named(&requests)),
-        (true, "`sometimes` properties, by executions that saw them", named(&tally.sometimes)),
+        (true, "Goals, by executions that reached them", named(&goals::counted(campaign.target, tally))),
         (is_followed, "Steps of the model", named(&tally.transitions)),
     ];
     let groups = groups.into_iter().filter(|(is_told, _, counts)| *is_told && !counts.is_empty());
@@ -126,6 +123,7 @@ pub fn faults(summary: &Summary) -> impl Iterator<Item = (ChoiceKind, FaultCount
 
 #[cfg(test)]
 mod tests {
+    use crate::goals::Unreached;
     use crate::run::Verdict;
     use misrule_search::Outcome;
     use misrule_world::{ChoiceKind, FaultKind, FaultProfile, FaultWeights};
@@ -139,7 +137,9 @@ mod tests {
         faults: FaultProfile,
         strict: bool,
     ) -> (Vec<String>, &'static str, u8) {
-        let problems = super::missed(&outcome.summary, faults);
+        let unreached = outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count == 0);
+        let unreached = Unreached { names: unreached.map(|(name, _)| *name).collect(), lacks_model: false };
+        let problems = super::missed(&outcome.summary, faults, &unreached);
         let (word, code) = Verdict::of(outcome, strict && !problems.is_empty()).word_and_code();
         (problems, word, code)
     }
@@ -153,7 +153,7 @@ mod tests {
         outcome.summary.tally.steps_followed = 5;
         outcome.summary.tally.sometimes = vec![("elects", 0), ("commits", 1)];
         let (problems, verdict, code) = inspect(&outcome, true);
-        assert!(problems[0].contains("`elects` was never seen"), "{problems:?}");
+        assert!(problems[0].contains("`elects` was never reached"), "{problems:?}");
         assert!(problems[1].contains("`crash` was drawn 3 times"), "{problems:?}");
         assert_eq!((problems.len(), verdict, code), (2, "unknown", 2));
         let (problems, verdict, code) = inspect(&outcome, false);

@@ -5,7 +5,7 @@ use crate::folder::write;
 use crate::regressions;
 use crate::run::{Finished, Verdict};
 use misrule_host::exit::Error;
-use misrule_report::terminal::grouped;
+use misrule_report::terminal::{clean, grouped};
 use std::fmt::{self, Write};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,8 +18,13 @@ use tempfile::TempDir;
 pub struct CampaignResult {
     pub(crate) failures: Vec<CampaignFailure>,
     pub(crate) warnings: Vec<String>,
-    /// Whether a strict campaign missed something.
+    /// Whether a strict campaign missed something, or the goal was not reached.
     is_inconclusive: bool,
+    goals: Vec<(&'static str, u64)>,
+    unreached: Vec<&'static str>,
+    /// The goal that the campaign concentrated on, if it did not reach it.
+    missed_goal: Option<String>,
+    goal_schedule: Option<String>,
     seed: u64,
     executions: u64,
     steps: u64,
@@ -59,6 +64,10 @@ impl CampaignResult {
             failures: Vec::new(),
             warnings: Vec::new(),
             is_inconclusive: false,
+            goals: Vec::new(),
+            unreached: Vec::new(),
+            missed_goal: None,
+            goal_schedule: None,
             seed,
             executions: 0,
             steps: 0,
@@ -71,7 +80,9 @@ impl CampaignResult {
 
     /// Adds what the search found.
     pub(crate) fn add(&mut self, finished: Finished<'_>, temporary: Option<TempDir>) -> Result<(), Error> {
-        let Finished { plan, folder, outcome, saved, verdict, problems, error, .. } = finished;
+        self.missed_goal = finished.goal().filter(|(_, count)| *count == 0).map(|(goal, _)| goal.to_owned());
+        let Finished { plan, folder, outcome, saved, unreached, witness, verdict, problems, error, .. } =
+            finished;
         error.map_or(Ok(()), Err)?;
         for saved in saved {
             let path = folder.failure(&saved.name).join(MINIMIZED);
@@ -92,6 +103,8 @@ impl CampaignResult {
         let summary = outcome.summary;
         (self.executions, self.steps, self.corpus_digest) =
             (summary.executions, summary.steps, summary.corpus_digest);
+        (self.goals, self.unreached) = (summary.tally.sometimes, unreached);
+        self.goal_schedule = witness.map(|witness| witness.text);
         // The warnings so far are about saved schedules that guard nothing.
         self.is_inconclusive =
             verdict == Verdict::Unknown || (plan.options.strict && !self.warnings.is_empty());
@@ -100,7 +113,8 @@ impl CampaignResult {
         Ok(())
     }
 
-    /// Whether nothing failed, and a [strict](crate::Campaign::strict) campaign missed nothing.
+    /// Whether nothing failed, a [strict](crate::Campaign::strict) campaign missed nothing, and one with a
+    /// [goal](crate::Campaign::goal) reached it.
     pub fn is_ok(&self) -> bool {
         self.failures.is_empty() && !self.is_inconclusive
     }
@@ -113,6 +127,21 @@ impl CampaignResult {
     /// What the campaign missed, and saved schedules that no longer fit the target.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
+    }
+
+    /// Each goal of the target, and how many executions reached it.
+    pub fn goals(&self) -> &[(&str, u64)] {
+        &self.goals
+    }
+
+    /// The goals that no execution reached.
+    pub fn unreached_goals(&self) -> &[&str] {
+        &self.unreached
+    }
+
+    /// The text of a minimized schedule that reaches the campaign's [goal](crate::Campaign::goal).
+    pub fn goal_schedule(&self) -> Option<&str> {
+        self.goal_schedule.as_deref()
     }
 
     /// The seed, which repeats the campaign.
@@ -178,7 +207,12 @@ impl fmt::Display for CampaignResult {
         for warning in &self.warnings {
             writeln!(f, "warning    {warning}")?;
         }
-        if self.is_inconclusive {
+        if !self.unreached.is_empty() {
+            writeln!(f, "unreached  {}", clean(&self.unreached.join(", ")))?;
+        }
+        if let Some(goal) = self.missed_goal.as_ref().filter(|_| self.is_inconclusive) {
+            writeln!(f, "unknown    the goal `{goal}` was not reached")?;
+        } else if self.is_inconclusive {
             writeln!(f, "unknown    the campaign is strict, and it missed something")?;
         }
         if self.executions == 0 {

@@ -3,6 +3,7 @@
 use crate::corpus::{self, Corpus};
 use crate::failures::{Saved, Saver};
 use crate::folder::{Folder, write};
+use crate::goals::{self, Unreached, Witness};
 use crate::lenses::{LENSES, Record};
 use crate::options::{Audience, Options, Start};
 use crate::plan::Plan;
@@ -24,7 +25,7 @@ pub enum Verdict {
     Pass,
     /// Something was found.
     Fail,
-    /// Nothing was found, but a strict campaign missed something, or results are missing.
+    /// Nothing was found, but a strict campaign missed something, the goal was not reached, or results are missing.
     Unknown,
     /// A signal ended it.
     Interrupted,
@@ -64,6 +65,10 @@ pub struct Finished<'a> {
     pub outcome: Outcome,
     /// The failures on disk, in the same order.
     pub saved: Vec<Saved>,
+    /// The goals that no execution reached.
+    pub unreached: Vec<&'static str>,
+    /// The saved schedule that reaches the campaign's goal.
+    pub witness: Option<Witness>,
     /// The verdict.
     pub verdict: Verdict,
     /// What it missed, and what could not be written.
@@ -76,6 +81,19 @@ pub struct Finished<'a> {
     pub cpu_seconds: Option<f64>,
     /// Whether `--resume` has something left to do.
     pub can_resume: bool,
+}
+
+impl Finished<'_> {
+    /// The goal that the campaign concentrated on, and how many executions reached it.
+    pub fn goal(&self) -> Option<(&str, u64)> {
+        goal(&self.plan, &self.outcome)
+    }
+}
+
+fn goal<'a>(plan: &'a Plan<'_>, outcome: &Outcome) -> Option<(&'a str, u64)> {
+    let goal = plan.options.goal.as_deref()?;
+    let counted = outcome.summary.tally.sometimes.iter().find(|(name, _)| *name == goal);
+    Some((goal, counted.map_or(0, |(_, count)| *count)))
 }
 
 /// Whether a campaign searches.
@@ -186,11 +204,14 @@ fn conclude<'a>(
     ended: Ended,
     purpose: Purpose,
 ) -> Finished<'a> {
-    let Ended { outcome, mut saved, moment, can_resume, error, missing } = ended;
+    let Ended { mut outcome, mut saved, witness, moment, can_resume, error, missing } = ended;
+    outcome.summary.tally.sometimes = goals::counted(plan.target, &outcome.summary.tally);
     let summary = &outcome.summary;
-    let mut problems = problems::missed(summary, plan.search.faults);
-    let is_in_doubt =
-        (plan.options.strict && !problems.is_empty()) || (purpose == Purpose::Pull && missing.is_some());
+    let unreached = Unreached::of(plan.target, &plan.setup.settings, &summary.tally);
+    let mut problems = problems::missed(summary, plan.search.faults, &unreached);
+    let is_in_doubt = matches!(goal(&plan, &outcome), Some((_, 0)))
+        || (plan.options.strict && !problems.is_empty())
+        || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {
         Verdict::Pass | Verdict::Unknown if !saved.is_empty() => Verdict::Fail,
         verdict => verdict,
@@ -208,5 +229,19 @@ fn conclude<'a>(
     errors.extend(folder.write_report(session).err());
     problems.extend(errors.iter().map(Error::to_string));
     let (seconds, cpu_seconds, error) = (moment.seconds, moment.cpu_seconds, errors.into_iter().next());
-    Finished { plan, folder, outcome, saved, verdict, problems, error, seconds, cpu_seconds, can_resume }
+    let unreached = unreached.names;
+    Finished {
+        plan,
+        folder,
+        outcome,
+        saved,
+        unreached,
+        witness,
+        verdict,
+        problems,
+        error,
+        seconds,
+        cpu_seconds,
+        can_resume,
+    }
 }

@@ -10,6 +10,7 @@
 //! Real time is not controlled: a node that sleeps for 50 ms does so. The step `wait` lets time pass for such a node.
 
 mod checker;
+mod goals;
 mod guard;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 mod linux;
@@ -87,6 +88,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), Setup
         settings: setup.settings.clone(),
         longest: Duration::from_millis(number("wait")),
         play,
+        goals: goals::Names::default(),
     };
     Ok((nodes, checker))
 }

@@ -1,5 +1,6 @@
 //! Nodes as the world knows them: messages, requests and services become lines, and lines become messages and answers.
 
+use crate::goals;
 use crate::process::{Fault, Process};
 use crate::repeats::{Repeated, Situation};
 use crate::services::{SERVICES, STATES, Services};
@@ -35,6 +36,7 @@ pub(crate) struct Nodes {
     /// How long a node may wait at most for real time to pass, in one step.
     pub(crate) longest: Duration,
     pub(crate) play: Rc<RefCell<Play>>,
+    pub(crate) goals: goals::Names,
 }
 
 /// What nodes and checkers share in one execution.
@@ -83,6 +85,7 @@ impl fmt::Debug for Body {
 /// A running node.
 pub(crate) struct Node {
     process: Process,
+    goals: goals::Reader,
     /// For each service, requests that it has not got, and replies that have not arrived here.
     services: [(VecDeque<Value>, VecDeque<Value>); SERVICES.len()],
     situation: Situation,
@@ -160,6 +163,7 @@ impl Nodes {
         let (services, situation) = (Default::default(), Situation::new(cx.me()));
         let mut node = Node {
             process,
+            goals: goals::Reader::default(),
             services,
             situation,
             replied: String::new(),
@@ -176,7 +180,7 @@ impl Nodes {
         }
         node.process.limit_memory();
         self.starter.learn(&node.process);
-        node.tell_log();
+        node.tell_log(cx.me(), self);
         node.set_timer(cx, self);
         Ok(node)
     }
@@ -201,7 +205,7 @@ impl System for Nodes {
         if let Err(fault) = handled {
             node.fault.get_or_insert(fault);
         }
-        node.tell_log();
+        node.tell_log(cx.me(), self);
         node.set_timer(cx, self);
     }
 
@@ -378,9 +382,13 @@ impl Node {
     }
 
     /// Hands on what the process has written to standard error.
-    fn tell_log(&mut self) {
+    fn tell_log(&mut self, me: NodeId, nodes: &Nodes) {
+        let text = self.process.take_log();
         if log::wanted() {
-            self.process.take_log().iter().for_each(|line| log::line(format_args!("{line}")));
+            String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
+        }
+        if let Err(fault) = self.goals.read(&text, me, &nodes.goals) {
+            self.fault.get_or_insert(fault);
         }
     }
 

@@ -4,6 +4,7 @@ use crate::guard::Guard;
 use crate::platform;
 use crate::program::Program;
 use crate::threads::Threads;
+use misrule_world::goals::Line;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::io::ioctl_fionread;
@@ -185,11 +186,11 @@ impl Process {
         String::from_utf8_lossy(&lines).lines().map(str::to_owned).collect()
     }
 
-    /// The lines of its log that are new since the last call.
-    pub(crate) fn take_log(&mut self) -> Vec<String> {
+    /// The part of its log that is new since the last call.
+    pub(crate) fn take_log(&mut self) -> Vec<u8> {
         let mut text = Vec::new();
         let _ = self.log.read_to_end(&mut text);
-        String::from_utf8_lossy(&text).lines().map(str::to_owned).collect()
+        text
     }
 
     /// Takes what the node has written, if there is something.
@@ -250,7 +251,7 @@ impl Process {
         let length = self.log.metadata().map_or(0, |log| log.len());
         let read = self.log.read_at(&mut text, length.saturating_sub(LOG_END as u64)).unwrap_or(0);
         let text = String::from_utf8_lossy(&text[..read]);
-        let last = text.lines().map(str::trim).rfind(|line| !line.is_empty());
+        let last = text.lines().map(str::trim).rfind(|line| !line.is_empty() && Line::parse(line).is_none());
         last.map_or_else(String::new, |line| format!("; the last line of its log: {line}"))
     }
 }

@@ -92,3 +92,19 @@ fn runs_in_parallel_threads_keep_their_own_processes_and_files() {
         }
     });
 }
+
+#[test]
+fn lines_on_standard_error_declare_and_reach_goals_and_break_invariants() {
+    let (mut run, mut report) = self::run("echo", "tests/goals.py", "");
+    assert_eq!(run.about().tally.sometimes, [("second echo", 0), ("impossible", 0)]);
+    for client in 0..2 {
+        assert_eq!(step(&mut *run, ask(client, 0, 1), &mut report), None);
+    }
+    assert_eq!(run.about().tally.sometimes, [("second echo", 1), ("impossible", 0)]);
+    let violation = step(&mut *run, ask(2, 0, 1), &mut report).unwrap();
+    assert_eq!((&*violation.property, &*violation.message), ("few-echoes", "`few-echoes` is false at n1"));
+
+    let (mut run, mut report) = self::run("echo", "tests/goals.py misspells", "");
+    let violation = step(&mut *run, ask(0, 0, 1), &mut report).unwrap();
+    assert!(violation.message.ends_with("`true` or `false`: misrule: sometimes echo"), "{violation:?}");
+}

@@ -62,6 +62,10 @@ pub struct Options {
     pub stop_after_failures: usize,
     /// Only these failures end the campaign, named by property or fingerprint; all do where none is named.
     pub until: Vec<String>,
+    /// The goal to concentrate on.
+    pub goal: Option<String>,
+    /// Whether reaching it ends the campaign.
+    pub stop_at_goal: bool,
     /// Longest execution, in steps.
     pub steps_max: u32,
     /// When model and implementation are compared.
@@ -88,6 +92,8 @@ impl Default for Options {
             stop_after_steps: None,
             stop_after_failures: 1,
             until: Vec::new(),
+            goal: None,
+            stop_at_goal: false,
             steps_max: 30_000,
             conformance: Conformance::Sampled,
             recovery: RecoveryWhen::Sampled,

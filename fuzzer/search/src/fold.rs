@@ -64,6 +64,7 @@ impl Fold {
         let options = campaign.options;
         let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);
         self.summary.exhausted
+            || (options.stop_at_goal && self.summary.witness.is_some())
             || reached(options.stop_after_executions, self.summary.executions)
             || reached(options.stop_after_steps, self.summary.steps)
             || (options.stop_after_failures > 0 && self.counted >= options.stop_after_failures)

@@ -27,7 +27,7 @@ pub use campaign::{Campaign, CampaignError, Conformance, Entry, Observer, Option
 pub use coverage::{FacetKeys, Sample};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use sample::{RecoverySummary, RecoveryWhen};
-pub use signal::{SHAPE, SIGNALS, open};
+pub use signal::{GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
 pub use snapshots::Snapshots;
 pub use strategy::{Listens, Plan, STRATEGIES, Source, Strategy, StrategyEntry, VARIANTS};
 pub use summary::Summary;

@@ -123,6 +123,13 @@ impl<'a> Running<'a> {
                     self.found(violation, choices, self.fuzz.seen(fingerprint) == 1);
                 }
             }
+            let options = self.campaign.options;
+            if self.result.summary.witness.is_none() && options.is_goal_reached(self.fuzz.run()) {
+                self.result.summary.witness = Some(self.fuzz.observed().choices());
+                if options.stop_at_goal {
+                    break;
+                }
+            }
             if self.observer.progress(&self.progress) {
                 self.result.is_stopped = true;
                 break;

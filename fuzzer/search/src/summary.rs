@@ -5,7 +5,7 @@ use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::sample::RecoverySummary;
 use misrule_models::stable_hash;
-use misrule_world::{About, CallCounts, ChoiceKind, FacetId, FaultCount, Tally, mix};
+use misrule_world::{About, CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -36,6 +36,8 @@ pub struct Summary {
     pub exhausted: bool,
     /// What the checker counted.
     pub tally: Tally,
+    /// The first execution that reached the campaign's goal.
+    pub witness: Option<Vec<Choice>>,
     /// How often each kind of choice was executed, and how often it had an effect.
     pub choices: [FaultCount; ChoiceKind::COUNT],
     /// Messages lost because a link was full.
@@ -83,6 +85,7 @@ impl Summary {
         self.steps_returning += other.steps_returning;
         self.exhausted |= other.exhausted;
         self.tally.add(&other.tally);
+        self.witness = self.witness.take().or_else(|| other.witness.clone());
         for (sum, more) in self.choices.iter_mut().zip(&other.choices) {
             sum.drawn += more.drawn;
             sum.applied += more.applied;

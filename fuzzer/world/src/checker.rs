@@ -106,7 +106,7 @@ pub struct Tally {
     /// Declared deviations and how often each was used.
     #[serde(deserialize_with = "names::counts")]
     pub deviations: Vec<(&'static str, u64)>,
-    /// `sometimes` properties and in how many executions each was seen.
+    /// Goals, and how many executions reached each: `sometimes` properties, and the `sometimes!` calls that some execution reached.
     #[serde(deserialize_with = "names::counts")]
     pub sometimes: Vec<(&'static str, u64)>,
     /// Transitions of the model by name, and how often each was taken; empty where the model does not name them.

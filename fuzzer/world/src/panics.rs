@@ -77,6 +77,11 @@ fn unwound(payload: Box<dyn Any + Send>) -> Box<Unwound> {
     Box::new(last.map_or(Unwound::Thrown(payload), Unwound::Panicked))
 }
 
+/// Whether this thread runs code of a node or a checker.
+pub(crate) fn is_inside() -> bool {
+    INSIDE.get()
+}
+
 pub(crate) fn record(place: &str, message: &str) {
     LAST.set(Some(Place { place: place.to_owned(), message: message.to_owned() }));
 }

@@ -60,6 +60,7 @@ pub struct World<S: System, J> {
     faults: [FaultCount; ChoiceKind::COUNT],
     overflow: u64,
     recorder: Recorder,
+    goals: crate::goals::Counts,
     /// Whether a full disk has ended this execution, and how many executions ended that way.
     is_full: bool,
     ended_full: u64,
@@ -119,6 +120,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             faults: [FaultCount::default(); ChoiceKind::COUNT],
             overflow: 0,
             recorder: Recorder::default(),
+            goals: crate::goals::Counts::new(),
             is_full: false,
             ended_full: 0,
             recovery: None,
@@ -328,6 +330,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     #[inline]
     fn begin_step(&mut self, report: &mut Report) {
         self.threads.step();
+        crate::goals::step::begin();
         report.keys.clear();
         report.sent.clear();
         report.sent_at = None;

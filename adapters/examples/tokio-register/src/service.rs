@@ -1,7 +1,7 @@
 //! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tokio service. It has a planted
 //! bug; look for `BUG`.
 
-// The only line that is not as it would be without misrule: `use tokio::{fs, net};`.
+// Without misrule, this line would be `use tokio::{fs, net};`.
 use misrule_tokio::{fs, net};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -97,6 +97,8 @@ impl Node {
             Err(error) if error.kind() == ErrorKind::NotFound => (0, 0),
             text => parse(&text?)?,
         };
+        misrule::sometimes!("late-write", version != (0, 0) && version < old);
+        misrule::always!("stored-version-has-a-time", old.0 > 0 || old.1 == 0);
         if version > old {
             // A crash leaves the old file or the new one.
             let mut file = fs::File::create("new").await?;

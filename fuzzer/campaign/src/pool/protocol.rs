@@ -2,6 +2,7 @@
 
 use crate::corpus::Corpus;
 use crate::failures::{Saved, Saver, Slot};
+use crate::goals::Witness;
 use crate::options::Options;
 use crate::plan::Plan;
 use crate::regress::Tested;
@@ -53,6 +54,8 @@ pub(crate) enum Order {
     Run { job: Job, journal: Option<OsString> },
     /// Write the directory of one of its failures.
     Save(Box<Failure>, Slot),
+    /// Minimize and save an execution that reached the campaign's goal.
+    Witness(Vec<Choice>),
     /// Replay a file and compare it with its header; with `update`, record that it passes now.
     Replay { file: OsString, update: bool },
     /// Execute the text of a schedule, and repair choices that do not fit.
@@ -79,6 +82,8 @@ pub(crate) enum Answer {
     Done { done: Done, was_stopped: bool },
     /// The failure's directory, or why none could be made.
     Saved(Result<Box<Saved>, String>),
+    /// The schedule that reaches the goal, if it does so again, or why it could not be saved.
+    Witness(Result<Option<Witness>, String>),
     /// What the replay showed.
     Replayed(Tested),
     /// The attempt did not end the process.

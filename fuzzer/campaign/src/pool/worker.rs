@@ -7,6 +7,7 @@ use super::protocol::{Answer, Brief, Greeting, Order, Progress};
 use crate::codec::{decode, encode};
 use crate::failures::Saver;
 use crate::folder::Folder;
+use crate::goals::Witness;
 use crate::plan::Plan;
 use crate::{corpus, regress, schedules};
 use misrule_engine::{Attempts, Execution, Misfit, Mode, execute_explicit};
@@ -63,6 +64,15 @@ impl Worker<'_> {
             Order::Save(failure, slot) => {
                 let saved = self.saver.save(&failure, slot);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
+            }
+            Order::Witness(choices) => {
+                let options = self.campaign.options;
+                let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
+                let mut reporter =
+                    Reporter { supervisor, journal: None, reported: Stopwatch::start(), was_stopped: false };
+                let mut goes_on = |_: &Attempts<'_>| !reporter.tick(|| Progress::Alive);
+                let saved = Witness::save(self.saver, goal, &choices, options.minimize, &mut goes_on);
+                Ok(Answer::Witness(saved.map_err(|error| error.to_string())))
             }
             Order::Replay { .. } | Order::Attempt { .. } => Err(wrong_order()),
         }
@@ -190,7 +200,7 @@ impl Process<'_, '_> {
                 execute_explicit(&mut *run, mode, &loaded.file.schedule.choices, &mut Execution::default());
                 Ok(Answer::Survived)
             }
-            Order::Run { .. } | Order::Save(..) => {
+            Order::Run { .. } | Order::Save(..) | Order::Witness(_) => {
                 let worker = worker.ok_or_else(wrong_order)?;
                 self.confine(worker.campaign.target.processes)?;
                 worker.obey(order, snapshots, self)

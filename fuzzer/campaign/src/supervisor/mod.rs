@@ -8,6 +8,7 @@ mod view;
 pub(crate) use view::View;
 
 use crate::failures::{Saved, Saver};
+use crate::goals::Witness;
 use crate::plan::Plan;
 use crate::pool::{Pool, Progress, Supervision};
 use crate::run::Purpose;
@@ -45,6 +46,7 @@ pub(crate) struct Supervisor<'m, 's> {
     /// What each busy worker was asked.
     asked: BTreeMap<usize, Asked>,
     ledger: Ledger<'m>,
+    witness: Option<Witness>,
     view: View<'m, 's>,
     activity: Activity,
     stopwatch: Stopwatch,
@@ -58,6 +60,7 @@ pub(crate) struct Supervisor<'m, 's> {
 pub(crate) struct Ended {
     pub(crate) outcome: Outcome,
     pub(crate) saved: Vec<Saved>,
+    pub(crate) witness: Option<Witness>,
     /// The end, counted from when this process began.
     pub(crate) moment: Moment,
     pub(crate) can_resume: bool,
@@ -88,6 +91,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             snapshots: Snapshots::default(),
             asked: BTreeMap::new(),
             ledger: Ledger::new(saver),
+            witness: None,
             view,
             activity: Activity::default(),
             stopwatch: Stopwatch::start(),
@@ -162,6 +166,9 @@ impl<'m, 's> Supervisor<'m, 's> {
         while self.save_next()? || !self.asked.is_empty() {
             self.listen()?;
         }
+        if let Some(choices) = outcome.summary.witness.clone() {
+            self.save_witness(choices)?;
+        }
         if is_over {
             self.ledger.drop_uncounted();
         }
@@ -173,7 +180,7 @@ impl<'m, 's> Supervisor<'m, 's> {
         self.warn_of_store();
         self.view.end(status)?;
         let (saved, can_resume) = (self.ledger.into_saved(), self.pool.is_some() && !is_over);
-        Ok(Ended { outcome, saved, moment, can_resume, error: self.error, missing })
+        Ok(Ended { outcome, saved, witness: self.witness, moment, can_resume, error: self.error, missing })
     }
 
     /// Adds the failures of tasks that have no result: here, before a resume, or on another machine.
@@ -208,11 +215,16 @@ impl<'m, 's> Supervisor<'m, 's> {
 
     /// Whether the campaign has no use for a job, or no time.
     fn is_needless(&self, work: Work) -> bool {
-        let is_late = |limit: Duration| self.elapsed() >= limit.saturating_add(GRACE.max(limit / 10));
         match work {
             Work::Task(place) => self.is_ending() || self.tasks.is_needless(place),
-            Work::Minimize(_) => self.wants_end() || self.plan.options.time.is_some_and(is_late),
+            Work::Minimize(_) => self.is_done_minimizing(),
         }
+    }
+
+    /// Whether there is no time left to minimize.
+    fn is_done_minimizing(&self) -> bool {
+        let is_late = |limit: Duration| self.elapsed() >= limit.saturating_add(GRACE.max(limit / 10));
+        self.wants_end() || self.plan.options.time.is_some_and(is_late)
     }
 
     /// Remembers the first error, which ends the campaign.
@@ -307,6 +319,10 @@ impl Supervision for Supervisor<'_, '_> {
     }
 
     fn wants_stop(&mut self) -> bool {
-        self.asked.get(&0).and_then(Asked::work).is_some_and(|work| self.is_needless(work))
+        match self.asked.get(&0) {
+            Some(Asked::Job(work, _)) => self.is_needless(*work),
+            Some(Asked::Witness(_)) => self.is_done_minimizing(),
+            Some(Asked::Save(..)) | None => false,
+        }
     }
 }

@@ -14,13 +14,14 @@ use std::path::PathBuf;
 pub(super) enum Asked {
     Job(Work, Attempt),
     Save(Box<Failure>, Slot),
+    Witness(Vec<Choice>),
 }
 
 impl Asked {
     pub(super) fn work(&self) -> Option<Work> {
         match self {
             Self::Job(work, _) => Some(*work),
-            Self::Save(..) => None,
+            Self::Save(..) | Self::Witness(_) => None,
         }
     }
 }
@@ -62,9 +63,21 @@ impl Supervisor<'_, '_> {
         self.start(worker, Asked::Save(failure.into(), slot)).map(|()| true)
     }
 
+    /// Lets a worker minimize and save an execution that reached the goal, and waits for it.
+    pub(super) fn save_witness(&mut self, choices: Vec<Choice>) -> Result<(), Error> {
+        let Some(worker) = self.idle() else { return Ok(()) };
+        self.start(worker, Asked::Witness(choices))?;
+        while !self.asked.is_empty() {
+            self.stop_needless();
+            self.listen()?;
+        }
+        Ok(())
+    }
+
     fn start(&mut self, worker: usize, asked: Asked) -> Result<(), Error> {
         let order = match &asked {
             Asked::Save(failure, slot) => Order::Save(failure.clone(), *slot),
+            Asked::Witness(choices) => Order::Witness(choices.clone()),
             Asked::Job(work, attempt) => {
                 let job =
                     self.tasks.job(*work).ok_or_else(|| Error::Internal("a job is unknown".to_owned()))?;
@@ -128,6 +141,13 @@ impl Supervisor<'_, '_> {
             (Some(Asked::Save(failure, _)), Answer::Saved(saved)) => {
                 self.take_saved(&failure, saved.map(|saved| *saved).map_err(Error::Write));
             }
+            (Some(Asked::Witness(_)), Answer::Witness(saved)) => match saved {
+                Ok(None) => self
+                    .view
+                    .warn("the execution that reached the goal does not reach it when it is replayed")?,
+                Ok(witness) => self.witness = witness,
+                Err(problem) => self.check(Err(Error::Write(problem))),
+            },
             _ => return Err(Error::Internal("a worker's answer does not fit its order".to_owned())),
         }
         Ok(())
@@ -139,6 +159,9 @@ impl Supervisor<'_, '_> {
             // It did not end the process before, so it fails in more than one way.
             Some(Asked::Save(failure, slot)) => {
                 self.take_saved(&failure, self.saver.save_unreplayed(&failure, slot));
+            }
+            Some(Asked::Witness(_)) => {
+                self.view.warn(&format!("no schedule for the goal was saved: {}", violation.message))?;
             }
             // The execution is looked for even when the time is over, but not after Ctrl-C. A resumed campaign finds it.
             _ if self.wants_end() => {}
@@ -186,6 +209,7 @@ impl Supervisor<'_, '_> {
         let is_needless = |asked: &Asked| match asked {
             Asked::Job(work, Attempt::First) => self.is_needless(*work),
             Asked::Job(Work::Task(place), _) => self.wants_end() || self.tasks.is_needless(*place),
+            Asked::Witness(_) => self.is_done_minimizing(),
             _ => false,
         };
         let workers: Vec<usize> =

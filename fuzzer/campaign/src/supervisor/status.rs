@@ -3,6 +3,7 @@
 use super::Supervisor;
 use super::orders::Asked;
 use crate::failures::id;
+use crate::goals::Unreached;
 use crate::problems;
 use crate::watch::{Exercised, Status, WorkerStatus};
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
@@ -23,7 +24,8 @@ pub(super) struct Activity {
 
 impl Activity {
     pub(super) fn learn(&mut self, summary: &Summary, campaign: &Campaign<'_>) {
-        self.problems = problems::missed(summary, campaign.options.faults);
+        let unreached = Unreached::of(campaign.target, &campaign.setup.settings, &summary.tally);
+        self.problems = problems::missed(summary, campaign.options.faults, &unreached);
         self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
         self.exercised = problems::exercised(summary, campaign);
     }
@@ -86,7 +88,7 @@ impl Supervisor<'_, '_> {
                 Some(Asked::Job(Work::Task(place), _)) => {
                     format!("generation {}, task {}", place.generation, place.shard + 1)
                 }
-                Some(Asked::Job(Work::Minimize(_), _)) => "minimizes".to_owned(),
+                Some(Asked::Job(Work::Minimize(_), _) | Asked::Witness(_)) => "minimizes".to_owned(),
                 Some(Asked::Save(..)) => "saves a failure".to_owned(),
                 None => "idle".to_owned(),
             },

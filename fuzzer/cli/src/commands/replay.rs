@@ -82,12 +82,14 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             continue;
         }
         let stop = arguments.r#break;
+        let before = loaded.run.about().tally.sometimes;
         // The callback comes after each step, so the break before a step comes after the one before.
         let checked = loaded.replay(keep, &mut |step, _| {
             if stop == Some(step + 1) {
                 misrule_break();
             }
         });
+        let goals = reached(&before, &loaded.run.about().tally.sometimes);
         let last = checked.replay.steps();
         for (option, step) in [("--until", arguments.until), ("--break", arguments.r#break)] {
             if let Some(step) = step.filter(|step| *step > last) {
@@ -101,10 +103,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             session.warn(note)?;
         }
         if arguments.json {
-            results.push(as_json(&mut loaded, &checked));
+            results.push(as_json(&mut loaded, &checked, &goals));
         } else {
             if keep {
                 trace(arguments, &mut loaded, &checked, session)?;
+                if checked.replay.violation.is_none() && !goals.is_empty() {
+                    writeln!(session.out, "reached    {}\n", terminal::clean(&goals.join(", ")))?;
+                }
             }
             writeln!(session.out, "{}", last_line(&loaded, &checked))?;
         }
@@ -126,6 +131,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (0, _, _) => DIVERGED,
         _ => FOUND,
     })
+}
+
+/// The goals whose counts have grown.
+fn reached(before: &[(&str, u64)], after: &[(&'static str, u64)]) -> Vec<&'static str> {
+    after.iter().filter(|goal| goal.1 > 0 && !before.contains(goal)).map(|(name, _)| *name).collect()
 }
 
 /// Replays a schedule that ends its process in another one; returns the exit code that it asks for. `None` after Ctrl-C.
@@ -247,7 +257,7 @@ fn recovery_json(recovered: Recovered) -> Value {
     json!({ "core": core, "end": end, "rounds": rounds, "steps": steps })
 }
 
-fn as_json(loaded: &mut Loaded<'_>, checked: &Checked) -> Value {
+fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value {
     let replay = &checked.replay;
     let failure = shown::failure(loaded, replay, "");
     let vocabulary = loaded.run.about().vocabulary;
@@ -281,6 +291,7 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked) -> Value {
         "skipped": replay.skipped,
         "recovery": replay.recovery.map(recovery_json),
         "drift": drift,
+        "reached": goals,
         "notes": checked.notes,
     })
 }

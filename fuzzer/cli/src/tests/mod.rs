@@ -7,6 +7,7 @@ mod errors;
 mod export;
 mod fuzz;
 mod generate;
+mod goals;
 mod history;
 mod json;
 #[cfg(feature = "lab")]

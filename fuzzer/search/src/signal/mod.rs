@@ -5,9 +5,12 @@
 
 mod edges;
 mod event;
+mod goals;
 mod happens_before;
 mod shape;
 mod trace;
+
+pub use goals::{GOALS, concerns_goal, has_goals, times_reached};
 
 use edges::Edges;
 use happens_before::HappensBefore;
@@ -19,7 +22,7 @@ use shape::Shape;
 use trace::Trace;
 
 /// The signals that exist, with one sentence each. Any target has them.
-pub const SIGNALS: [(&str, &str); 4] = [
+pub const SIGNALS: [(&str, &str); 5] = [
     (SHAPE, "the kinds of a step's input, messages and disk operations; how many requests were answered"),
     (EDGES, "the code edges that a step ran; for a program built to count them (docs/search.md)"),
     (
@@ -27,6 +30,7 @@ pub const SIGNALS: [(&str, &str); 4] = [
         "an event, the one before it at its node, the one that sent its message, and the one before that",
     ),
     ("trace", "the last three events of the execution, in order"),
+    (GOALS, "the goals that a step reached, alone and in pairs (docs/goals.md)"),
 ];
 
 const EDGES: &str = "edges";
@@ -66,7 +70,7 @@ pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
 /// Settings that do not go together, a lens that the target does not have, or `edges` in a program that does not count
 /// them.
 pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-    let signal = |name: &String| named(name);
+    let signal = |name: &String| named(name, setup);
     let lenses = setup.lenses.iter().rposition(|name| signal(name).is_none()).map_or(0, |last| last + 1);
     if lenses == setup.lenses.len() {
         return target.open(setup);
@@ -76,17 +80,18 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
     }
     let signals = setup.lenses.iter().enumerate().skip(lenses);
-    let signals = signals.filter_map(|(at, name)| Some((at as u8, named(name)?))).collect();
+    let signals = signals.filter_map(|(at, name)| Some((at as u8, named(name, setup)?))).collect();
     let setup = Setup { lenses: setup.lenses[..lenses].to_vec(), ..setup.clone() };
     Ok(Box::new(Signalled { run: target.open(&setup)?, signals, on: false }))
 }
 
-fn named(name: &str) -> Option<Box<dyn Signal>> {
+fn named(name: &str, setup: &Setup) -> Option<Box<dyn Signal>> {
     match name {
         SHAPE => Some(Box::new(Shape::default())),
         EDGES => Some(Box::new(Edges)),
         "happens-before" => Some(Box::new(HappensBefore::default())),
         "trace" => Some(Box::new(Trace::default())),
+        GOALS => Some(Box::new(goals::Goals::new(setup))),
         _ => None,
     }
 }

@@ -165,7 +165,9 @@ pub(crate) fn enter<R>(slot: &mut Option<Box<Disk>>, call: impl FnOnce() -> R) -
 
 /// Whether the node that runs has passed its crash point.
 pub(crate) fn has_crashed() -> bool {
-    CURRENT.with(|current| current.borrow().as_ref().is_some_and(|disk| disk.faults.has_crashed()))
+    // The disk is borrowed while a read calls back into the node, and no read succeeds after the crash point.
+    let has_crashed = |disk: &Option<Box<Disk>>| disk.as_ref().is_some_and(|disk| disk.faults.has_crashed());
+    CURRENT.with(|current| current.try_borrow().is_ok_and(|disk| has_crashed(&disk)))
 }
 
 /// A node's way to its disk.

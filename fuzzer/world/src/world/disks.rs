@@ -6,6 +6,7 @@ use crate::budget::Budget;
 use crate::checker::{Checker, Tally};
 use crate::choice::{Choice, ChoiceKind};
 use crate::disk::DiskWatch;
+use crate::goals::step::muted;
 use crate::keep::Keep;
 use crate::panics::{Unwound, guard};
 use crate::report::{Effect, Report};
@@ -94,6 +95,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     pub(super) fn tally(&self) -> Tally {
         let mut tally =
             self.model.iter().fold(self.checker.tally(), |own, model| model.follower.tally().joined(own));
+        self.goals.add_to(&mut tally.sometimes);
         if self.ended_full > 0 {
             tally.undecided.push((Budget::DiskBytes.property(), self.ended_full));
         }
@@ -118,7 +120,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     pub(super) fn crash(&mut self, node: NodeId, keep: Keep, report: &mut Report) {
         let at = usize::from(node);
         let running = self.nodes[at].take();
-        if let Err(unwound) = guard(node, || drop(running))
+        if let Err(unwound) = muted(|| guard(node, || drop(running)))
             && let Unwound::Panicked(place) = *unwound
         {
             report.violation = Some(panic_violation(place));
@@ -134,7 +136,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         let at = usize::from(node);
         let running = self.nodes[at].take();
         // A node that is dropped in the middle of a call may panic; a dead process would not.
-        let _ = guard(node, || drop(running));
+        let _ = muted(|| guard(node, || drop(running)));
         let mut kept = keep;
         if let Some(disk) = self.disks[at].as_mut() {
             kept = disk.crash(keep);

@@ -5,10 +5,10 @@ use super::violations::panic_violation;
 use crate::checker::{Checker, Seen};
 use crate::last_step::LastStep;
 use crate::links::Messages;
-use crate::log;
 use crate::panics::{Unwound, guard};
 use crate::report::Report;
 use crate::system::System;
+use crate::{goals, log};
 use misrule_interpose::CHECKER;
 use misrule_models::NodeId;
 
@@ -62,10 +62,25 @@ impl<S: System, J: Checker<S>> World<S, J> {
                 checker_failed(*unwound, report);
             }
         }
+        if first {
+            self.goals.reached.clear();
+        }
+        if goals::step::any() {
+            self.take_goals(report);
+        }
         if self.watch.trace {
             self.record(node, first, report);
         }
         self.enabled.links.end_step();
+    }
+
+    /// A false `always!` hides other failures of the step, such as a panic that follows from it.
+    #[inline(never)]
+    fn take_goals(&mut self, report: &mut Report) {
+        self.goals.count();
+        if let Some(broken) = goals::step::take_broken() {
+            report.violation = Some(broken);
+        }
     }
 
     #[inline(never)]

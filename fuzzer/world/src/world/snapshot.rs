@@ -23,6 +23,7 @@ struct Saved<S: System> {
     clients: Clients,
     enabled: Enabled,
     clock: Option<Box<Clock>>,
+    goals: Vec<u64>,
     checker: Box<dyn Any>,
     model: Option<Box<dyn Any>>,
 }
@@ -50,6 +51,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             clients: self.clients.clone(),
             enabled: self.enabled.clone(),
             clock: self.clock.clone(),
+            goals: self.goals.reached.clone(),
         }))
     }
 
@@ -78,6 +80,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.clients.copy_from(&saved.clients);
         self.enabled.clone_from(&saved.enabled);
         self.clock.clone_from(&saved.clock);
+        self.goals.reached.clone_from(&saved.goals);
         self.checker.load(&*saved.checker);
         if let (Some(model), Some(saved)) = (&mut self.model, &saved.model) {
             model.follower.load(&**saved);

@@ -65,9 +65,12 @@ pub(super) struct Arguments {
     /// Stop after N new failures (0: keep going)
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = numbers::amount::<usize>)]
     stop_after: usize,
-    /// Stop only for this property (see `list TARGET`) or fingerprint; can be repeated
+    /// Stop only for this property (see `list TARGET`), fingerprint, or the goal of --goal; can be repeated
     #[arg(long, value_name = "NAME")]
     until: Vec<String>,
+    /// Concentrate on this goal, and save a minimized schedule that reaches it. Exits with 2 if none does
+    #[arg(long, value_name = "NAME")]
+    goal: Option<String>,
     /// Keep failures as found
     #[arg(long)]
     no_minimize: bool,
@@ -160,6 +163,7 @@ impl Arguments {
             conformance: self.conformance,
             recovery: self.recovery,
             until: self.until.clone(),
+            goal: self.goal.clone(),
             minimize: !self.no_minimize,
             stop_after: self.stop_after,
             executions: self.executions,

@@ -3,12 +3,13 @@
 use crate::build;
 use crate::commands::word;
 use misrule_campaign::failures::Saved;
+use misrule_campaign::goals::Witness;
 use misrule_campaign::problems::{faults, undecided};
 use misrule_campaign::watch::{self, REPORT};
 use misrule_campaign::{Finished, Plan};
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
-use misrule_report::terminal::grouped;
+use misrule_report::terminal::{clean, grouped};
 use misrule_search::{Sample, Summary};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -122,14 +123,9 @@ impl Done<'_> {
         let faults: Vec<Value> = faults(summary)
             .map(|(kind, c)| json!({ "kind": kind.word(), "drawn": c.drawn, "applied": c.applied }))
             .collect();
-        let sometimes: Vec<Value> = tally
-            .sometimes
-            .iter()
-            .map(|(name, executions)| json!({ "name": name, "executions": executions }))
-            .collect();
-        let undecided: Vec<Value> = undecided(summary)
-            .map(|(name, executions)| json!({ "name": name, "executions": executions }))
-            .collect();
+        let counted = |(name, executions): (&str, u64)| json!({ "name": name, "executions": executions });
+        let sometimes: Vec<Value> = tally.sometimes.iter().copied().map(counted).collect();
+        let undecided: Vec<Value> = undecided(summary).map(counted).collect();
         let mutators: Vec<Value> = summary
             .mutators
             .iter()
@@ -166,6 +162,8 @@ impl Done<'_> {
             "events": events,
             "faults": faults,
             "sometimes": sometimes,
+            "unreached": self.0.unreached,
+            "goal": self.goal(),
             "calls": calls(summary),
             "undecided": undecided,
             "repeats": { "steps": tally.repeats.steps, "same": tally.repeats.same },
@@ -177,6 +175,40 @@ impl Done<'_> {
             "run": self.0.folder.shown.display().to_string(),
             "verdict": self.0.verdict.word_and_code().0,
         })
+    }
+
+    /// What became of `--goal`.
+    fn goal(&self) -> Option<Value> {
+        let ((name, executions), witness) = (self.0.goal()?, self.0.witness.as_ref());
+        Some(json!({
+            "name": name,
+            "executions": executions,
+            "path": witness.map(|witness| &witness.path),
+            "steps": witness.map(|witness| witness.steps),
+            "minimal": witness.map(|witness| witness.minimal),
+        }))
+    }
+
+    /// The goals that were reached, those that were not, and what became of `--goal`.
+    fn goal_words(&self, program: &str) -> String {
+        let mut out = String::new();
+        let reached = self.0.outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count > 0);
+        let reached: Vec<String> = reached.map(|(name, count)| format!("{name} {count}")).collect();
+        if !reached.is_empty() {
+            let _ = writeln!(out, "sometimes  {} (executions)", clean(&reached.join(", ")));
+        }
+        if !self.0.unreached.is_empty() {
+            let _ = writeln!(out, "unreached  {}", clean(&self.0.unreached.join(", ")));
+        }
+        let _ = match (self.0.goal(), &self.0.witness) {
+            (Some((goal, 0)), _) => writeln!(out, "goal       {goal} was not reached"),
+            (Some((goal, _)), Some(Witness { path, steps, .. })) => {
+                let steps = if *steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
+                writeln!(out, "goal       {goal} is reached in {steps}: {program} replay {}", quoted(path))
+            }
+            _ => Ok(()),
+        };
+        out
     }
 
     fn digest(&self) -> String {
@@ -225,9 +257,7 @@ impl Done<'_> {
         if !tally.deviations.is_empty() {
             let _ = writeln!(out, "deviations {}", named(&tally.deviations));
         }
-        if tally.steps_followed > 0 && !tally.sometimes.is_empty() {
-            let _ = writeln!(out, "sometimes  {} (executions)", named(&tally.sometimes));
-        }
+        out.push_str(&self.goal_words(program));
         let faults: Vec<String> = faults(summary)
             .filter(|(_, count)| count.applied > 0)
             .map(|(kind, count)| format!("{} {}", kind.word(), grouped(count.applied)))

@@ -1,0 +1,105 @@
+//! The goals of a campaign: which there are, which it never reached, and the one that `--goal` names.
+
+mod witness;
+
+pub use witness::Witness;
+
+use crate::options::Options;
+use crate::resolve;
+use misrule_engine::{Step, replay};
+use misrule_host::exit::Error;
+use misrule_models::model_lens_name;
+use misrule_search::GOALS;
+use misrule_world::goals::{ALWAYS, Kind, Line, catalog, property};
+use misrule_world::{Run, Schedule, Settings, Setup, Tally, Target, Watch};
+
+/// Each goal of the target, and how many executions reached it. Those of the model and the checker come first.
+pub fn counted(target: &Target, tally: &Tally) -> Vec<(&'static str, u64)> {
+    let in_code = catalog(target, Kind::Sometimes);
+    let count =
+        |name| tally.sometimes.iter().find(|(known, _)| *known == name).map_or(0, |(_, count)| *count);
+    let others = tally.sometimes.iter().copied().filter(|(name, _)| !in_code.contains(name));
+    others.chain(in_code.iter().map(|name| (*name, count(*name)))).collect()
+}
+
+/// The goals that the target has with its default settings, without running it.
+pub fn names(target: &Target) -> Vec<&'static str> {
+    let run = target.setup(&[], "", &[]).and_then(|setup| target.open(&setup));
+    let tally = run.map(|run| run.about().tally).unwrap_or_default();
+    counted(target, &tally).into_iter().map(|(name, _)| name).collect()
+}
+
+/// The goals that no execution reached.
+#[derive(Debug, Default)]
+pub(crate) struct Unreached {
+    pub(crate) names: Vec<&'static str>,
+    /// Whether some are left out because only the model could have seen them, and it never ran.
+    pub(crate) lacks_model: bool,
+}
+
+impl Unreached {
+    pub(crate) fn of(target: &Target, settings: &Settings, tally: &Tally) -> Self {
+        let is_model_off = target.is_modelled(settings) && tally.steps_followed == 0;
+        let in_code = catalog(target, Kind::Sometimes);
+        let unreached = counted(target, tally).into_iter().filter(|(_, count)| *count == 0);
+        let (names, unseen): (Vec<_>, Vec<_>) =
+            unreached.map(|(name, _)| name).partition(|name| !is_model_off || in_code.contains(name));
+        Self { names, lacks_model: !unseen.is_empty() }
+    }
+}
+
+/// What `--until` can call the failures of `always!` in the target's code.
+pub fn invariants(target: &Target) -> Vec<String> {
+    let mut names: Vec<String> = catalog(target, Kind::Always).into_iter().map(property).collect();
+    if target.processes || !names.is_empty() {
+        names.push(ALWAYS.to_owned());
+    }
+    names
+}
+
+/// Adds what a search needs to concentrate on a goal: the signal, and a lens that runs the model if the goal is not in the code.
+pub(crate) fn add_lenses(target: &Target, settings: &Settings, goal: &str, lenses: &mut Vec<String>) {
+    let is_of_model = |lens: &str| model_lens_name(lens).is_some();
+    if !catalog(target, Kind::Sometimes).contains(&goal) && !lenses.iter().any(|lens| is_of_model(lens)) {
+        let first = resolve::usable(target, settings).into_iter().find(|lens| is_of_model(lens));
+        lenses.splice(..0, first.map(str::to_owned));
+    }
+    if !lenses.iter().any(|lens| lens == GOALS) {
+        lenses.push(GOALS.to_owned());
+    }
+}
+
+/// Checks the names of `--goal` and `--until`. Processes are started if they may declare one of them.
+pub(crate) fn check(
+    target: &Target,
+    setup: &Setup,
+    options: &Options,
+    run: &mut dyn Run,
+) -> Result<(), Error> {
+    let mut properties = invariants(target);
+    properties.extend(options.goal.clone());
+    let until = |known: &[String]| resolve::until(target, &options.until, known);
+    if target.processes && (options.goal.is_some() || until(&properties).is_err()) {
+        let mut declare = |_, step: &Step| {
+            let lines = step.told.log.iter().filter_map(|line| Line::parse(line)?.ok());
+            properties.extend(lines.filter(|line| line.kind == Kind::Always).map(|line| property(line.name)));
+        };
+        // The campaign reports a node that does not start, which helps more than an unknown name.
+        if replay(run, 0, &Schedule::default(), Watch::default(), false, &mut declare).violation.is_some() {
+            return Ok(());
+        }
+    }
+    let known = counted(target, &run.about().tally);
+    if let Some(goal) = options.goal.as_ref().filter(|goal| known.iter().all(|(name, _)| name != goal)) {
+        let hint = if target.processes {
+            ". A node declares a goal when it starts: `misrule: sometimes NAME false` on standard error"
+        } else if resolve::is_unfollowed(target, &setup.settings) {
+            ". The model does not follow these settings"
+        } else {
+            ""
+        };
+        let unknown = Error::unknown("goal", goal, known.iter().map(|(name, _)| *name));
+        return Err(Error::Usage(format!("{unknown}{hint}")));
+    }
+    until(&properties)
+}

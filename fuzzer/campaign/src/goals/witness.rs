@@ -1,0 +1,157 @@
+//! Minimizes and saves a schedule that reaches a goal.
+
+use crate::failures::Saver;
+use crate::folder::write;
+use crate::schedules;
+use misrule_engine::{Budget, Fingerprint, GoesOn, minimize, replay_recorded};
+use misrule_host::exit::Error;
+use misrule_search::{open, times_reached};
+use misrule_world::{
+    About, Choice, Comment, CommentPlace, CrashStates, Effect, Enabled, Expectation, NodeId, Recovery,
+    Report, Run, Schedule, ScheduleFile, Snapshot, Standing, Violation, Watch, text,
+};
+use serde::{Deserialize, Serialize};
+
+/// The file in the run directory.
+const FILE: &str = "goal.schedule";
+
+/// A saved schedule that reaches the goal of a campaign.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Witness {
+    /// Its file, as it is shown.
+    pub path: String,
+    /// Its length.
+    pub steps: usize,
+    /// Whether no single choice can be left out.
+    pub minimal: bool,
+    /// Its text.
+    pub text: String,
+}
+
+impl Witness {
+    /// Minimizes `choices` and writes them to the run directory. `None` if they do not reach the goal again.
+    pub(crate) fn save(
+        saver: &Saver<'_>,
+        goal: &str,
+        choices: &[Choice],
+        budget: Budget,
+        goes_on: &mut GoesOn<'_>,
+    ) -> Result<Option<Self>, Error> {
+        let run = open(saver.target, saver.setup).map_err(|error| Error::Internal(error.to_string()))?;
+        let mut seeking = Seeking { run, goal, before: 0, hides_failure: false };
+        let fingerprint = Fingerprint::of(&reached(goal));
+        // A schedule that passes is best, and the model is needed only for its own goals.
+        let ways = [(false, false), (false, true), (true, false), (true, true)];
+        let minimized = ways.into_iter().find_map(|(hides_failure, model)| {
+            seeking.hides_failure = hides_failure;
+            let watch = Watch { model, ..Watch::default() };
+            minimize(&mut seeking, saver.seed, watch, choices, fingerprint, budget, goes_on)
+        });
+        let Some(minimized) = minimized else { return Ok(None) };
+        let (mut run, schedule) = (seeking.run, Schedule { choices: minimized.choices, tail: None });
+        let replay = replay_recorded(&mut *run, saver.seed, &schedule, None, false, &mut |_, _| {});
+        let expect = replay.violation.as_ref().map_or(Expectation::Pass, |violation| {
+            schedules::expects(&violation.property, Fingerprint::of(violation))
+        });
+        let mut header = schedules::header(saver.target, saver.setup, saver.seed, expect);
+        header.trace_hash = saver.target.recorded(&replay.trace_hash);
+        let comment =
+            Comment { after: 0, place: CommentPlace::OwnLine, text: format!("# reaches the goal `{goal}`") };
+        let file = ScheduleFile { header, schedule, comments: vec![comment], lines: Vec::new() };
+        let text = text::print(&file, run.about().vocabulary);
+        write(&saver.folder.path.join(FILE), &text)?;
+        let path = saver.folder.shown.join(FILE).display().to_string();
+        Ok(Some(Self { path, steps: file.schedule.choices.len(), minimal: minimized.minimal, text }))
+    }
+}
+
+fn reached(goal: &str) -> Violation {
+    Violation::new("goal", goal, "")
+}
+
+/// A run that fails when it reaches a goal, since the minimizer shortens failures.
+struct Seeking<'a> {
+    run: Box<dyn Run>,
+    goal: &'a str,
+    /// How many earlier executions reached it.
+    before: u64,
+    /// Whether the goal counts in a step that fails.
+    hides_failure: bool,
+}
+
+impl Seeking<'_> {
+    fn look(&self, report: &mut Report) {
+        let counts = report.violation.is_none() || self.hides_failure;
+        if counts && times_reached(&*self.run, self.goal) > self.before {
+            report.violation = Some(reached(self.goal));
+        }
+    }
+}
+
+impl Run for Seeking<'_> {
+    fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
+        self.before = times_reached(&*self.run, self.goal);
+        self.run.reset(seed, watch, report);
+        self.look(report);
+    }
+
+    fn enabled(&self) -> &Enabled {
+        self.run.enabled()
+    }
+
+    fn step(&mut self, choice: Choice, report: &mut Report) {
+        self.run.step(choice, report);
+        if report.effect == Effect::Applied {
+            self.look(report);
+        }
+    }
+
+    fn end(&mut self) {
+        self.run.end();
+    }
+
+    fn save(&self) -> Option<Snapshot> {
+        None
+    }
+
+    fn restore(&mut self, _snapshot: &Snapshot, _watch: Watch) -> bool {
+        false
+    }
+
+    fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
+        self.run.crash_states(node, limit)
+    }
+
+    fn recovery(&self) -> Option<Recovery> {
+        self.run.recovery()
+    }
+
+    fn recover(&mut self, core: u32, report: &mut Report) {
+        self.run.recover(core, report);
+        self.look(report);
+    }
+
+    fn standing(&self) -> Result<Standing, Violation> {
+        self.run.standing()
+    }
+
+    fn remaining(&self) -> Option<u64> {
+        self.run.remaining()
+    }
+
+    fn waits(&self) -> Vec<String> {
+        self.run.waits()
+    }
+
+    fn stall(&self) -> String {
+        self.run.stall()
+    }
+
+    fn take_armed(&mut self) -> u32 {
+        self.run.take_armed()
+    }
+
+    fn about(&self) -> About<'_> {
+        self.run.about()
+    }
+}

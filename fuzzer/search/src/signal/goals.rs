@@ -1,0 +1,162 @@
+//! `goals`: the goals that a step reached, alone and in ordered pairs.
+//!
+//! A goal comes after another one if that was the last goal of the same node, or was reached anywhere in the last few steps.
+
+use super::{Emit, Signal};
+use crate::campaign::Options;
+use misrule_models::model_lens_name;
+use misrule_world::goals::{self, Kind, Origin};
+use misrule_world::{Enabled, Key, NodeId, Report, Run, Setup, Target, mix};
+
+/// The name of the signal.
+pub const GOALS: &str = "goals";
+
+/// The facet of single goals.
+const ALONE: u8 = 0;
+/// The facet of pairs. A code has the later goal in bits 0 to 30, the earlier one in bits 32 to 62, and [`SAME_NODE`].
+const PAIR: u8 = 1;
+const SAME_NODE: u64 = 1 << 63;
+const CODE: u64 = (1 << 31) - 1;
+
+/// For this many steps, a goal pairs with those of any node: about two round trips of a small cluster.
+const RECENT: u32 = 16;
+
+fn code(id: u64) -> u64 {
+    mix(id) & CODE
+}
+
+/// Whether the model runs whenever keys are made. Otherwise its goals would depend on which executions happen to run it.
+fn has_model_lens(setup: &Setup) -> bool {
+    setup.lenses.iter().any(|lens| model_lens_name(lens).is_some())
+}
+
+/// Whether the signal may report anything for this setup: the code has goals, the nodes are processes, or a lens runs the model.
+pub fn has_goals(target: &Target, setup: &Setup) -> bool {
+    target.processes || has_model_lens(setup) || !goals::catalog(target, Kind::Sometimes).is_empty()
+}
+
+/// Whether a key of the signal `goals` is about the goal with this name, alone or in a pair. `key.lens` is not checked.
+pub fn concerns_goal(key: Key, name: &str) -> bool {
+    let code = code(goals::id(name));
+    key.code & CODE == code || (key.facet == PAIR && (key.code >> 32) & CODE == code)
+}
+
+/// How many executions of a run have reached a goal, whoever counts it: the code, the checker or the model.
+pub fn times_reached(run: &dyn Run, name: &str) -> u64 {
+    run.about().tally.sometimes.iter().filter(|(known, _)| *known == name).map(|(_, count)| count).sum()
+}
+
+impl Options {
+    /// Whether an execution of `run` has reached the campaign's goal.
+    pub(crate) fn is_goal_reached(&self, run: &dyn Run) -> bool {
+        self.goal.as_ref().is_some_and(|goal| times_reached(run, goal) > 0)
+    }
+}
+
+/// The last time that a node reached a goal.
+#[derive(Clone, Copy, Debug)]
+struct Reached {
+    code: u64,
+    /// `None` for the start, and for steps in which no node ran.
+    node: Option<NodeId>,
+    step: u32,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Goals {
+    reads_model: bool,
+    step: u32,
+    /// Oldest first.
+    history: Vec<Reached>,
+}
+
+impl Goals {
+    pub(super) fn new(setup: &Setup) -> Self {
+        Self { reads_model: has_model_lens(setup), step: 0, history: Vec::new() }
+    }
+
+    fn look(&mut self, node: Option<NodeId>, mut key: impl FnMut(u8, u64)) {
+        goals::each_reached(|hit| {
+            if hit.origin == Origin::Code || self.reads_model {
+                self.reach(Reached { code: code(hit.id), node, step: self.step }, &mut key);
+            }
+        });
+    }
+
+    fn reach(&mut self, now: Reached, key: &mut impl FnMut(u8, u64)) {
+        // A condition that is checked at every step is news only at the first.
+        let mut latest = self.history.iter().rev().take_while(|before| before.step + 1 >= now.step);
+        if !latest.any(|before| before.code == now.code) {
+            key(ALONE, now.code);
+            let mut is_last_here = true;
+            for before in self.history.iter().rev() {
+                let is_here = now.node.is_some() && before.node == now.node;
+                let is_recent = now.step - before.step <= RECENT;
+                if before.code != now.code && (is_recent || is_here && is_last_here) {
+                    key(PAIR, now.code | before.code << 32 | if is_here { SAME_NODE } else { 0 });
+                }
+                is_last_here &= !is_here;
+                if !is_recent && !is_last_here {
+                    break;
+                }
+            }
+        }
+        self.history.retain(|before| (before.code, before.node) != (now.code, now.node));
+        self.history.push(now);
+    }
+}
+
+impl Signal for Goals {
+    fn start(&mut self, _enabled: &Enabled, _report: &Report) {
+        self.step = 0;
+        self.history.clear();
+        self.look(None, |_, _| {});
+    }
+
+    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
+        self.step += 1;
+        self.look(report.choice.node(), |facet, code| emit.key(report, facet, code));
+    }
+
+    fn copy(&self) -> Box<dyn Signal> {
+        Box::new(self.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{ALONE, Goals, PAIR, RECENT, Reached, SAME_NODE, code, concerns_goal};
+    use misrule_world::{Key, goals};
+
+    /// The keys of the last of these goals, each a name, a node and a step: `a`, `a b`, or `a b here`.
+    fn keys(reached: &[(&str, u8, u32)]) -> Vec<String> {
+        let (mut signal, mut keys) = (Goals { reads_model: false, step: 0, history: Vec::new() }, Vec::new());
+        for (name, node, step) in reached {
+            keys.clear();
+            let now = Reached { code: code(goals::id(name)), node: Some(*node), step: *step };
+            signal.reach(now, &mut |facet, code| keys.push(Key { lens: 0, facet, code }));
+        }
+        let words = |key: &Key| {
+            let mut words: Vec<_> =
+                ["a", "b", "c"].into_iter().filter(|name| concerns_goal(*key, name)).collect();
+            assert_eq!(key.facet, if words.len() == 1 { ALONE } else { PAIR });
+            words.extend((key.code & SAME_NODE != 0).then_some("here"));
+            words.join(" ")
+        };
+        keys.iter().map(words).collect()
+    }
+
+    #[test]
+    fn a_goal_pairs_with_recent_ones_and_the_last_of_its_node() {
+        assert_eq!(keys(&[("a", 0, 1), ("b", 1, 1 + RECENT)]), ["b", "a b"]);
+        assert_eq!(keys(&[("a", 0, 1), ("b", 1, 2 + RECENT)]), ["b"]);
+        assert_eq!(keys(&[("a", 0, 1), ("b", 0, 100), ("c", 0, 200)]), ["c", "b c here"]);
+        assert_eq!(keys(&[("a", 0, 1), ("a", 1, 100), ("c", 0, 200)]), ["c", "a c here"]);
+    }
+
+    #[test]
+    fn a_goal_that_keeps_holding_is_reported_once() {
+        assert_eq!(keys(&[("a", 0, 1), ("a", 1, 2), ("a", 0, 3)]), [""; 0]);
+        assert_eq!(keys(&[("a", 0, 1), ("a", 0, 3)]), ["a"]);
+    }
+}

@@ -1,0 +1,128 @@
+//! What the code under test has said in this step. A step never leaves its thread, so thread-locals hold it.
+
+use super::{ALWAYS, Kind, id, property};
+use crate::report::Violation;
+use crate::{disk, log, panics};
+use misrule_goals::internal::{Listener, Site};
+use misrule_interpose::normalized;
+use std::cell::{Cell, RefCell};
+
+/// A goal that came up in a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Hit {
+    /// Its name.
+    pub name: &'static str,
+    /// The [`id`] of the name.
+    pub id: u64,
+    /// Who said so.
+    pub origin: Origin,
+}
+
+/// Who names a goal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// The code under test has reached it.
+    Code,
+    /// The model has reached it, for the first time in this execution.
+    Model,
+    /// A process has only declared it.
+    Declaration,
+}
+
+thread_local! {
+    /// Whether `HITS` or `BROKEN` holds anything. Most steps read only this.
+    static ANY: Cell<bool> = const { Cell::new(false) };
+    static HITS: RefCell<Vec<Hit>> = const { RefCell::new(Vec::new()) };
+    /// The first invariant that was false.
+    static BROKEN: RefCell<Option<Violation>> = const { RefCell::new(None) };
+    static IS_MUTED: Cell<bool> = const { Cell::new(false) };
+}
+
+pub(super) fn listen() {
+    misrule_goals::internal::listen(Listener { is_listening, hear });
+}
+
+/// Code that runs after its node's crash point would not run in a real process.
+fn is_listening() -> bool {
+    panics::is_inside() && !IS_MUTED.get() && !disk::has_crashed()
+}
+
+fn hear(site: &'static Site) {
+    match site.kind {
+        Kind::Sometimes => note(Hit { name: site.name, id: site.id, origin: Origin::Code }),
+        Kind::Always => fail(site.name, &format!("at {}:{}", normalized(site.place.0), site.place.1)),
+    }
+}
+
+pub(super) fn note(hit: Hit) {
+    ANY.set(true);
+    HITS.with_borrow_mut(|hits| {
+        if hits.iter().any(|known| (known.id, known.origin) == (hit.id, hit.origin)) {
+            return;
+        }
+        hits.push(hit);
+        if hit.origin == Origin::Code {
+            log::line(format_args!("reached the goal `{}`", hit.name));
+        }
+    });
+}
+
+/// Fails the step. The place stays out of the fingerprint, which must survive edits of the file.
+pub(super) fn fail(name: &str, place: &str) {
+    ANY.set(true);
+    BROKEN.with_borrow_mut(|broken| {
+        broken.get_or_insert_with(|| {
+            Violation::new(ALWAYS, property(name), format!("`{name}` is false {place}"))
+        });
+    });
+}
+
+/// Tells the signal `goals` that a `sometimes` property of the model has become true in this step.
+pub fn model_reaches(name: &'static str) {
+    note(Hit { name, id: id(name), origin: Origin::Model });
+}
+
+/// Drops a node that has crashed. A real crash runs no destructor, so goals and invariants in them do not count.
+/// `drop` must not unwind.
+pub(crate) fn muted<R>(drop: impl FnOnce() -> R) -> R {
+    IS_MUTED.set(true);
+    let result = drop();
+    IS_MUTED.set(false);
+    result
+}
+
+/// Forgets the last step.
+#[inline]
+pub(crate) fn begin() {
+    if any() {
+        ANY.set(false);
+        HITS.with_borrow_mut(Vec::clear);
+        BROKEN.take();
+    }
+}
+
+#[inline]
+pub(crate) fn any() -> bool {
+    ANY.get()
+}
+
+pub(crate) fn take_broken() -> Option<Violation> {
+    BROKEN.take()
+}
+
+#[inline]
+pub(super) fn each(visit: impl FnMut(Hit)) {
+    if any() {
+        HITS.with_borrow(|hits| hits.iter().copied().for_each(visit));
+    }
+}
+
+/// Visits the goals that the last step on this thread has reached, in order.
+#[inline]
+pub fn each_reached(mut visit: impl FnMut(Hit)) {
+    each(|hit| {
+        if hit.origin != Origin::Declaration {
+            visit(hit);
+        }
+    });
+}
