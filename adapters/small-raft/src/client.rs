@@ -4,6 +4,7 @@
 use crate::bugs::Bug;
 use crate::message::{Entry, Message, Payload, bit};
 use crate::server::{Role, Server};
+use misrule_goals::sometimes;
 use misrule_world::{Answer, Call, Context, DiskError, bits};
 
 /// Operations of the workload.
@@ -56,6 +57,7 @@ impl Server {
 
     fn read(&mut self, call: Option<Call>, cx: &mut Context<Message>) {
         let Some(call) = call else { return };
+        sometimes!("read-before-own-commit", self.role == Role::Leader && !self.knows_commit());
         let ready = self.knows_commit() || self.bug == Bug::ReadBeforeOwnEntry;
         if self.role != Role::Leader || !ready {
             cx.answer(call, Answer::Failed);

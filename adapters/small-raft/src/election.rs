@@ -3,6 +3,7 @@
 use crate::bugs::Bug;
 use crate::message::{Entry, Message, Payload, bit};
 use crate::server::{ELECTION, HEARTBEAT, Peer, Role, Server};
+use misrule_goals::sometimes;
 use misrule_models::NodeId;
 use misrule_world::{Context, DiskError, bits};
 
@@ -60,6 +61,8 @@ impl Server {
             _ => last >= mine,
         };
         let free = self.vote.is_none_or(|vote| vote == from);
+        sometimes!("vote-already-given", term == self.term && !free);
+        sometimes!("candidate-log-behind", term == self.term && last < mine);
         let granted = term == self.term && free && up_to_date;
         if granted {
             self.hard_changed |= self.vote.is_none();
@@ -90,6 +93,8 @@ impl Server {
     }
 
     fn lead(&mut self, cx: &mut Context<Message>) -> Result<(), DiskError> {
+        sometimes!("leader-inherits-uncommitted", self.log.len() > self.commit);
+        sometimes!("configuration-in-doubt", self.members_at > self.commit);
         self.role = Role::Leader;
         if self.bug == Bug::NewLeaderIgnoresMembers {
             self.changes_from = Some(self.committed_members());

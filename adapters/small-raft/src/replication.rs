@@ -3,6 +3,7 @@
 use crate::bugs::Bug;
 use crate::message::{BATCH, Entry, Message, Payload, bit};
 use crate::server::{HEARTBEAT, NODES_MAX, Role, Server};
+use misrule_goals::sometimes;
 use misrule_models::NodeId;
 use misrule_world::{Answer, Call, Context, DiskError, bits};
 
@@ -41,6 +42,7 @@ impl Server {
             self.say(from, Message::Rejected { term: self.term, index: 0 }, cx);
             return false;
         }
+        sometimes!("candidate-meets-leader", self.role == Role::Candidate);
         self.follow(term, cx);
         true
     }
@@ -60,6 +62,7 @@ impl Server {
             return Ok(());
         }
         let checked = prev_index + entries.len() as u32;
+        sometimes!("append-ends-inside-log", checked < self.log.len());
         let across = prev_index < self.commit && self.commit < checked;
         let trusts = self.bug == Bug::ConflictUncheckedAcrossCommit && across;
         for (entry, index) in entries.iter().zip(prev_index + 1..) {
@@ -83,6 +86,9 @@ impl Server {
         trusts: bool,
         cx: &mut Context<Message>,
     ) -> Result<(), DiskError> {
+        let conflicts = || self.log.term(index).is_some_and(|term| term != entry.term);
+        sometimes!("suffix-overwritten", conflicts());
+        sometimes!("configuration-in-doubt", self.members_at >= index && conflicts());
         match self.log.term(index) {
             Some(term) if term == entry.term || trusts => return Ok(()),
             Some(_) if self.bug == Bug::NoTruncation => return self.replace(index, entry, cx),
@@ -140,6 +146,10 @@ impl Server {
     /// Commits what a majority of the members has, where `acknowledged` is what was acknowledged last.
     pub(crate) fn advance_commit(&mut self, acknowledged: u32, cx: &mut Context<Message>) {
         let index = self.stored_by_quorum();
+        sometimes!(
+            "earlier-term-on-majority",
+            index > self.commit && self.log.term(index) != Some(self.term)
+        );
         let looked_at = if self.bug == Bug::CommitTermOfAcknowledged { acknowledged } else { index };
         let own = self.log.term(looked_at) == Some(self.term) || self.bug == Bug::CommitOldTerm;
         if index <= self.commit || !own {
@@ -151,6 +161,7 @@ impl Server {
         self.commit = index;
         // A leader that is no member any more has done its duty (thesis, section 4.2.2).
         if self.members & bit(self.me) == 0 && self.commit >= self.members_at {
+            sometimes!("leader-commits-own-removal");
             self.follow(self.term, cx);
         }
     }

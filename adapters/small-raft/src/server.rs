@@ -10,6 +10,7 @@ use crate::client::Read;
 use crate::log::Log;
 use crate::message::{Entry, Message, Payload, bit};
 use crate::record;
+use misrule_goals::sometimes;
 use misrule_models::NodeId;
 use misrule_world::{Context, DiskError, Input};
 
@@ -110,6 +111,7 @@ impl Server {
         cx.disk().read(|bytes| {
             readable &= record::replay(bytes, (&mut term, &mut vote), &mut log).is_some();
         })?;
+        sometimes!("restart-with-vote", vote.is_some());
         let first = ((1_u16 << nodes) - 1) as u8;
         let durable = log.len();
         let known = if bug == Bug::MembersForgottenAtRestart { durable.saturating_sub(1) } else { durable };
@@ -162,6 +164,15 @@ impl Server {
         message: Message,
         cx: &mut Context<Message>,
     ) -> Result<(), DiskError> {
+        sometimes!(
+            "reply-from-earlier-term",
+            message.term() < self.term
+                && self.role != Role::Follower
+                && !matches!(message, Message::RequestVote { .. } | Message::Append { .. })
+        );
+        let is_deposed = self.role == Role::Leader && message.term() > self.term;
+        sometimes!("deposed-with-uncommitted", is_deposed && self.log.len() > self.commit);
+        sometimes!("deposed-with-reads", is_deposed && !self.reads.is_empty());
         if message.term() > self.term {
             self.follow(message.term(), cx);
         }

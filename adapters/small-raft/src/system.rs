@@ -9,6 +9,8 @@ use misrule_world::{Argument, BootError, Context, Input, NodeId, Operation, Setu
 use std::cell::RefCell;
 use std::rc::Rc;
 
+misrule_goals::goals_for!("small-raft", env!("CARGO_CRATE_NAME"));
+
 /// Ticks of an election timeout and of a heartbeat, where the contract has a clock.
 const TICKS: [u32; 2] = [20, 10];
 
