@@ -11,6 +11,7 @@ use crate::machine::Outcome;
 use crate::message::Message;
 use crate::node::{Node, Role};
 use crate::store::Trouble;
+use misrule_goals::sometimes;
 use misrule_world::{Answer, Call, Context};
 
 /// Answers a client: the only place where one is.
@@ -38,6 +39,10 @@ impl Node {
         if let Some(outcome) = call.and_then(|call| self.machine.answered(call)) {
             answer(call, outcome, cx);
         } else if self.role == Role::Leader {
+            sometimes!(
+                "read-before-own-commit",
+                matches!(op, Op::Get(_)) && self.log.term(self.commit) != Some(self.promise.term)
+            );
             if let (Bug::StaleRead, Op::Get(key)) = (self.bug, op) {
                 answer(call, Outcome::Found(self.machine.values[usize::from(key)]), cx);
                 return Ok(());

@@ -5,6 +5,7 @@ use crate::entry::{Entry, Op, Promise};
 use crate::message::Message;
 use crate::node::{ELECTION, HEARTBEAT, Node, PATIENCE, Role};
 use crate::store::Trouble;
+use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
 impl Node {
@@ -48,6 +49,8 @@ impl Node {
         }
         let is_free = promise.vote.is_none_or(|vote| vote == from);
         let is_current = (last_term, last) >= (self.log.last_term(), self.log.last());
+        sometimes!("vote-already-given", term == promise.term && !is_free);
+        sometimes!("candidate-log-behind", term == promise.term && !is_current);
         let granted = term == promise.term && is_free && is_current;
         if granted {
             promise.vote = Some(from);
@@ -68,6 +71,7 @@ impl Node {
         granted: bool,
         cx: &mut Context<Message>,
     ) -> Result<(), Trouble> {
+        sometimes!("reply-from-earlier-term", term < self.promise.term && self.role != Role::Follower);
         self.hear(term, cx)?;
         if self.role == Role::Candidate && term == self.promise.term && granted {
             self.votes |= 1 << from;
@@ -82,6 +86,7 @@ impl Node {
 
     /// Begins to lead. What is committed shows once an entry of the new term is.
     fn lead(&mut self, cx: &mut Context<Message>) -> Result<(), Trouble> {
+        sometimes!("leader-inherits-uncommitted", self.log.last() > self.commit);
         (self.role, self.leader) = (Role::Leader, Some(self.me));
         self.next = [self.log.last() + 1; _];
         if self.bug != Bug::MatchSurvivesSnapshot {

@@ -10,6 +10,7 @@ use crate::log::Log;
 use crate::machine::Machine;
 use crate::message::Message;
 use crate::store::{Options, Store, Trouble};
+use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
 /// The most nodes.
@@ -97,6 +98,11 @@ impl Node {
         cx: &mut Context<Message>,
     ) -> Result<Self, Trouble> {
         let (store, recovered) = Store::open(cx.disk(), options)?;
+        sometimes!(
+            "restart-from-snapshot-and-log",
+            recovered.machine.at.index > 0 && !recovered.log.entries().is_empty()
+        );
+        sometimes!("restart-with-vote", recovered.promise.vote.is_some());
         let mut machine = if recovered.machine.at.index == 0 { *first } else { recovered.machine };
         let is_lost = options.bug == Bug::CallsLostInInterruptedInstall && recovered.is_replaced;
         if options.bug == Bug::CallsForgottenAtRestart || is_lost {
@@ -147,6 +153,11 @@ impl Node {
     /// Gives up whatever it does for a term, and follows.
     pub(crate) fn follow(&mut self, leader: Option<NodeId>, cx: &mut Context<Message>) {
         if self.role == Role::Leader {
+            sometimes!("deposed-with-uncommitted", self.log.last() > self.commit);
+            sometimes!(
+                "deposed-with-reads",
+                self.log.from(self.commit + 1).iter().any(|entry| matches!(entry.op, Op::Get(_)))
+            );
             cx.cancel_timer(HEARTBEAT);
             cx.set_timer(ELECTION);
         }
@@ -234,6 +245,7 @@ impl Node {
         while self.machine.at.index < self.commit {
             let index = self.machine.at.index + 1;
             let (Some(entry), Some(digest)) = (self.log.entry(index), self.log.digest(index)) else { return };
+            sometimes!("duplicate-in-log", entry.call.and_then(|call| self.machine.answered(call)).is_some());
             let is_torn = self.bug == Bug::SnapshotAhead && first < due && index == due + 1;
             let before = is_torn.then_some(self.machine);
             let outcome = self.machine.apply(&entry, digest, self.bug);

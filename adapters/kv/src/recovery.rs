@@ -9,6 +9,7 @@ use crate::scan::{Scan, scan};
 use crate::snapshot::{self, SNAPSHOT, UNFINISHED};
 use crate::store::{Options, Trouble, read_all};
 use crate::wal::{Wal, segment_name, segment_of};
+use misrule_goals::sometimes;
 use misrule_world::{DiskError, DiskFile, DiskHandle};
 
 /// What was on the disk. All of it is durable.
@@ -33,6 +34,7 @@ pub(crate) fn open(
     options: &Options,
 ) -> Result<(Wal, Recovered), Trouble> {
     let (segments, has_unfinished) = list(disk)?;
+    sometimes!("compaction-interrupted", has_unfinished || segments.len() > 1);
     let machine = snapshot::read(disk, buffer, options)?;
     let mut found = None;
     let mut stale = Vec::new();
@@ -123,6 +125,7 @@ fn join(machine: &Machine, scan: Scan, options: &Options) -> Result<Recovered, T
     }
     let is_replaced = log.term(machine.at.index) != Some(machine.at.term);
     let mut is_unfinished = base.index < machine.at.index;
+    sometimes!("compaction-interrupted", is_unfinished);
     if is_unfinished {
         let known = log.term(machine.at.index);
         is_unfinished = known.is_none() || options.bug != Bug::RecoveryGoesByLastIndex;

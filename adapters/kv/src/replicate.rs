@@ -6,6 +6,7 @@ use crate::machine::Machine;
 use crate::message::{Batch, Message};
 use crate::node::{HEARTBEAT, NODES_MAX, Node, Role};
 use crate::store::Trouble;
+use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
 impl Node {
@@ -63,11 +64,13 @@ impl Node {
             return Ok(());
         }
         let matched = prev + batch.entries().len() as u64;
+        sometimes!("append-ends-inside-log", matched < self.log.last());
         let news = (first..).zip(entries).find(|(index, entry)| self.log.term(*index) != Some(entry.term));
         if let Some((index, _)) = news {
             if index <= self.commit {
                 return Err(Trouble::Contradiction("a leader replaces entries that are committed"));
             }
+            sometimes!("suffix-overwritten", index <= self.log.last());
             self.write(index, &entries[(index - first) as usize..], cx)?;
         }
         let known = if self.bug == Bug::CommitPastMatch { self.log.last() } else { matched };
@@ -88,6 +91,8 @@ impl Node {
         if !self.accept(from, term, cx)? {
             return Ok(());
         }
+        sometimes!("snapshot-already-committed", machine.at.index <= self.commit);
+        sometimes!("snapshot-over-log", machine.at.index > self.commit && !self.log.entries().is_empty());
         if machine.at.index > self.commit {
             self.install(machine, cx)?;
         }
@@ -105,6 +110,7 @@ impl Node {
         if self.role == Role::Leader {
             return Ok(false);
         }
+        sometimes!("candidate-meets-leader", self.role == Role::Candidate);
         self.follow(Some(from), cx);
         self.missed = 0;
         Ok(true)
@@ -124,6 +130,7 @@ impl Node {
         matched: u64,
         cx: &mut Context<Message>,
     ) -> Result<(), Trouble> {
+        sometimes!("reply-from-earlier-term", term < self.promise.term && self.role != Role::Follower);
         self.hear(term, cx)?;
         if self.role != Role::Leader || term != self.promise.term {
             return Ok(());
@@ -148,6 +155,7 @@ impl Node {
         hint: u64,
         cx: &mut Context<Message>,
     ) -> Result<(), Trouble> {
+        sometimes!("reply-from-earlier-term", term < self.promise.term && self.role != Role::Follower);
         self.hear(term, cx)?;
         if self.role != Role::Leader || term != self.promise.term {
             return Ok(());
@@ -164,6 +172,10 @@ impl Node {
         let matched = &mut matched[..usize::from(self.nodes)];
         matched.sort_unstable_by_key(|index| std::cmp::Reverse(*index));
         let index = matched[self.majority() as usize - 1];
+        sometimes!(
+            "earlier-term-on-majority",
+            index > self.commit && self.log.term(index) != Some(self.promise.term)
+        );
         if index > self.commit && self.log.term(index) == Some(self.promise.term) {
             self.commit = index;
             self.apply(cx);

@@ -13,6 +13,7 @@ use crate::entry::{Entry, Promise};
 use crate::log::{Base, Log};
 use crate::store::{Options, Trouble};
 use crate::wal::{ENTRIES, HEAD, Head, OPENING, PROMISE};
+use misrule_goals::sometimes;
 
 /// What a segment says.
 #[derive(Debug)]
@@ -43,6 +44,7 @@ pub(crate) fn scan(bytes: &[u8], segment: u32, options: &Options) -> Result<Opti
             (Some(body), _) => body,
             (None, head) => {
                 refuse_loss(bytes, &scan, segment, options)?;
+                sometimes!("torn-tail");
                 match head.filter(|_| options.bug == Bug::TornTail) {
                     Some(head) => {
                         let there = &rest[HEAD..rest.len().min(HEAD + head.body)];

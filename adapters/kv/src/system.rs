@@ -12,6 +12,8 @@ use misrule_world::{
     SetupError, System, Vocabulary,
 };
 
+misrule_goals::goals_for!("kv", env!("CARGO_CRATE_NAME"));
+
 /// A replicated key-value service.
 pub struct Kv {
     vocabulary: Vocabulary,

@@ -9,6 +9,7 @@ mod crash_points;
 mod experiment;
 mod explore;
 mod failure_files;
+mod goals;
 mod granularities;
 mod hostile;
 mod identity;

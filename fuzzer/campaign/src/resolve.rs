@@ -124,11 +124,12 @@ pub fn properties(target: &Target) -> Vec<&'static str> {
     all
 }
 
-/// Checks that each name is among [`properties`], or is the 16 hex digits of a fingerprint.
-pub fn until(target: &Target, names: &[String]) -> Result<(), Error> {
+/// Checks that each name is among [`properties`] or `more`, or is the 16 hex digits of a fingerprint.
+pub fn until(target: &Target, names: &[String], more: &[String]) -> Result<(), Error> {
     let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
     let is_fingerprint = |name: &str| name.len() == 16 && name.bytes().all(is_digit);
-    let known = properties(target);
+    let mut known: Vec<&str> = properties(target);
+    known.extend(more.iter().map(String::as_str));
     let Some(name) = names.iter().find(|name| !is_fingerprint(name) && !known.contains(&name.as_str()))
     else {
         return Ok(());

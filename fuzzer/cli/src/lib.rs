@@ -103,6 +103,7 @@
 //! | use the disk | [`DiskHandle`], [`DiskFile`], [`DiskError`] |
 //! | serve clients | [`Operation`], [`Argument`], [`Keyed`], [`Call`], [`Answer`], [`Linearizable`](world::histories::Linearizable), [`Cell`](history::specifications::Cell), [`Named`](history::specifications::Named) |
 //! | check properties | [`Checker`], [`Seen`], [`Report`], [`Violation`], [`Choice`] |
+//! | name goals and invariants in the code under test | [`sometimes!`], [`always!`], [`goals_for!`] |
 //! | check progress | [`Recovery`], [`Recovers`], [`Recovering`] |
 //! | check a replicated log | [`Replicated`](checks::Replicated), [`replicated`](checks::replicated), [`Replication`](checks::Replication), [`Replica`], [`Facts`](checks::Facts) |
 //! | bring a model | [`Model`], [`Step`], [`Refusal`], [`Property`], [`Kind`], [`Predicates`], [`ModelLens`], [`Mapping`], [`Event`], [`differ`] |
@@ -142,6 +143,7 @@ pub use corpus_tests::{assert_passes, corpus_tests};
 pub use former::*;
 pub use misrule_campaign::{Campaign, CampaignFailure, CampaignResult};
 pub use misrule_checks as checks;
+pub use misrule_goals::{always, goals_for, sometimes};
 pub use misrule_history as history;
 pub use misrule_host::exit;
 pub use misrule_models as models;

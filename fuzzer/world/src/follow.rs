@@ -395,6 +395,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
                 Kind::Sometimes => {
                     if !self.seen_now[sometimes] && (property.holds)(self.walk.model(), state) {
                         self.seen_now[sometimes] = true;
+                        crate::goals::model_reaches(property.name);
                         self.tally.sometimes[sometimes].1 += 1;
                     }
                     sometimes += 1;

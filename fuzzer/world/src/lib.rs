@@ -15,6 +15,8 @@ mod disk;
 mod enabled;
 mod follow;
 mod former;
+#[doc(hidden)]
+pub mod goals;
 pub mod histories;
 mod keep;
 mod kinds;

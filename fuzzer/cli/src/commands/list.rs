@@ -5,6 +5,7 @@ use crate::exit::{Error, OK};
 use crate::resolve;
 use crate::session::Session;
 use clap::Args;
+use misrule_campaign::goals;
 use misrule_models::presets::FACETS;
 use misrule_search::{SIGNALS, STRATEGIES, VARIANTS};
 use misrule_world::{Contract, Control, SettingKind, Target};
@@ -101,7 +102,11 @@ fn in_full(target: &Target, out: &mut String) {
         let _ = writeln!(out, "  {lens}{mark}");
     }
     predicates(target, out);
-    let _ = writeln!(out, "\nproperties (--until NAME)\n  {}", resolve::properties(target).join(", "));
+    let _ = writeln!(out, "\nproperties (--until NAME)\n  {}", properties(target).join(", "));
+    let goals = goals::names(target);
+    if !goals.is_empty() {
+        let _ = writeln!(out, "\ngoals (--goal NAME)\n  {}", goals.join(", "));
+    }
     let _ = writeln!(out, "\nbugs that can be planted (--set bug=NAME)");
     if target.bugs.is_empty() {
         let _ = writeln!(out, "  none");
@@ -133,6 +138,11 @@ fn predicates(target: &Target, out: &mut String) {
         let members: Vec<&str> = class.iter().map(|predicate| predicate.name).collect();
         let _ = writeln!(out, "  {:<widest$}  {}", class[0].class, members.join(", "));
     }
+}
+
+/// What `--until` can name.
+fn properties(target: &Target) -> Vec<String> {
+    resolve::properties(target).into_iter().map(str::to_owned).chain(goals::invariants(target)).collect()
 }
 
 fn default_lenses(target: &Target) -> Vec<String> {
@@ -186,7 +196,8 @@ fn as_json(target: &Target) -> Value {
         "lenses": target.lenses,
         "lenses_default": default_lenses(target),
         "predicates": predicates,
-        "properties": resolve::properties(target),
+        "properties": properties(target),
+        "goals": goals::names(target),
         "bugs": bugs,
         "controls": controls,
     })
