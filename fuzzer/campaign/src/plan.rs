@@ -40,7 +40,9 @@ impl<'a> Plan<'a> {
         let settings = resolve::settings(target, &asked.set)?;
         let contract = resolve::contract(target.contract, asked.contract.as_deref())?;
         let strategy = resolve::guidance(asked.strategy.as_deref())?;
-        let mut lenses = resolve::lenses(target, &settings, asked.lens.as_deref(), strategy)?;
+        let may_model_judge = asked.conformance != Conformance::Off && asked.until.is_empty();
+        let mut lenses =
+            resolve::lenses(target, &settings, asked.lens.as_deref(), strategy, may_model_judge)?;
         if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
             goals::add_lenses(target, &settings, goal, &mut lenses);
         }

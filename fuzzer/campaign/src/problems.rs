@@ -41,7 +41,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         return problems;
     }
     let steps = grouped(summary.steps);
-    for name in &unreached.names {
+    for name in &unreached.expected {
         problems.push(format!("the goal `{name}` was never reached in {steps} steps"));
     }
     if unreached.lacks_model {

@@ -7,7 +7,7 @@ use misrule_host::session::Session;
 use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
-use misrule_search::{Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry};
+use misrule_search::{GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, Target};
 use std::path::Path;
@@ -148,17 +148,21 @@ pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
 
 /// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows the target
 /// with these settings, else the implementation's, else a signal.
+///
+/// A lens at the model runs it in every guided execution, and a step that it refuses ends the execution. So unless
+/// `may_model_judge`, the default lenses read the implementation where they can.
 pub fn lenses(
     target: &Target,
     settings: &Settings,
     given: Option<&str>,
     guidance: &str,
+    may_model_judge: bool,
 ) -> Result<Vec<String>, Error> {
     let listens = StrategyEntry::named(guidance).map_or(Listens::Nothing, |strategy| strategy.listens);
     let mut chosen: Vec<String> = Vec::new();
     let (usable, unfollowed) = (usable(target, settings), is_unfollowed(target, settings));
     match given {
-        None => chosen = default_lenses(&usable, listens),
+        None => chosen = default_lenses(target, &usable, listens, may_model_judge),
         Some("none" | "") => {}
         Some(names) => {
             for name in names.split(',').map(str::trim) {
@@ -200,25 +204,26 @@ fn picks_predicates(target: &Target, full: &str) -> bool {
     Granularity::is_named(name) && target.lenses.contains(&format!("{}@{view}", Granularity::LENS).as_str())
 }
 
-/// What a strategy learns from where no lens is named. A lens is read at the model where one follows.
-fn default_lenses(usable: &[&str], listens: Listens) -> Vec<String> {
-    let of_target = |name: &str| {
-        let full = [at_model(name), format!("{name}@impl")];
-        full.into_iter().find(|full| usable.contains(&full.as_str()))
-    };
-    let any = || {
-        let first = usable.iter().find(|name| model_lens_name(name).is_some()).or(usable.first());
-        first.map(|name| (*name).to_owned())
+/// What a strategy learns from where no lens is named.
+fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_judge: bool) -> Vec<String> {
+    let is_preferred = |full: &&str| model_lens_name(full).is_some() == may_model_judge;
+    // The first of these that the target has, else its first lens; of the preferred view if it has any.
+    let best = |names: &[&str]| {
+        let rank = |full: &str| names.iter().position(|name| full.split('@').next() == Some(name));
+        let best = usable.iter().min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
+        best.map(|full| (*full).to_owned())
     };
     match listens {
         Listens::Nothing => Vec::new(),
         Listens::To(name) if SIGNALS.iter().any(|(signal, _)| *signal == name) => vec![name.to_owned()],
-        Listens::To(name) => {
-            vec![of_target(name).or_else(any).unwrap_or_else(|| "happens-before".to_owned())]
-        }
+        Listens::To(name) => vec![best(&[name]).unwrap_or_else(|| "happens-before".to_owned())],
         Listens::Defaults => {
-            let states = of_target("predicates").or_else(|| of_target("delivery")).or_else(any);
-            states.into_iter().chain([SHAPE.to_owned()]).collect()
+            let states = best(&[Granularity::LENS, "delivery"]);
+            let mut lenses: Vec<String> = states.into_iter().chain([SHAPE.to_owned()]).collect();
+            if has_goals(target, &lenses) {
+                lenses.push(GOALS.to_owned());
+            }
+            lenses
         }
     }
 }

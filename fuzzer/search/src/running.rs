@@ -1,14 +1,21 @@
 //! A task while it runs.
 
-use crate::afl::{Loop, Settings, Start};
+use crate::afl::{Focus, Loop, Settings, Start};
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::sample::RecoveryWhen;
-use crate::signal::open;
+use crate::signal::{GOALS, concerns_goal, open};
 use crate::snapshots::Snapshots;
 use crate::strategy::StrategyEntry;
 use crate::task::{Found, Place, Task, TaskResult};
 use misrule_engine::{Fingerprint, Source, replay_recorded};
 use misrule_world::{Choice, Expectation, Violation, mix};
+
+/// The cells of the campaign's goal, if it has one.
+fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
+    let goal = campaign.options.goal.clone()?;
+    let lens = campaign.setup.lenses.iter().position(|lens| lens == GOALS)?;
+    Some(Box::new(move |key| usize::from(key.lens) == lens && concerns_goal(key, &goal)))
+}
 
 pub(crate) struct Running<'a> {
     campaign: &'a Campaign<'a>,
@@ -38,7 +45,15 @@ impl<'a> Running<'a> {
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;
         }
-        let start = Start { run, strategy, settings, archive: before.clone(), seen, focus: None, snapshots };
+        let start = Start {
+            run,
+            strategy,
+            settings,
+            archive: before.clone(),
+            seen,
+            focus: focus(campaign),
+            snapshots,
+        };
         let (progress, result) = Default::default();
         let mut running =
             Running { campaign, observer, fuzz: Loop::new(start)?, counted: 0, progress, result };

@@ -33,6 +33,8 @@ pub fn names(target: &Target) -> Vec<&'static str> {
 #[derive(Debug, Default)]
 pub(crate) struct Unreached {
     pub(crate) names: Vec<&'static str>,
+    /// Those among them that the model or a checker looks for. Goals in code cannot know whether the settings rule them out.
+    pub(crate) expected: Vec<&'static str>,
     /// Whether some are left out because only the model could have seen them, and it never ran.
     pub(crate) lacks_model: bool,
 }
@@ -44,7 +46,8 @@ impl Unreached {
         let unreached = counted(target, tally).into_iter().filter(|(_, count)| *count == 0);
         let (names, unseen): (Vec<_>, Vec<_>) =
             unreached.map(|(name, _)| name).partition(|name| !is_model_off || in_code.contains(name));
-        Self { names, lacks_model: !unseen.is_empty() }
+        let expected = names.iter().copied().filter(|name| !in_code.contains(name)).collect();
+        Self { names, expected, lacks_model: !unseen.is_empty() }
     }
 }
 

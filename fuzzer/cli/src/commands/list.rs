@@ -147,7 +147,7 @@ fn properties(target: &Target) -> Vec<String> {
 
 fn default_lenses(target: &Target) -> Vec<String> {
     let settings = resolve::settings(target, &[]);
-    let lenses = settings.and_then(|it| resolve::lenses(target, &it, None, STRATEGIES[0].name));
+    let lenses = settings.and_then(|it| resolve::lenses(target, &it, None, STRATEGIES[0].name, true));
     lenses.unwrap_or_default()
 }
 

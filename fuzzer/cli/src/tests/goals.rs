@@ -123,7 +123,7 @@ fn the_report_lists_the_goals_of_its_target_that_were_never_reached() {
         .run_with(&targets, "fuzz toy --seed 1 --executions 5 --set safe=on --steps-max 9 --json")
         .json();
     assert_eq!((&object["unreached"], &object["sometimes"]), (&json!([]), &json!([])));
-    assert_eq!(targets.map(|target| has_goals(&target, &target.setup(&[], "", &[]).unwrap())), [true, false]);
+    assert_eq!(targets.map(|target| has_goals(&target, &[])), [true, false]);
 }
 
 #[test]

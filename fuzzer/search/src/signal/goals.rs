@@ -26,13 +26,13 @@ fn code(id: u64) -> u64 {
 }
 
 /// Whether the model runs whenever keys are made. Otherwise its goals would depend on which executions happen to run it.
-fn has_model_lens(setup: &Setup) -> bool {
-    setup.lenses.iter().any(|lens| model_lens_name(lens).is_some())
+fn has_model_lens(lenses: &[String]) -> bool {
+    lenses.iter().any(|lens| model_lens_name(lens).is_some())
 }
 
-/// Whether the signal may report anything for this setup: the code has goals, the nodes are processes, or a lens runs the model.
-pub fn has_goals(target: &Target, setup: &Setup) -> bool {
-    target.processes || has_model_lens(setup) || !goals::catalog(target, Kind::Sometimes).is_empty()
+/// Whether the signal may report anything beside these lenses: the code has goals, the nodes are processes, or a lens runs the model.
+pub fn has_goals(target: &Target, lenses: &[String]) -> bool {
+    target.processes || has_model_lens(lenses) || !goals::catalog(target, Kind::Sometimes).is_empty()
 }
 
 /// Whether a key of the signal `goals` is about the goal with this name, alone or in a pair. `key.lens` is not checked.
@@ -72,7 +72,7 @@ pub(super) struct Goals {
 
 impl Goals {
     pub(super) fn new(setup: &Setup) -> Self {
-        Self { reads_model: has_model_lens(setup), step: 0, history: Vec::new() }
+        Self { reads_model: has_model_lens(&setup.lenses), step: 0, history: Vec::new() }
     }
 
     fn look(&mut self, node: Option<NodeId>, mut key: impl FnMut(u8, u64)) {
