@@ -6,7 +6,7 @@ use misrule_host::exit::Error;
 use misrule_world::Target;
 
 fn of_default(target: &Target, given: Option<&str>, guidance: &str) -> Result<Vec<String>, Error> {
-    lenses(target, &settings(target, &[]).unwrap(), given, guidance)
+    lenses(target, &settings(target, &[]).unwrap(), given, guidance, true)
 }
 
 #[test]
@@ -16,10 +16,12 @@ fn what_no_model_follows_has_lenses_at_the_implementation() {
     target.lenses = all.to_vec();
     for (bound, unfollowed) in [("4", false), ("7", true)] {
         let settings = settings(&target, &[("bound".to_owned(), bound.to_owned())]).unwrap();
-        let get = |given| lenses(&target, &settings, given, "frontier").unwrap();
+        let get = |given| lenses(&target, &settings, given, "frontier", true).unwrap();
         let at = if unfollowed { "impl" } else { "model" };
         assert_eq!(is_unfollowed(&target, &settings), unfollowed);
-        assert_eq!(get(None), ["delivery@impl"]);
+        assert_eq!(get(None)[..2], [format!("delivery@{at}"), "shape".to_owned()]);
+        let unjudged = lenses(&target, &settings, None, "frontier", false).unwrap();
+        assert_eq!(unjudged[..2], ["delivery@impl", "shape"]);
         assert_eq!(get(Some("pairs")), [format!("pairs@{at}")]);
         assert_eq!(get(Some("pairs@model")), ["pairs@model"], "the target says why not");
     }
@@ -32,7 +34,9 @@ fn lenses_resolve_to_full_names() {
     let mut target = toy();
     target.lenses = vec!["pairs@model", "pairs@impl", "waiting@impl"];
     let get = |target: &_, given| of_default(target, given, "frontier").unwrap();
-    assert_eq!(get(&target, None), ["pairs@model"]);
+    assert_eq!(get(&target, None), ["pairs@model", "shape", "goals"]);
+    assert_eq!(of_default(&target, None, "mallory").unwrap(), ["happens-before"]);
+    assert_eq!(of_default(&target, None, "modelfuzz").unwrap(), ["pairs@model"], "it has no `message`");
     assert_eq!(
         get(&target, Some("pairs,waiting,pairs@impl,pairs")),
         ["pairs@model", "waiting@impl", "pairs@impl"]
@@ -53,7 +57,7 @@ fn lenses_resolve_to_full_names() {
         error("piars")
     );
     target.lenses = vec![];
-    assert_eq!(of_default(&target, None, "frontier").unwrap(), ["happens-before"]);
+    assert_eq!(of_default(&target, None, "frontier").unwrap()[0], "shape");
     assert_eq!(guidance(None).unwrap(), "mixed");
     assert!(guidance(Some("fronteir")).unwrap_err().to_string().contains("did you mean `frontier`?"));
 }

@@ -28,7 +28,7 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 ///
 /// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. Cells (one bug and one
 /// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
-/// bugs and arms to the file; any other change needs a new directory. Exits with 2 if campaigns were lost.
+/// bugs and arms to the file; any other change needs a new directory. At the end it writes DIR/report.html. Exits with 2 if campaigns were lost.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
                   misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
@@ -92,6 +92,9 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     if !arguments.dry_run {
         folder.add_record(&record)?;
         verdict = if execute(&mut told, session, &workers, &scratch.0)? { "complete" } else { "interrupted" };
+    }
+    if verdict == "complete" {
+        crate::report::write_all(&folder, session)?;
     }
     if arguments.json {
         write_json(session, &told.as_json(verdict))?;

@@ -62,13 +62,7 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
     }
     let rows = folder.rows()?;
     with_results(&records, &last, &rows, |results| {
-        let shown = folder.shown.display().to_string();
-        let cells: Vec<csv::Named> = results.cells.iter().map(csv::cell).collect();
-        let comparisons: Vec<csv::Named> = results.comparisons.iter().map(csv::comparison).collect();
-        write(&folder.path.join("cells.csv"), &csv::csv(&cells))?;
-        write(&folder.path.join("comparisons.csv"), &csv::csv(&comparisons))?;
-        let page = experiment_page(&results.page(&session.name, &shown));
-        write(&folder.path.join("report.html"), &page)?;
+        let (cells, comparisons) = write_files(results, &folder, session)?;
         let path = folder.shown.join("report.html").display().to_string();
         if arguments.json {
             let overall: Vec<csv::Named> = results.overall.iter().map(overall::Overall::named).collect();
@@ -89,6 +83,28 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
         }
         Ok(OK)
     })
+}
+
+/// Writes the report of an experiment that has just ended.
+pub(crate) fn write_all(folder: &ExperimentFolder, session: &Session<'_>) -> Result<(), Error> {
+    let (records, rows) = (folder.records()?, folder.rows()?);
+    let Some(last) = records.last() else { return Ok(()) };
+    with_results(&records, last, &rows, |results| write_files(results, folder, session).map(drop))
+}
+
+/// Returns the rows of the two CSV files.
+fn write_files(
+    results: &Results<'_>,
+    folder: &ExperimentFolder,
+    session: &Session<'_>,
+) -> Result<(Vec<csv::Named>, Vec<csv::Named>), Error> {
+    let cells: Vec<csv::Named> = results.cells.iter().map(csv::cell).collect();
+    let comparisons: Vec<csv::Named> = results.comparisons.iter().map(csv::comparison).collect();
+    write(&folder.path.join("cells.csv"), &csv::csv(&cells))?;
+    write(&folder.path.join("comparisons.csv"), &csv::csv(&comparisons))?;
+    let page = experiment_page(&results.page(&session.name, &folder.shown.display().to_string()));
+    write(&folder.path.join("report.html"), &page)?;
+    Ok((cells, comparisons))
 }
 
 fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Result<(), Error> {

@@ -1,0 +1,77 @@
+"""Finds per CPU second, which `misrule report` lacks.
+
+    rates.py save DIR > results/NAME.csv    the rows of an experiment's directory, without their coverage curves
+    rates.py results/NAME.csv ARM [odd|even]    each arm against ARM, on all bugs or on every second one of NAME.toml
+
+A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
+per bug, so that neither easy nor unfound bugs decide it. Its 95% interval is bootstrapped over the campaigns of each bug.
+"""
+
+import csv
+import json
+import random
+import sys
+import tomllib
+from collections import defaultdict
+from pathlib import Path
+
+COLUMNS = "registration bug arm campaign seed end seconds cpu_seconds executions steps property steps_execution build".split()
+
+# Whether a campaign found its bug, and its seconds.
+Campaign = tuple[bool, float]
+
+
+def save(directory: Path) -> None:
+    rows = [json.loads(line) for line in (directory / "results.jsonl").read_text().splitlines()]
+    out = csv.DictWriter(sys.stdout, COLUMNS, extrasaction="ignore", lineterminator="\n")
+    out.writeheader()
+    out.writerows(sorted(rows, key=lambda row: (row["bug"], row["arm"], row["campaign"])))
+
+
+def totals(campaigns: list[Campaign]) -> tuple[int, float]:
+    return sum(found for found, _ in campaigns), sum(seconds for _, seconds in campaigns)
+
+
+def ratio(strata: list[tuple[list[Campaign], list[Campaign]]]) -> float:
+    above = below = 0.0
+    for first, second in strata:
+        (finds, time), (other_finds, other_time) = totals(first), totals(second)
+        above += finds * other_time / (time + other_time)
+        below += other_finds * time / (time + other_time)
+    return above / below if below else float("inf")
+
+
+def compare(rows: Path, against: str, half: str) -> None:
+    plan = tomllib.loads((rows.parent.parent / rows.with_suffix(".toml").name).read_text())
+    bugs = [bug.get("name") or bug["set"]["bug"] for bug in plan["bug"]]
+    bugs = {"all": bugs, "odd": bugs[::2], "even": bugs[1::2]}[half]
+    cells: dict[str, dict[str, list[Campaign]]] = defaultdict(lambda: defaultdict(list))
+    for row in csv.DictReader(rows.read_text().splitlines()):
+        if row["end"] != "lost" and row["bug"] in bugs:
+            cells[row["arm"]][row["bug"]].append((row["end"] == "found", float(row["seconds"])))
+    rng = random.Random(1)
+    for arm, own in cells.items():
+        finds, time = totals([campaign for campaigns in own.values() for campaign in campaigns])
+        found = sum(totals(campaigns)[0] > 0 for campaigns in own.values())
+        print(f"{arm}: {finds} finds in {time:.0f} s, {found} of {len(own)} bugs")
+        if arm != against:
+            strata = [(own[bug], cells[against][bug]) for bug in own if bug in cells[against]]
+            drawn = ([(rng.choices(a, k=len(a)), rng.choices(b, k=len(b))) for a, b in strata] for _ in range(2_000))
+            samples = sorted(map(ratio, drawn))
+            print(f"  {ratio(strata):.2f} [{samples[50]:.2f}, {samples[1950]:.2f}] times the rate of {against}")
+
+
+def main() -> None:
+    match sys.argv[1:]:
+        case ["save", directory]:
+            save(Path(directory))
+        case [rows, against]:
+            compare(Path(rows), against, "all")
+        case [rows, against, "odd" | "even" as half]:
+            compare(Path(rows), against, half)
+        case _:
+            sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    main()
