@@ -293,11 +293,11 @@ fn the_ladder_has_every_planted_bug() {
 
 #[test]
 fn comparisons_are_as_they_were_registered() {
-    let planned = dry_run("benches/experiments/strategies.toml");
+    let planned = dry_run("benches/experiments/verdicts.toml");
     // Results of another one could not be compared with these.
-    assert_eq!(planned["registration"], "93668a1d5c039d04");
-    // Those of an older build are left out where nobody has built it.
-    assert!(planned["cells"].as_array().unwrap().len() >= 100);
+    assert_eq!(planned["registration"], "ccbe89778def88cb");
+    let granularity = dry_run("benches/experiments/granularity.toml");
+    assert_eq!(granularity["cells"].as_array().unwrap().len(), 12 * 8);
 }
 
 #[test]
