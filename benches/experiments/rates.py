@@ -15,7 +15,10 @@ import tomllib
 from collections import defaultdict
 from pathlib import Path
 
-COLUMNS = "registration bug arm campaign seed end seconds cpu_seconds executions steps property steps_execution build".split()
+COLUMNS = [
+    *("registration", "bug", "arm", "campaign", "seed", "end"),
+    *("seconds", "cpu_seconds", "executions", "steps", "property", "steps_execution", "build"),
+]
 
 # Whether a campaign found its bug, and its seconds.
 Campaign = tuple[bool, float]
