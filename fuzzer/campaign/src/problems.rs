@@ -138,7 +138,8 @@ mod tests {
         strict: bool,
     ) -> (Vec<String>, &'static str, u8) {
         let unreached = outcome.summary.tally.sometimes.iter().filter(|(_, count)| *count == 0);
-        let unreached = Unreached { names: unreached.map(|(name, _)| *name).collect(), lacks_model: false };
+        let unreached =
+            Unreached { expected: unreached.map(|(name, _)| *name).collect(), ..Unreached::default() };
         let problems = super::missed(&outcome.summary, faults, &unreached);
         let (word, code) = Verdict::of(outcome, strict && !problems.is_empty()).word_and_code();
         (problems, word, code)
