@@ -2,8 +2,10 @@
 
 use crate::recipe::{Event, Kick, Origin, Recipe, Twist, shape};
 use crate::strategy::{Disks, Rounds};
-use misrule_engine::{Chooser, draw_keep, draw_outcome, draw_power_loss};
-use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, NodeId, Rng, Run};
+use misrule_engine::{Chooser, draw_argument, draw_keep, draw_outcome, draw_power_loss};
+use misrule_world::{
+    Argument, Choice, ChoiceKind, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run,
+};
 use std::collections::VecDeque;
 
 /// An execution ends after this many drawn choices in a row that could not apply.
@@ -115,7 +117,13 @@ impl Driver {
 
     /// The next choice of the script, fitted to the state.
     pub(crate) fn scripted(&mut self, enabled: &Enabled) -> Option<Choice> {
-        self.script.pop_front().map(|choice| enabled.fitted(choice))
+        let mut choice = enabled.fitted(self.script.pop_front()?);
+        if let Choice::Request { node, operation, argument, .. } = &mut choice
+            && let Some((_, kind)) = enabled.operations.get(usize::from(*operation))
+        {
+            *argument = promised(*argument, *kind, *node, enabled, &mut self.rng);
+        }
+        Some(choice)
     }
 
     fn pick(&mut self, enabled: &Enabled) -> Option<Choice> {
@@ -133,6 +141,19 @@ impl Driver {
         }
         self.misses += 1;
         if self.misses > MISSES_MAX { None } else { self.rounds.next(enabled, &mut self.rng) }
+    }
+}
+
+/// An argument that keeps its kind's promise. One from another schedule may be a value that this execution has used.
+fn promised(argument: u32, kind: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {
+    match kind {
+        Argument::Fresh => argument.max(enabled.fresh),
+        Argument::Keyed { values: KeyedValues::Fresh | KeyedValues::FromTo, .. } => {
+            let (keyed, fresh) = (Keyed::of(argument), enabled.fresh.min(Keyed::VALUE_MAX.into()) as u16);
+            Keyed { value: keyed.value.max(fresh), ..keyed }.argument()
+        }
+        Argument::Peer if argument == u32::from(node) => draw_argument(kind, node, enabled, rng),
+        _ => argument,
     }
 }
 

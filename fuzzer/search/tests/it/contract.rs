@@ -13,6 +13,13 @@ use std::fmt::Display;
 /// Nodes that write to a file with each request and tell the next node.
 struct Writers(Vocabulary);
 
+impl Writers {
+    fn new() -> Self {
+        let put = Operation { name: "put", argument: Argument::Fresh, weight: 1 };
+        Self(Vocabulary { nodes: 5, kinds: vec!["Put"], operations: vec![put], ..Vocabulary::default() })
+    }
+}
+
 #[derive(Clone, Default)]
 struct Nothing;
 
@@ -61,13 +68,7 @@ impl Checker<Writers> for Down {
 }
 
 fn writers(contract: &str, down: u32) -> Target {
-    target("writers", move |_| {
-        let put = Operation { name: "put", argument: Argument::Fresh, weight: 1 };
-        let names =
-            Vocabulary { nodes: 5, kinds: vec!["Put"], operations: vec![put], ..Vocabulary::default() };
-        Ok((Writers(names), Down(down)))
-    })
-    .contract(contract)
+    target("writers", move |_| Ok((Writers::new(), Down(down)))).contract(contract)
 }
 
 #[test]
@@ -89,6 +90,46 @@ fn no_strategy_lets_more_nodes_crash_than_the_contract() {
             assert!(some || down == 0 || strategy.name != "random", "random draws crashes");
             assert!(!some || down > 0, "{} under {contract}: {crashes:?}", strategy.name);
         }
+    }
+}
+
+/// Fails where two requests have the same value, which [`Argument::Fresh`] rules out.
+#[derive(Default)]
+struct Distinct(Vec<u32>);
+
+impl Checker<Writers> for Distinct {
+    fn reset(&mut self, _seen: &Seen<'_, Writers>, _report: &mut Report) {
+        self.0.clear();
+    }
+
+    fn after(&mut self, seen: &Seen<'_, Writers>, report: &mut Report) {
+        let Choice::Request { argument, .. } = seen.choice else { return };
+        if self.0.contains(&argument) {
+            report.violation.get_or_insert(Violation::new(
+                "values",
+                "values-are-fresh",
+                "a value came twice",
+            ));
+        }
+        self.0.push(argument);
+    }
+}
+
+#[test]
+fn mutants_never_use_a_fresh_value_twice() {
+    let target = target("writers", |_| Ok((Writers::new(), Distinct::default())));
+    for guidance in ["frontier", "corpus"] {
+        let options = Options {
+            guidance: guidance.to_owned(),
+            stop_after_executions: Some(600),
+            steps_max: 60,
+            ..Options::default()
+        };
+        let outcome = run(&target, &setup(&target, &[], &["trace"]), &options);
+        assert_eq!(outcome.failures, [], "{guidance}");
+        assert!(
+            outcome.summary.mutators.iter().any(|it| it.name.starts_with("splice") && it.executions > 10)
+        );
     }
 }
 
