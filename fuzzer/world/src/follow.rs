@@ -60,7 +60,7 @@ pub trait Mapping<S: System>: 'static {
     }
 
     /// Whether the model's objections are failures. If not, the model only guides: it runs only in executions that make keys,
-    /// its `always` properties are not checked, and after a refusal or a difference it continues from
+    /// its properties are not checked, and after a refusal or a difference it continues from
     /// [`project`](Self::project).
     fn judges(&self) -> bool {
         true
@@ -175,7 +175,8 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
     /// When the model has no initial state: an error of the model.
     pub fn new(model: M::Model, mapping: M, lenses: LensSet<<M::Model as Model>::State>) -> Self {
         let walk = Walk::new(model);
-        let sometimes = walk.model().properties().iter().filter(|p| p.kind == Kind::Sometimes);
+        let sometimes =
+            walk.model().properties().iter().filter(|p| p.kind == Kind::Sometimes && mapping.judges());
         let tally = Tally { sometimes: sometimes.map(|p| (p.name, 0)).collect(), ..Tally::default() };
         let seen_now = vec![false; tally.sometimes.len()];
         Self {
@@ -381,12 +382,12 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
             return;
         }
         let Some(state) = self.walk.state() else { return };
-        let properties = if moved { self.walk.model().properties() } else { &[] };
+        let properties = if moved && judges { self.walk.model().properties() } else { &[] };
         let mut sometimes = 0;
         for property in properties {
             match property.kind {
                 Kind::Always => {
-                    if judges && !(property.holds)(self.walk.model(), state) {
+                    if !(property.holds)(self.walk.model(), state) {
                         report.model_property = Some(property.name);
                         let text = format!("the model's property {} does not hold", property.name);
                         report.violation.get_or_insert(Violation::new("model-property", property.name, text));
