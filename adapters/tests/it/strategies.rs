@@ -35,7 +35,9 @@ fn every_strategy_runs_on_every_target_and_is_the_same_twice() {
     assert!(targets.len() >= 5 && strategies.len() >= 5, "{targets:?} {strategies:?}");
     for target in &targets {
         let mut digests = Vec::new();
-        for strategy in &strategies {
+        // Variants of `frontier` run on one target with snapshots.
+        let is_variant = |name: &str| name == "directed" || name.starts_with("frontier-");
+        for strategy in strategies.iter().filter(|name| target == "kv" || !is_variant(name)) {
             let line =
                 format!("fuzz {target} --guidance {strategy} --seed 7 --steps 2000 --stop-after 0 --json");
             let (first, second) = (json(&folder, &line), json(&folder, &line));
@@ -61,8 +63,11 @@ fn every_strategy_runs_on_every_target_and_is_the_same_twice() {
             let line = format!("fuzz {target} --lens {lens} --seed 7 --steps 2000 --stop-after 0 --json");
             assert!(json(&folder, &line)["cells"][&lens].as_u64().unwrap() > 0, "{line}");
         }
-        // Edges need a build of their own.
-        for signal in names(&list, "signals", "name").into_iter().filter(|signal| signal != "edges") {
+        // Edges need a build of their own, and goals a target that has some.
+        for signal in names(&list, "signals", "name")
+            .into_iter()
+            .filter(|signal| signal != "edges" && (signal != "goals" || target == "kv"))
+        {
             let line = format!(
                 "fuzz {target} --guidance frontier --lens {signal} --seed 7 --steps 2000 --stop-after 0 --json"
             );
