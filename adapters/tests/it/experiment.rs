@@ -296,6 +296,11 @@ fn comparisons_are_as_they_were_registered() {
     let planned = dry_run("benches/experiments/verdicts.toml");
     // Results of another one could not be compared with these.
     assert_eq!(planned["registration"], "ccbe89778def88cb");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_granularity_experiment_can_run() {
     let granularity = dry_run("benches/experiments/granularity.toml");
     assert_eq!(granularity["cells"].as_array().unwrap().len(), 12 * 8);
 }

@@ -202,8 +202,9 @@ impl Done<'_> {
         }
         let _ = match (self.0.goal(), &self.0.witness) {
             (Some((goal, 0)), _) => writeln!(out, "goal       {goal} was not reached"),
-            (Some((goal, _)), Some(Witness { path, steps, .. })) => {
+            (Some((goal, _)), Some(Witness { path, steps, minimal, .. })) => {
                 let steps = if *steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
+                let steps = if *minimal { steps } else { format!("{steps}, not fully minimized") };
                 writeln!(out, "goal       {goal} is reached in {steps}: {program} replay {}", quoted(path))
             }
             _ => Ok(()),
@@ -234,6 +235,10 @@ impl Done<'_> {
             grouped(summary.steps_skipped),
             grouped(summary.steps_returning)
         );
+        if summary.steps_returning > 0 && !self.0.plan.target.processes {
+            out.push_str("snapshots  returns were replayed; snapshots need `System::fork`, and nodes\n");
+            out.push_str("           without std's `HashMap`, random numbers or clocks\n");
+        }
         if summary.exhausted {
             out.push_str("exhausted  every schedule in the scope of the strategy has run\n");
         }
