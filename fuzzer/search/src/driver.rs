@@ -39,7 +39,7 @@ impl Driver {
     fn begin(&mut self, recipe: &Recipe, enabled: &Enabled) {
         self.rng = Rng::new(recipe.id);
         self.script.clear();
-        (self.ambush, self.step, self.misses) = (None, enabled.last.number, 0);
+        (self.ambush, self.step, self.misses) = (None, enabled.last().number, 0);
         match &recipe.origin {
             Origin::Start(disks) => self.rounds.restart(disks),
             Origin::Branch(_) => self.rounds.prolong(enabled, &mut self.rng),
@@ -127,7 +127,7 @@ impl Driver {
     }
 
     fn pick(&mut self, enabled: &Enabled) -> Option<Choice> {
-        let last = &enabled.last;
+        let last = enabled.last();
         if std::mem::replace(&mut self.step, last.number) != last.number {
             self.misses = 0;
             if let Some(node) = last.node
@@ -176,7 +176,7 @@ pub(crate) struct Route<'a> {
 impl Route<'_> {
     /// Moves on to the leg that the next step belongs to; `None` at the end.
     pub(crate) fn advance(&mut self, enabled: &Enabled) -> Option<&mut Driver> {
-        while self.legs.last()?.until <= enabled.last.number {
+        while self.legs.last()?.until <= enabled.last().number {
             self.legs.pop();
         }
         let leg = self.legs.last_mut()?;

@@ -132,7 +132,7 @@ impl Snapshots {
                 Some(_) => return,
                 None => execute(run, replay.mode, &[], Some(&mut route), &mut Unwatched, report, execution),
             }
-            if execution.violation.is_none() && run.enabled().last.number == point.depth {
+            if execution.violation.is_none() && run.enabled().last().number == point.depth {
                 snapshot = run.save();
             }
         });

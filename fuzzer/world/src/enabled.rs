@@ -78,8 +78,6 @@ pub struct Enabled {
     pub recent: Vec<u16>,
     /// What has happened so far.
     pub totals: Totals,
-    /// What the last step did.
-    pub last: LastStep,
 }
 crate::clone_in_place!(Enabled {
     nodes,
@@ -108,7 +106,6 @@ crate::clone_in_place!(Enabled {
     served,
     recent,
     totals,
-    last,
 });
 
 impl Enabled {
@@ -136,7 +133,6 @@ impl Enabled {
             draws: vocabulary.draws.iter().map(|d| d.below).collect(),
             fresh: 1,
             totals: Totals::default(),
-            last: LastStep::default(),
             clients: vocabulary.clients,
             asks_once: vocabulary.asks_once,
             clients_waiting: 0,
@@ -165,7 +161,12 @@ impl Enabled {
         self.served.fill(None);
         self.recent.fill(0);
         self.totals = Totals::default();
-        self.last = LastStep::default();
+    }
+
+    /// What the last step did.
+    #[inline]
+    pub fn last(&self) -> &LastStep {
+        &self.links.last
     }
 
     /// Whether `node` runs.

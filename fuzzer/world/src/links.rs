@@ -1,6 +1,7 @@
 //! Links: what waits between nodes, and which links are cut or clogged.
 
 use crate::choice::MessageId;
+use crate::last_step::LastStep;
 use crate::slab::Slab;
 use misrule_models::NodeId;
 use std::collections::VecDeque;
@@ -77,19 +78,28 @@ pub struct Links {
     changed: Vec<u64>,
     /// Bit set of receivers whose entry in `changed` is not 0: most steps touch none or one.
     receivers: u64,
+    /// For `Enabled::last`. It is here because all fields of `Enabled` are public, so it cannot gain one.
+    pub(crate) last: LastStep,
 }
-crate::clone_in_place!(Links { nodes, all, step, changed, receivers });
+crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last });
 
 impl Links {
     /// Links between so many nodes that send so many kinds of messages.
     pub(crate) fn new(nodes: NodeId, kinds: usize) -> Self {
         let link = Link { counts: vec![[0; 2]; kinds + 1], ..Link::default() };
         let all = vec![link; usize::from(nodes) * usize::from(nodes)];
-        Self { nodes, all, step: 0, changed: vec![0; usize::from(nodes)], receivers: 0 }
+        Self {
+            nodes,
+            all,
+            step: 0,
+            changed: vec![0; usize::from(nodes)],
+            receivers: 0,
+            last: LastStep::default(),
+        }
     }
 
     pub(crate) fn clear(&mut self) {
-        self.step = 0;
+        (self.step, self.last) = (0, LastStep::default());
         for link in &mut self.all {
             link.waiting.clear();
             link.counts.fill([0; 2]);

@@ -136,7 +136,7 @@ impl Watcher for Recorder<'_> {
         self.keys.extend_from_slice(&report.keys);
         self.steps.push(KeyedStep {
             number,
-            event: Event::of(&enabled.last, enabled.files),
+            event: Event::of(enabled.last(), enabled.files),
             keys: report.keys.len() as u32,
         });
         if let Some((strategy, archive)) = self.listener {

@@ -44,7 +44,7 @@ impl Signal for Shape {
     }
 
     fn step(&mut self, enabled: &Enabled, report: &mut Report, emit: Emit) {
-        let (last, choice) = (&enabled.last, report.choice);
+        let (last, choice) = (enabled.last(), report.choice);
         if let Choice::Crash { node, keep } | Choice::CrashAt { node, keep, .. } = choice {
             let disk = &mut self.disks[usize::from(node)];
             disk.loss = match keep.within(disk.unsynced).shape() {

@@ -23,8 +23,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
     pub(super) fn finish(&mut self, node: Option<NodeId>, first: bool, report: &mut Report) {
         let done = std::mem::take(&mut self.doing);
         if !first {
-            let (number, choice) = (self.enabled.last.number + 1, Some(report.choice));
-            self.enabled.last = LastStep { number, choice, node, died: self.died, ..done };
+            let (number, choice) = (self.enabled.last().number + 1, Some(report.choice));
+            self.enabled.links.last = LastStep { number, choice, node, died: self.died, ..done };
         }
         let watched = self.watch.model || self.watch.keys;
         let operations = match node {
