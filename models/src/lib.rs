@@ -86,7 +86,7 @@ pub use key::{FacetId, Key, KeyWriter, StableHasher, relation, stable_hash};
 pub use lens::{Lens, LensSet, ProjectionLenses};
 pub use log::Log;
 pub use model::{Fields, Kind, Model, NodeId, Property, Refusal, Step};
-pub use model_lens::{ModelLens, at_model, model_lens_name};
+pub use model_lens::{ModelLens, at_model, has_model_lens, model_lens_name};
 pub use pick::{Path, Stop};
 pub use predicates::Predicates;
 pub use presets::{LogRelation, Replica, Replicas};

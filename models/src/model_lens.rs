@@ -12,6 +12,11 @@ pub fn model_lens_name(full: &str) -> Option<&str> {
     full.strip_suffix(SUFFIX)
 }
 
+/// Whether any of these full names is that of a lens at the model.
+pub fn has_model_lens(lenses: &[impl AsRef<str>]) -> bool {
+    lenses.iter().any(|lens| model_lens_name(lens.as_ref()).is_some())
+}
+
 /// The full name of a lens at the model: `pairs` becomes `pairs@model`.
 pub fn at_model(name: &str) -> String {
     format!("{name}{SUFFIX}")

@@ -89,7 +89,7 @@ pub(crate) enum Twist {
     Ambush(u32, Kick),
 }
 
-/// A blow at one node.
+/// A disturbance aimed at one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Kick {
     /// It loses power and restarts.

@@ -193,9 +193,7 @@ impl<'a> Tasks<'a> {
 
     /// What a generation is counted in, its limit, and the length of its tasks.
     fn limit(&self, generation: u32) -> (Option<u64>, u64) {
-        let options = self.campaign.options;
-        let division =
-            StrategyEntry::named(&options.guidance).map_or(Division::Long, |strategy| strategy.division);
+        let (options, division) = (self.campaign.options, self.division());
         match options.stop_after_executions {
             Some(limit) => (Some(limit), division.executions(generation)),
             None => (options.stop_after_steps, division.steps(generation, options.shards)),
@@ -232,10 +230,14 @@ impl<'a> Tasks<'a> {
         }
     }
 
+    fn division(&self) -> Division {
+        StrategyEntry::named(&self.campaign.options.guidance)
+            .map_or(Division::Long, |strategy| strategy.division)
+    }
+
     /// Whether all is one task.
     fn is_whole(&self) -> bool {
-        StrategyEntry::named(&self.campaign.options.guidance)
-            .is_some_and(|strategy| strategy.division == Division::Whole)
+        self.division() == Division::Whole
     }
 
     /// What a job consists of, for the worker; `None` for one that did not come from [`next_work`](Self::next_work).

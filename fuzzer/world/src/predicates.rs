@@ -68,9 +68,7 @@ impl<M: Model> ModelCells<M> {
 
     /// Whether it computes the lens with this name, which has no `@model`.
     fn computes(&self, name: &str) -> bool {
-        let name = if Granularity::is_named(name) { Granularity::LENS } else { name };
-        self.is_lent && [Granularity::LENS, BRANCHES].contains(&name)
-            || self.table.lenses().any(|lens| lens == name)
+        self.is_lent && (Granularity::is_named(name) || name == BRANCHES) || self.table.has_lens(name)
     }
 
     pub(crate) fn names(&self) -> Vec<PredicateName> {

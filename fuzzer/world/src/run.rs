@@ -77,6 +77,54 @@ pub trait Run {
     fn about(&self) -> About<'_>;
 }
 
+/// Implements the methods of [`Run`] that no wrapper changes, by calling the run in `$field`. For misrule's other crates; it may
+/// change in any release.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! forward_run {
+    ($field:ident) => {
+        fn enabled(&self) -> &$crate::Enabled {
+            self.$field.enabled()
+        }
+
+        fn end(&mut self) {
+            self.$field.end();
+        }
+
+        fn crash_states(&self, node: $crate::NodeId, limit: usize) -> $crate::CrashStates {
+            self.$field.crash_states(node, limit)
+        }
+
+        fn recovery(&self) -> Option<$crate::Recovery> {
+            self.$field.recovery()
+        }
+
+        fn standing(&self) -> Result<$crate::Standing, $crate::Violation> {
+            self.$field.standing()
+        }
+
+        fn remaining(&self) -> Option<u64> {
+            self.$field.remaining()
+        }
+
+        fn waits(&self) -> Vec<String> {
+            self.$field.waits()
+        }
+
+        fn stall(&self) -> String {
+            self.$field.stall()
+        }
+
+        fn take_armed(&mut self) -> u32 {
+            self.$field.take_armed()
+        }
+
+        fn about(&self) -> $crate::About<'_> {
+            self.$field.about()
+        }
+    };
+}
+
 /// The state of an execution between two steps. Copies share it.
 #[derive(Clone, Debug)]
 pub struct Snapshot(Rc<dyn Any>);

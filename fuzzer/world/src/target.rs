@@ -9,7 +9,7 @@ use crate::settings::{Setting, Settings};
 use crate::system::System;
 use crate::world::World;
 use misrule_history::specifications::Named;
-use misrule_models::model_lens_name;
+use misrule_models::has_model_lens;
 use misrule_models::predicates::PredicateName;
 use model::Attached;
 pub use model::MakeModel;
@@ -185,7 +185,7 @@ impl Target {
     /// Names more lenses that the checker can compute.
     #[must_use]
     pub fn lenses(mut self, lenses: &[&'static str]) -> Self {
-        let holds_model = self.model.is_none() && lenses.iter().any(|lens| model_lens_name(lens).is_some());
+        let holds_model = self.model.is_none() && has_model_lens(lenses);
         let implied = if holds_model { std::mem::take(&mut self.with_model) } else { Vec::new() };
         for lens in lenses.iter().chain(&implied) {
             if !self.lenses.contains(lens) {

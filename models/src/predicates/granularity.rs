@@ -1,6 +1,6 @@
 //! Which predicates count and how many combine into a cell, as `--lens` spells it.
 
-use super::PredicateName;
+use super::{PredicateName, bit_set};
 
 /// The most predicates in a cell.
 const COMBINED_MAX: u8 = 3;
@@ -47,9 +47,7 @@ impl Granularity {
             let number = text.parse().ok().filter(|it| is_number(text) && (1..=COMBINED_MAX).contains(it));
             number.ok_or_else(|| format!("a cell combines 1 to {COMBINED_MAX} predicates, not `{text}`"))
         })?;
-        let matching = |is: &dyn Fn(&PredicateName) -> bool| {
-            known.iter().rfold(0, |set: u64, predicate| set << 1 | u64::from(is(predicate)))
-        };
+        let matching = |is: &dyn Fn(&PredicateName) -> bool| bit_set(known.iter().map(is));
         let named = |pick: &str| matching(&|it| it.name == pick || it.class == pick);
         let (mut picked, mut left_out) = (0, 0);
         for pick in picks.into_iter().flat_map(|picks| picks.split('+')) {

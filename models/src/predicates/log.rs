@@ -1,6 +1,6 @@
 //! The predicates of a replicated log, over the view that models and implementations share.
 
-use super::{PredicateName, StepFacts};
+use super::{PredicateName, StepFacts, bit_set};
 use crate::{LogRelation, NodeId, Replica, Replicas};
 
 /// Declares the names of some predicates, and a function that evaluates them all to a bit set without an indirect call.
@@ -10,7 +10,7 @@ macro_rules! table {
 
         #[inline]
         fn $evaluate($it: $subject) -> u64 {
-            [$($holds),+].into_iter().rfold(0, |set, holds| set << 1 | u64::from(holds))
+            bit_set([$($holds),+])
         }
     };
 }

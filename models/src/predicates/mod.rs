@@ -37,6 +37,12 @@ pub fn of_log() -> Vec<PredicateName> {
     [&OF_STEPS[..], log::STATES, log::CHANGES, log::MESSAGES, &[log::BACKLOG]].concat()
 }
 
+/// The positions at which `holds` is true.
+#[inline]
+pub(crate) fn bit_set(holds: impl IntoIterator<Item = bool, IntoIter: DoubleEndedIterator>) -> u64 {
+    holds.into_iter().rfold(0, |set, holds| set << 1 | u64::from(holds))
+}
+
 type OfNode<M, T> = fn(&<M as Model>::State, NodeId) -> T;
 type OfAction<M, T> = fn(&<M as Model>::State, &<M as Model>::Action) -> T;
 
@@ -118,6 +124,12 @@ impl<M: Model> Predicates<M> {
         [any.then_some(Granularity::LENS), self.branch.map(|_| BRANCHES)].into_iter().flatten()
     }
 
+    /// Whether `name` is one of those [`lenses`](Self::lenses), with or without parameters.
+    pub fn has_lens(&self, name: &str) -> bool {
+        let name = if Granularity::is_named(name) { Granularity::LENS } else { name };
+        self.lenses().any(|lens| lens == name)
+    }
+
     /// All predicates in the order of their bits. `is_log` adds those of a replicated log, even if the table lacks them.
     pub fn names(&self, is_log: bool) -> Vec<PredicateName> {
         let mut names = if is_log || self.log.is_some() { of_log() } else { OF_STEPS.to_vec() };
@@ -139,8 +151,7 @@ impl<M: Model> Predicates<M> {
     /// The action predicates that hold, as a bit set for [`with`](Self::with).
     #[inline]
     pub fn taken(&self, before: &M::State, action: &M::Action) -> u64 {
-        let set = self.actions.iter().rfold(0, |set, (_, holds)| set << 1 | u64::from(holds(before, action)));
-        set << self.states.len()
+        bit_set(self.actions.iter().map(|(_, holds)| holds(before, action))) << self.states.len()
     }
 
     /// The name of the branch that the action takes.
@@ -167,7 +178,7 @@ struct Evaluated<'a, M: Model> {
 impl<M: Model> ModelPart for Evaluated<'_, M> {
     #[inline]
     fn states(&self, node: NodeId) -> u64 {
-        self.table.states.iter().rfold(0, |set, (_, holds)| set << 1 | u64::from(holds(self.state, node)))
+        bit_set(self.table.states.iter().map(|(_, holds)| holds(self.state, node)))
     }
 
     fn deeds(&self) -> u64 {

@@ -1,7 +1,7 @@
 //! Turns the steps of an execution into the keys of the lenses `predicates` and `branches`.
 
 use super::log::{CHANGES, Changed, MESSAGES, STATES, Standings};
-use super::{Granularity, OF_STEPS};
+use super::{Granularity, OF_STEPS, bit_set};
 use crate::{Key, NodeId, Replicas};
 
 /// Where the bits of each table begin in a set of a replicated log; the order is that of [`of_log`](super::of_log).
@@ -217,8 +217,7 @@ impl Tracker {
             node.started = step.number;
         }
         let (reacts, old) = (changed || step.has_output(), step.sent_at.is_some_and(|at| at < node.started));
-        let holds = [step.answered, reacts && step.retried, step.restarted, reacts && old];
-        holds.into_iter().rfold(0, |set, holds| set << 1 | u64::from(holds))
+        bit_set([step.answered, reacts && step.retried, step.restarted, reacts && old])
     }
 
     fn report_backlog(&mut self, node: NodeId, out: &mut Vec<Key>) {

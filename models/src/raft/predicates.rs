@@ -2,6 +2,7 @@
 
 use super::membership::change_in;
 use super::{Action, Envelope, LogEntry, Message, NodeState, Raft, Role, State};
+use crate::predicates::bit_set;
 use crate::{NodeId, Predicates};
 use std::cmp::Ordering;
 
@@ -42,7 +43,7 @@ fn delivered<'a>(state: &'a State, action: &'a Action) -> Option<(&'a NodeState,
 
 /// Bit set of the nodes that pass a test.
 fn those(state: &State, test: impl Fn(&NodeState) -> bool) -> u64 {
-    state.nodes.iter().rfold(0, |set, node| set << 1 | u64::from(test(node)))
+    bit_set(state.nodes.iter().map(test))
 }
 
 /// Whether a set of nodes is a quorum that cannot spare one of them.
@@ -59,7 +60,7 @@ fn end(last: (u32, u32)) -> (u32, u32) {
 /// A leader knows that a quorum has an entry of an earlier term, and may not commit it yet (Figure 8).
 fn old_entry_on_quorum(state: &State, node: NodeId) -> bool {
     let it = state.node(node);
-    let copies = || it.matched.iter().rfold(0, |set, matched| set << 1 | u64::from(*matched > it.commit));
+    let copies = || bit_set(it.matched.iter().map(|matched| *matched > it.commit));
     it.role == Role::Leader
         && it.term_at(it.commit + 1).is_some_and(|term| term < it.term)
         && it.configuration.is_quorum(copies())

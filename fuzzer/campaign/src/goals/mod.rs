@@ -8,7 +8,7 @@ use crate::options::Options;
 use crate::resolve;
 use misrule_engine::{Step, replay};
 use misrule_host::exit::Error;
-use misrule_models::model_lens_name;
+use misrule_models::{has_model_lens, model_lens_name};
 use misrule_search::GOALS;
 use misrule_world::goals::{ALWAYS, Kind, Line, catalog, property};
 use misrule_world::{Run, Schedule, Settings, Setup, Tally, Target, Watch};
@@ -62,9 +62,9 @@ pub fn invariants(target: &Target) -> Vec<String> {
 
 /// Adds what a search needs to concentrate on a goal: the signal, and a lens that runs the model if the goal is not in the code.
 pub(crate) fn add_lenses(target: &Target, settings: &Settings, goal: &str, lenses: &mut Vec<String>) {
-    let is_of_model = |lens: &str| model_lens_name(lens).is_some();
-    if !catalog(target, Kind::Sometimes).contains(&goal) && !lenses.iter().any(|lens| is_of_model(lens)) {
-        let first = resolve::usable(target, settings).into_iter().find(|lens| is_of_model(lens));
+    if !catalog(target, Kind::Sometimes).contains(&goal) && !has_model_lens(lenses) {
+        let first =
+            resolve::usable(target, settings).into_iter().find(|lens| model_lens_name(lens).is_some());
         lenses.splice(..0, first.map(str::to_owned));
     }
     if !lenses.iter().any(|lens| lens == GOALS) {

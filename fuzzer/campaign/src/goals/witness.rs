@@ -7,8 +7,8 @@ use misrule_engine::{Budget, Fingerprint, GoesOn, minimize, replay_recorded};
 use misrule_host::exit::Error;
 use misrule_search::{open, times_reached};
 use misrule_world::{
-    About, Choice, Comment, CommentPlace, CrashStates, Effect, Enabled, Expectation, NodeId, Recovery,
-    Report, Run, Schedule, ScheduleFile, Snapshot, Standing, Violation, Watch, text,
+    Choice, Comment, CommentPlace, Effect, Expectation, Report, Run, Schedule, ScheduleFile, Snapshot,
+    Violation, Watch, text,
 };
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ impl Witness {
         let run = open(saver.target, saver.setup).map_err(|error| Error::Internal(error.to_string()))?;
         let mut seeking = Seeking { run, goal, before: 0, hides_failure: false };
         let fingerprint = Fingerprint::of(&reached(goal));
-        // A schedule that passes is best, and the model is needed only for its own goals.
+        // Prefer a schedule that passes. Run the model only if the goal is one of its own.
         let ways = [(false, false), (false, true), (true, false), (true, true)];
         let minimized = ways.into_iter().find_map(|(hides_failure, model)| {
             seeking.hides_failure = hides_failure;
@@ -89,14 +89,12 @@ impl Seeking<'_> {
 }
 
 impl Run for Seeking<'_> {
+    misrule_world::forward_run!(run);
+
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         self.before = times_reached(&*self.run, self.goal);
         self.run.reset(seed, watch, report);
         self.look(report);
-    }
-
-    fn enabled(&self) -> &Enabled {
-        self.run.enabled()
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
@@ -104,10 +102,6 @@ impl Run for Seeking<'_> {
         if report.effect == Effect::Applied {
             self.look(report);
         }
-    }
-
-    fn end(&mut self) {
-        self.run.end();
     }
 
     fn save(&self) -> Option<Snapshot> {
@@ -118,40 +112,8 @@ impl Run for Seeking<'_> {
         false
     }
 
-    fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
-        self.run.crash_states(node, limit)
-    }
-
-    fn recovery(&self) -> Option<Recovery> {
-        self.run.recovery()
-    }
-
     fn recover(&mut self, core: u32, report: &mut Report) {
         self.run.recover(core, report);
         self.look(report);
-    }
-
-    fn standing(&self) -> Result<Standing, Violation> {
-        self.run.standing()
-    }
-
-    fn remaining(&self) -> Option<u64> {
-        self.run.remaining()
-    }
-
-    fn waits(&self) -> Vec<String> {
-        self.run.waits()
-    }
-
-    fn stall(&self) -> String {
-        self.run.stall()
-    }
-
-    fn take_armed(&mut self) -> u32 {
-        self.run.take_armed()
-    }
-
-    fn about(&self) -> About<'_> {
-        self.run.about()
     }
 }

@@ -1,10 +1,7 @@
 //! Writes down what each execution is about to do, for targets that end their process.
 
 use crate::codec;
-use misrule_world::{
-    About, Choice, CrashStates, Effect, Enabled, NodeId, Recovery, Report, Run, SetupError, Snapshot,
-    Standing, Target, Violation, Watch,
-};
+use misrule_world::{Choice, Effect, Report, Run, SetupError, Snapshot, Target, Watch};
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -72,13 +69,11 @@ impl Journal {
 }
 
 impl Run for Journal {
+    misrule_world::forward_run!(run);
+
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         self.begin(Vec::new());
         self.run.reset(seed, watch, report);
-    }
-
-    fn enabled(&self) -> &Enabled {
-        self.run.enabled()
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
@@ -95,10 +90,6 @@ impl Run for Journal {
         }
     }
 
-    fn end(&mut self) {
-        self.run.end();
-    }
-
     fn save(&self) -> Option<Snapshot> {
         let run = self.run.save()?;
         Some(Snapshot::new(Saved { run, choices: self.choices.clone() }))
@@ -113,41 +104,9 @@ impl Run for Journal {
         is_restored
     }
 
-    fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
-        self.run.crash_states(node, limit)
-    }
-
-    fn recovery(&self) -> Option<Recovery> {
-        self.run.recovery()
-    }
-
     fn recover(&mut self, core: u32, report: &mut Report) {
         self.note(Choice::Recover { core });
         self.is_recovering = true;
         self.run.recover(core, report);
-    }
-
-    fn standing(&self) -> Result<Standing, Violation> {
-        self.run.standing()
-    }
-
-    fn remaining(&self) -> Option<u64> {
-        self.run.remaining()
-    }
-
-    fn waits(&self) -> Vec<String> {
-        self.run.waits()
-    }
-
-    fn stall(&self) -> String {
-        self.run.stall()
-    }
-
-    fn take_armed(&mut self) -> u32 {
-        self.run.take_armed()
-    }
-
-    fn about(&self) -> About<'_> {
-        self.run.about()
     }
 }

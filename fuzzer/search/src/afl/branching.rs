@@ -53,7 +53,7 @@ fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     true
 }
 
-/// Makes a branch half as long as the way to it: to let a size grow, or where that way must be replayed each time.
+/// Makes a branch half as long as the path to it, so that a size can grow or the replay of that path pays off.
 fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let longer = input.recipe.depth() / 2;
     let pays = input.place == Place::Onward || !cx.settings.has_snapshots(input.recipe.root);
@@ -117,8 +117,13 @@ fn twist(input: &mut Candidate, twist: Option<Twist>) -> bool {
 
 /// The choice with two nodes exchanged.
 fn swapped(mut choice: Choice, a: NodeId, b: NodeId) -> Choice {
-    let swap =
-        |node: &mut NodeId| *node = [(a, b), (b, a)].iter().find(|it| it.0 == *node).map_or(*node, |it| it.1);
+    let swap = |node: &mut NodeId| {
+        if *node == a {
+            *node = b;
+        } else if *node == b {
+            *node = a;
+        }
+    };
     match &mut choice {
         Choice::Deliver(MessageId { from, to, .. })
         | Choice::Drop(MessageId { from, to, .. })

@@ -18,7 +18,7 @@ use std::borrow::Cow;
 pub(crate) struct RunObserver {
     #[serde(skip)]
     pub(crate) observed: Observed,
-    /// Steps after which nothing is left to run; 0 where the strategy returns to nothing.
+    /// Steps this deep are not kept, since no branch fits after them; 0 if the strategy keeps no schedules.
     pub(crate) depth_max: u32,
 }
 

@@ -59,7 +59,7 @@ impl Settings {
             recovery: options.recovery,
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
-            model_guides: setup.lenses.iter().any(|lens| misrule_models::model_lens_name(lens).is_some()),
+            model_guides: misrule_models::has_model_lens(&setup.lenses),
             can_save,
             growth: growth_facet(setup),
             mutants: strategy.mutants,
@@ -67,7 +67,7 @@ impl Settings {
         })
     }
 
-    /// How to run a descendant of `root`. All that lenses look at are watched alike, so they can share snapshots.
+    /// How to run a descendant of `root`. Its keyed descendants get the same mode, so they can share snapshots.
     pub(crate) fn mode(&self, root: u32, is_keyed: bool) -> Mode {
         let conformance = match self.conformance {
             Conformance::Always => true,

@@ -4,7 +4,7 @@
 
 use super::{Emit, Signal};
 use crate::campaign::Options;
-use misrule_models::model_lens_name;
+use misrule_models::has_model_lens;
 use misrule_world::goals::{self, Kind, Origin};
 use misrule_world::{Enabled, Key, NodeId, Report, Run, Setup, Target, mix};
 
@@ -23,11 +23,6 @@ const RECENT: u32 = 16;
 
 fn code(id: u64) -> u64 {
     mix(id) & CODE
-}
-
-/// Whether the model runs whenever keys are made. Otherwise its goals would depend on which executions happen to run it.
-fn has_model_lens(lenses: &[String]) -> bool {
-    lenses.iter().any(|lens| model_lens_name(lens).is_some())
 }
 
 /// Whether the signal may report anything beside these lenses: the code has goals, the nodes are processes, or a lens runs the model.
@@ -64,6 +59,7 @@ struct Reached {
 
 #[derive(Clone, Debug)]
 pub(super) struct Goals {
+    /// Whether a lens runs the model. Without one, its goals would depend on which executions happen to run it.
     reads_model: bool,
     step: u32,
     /// Oldest first.
@@ -84,7 +80,7 @@ impl Goals {
     }
 
     fn reach(&mut self, now: Reached, key: &mut impl FnMut(u8, u64)) {
-        // A condition that is checked at every step is news only at the first.
+        // A condition that is checked at every step counts only at the first.
         let mut latest = self.history.iter().rev().take_while(|before| before.step + 1 >= now.step);
         if !latest.any(|before| before.code == now.code) {
             key(ALONE, now.code);

@@ -15,8 +15,7 @@ pub use goals::{GOALS, concerns_goal, has_goals, times_reached};
 use edges::Edges;
 use happens_before::HappensBefore;
 use misrule_world::{
-    About, Choice, CrashStates, Effect, Enabled, FacetId, Key, NodeId, Recovery, Report, Run, Setup,
-    SetupError, Snapshot, Standing, Target, Violation, Watch,
+    Choice, Effect, Enabled, FacetId, Key, Report, Run, Setup, SetupError, Snapshot, Target, Watch,
 };
 use shape::Shape;
 use trace::Trace;
@@ -118,16 +117,14 @@ fn copies(signals: &Signals) -> Signals {
 }
 
 impl Run for Signalled {
+    misrule_world::forward_run!(run);
+
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         self.run.reset(seed, watch, report);
         self.on = watch.keys;
         for (_, signal) in &mut self.signals {
             signal.start(self.run.enabled(), report);
         }
-    }
-
-    fn enabled(&self) -> &Enabled {
-        self.run.enabled()
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
@@ -138,10 +135,6 @@ impl Run for Signalled {
         for (lens, signal) in &mut self.signals {
             signal.step(self.run.enabled(), report, Emit(*lens));
         }
-    }
-
-    fn end(&mut self) {
-        self.run.end();
     }
 
     fn save(&self) -> Option<Snapshot> {
@@ -159,40 +152,8 @@ impl Run for Signalled {
         true
     }
 
-    fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
-        self.run.crash_states(node, limit)
-    }
-
-    fn recovery(&self) -> Option<Recovery> {
-        self.run.recovery()
-    }
-
     fn recover(&mut self, core: u32, report: &mut Report) {
         self.on = false;
         self.run.recover(core, report);
-    }
-
-    fn standing(&self) -> Result<Standing, Violation> {
-        self.run.standing()
-    }
-
-    fn remaining(&self) -> Option<u64> {
-        self.run.remaining()
-    }
-
-    fn waits(&self) -> Vec<String> {
-        self.run.waits()
-    }
-
-    fn stall(&self) -> String {
-        self.run.stall()
-    }
-
-    fn take_armed(&mut self) -> u32 {
-        self.run.take_armed()
-    }
-
-    fn about(&self) -> About<'_> {
-        self.run.about()
     }
 }

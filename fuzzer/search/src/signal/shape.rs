@@ -63,7 +63,7 @@ impl Signal for Shape {
             u64::from(last.writes >= 3 && !last.died && disk.unsynced > 0)
         };
         disk.unsynced = enabled.unsynced[node];
-        // Of a call that is cut short only the disk matters.
+        // If the call was cut short, only the disk matters.
         let call = if last.died {
             u64::from(is_start)
         } else {
@@ -73,7 +73,8 @@ impl Signal for Shape {
                 ^ u64::from(last.refused)
         };
         emit.key(report, 0, call.rotate_left(36) ^ u64::from(last.disk) << 2 ^ damage);
-        if if enabled.clients > 0 { last.answered } else { last.writes > 0 } {
+        let grows = if enabled.clients > 0 { last.answered } else { last.writes > 0 };
+        if grows {
             self.size += 1;
             // Four cells for each doubling.
             if self.size.trailing_zeros() + 2 >= self.size.ilog2() {

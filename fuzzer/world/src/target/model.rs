@@ -8,7 +8,9 @@ use crate::settings::Settings;
 use crate::system::System;
 use crate::world::Beside;
 use misrule_models::predicates::Granularity;
-use misrule_models::{AnyModel, LensSet, Model, ModelLens, Predicates, at_model, model_lens_name};
+use misrule_models::{
+    AnyModel, LensSet, Model, ModelLens, Predicates, at_model, has_model_lens, model_lens_name,
+};
 use std::any::{Any, TypeId, type_name};
 use std::sync::Arc;
 
@@ -104,7 +106,7 @@ impl Target {
             }),
         });
         let table = Predicates::<M::Model>::declared();
-        if table.lenses().any(|lens| lens == Granularity::LENS) {
+        if table.has_lens(Granularity::LENS) {
             let names = table.names(false);
             self = self.predicates(move |_| names.clone());
         }
@@ -115,7 +117,7 @@ impl Target {
     /// Whether the target has a model: one given to [`model`](Self::model), or one inside its checker that it names a lens
     /// for.
     pub fn has_model(&self) -> bool {
-        self.model.is_some() || self.lenses.iter().any(|lens| model_lens_name(lens).is_some())
+        self.model.is_some() || has_model_lens(&self.lenses)
     }
 
     /// Whether a model follows the target with these settings.
@@ -163,11 +165,10 @@ impl Target {
 
 /// The model's lenses that the setup asks for, each with its position there. The follower adds those of predicates.
 fn lenses<M: Model>(setup: &Setup) -> Result<LensSet<M::State>, SetupError> {
-    let mut lenses = LensSet::default();
+    let (mut lenses, table) = (LensSet::default(), Predicates::<M>::declared());
     for (position, full) in (0..).zip(&setup.lenses) {
         let Some(name) = model_lens_name(full) else { continue };
-        let plain = if Granularity::is_named(name) { Granularity::LENS } else { name };
-        if Predicates::<M>::declared().lenses().any(|lens| lens == plain) {
+        if table.has_lens(name) {
             continue;
         }
         let listed = M::lenses().into_iter().find(|lens| lens.name() == name).map(ModelLens::into_lens);

@@ -3,8 +3,7 @@
 //! After Borgarelli, Enea, Majumdar, Nagendra 2024, "Reward Augmentation in Reinforcement Learning for Testing
 //! Distributed Systems", section 4 (BonusMaxRL): `Q(s,a) <- (1 - alpha) Q(s,a) + alpha max(1 / visits(s'), gamma
 //! max Q(s',.))`, from an optimistic 1. The state is the last keys of a lens; actions are the deliveries, timers
-//! and local steps that are enabled. Faults and requests come from the drawer, as often as it draws them, and are
-//! learnt from by nobody.
+//! and local steps that are enabled. The drawer picks faults and requests, and the table does not learn from them.
 
 use crate::archive::Archive;
 use crate::strategy::random::Random;
@@ -21,7 +20,7 @@ const ALPHA: u32 = 20;
 const GAMMA: u32 = 95;
 /// Picks in 100 that are left to the drawer.
 const EPSILON: u32 = 5;
-/// Values that are kept. Pairs of state and action share a place when their hashes agree in these bits.
+/// Values that are kept. State-action pairs share a slot if their hashes collide.
 const VALUES: usize = 1 << 20;
 /// Visit counts that are kept, by the same rule.
 const VISITS: usize = 1 << 18;
@@ -29,11 +28,11 @@ const VISITS: usize = 1 << 18;
 /// Q-learning over lens keys.
 pub(crate) struct BonusMaxRl {
     random: Random,
-    /// By how much a value is below one: fresh memory is optimistic.
+    /// How far each value is below one, so a zeroed table is optimistic.
     deficits: Vec<u32>,
     visits: Vec<u32>,
     state: u64,
-    /// Where the value of the last action stands; none after a choice of the drawer.
+    /// The slot of the last action's value; none after a fault or a request.
     last: Option<usize>,
 }
 
@@ -58,7 +57,7 @@ impl BonusMaxRl {
         mix(self.state ^ mix(action)) as usize & (VALUES - 1)
     }
 
-    /// The action of the highest value, the drawn one where none is higher, with its place.
+    /// The action with the highest value, and its slot. The drawn one wins ties.
     fn best(&self, drawn: Choice, enabled: &Enabled) -> (Choice, usize) {
         let place = self.place(drawn);
         let mut best = (self.deficits[place], drawn, place);
@@ -81,7 +80,7 @@ impl BonusMaxRl {
     }
 }
 
-/// Calls `with` for each delivery, timer and local step that is enabled: of each link the first message.
+/// Calls `with` for each enabled timer and local step, and for the first message of each link.
 fn actions(enabled: &Enabled, with: &mut dyn FnMut(Choice)) {
     for (link, count) in enabled.deliverable.iter().enumerate() {
         if *count > 0 {

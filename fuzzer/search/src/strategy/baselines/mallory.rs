@@ -2,7 +2,7 @@
 //!
 //! After Meng, Pirlea, Roychoudhury, Sergey 2023, "Greybox Fuzzing of Distributed Systems" (Mallory), section 4: an
 //! execution has some decisions; at each, a table tells from a summary of the timeline which kind of fault comes
-//! next, and a fault is punished when what follows has been seen before. All that is no fault is drawn by weight.
+//! next, and a fault is punished when what follows has been seen before. Other choices are drawn by weight.
 //! The constants are those of the published code; its softmax over actions is left out, since at its temperature it
 //! is nearly uniform.
 
@@ -26,7 +26,7 @@ const GAMMA: i64 = 60;
 const EPSILON: u32 = 20;
 /// The reward when nothing was new, in the fixed point of values: minus one.
 const SEEN: i64 = -(1 << 20);
-/// While a fault that befalls messages or operations is chosen, one step in so many is one.
+/// While a message or disk fault is chosen, it hits one step in this many.
 const OFTEN: u32 = 8;
 /// States that are kept; those whose hashes agree in these bits share a row.
 const STATES: usize = 1 << 14;
@@ -45,7 +45,7 @@ const ACTIONS: [Option<(ChoiceKind, FaultKind)>; 10] = [
     Some((ChoiceKind::Unclog, FaultKind::Unclog)),
 ];
 
-/// Actions that go on until the next decision: the first ones but one.
+/// Actions 1 to this one last until the next decision.
 const LASTING: usize = 3;
 
 /// Q-learning that picks nemeses.
@@ -95,7 +95,7 @@ impl Mallory {
         let action = if rng.chance(EPSILON, 100) {
             rng.below(ACTIONS.len() as u32) as usize
         } else {
-            // Of several that are best, any: at first all are.
+            // Break ties at random: at first all actions tie.
             let highest = row.iter().max().copied().unwrap_or(0);
             let best = || (0..ACTIONS.len()).filter(|action| row[*action] == highest);
             best().nth(rng.below(best().count() as u32) as usize).unwrap_or(0)

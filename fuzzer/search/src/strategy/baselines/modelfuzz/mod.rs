@@ -5,10 +5,10 @@
 //! schedule that met new states of the model leaves three mutants for each; every 200 executions the queue is
 //! replaced by 20 random schedules.
 //!
-//! What is published has defects, all but the first two of which are left out here in both forms:
+//! The published code has defects. `modelfuzz-as-published` keeps the first two, and `modelfuzz` none:
 //!
-//! - `modelfuzz-as-published` replays all requests at the first step, where nobody can serve them. Schedules of the
-//!   population count as replays too, so that only those drawn for an empty queue have their requests in time.
+//! - It replays all requests at the first step, before any node can serve them. The population counts as replayed too,
+//!   so only schedules drawn for an empty queue keep the timing of their requests.
 //! - Its exchange of deliveries has no effect, and a mutator that cannot work voids the mutant.
 //! - Restarts without the disk, events that the model's mapping loses, and the key that a trailing stutter hides belong to
 //!   the world, the mapping and the lens, which are ours.
@@ -29,14 +29,14 @@ use std::ops::ControlFlow;
 
 /// Mutants for each new state.
 const MUTANTS: u32 = 3;
-/// Random schedules at each start over.
+/// Random schedules in each new population.
 const POPULATION: u32 = 20;
-/// Executions between two starts over.
+/// Executions between two populations.
 const PERIOD: u64 = 200;
-/// Entries of the queue; what is beyond waits in vain anyway, for the queue is emptied every [`PERIOD`].
+/// The longest queue. More entries would never run, because the queue is emptied every [`PERIOD`].
 const QUEUE_MAX: usize = PERIOD as usize;
-/// Steps from when a timer is set until it fires: at least so many, and less than twice as many. The published
-/// cluster ticks thrice a step and times out after 20 ticks.
+/// Steps from when a timer is set until it fires: at least this many, and less than twice as many. The published
+/// cluster ticks three times a step and times out after 20 ticks.
 const PATIENCE: u64 = 4;
 
 /// What is to be executed.
@@ -114,7 +114,7 @@ impl ModelFuzz {
                 self.schedule.copy(&self.parents[parent]);
                 let mut rng = Rng::new(seed);
                 if !self.schedule.mutate(self.as_published, &mut rng) {
-                    // The mutant is void: the next one of the queue would be random in the end.
+                    // The mutant is void, so run a random schedule instead.
                     self.schedule.draw(enabled.nodes, self.faults.draws(ChoiceKind::Crash), &mut rng);
                 }
                 true

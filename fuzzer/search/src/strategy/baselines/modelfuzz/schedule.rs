@@ -8,7 +8,7 @@ pub(super) const HORIZON: u32 = 100;
 const CRASHES: u32 = 10;
 /// Requests in a schedule.
 const REQUESTS: u32 = 5;
-/// Messages that a step delivers are fewer than this.
+/// A step delivers fewer messages than this.
 const MESSAGES: u32 = 5;
 /// Pairs of deliveries that a mutant exchanges, and pairs of their numbers of messages.
 const SWAPS: u32 = 20;
@@ -17,7 +17,7 @@ const CRASH_SWAPS: u32 = 2;
 /// With fewer crashes the published mutator of crashes fails.
 const CRASHES_MIN: usize = 4;
 
-/// At most so many messages of one link.
+/// Delivers up to `messages` messages of one link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Delivery {
     pub(super) from: NodeId,
@@ -40,7 +40,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// Becomes a copy of another one, in the memory that it has.
+    /// Copies another schedule without allocating.
     pub(super) fn copy(&mut self, other: &Self) {
         self.deliveries.clone_from(&other.deliveries);
         self.crashes.clone_from(&other.crashes);
@@ -50,7 +50,7 @@ impl Schedule {
     }
 
     /// Draws everything anew. Sender, receiver and number are uniform, so that nearly half of the steps deliver
-    /// nothing: so it is published.
+    /// nothing, as in the published code.
     pub(super) fn draw(&mut self, nodes: NodeId, crashes: bool, rng: &mut Rng) {
         let nodes = u32::from(nodes);
         let (deliveries, horizon) = (&mut self.deliveries, HORIZON as usize);
@@ -107,7 +107,7 @@ impl Schedule {
     }
 }
 
-/// A step that is none of those taken.
+/// A step that is not taken yet.
 fn distinct<T>(taken: &[(u32, T)], rng: &mut Rng) -> u32 {
     loop {
         let step = rng.below(HORIZON);
