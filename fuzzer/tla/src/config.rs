@@ -1,0 +1,68 @@
+//! TLC's configuration files.
+
+use crate::error::Span;
+use crate::syntax::Name;
+
+/// A configuration as written. Nothing here is checked against a module.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Config {
+    /// `CONSTANT` and `CONSTANTS`, in order.
+    pub constants: Vec<Constant>,
+    /// `SPECIFICATION`.
+    pub specification: Option<Name>,
+    /// `INIT`.
+    pub init: Option<Name>,
+    /// `NEXT`.
+    pub next: Option<Name>,
+    /// `INVARIANT` and `INVARIANTS`.
+    pub invariants: Vec<Name>,
+    /// `PROPERTY` and `PROPERTIES`.
+    pub properties: Vec<Name>,
+    /// `CONSTRAINT` and `CONSTRAINTS`.
+    pub constraints: Vec<Name>,
+    /// `ACTION_CONSTRAINT` and `ACTION_CONSTRAINTS`.
+    pub action_constraints: Vec<Name>,
+    /// `SYMMETRY`.
+    pub symmetry: Option<Name>,
+    /// `VIEW`.
+    pub view: Option<Name>,
+    /// `CHECK_DEADLOCK`.
+    pub check_deadlock: Option<bool>,
+    /// Keywords that misrule reads and does not act on, such as `ALIAS` and `POSTCONDITION`.
+    pub ignored: Vec<Name>,
+}
+
+/// One entry below `CONSTANTS`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Constant {
+    /// The constant or the definition that is replaced.
+    pub name: Name,
+    /// `M` in `name <- [M]other` and `name = [M]value`: the replacement holds for that module.
+    pub module: Option<Name>,
+    /// What it stands for.
+    pub meaning: Meaning,
+}
+
+/// The right side of a [`Constant`].
+#[derive(Clone, Debug, PartialEq)]
+pub enum Meaning {
+    /// `name = value`.
+    Value(Literal, Span),
+    /// `name <- other`.
+    Operator(Name),
+}
+
+/// A value in a configuration.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Literal {
+    /// `TRUE` or `FALSE`.
+    Bool(bool),
+    /// Also a negative one.
+    Number(i64),
+    /// Without quotes and escapes.
+    String(String),
+    /// A bare name.
+    Model(String),
+    /// `{a, b}`.
+    Set(Vec<Literal>),
+}

@@ -1,0 +1,52 @@
+//! The texts of a specification: what the supervisor reads once, and workers and run directories get.
+
+use crate::error::{Error, Place, Problem, Span};
+use serde::{Deserialize, Serialize};
+
+/// One module or configuration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct File {
+    /// Without a directory, such as `Map.tla`.
+    pub name: String,
+    /// Without a byte order mark, and with `\n` for every line end.
+    pub text: String,
+    /// Whether it is one of misrule's own modules.
+    pub built_in: bool,
+}
+
+/// A module, its configuration, and every module that it extends or instantiates.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sources {
+    files: Vec<File>,
+}
+
+impl Sources {
+    /// The index of the module that the user named.
+    pub const ROOT: u32 = 0;
+    /// The index of the configuration.
+    pub const CONFIG: u32 = 1;
+
+    /// The root module, the configuration, then the other modules in the order in which TLC loads them.
+    pub fn files(&self) -> &[File] {
+        &self.files
+    }
+
+    /// The text of a span.
+    pub fn text(&self, span: Span) -> &str {
+        &self.files[span.file as usize].text[span.start as usize..span.end as usize]
+    }
+
+    /// Where a span starts.
+    pub fn place(&self, span: Span) -> Place {
+        let file = &self.files[span.file as usize];
+        let before = &file.text[..span.start as usize];
+        let last = before.rsplit('\n').next().unwrap_or_default();
+        let (line, column) = (before.matches('\n').count() + 1, last.chars().count() + 1);
+        Place { file: file.name.clone(), line: line as u32, column: column as u32 }
+    }
+
+    /// The problem with its line and column.
+    pub fn locate(&self, problem: &Problem) -> Error {
+        Error { kind: problem.kind, place: self.place(problem.span), message: problem.message.clone() }
+    }
+}

@@ -1,0 +1,5 @@
+//! From the text of a module to its tree.
+
+mod tree;
+
+pub use tree::*;
