@@ -1,5 +1,7 @@
 //! TLC's configuration files.
 
+mod reader;
+
 use crate::error::Span;
 use crate::syntax::Name;
 
@@ -59,7 +61,7 @@ pub enum Literal {
     Bool(bool),
     /// Also a negative one.
     Number(i64),
-    /// Without quotes and escapes.
+    /// Without quotes. As in TLC, a backslash stays what it is.
     String(String),
     /// A bare name.
     Model(String),

@@ -2,6 +2,7 @@
 
 pub mod config;
 mod error;
+mod library;
 mod sources;
 pub mod syntax;
 

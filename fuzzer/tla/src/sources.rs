@@ -1,7 +1,11 @@
 //! The texts of a specification: what the supervisor reads once, and workers and run directories get.
 
+mod decode;
+mod gather;
+
 use crate::error::{Error, Place, Problem, Span};
 use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::Xxh3;
 
 /// One module or configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,6 +33,16 @@ impl Sources {
     /// The root module, the configuration, then the other modules in the order in which TLC loads them.
     pub fn files(&self) -> &[File] {
         &self.files
+    }
+
+    /// A hash of the user's texts. Encoding, line ends, blank lines at the end and the configuration's name do not count.
+    pub fn digest(&self) -> u64 {
+        let mut hash = Xxh3::new();
+        for text in self.files.iter().filter(|file| !file.built_in).map(|file| file.text.trim_end()) {
+            hash.update(&(text.len() as u64).to_le_bytes());
+            hash.update(text.as_bytes());
+        }
+        hash.digest()
     }
 
     /// The text of a span.

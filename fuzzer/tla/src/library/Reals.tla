@@ -1,0 +1,6 @@
+---- MODULE Reals ----
+EXTENDS Integers
+Real == UNSUPPORTED
+a / b == UNSUPPORTED
+Infinity == UNSUPPORTED
+====

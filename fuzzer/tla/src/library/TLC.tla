@@ -1,0 +1,17 @@
+---- MODULE TLC ----
+\* Nothing is printed.
+Print(out, val) == val
+PrintT(out) == TRUE
+Assert(val, out) == NATIVE
+JavaTime == UNSUPPORTED
+TLCGet(i) == UNSUPPORTED
+TLCSet(i, v) == UNSUPPORTED
+d :> e == NATIVE
+f @@ g == NATIVE
+Permutations(S) == NATIVE
+SortSeq(s, Op(_, _)) == NATIVE
+RandomElement(s) == UNSUPPORTED
+Any == UNSUPPORTED
+ToString(v) == NATIVE
+TLCEval(v) == v
+====
