@@ -286,7 +286,7 @@ pub(super) fn unquote(token: &str) -> String {
     let mut characters = token[1..token.len() - 1].chars();
     let mut text = String::with_capacity(token.len());
     while let Some(character) = characters.next() {
-        text.push(match (character == '\\').then(|| characters.next()).flatten() {
+        let meant = match (character == '\\').then(|| characters.next()).flatten() {
             None => character,
             Some('n') => '\n',
             Some('t') => '\t',
@@ -297,7 +297,8 @@ pub(super) fn unquote(token: &str) -> String {
                 text.push('\\');
                 other
             }
-        });
+        };
+        text.push(meant);
     }
     text
 }
