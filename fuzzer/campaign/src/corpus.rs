@@ -50,6 +50,7 @@ pub(crate) fn entries(corpus: &[Loaded<'_>]) -> Vec<Entry> {
         seed: loaded.file.header.seed,
         schedule: loaded.file.schedule.clone(),
         expect: loaded.file.header.expect.clone(),
+        target: None,
     };
     corpus.iter().map(entry).collect()
 }

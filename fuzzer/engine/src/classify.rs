@@ -1,9 +1,11 @@
 //! Classes of failures, by rule, with their evidence.
 
+mod spec;
+
 use crate::execute::{Chooser, Execution, Misfit, Mode, Unwatched, Watcher, execute};
-use crate::failure::{FULL, PLAIN, Source};
+use crate::failure::{FULL, MODEL, PLAIN, Source};
 use misrule_models::Outcome;
-use misrule_world::{Choice, Report, Run, Violation};
+use misrule_world::{Choice, Report, Run, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
 /// Whose fault a failure is.
@@ -68,17 +70,38 @@ impl Chooser for Drain {
     }
 }
 
-/// Classifies a minimized failure by executing it three more times. Returns the class and one sentence of evidence.
+/// Classifies a minimized failure by executing it a few more times. Returns the class and one sentence of evidence.
 pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[Choice]) -> (Class, String) {
     let source = Source::of(violation);
     if source == Some(Source::CheckerPanic) {
         return (Class::Adapter, "the target's checker, model or mapping panicked".to_owned());
     }
+    if run.about().tally.of_spec().is_none() {
+        return by_checkers(run, seed, FULL, violation, choices);
+    }
+    if matches!(source, Some(Source::SpecRefusal | Source::SpecInvariant)) {
+        return spec::of_objection(run, seed, violation, choices);
+    }
+    // A refusal of the specification must not cut the model short.
+    let watch = if source == Some(Source::Conformance) { FULL } else { MODEL };
+    let verdict = by_checkers(run, seed, watch, violation, choices);
+    spec::second_opinion(run, seed, choices, verdict)
+}
+
+/// The class by what the target's checkers and its Rust model say, which `watched` turns on.
+fn by_checkers(
+    run: &mut dyn Run,
+    seed: u64,
+    watched: Watch,
+    violation: &Violation,
+    choices: &[Choice],
+) -> (Class, String) {
+    let source = Source::of(violation);
     let before = run.about().tally;
     let mut watch = PropertyWatch::default();
     let (mut first, mut second) = (Execution::default(), Execution::default());
     let mut report = Report::default();
-    let mode = Mode { seed, watch: FULL, misfit: Misfit::Skip };
+    let mode = Mode { seed, watch: watched, misfit: Misfit::Skip };
     execute(run, mode, choices, None, &mut watch, &mut report, &mut first);
     let after = run.about().tally;
     execute(run, mode, choices, None, &mut Unwatched, &mut report, &mut second);
@@ -105,7 +128,11 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
         execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut report, &mut second);
         // If it fails alike without the model, it is a checker of the target that has the name of one of ours.
         if second.violation.as_ref() != Some(violation) {
-            return by_model(second.violation.as_ref(), second.steps().saturating_sub(first.steps()));
+            return by_model(
+                "model",
+                second.violation.as_ref(),
+                second.steps().saturating_sub(first.steps()),
+            );
         }
     }
     if followed == 0 {
@@ -124,16 +151,18 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
     (Class::Implementation, text)
 }
 
-/// The class of a failure that the model reports. `independent` is what fails without the model, `later` steps after it.
-fn by_model(independent: Option<&Violation>, later: u32) -> (Class, String) {
+/// The class of a failure that the model or the specification reports. `independent` is what fails without that `judge`, `later`
+/// steps after it.
+fn by_model(judge: &str, independent: Option<&Violation>, later: u32) -> (Class, String) {
     let Some(independent) = independent.filter(|it| Source::of(it) != Some(Source::CheckerPanic)) else {
-        let text = "only the model objects; check that the mapping reports the last step correctly";
-        return (Class::ImplementationOrMapping, text.to_owned());
+        let text =
+            format!("only the {judge} objects; check that the mapping reports the last step correctly");
+        return (Class::ImplementationOrMapping, text);
     };
     let when = match later {
         0 => "in the same steps".to_owned(),
         1 => "one delivery later".to_owned(),
         _ => format!("{later} deliveries later"),
     };
-    (Class::Implementation, format!("without the model, `{}` fails {when}", independent.property))
+    (Class::Implementation, format!("without the {judge}, `{}` fails {when}", independent.property))
 }

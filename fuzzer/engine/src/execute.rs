@@ -149,6 +149,7 @@ pub fn execute(
         if let Some(chooser) = chooser {
             choose(run, chooser, watcher, report, out);
         }
+        conclude(run, report, out);
         if let (Some(core), None) = (core.filter(|_| !out.disk_full), &out.violation) {
             recover(run, core, watcher, report, out);
         }
@@ -166,7 +167,18 @@ pub fn resume(
 ) {
     out.clear();
     out.resumed = resumed;
-    apart(run, |run| choose(run, chooser, watcher, report, out));
+    apart(run, |run| {
+        choose(run, chooser, watcher, report, out);
+        conclude(run, report, out);
+    });
+}
+
+/// Makes the checks that were put off, unless the execution has failed.
+fn conclude(run: &mut dyn Run, report: &mut Report, out: &mut Execution) {
+    if out.violation.is_none() {
+        run.conclude(report);
+        out.violation = report.violation.take();
+    }
 }
 
 fn choose(

@@ -41,18 +41,23 @@ pub struct Failure {
     pub known: bool,
 }
 
-/// What an execution may compute when it is to show a known violation again, cheapest first. A violation of the
-/// model's checkers needs the model; one checker may hide another, so that no single watch shows all failures.
-pub(crate) const WATCHES: [Watch; 3] = {
-    let plain = Watch { keys: false, model: false, conformance: false, trace: false };
-    [plain, Watch { model: true, ..plain }, Watch { model: true, conformance: true, ..plain }]
-};
-
 /// Only the target's own checkers.
-pub(crate) const PLAIN: Watch = WATCHES[0];
+pub(crate) const PLAIN: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
+
+/// Those, and its model.
+pub(crate) const MODEL: Watch = Watch { model: true, ..PLAIN };
+
+/// The target's own checkers and the specification, without the model.
+pub const SPEC: Watch = Watch { conformance: true, ..PLAIN };
 
 /// Everything that can show a violation.
-pub(crate) const FULL: Watch = WATCHES[2];
+pub(crate) const FULL: Watch = Watch { conformance: true, ..MODEL };
+
+/// What an execution may compute when it is to show a known violation again, cheapest first. A violation of the
+/// model's checkers needs the model; one checker may hide another, so that no single watch shows all failures.
+pub(crate) fn watches(run: &dyn Run) -> &'static [Watch] {
+    if run.about().tally.of_spec().is_some() { &[PLAIN, MODEL, SPEC, FULL] } else { &[PLAIN, MODEL, FULL] }
+}
 
 impl Failure {
     /// The kinds of faults in its schedule. Once that is minimal, it does not fail without them.
@@ -99,7 +104,7 @@ impl Failure {
         goes_on: &mut GoesOn<'_>,
     ) -> Self {
         let fingerprint = Fingerprint::of(&violation);
-        let minimized = WATCHES.iter().find_map(|watch| {
+        let minimized = watches(run).iter().find_map(|watch| {
             minimize(run, seed, *watch, &found, fingerprint, budget, goes_on)
                 .map(|minimized| (minimized, *watch))
         });

@@ -29,7 +29,7 @@ pub use execute::{
     Chooser, Execution, Misfit, Mode, TailChooser, Unwatched, Watcher, apart, execute, execute_explicit,
     resume,
 };
-pub use failure::{Failure, PROPERTIES, Source};
+pub use failure::{Failure, PROPERTIES, SPEC, Source};
 pub use fingerprint::Fingerprint;
 pub use minimize::{Attempt, Attempts, Budget, GoesOn, Minimized, minimize, minimize_with};
 pub use recover::{Recovered, RecoveryEnd, recover};

@@ -106,7 +106,11 @@ pub fn recover(
         watcher,
         report,
     };
-    let over = driver.drive();
+    let mut over = driver.drive();
+    if !matches!(over, Over::Failed(_) | Over::Stalled(_)) {
+        driver.run.conclude(driver.report);
+        over = driver.report.violation.take().map_or(over, Over::Failed);
+    }
     out.disk_full |= matches!(over, Over::DiskFull);
     let (end, violation) = match over {
         Over::Progressed => (RecoveryEnd::Progressed, None),

@@ -1,7 +1,7 @@
 //! Replay: executes a schedule with everything recorded.
 
 use crate::execute::{Chooser, Execution, Misfit, Mode, TailChooser, Watcher, execute};
-use crate::failure::WATCHES;
+use crate::failure::{FULL, watches};
 use crate::fingerprint::Fingerprint;
 use crate::recover::{Recovered, RecoveryEnd};
 use misrule_world::{
@@ -163,11 +163,11 @@ pub fn replay_recorded(
     let shows = |replay: &Replay| {
         wanted.is_none_or(|wanted| replay.fingerprint().is_some_and(|found| found.to_string() == wanted))
     };
-    let [less @ .., full] = WATCHES;
-    let first = replay(run, seed, schedule, full, keep, each);
+    let first = replay(run, seed, schedule, FULL, keep, each);
     if shows(&first) {
         return first;
     }
-    let others = less.iter().rev().map(|watch| replay(run, seed, schedule, *watch, keep, &mut |_, _| {}));
+    let less = watches(run).iter().rev().skip(1);
+    let others = less.map(|watch| replay(run, seed, schedule, *watch, keep, &mut |_, _| {}));
     others.into_iter().find(shows).unwrap_or(first)
 }

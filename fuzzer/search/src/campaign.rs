@@ -15,17 +15,20 @@ pub enum CampaignError {
     /// No strategy of that name; nothing was run.
     #[error("unknown strategy `{0}`")]
     Strategy(String),
+    /// The mapping to a specification cannot be evaluated; the text has the position.
+    #[error("{0}")]
+    Mapping(String),
     /// A bug of misrule; what was found before is in the run's folder.
     #[error("internal error, please report: {0}")]
     Internal(String),
 }
 
-/// When the model's state is compared with the implementation's.
+/// When the model's state is compared with the implementation's, and when a specification follows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Conformance {
     /// In every execution.
     Always,
-    /// In half of the executions, and in every failing one.
+    /// In half of the executions, and in every failing one. A specification follows [a smaller share](crate::FOLLOWED_ONE_IN).
     #[default]
     Sampled,
     /// Never.
@@ -103,7 +106,7 @@ impl Default for Options {
 }
 
 /// An entry of the regression corpus.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Entry {
     /// Its name, for messages.
     pub name: String,
@@ -115,6 +118,18 @@ pub struct Entry {
     pub schedule: Schedule,
     /// What its header expects.
     pub expect: Expectation,
+    /// The target to replay it with, if that has another specification than the campaign's, or none.
+    pub target: Option<Target>,
+}
+
+impl std::fmt::Debug for Entry {
+    /// A campaign's identity hashes this text, so it leaves the target out.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { name, setup, seed, schedule, expect, target: _ } = self;
+        let mut entry = f.debug_struct("Entry");
+        entry.field("name", name).field("setup", setup).field("seed", seed);
+        entry.field("schedule", schedule).field("expect", expect).finish()
+    }
 }
 
 /// A campaign.

@@ -2,12 +2,14 @@
 
 use crate::afl::{Focus, Loop, Settings, Start};
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
+use crate::following::{Following, Sample};
 use crate::sample::RecoveryWhen;
 use crate::signal::{GOALS, concerns_goal, open};
 use crate::snapshots::Snapshots;
 use crate::strategy::StrategyEntry;
 use crate::task::{Found, Place, Task, TaskResult};
 use misrule_engine::{Fingerprint, Source, replay_recorded};
+use misrule_world::observe::error_of;
 use misrule_world::{Choice, Expectation, Violation, mix};
 
 /// The cells of the campaign's goal, if it has one.
@@ -17,22 +19,28 @@ fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
     Some(Box::new(move |key| usize::from(key.lens) == lens && concerns_goal(key, &goal)))
 }
 
+/// Ends the campaign if the violation is an error of the mapping.
+fn unless_error(violation: &Violation) -> Result<(), CampaignError> {
+    error_of(violation).map_or(Ok(()), |text| Err(CampaignError::Mapping(text.to_owned())))
+}
+
 pub(crate) struct Running<'a> {
     campaign: &'a Campaign<'a>,
     observer: &'a mut dyn Observer,
     fuzz: Loop<'a>,
+    sample: Option<Sample>,
     /// New failures that are to end the task.
     counted: usize,
     progress: Progress,
     result: TaskResult,
 }
 
-impl<'a> Running<'a> {
+impl Running<'_> {
     pub(crate) fn run(
-        campaign: &'a Campaign<'a>,
+        campaign: &Campaign<'_>,
         task: Task,
-        snapshots: &'a mut Snapshots,
-        observer: &'a mut dyn Observer,
+        snapshots: &mut Snapshots,
+        observer: &mut dyn Observer,
     ) -> Result<TaskResult, CampaignError> {
         let Task { place: Place { generation, shard }, archive: before, seen, .. } = task;
         let options = campaign.options;
@@ -40,8 +48,15 @@ impl<'a> Running<'a> {
         let entry = StrategyEntry::named(&options.guidance)
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
         let strategy = entry.make(options.faults, options.steps_max, generation);
-        let run = open(campaign.target, campaign.setup)?;
-        let mut settings = Settings::of(campaign, entry, seed, run.enabled(), snapshots)?;
+        let following = Following::of(campaign);
+        let sample = (following == Following::Sampled && generation > 0)
+            .then(|| Sample::new(campaign, snapshots.followed.take(), seed, generation))
+            .transpose()?;
+        let unobserved =
+            matches!(following, Following::Never | Following::Sampled).then(|| campaign.target.unobserved());
+        let searched = Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), ..*campaign };
+        let run = open(searched.target, campaign.setup)?;
+        let mut settings = Settings::of(&searched, entry, seed, run.enabled(), snapshots)?;
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;
         }
@@ -56,27 +71,33 @@ impl<'a> Running<'a> {
         };
         let (progress, result) = Default::default();
         let mut running =
-            Running { campaign, observer, fuzz: Loop::new(start)?, counted: 0, progress, result };
+            Running { campaign, observer, fuzz: Loop::new(start)?, sample, counted: 0, progress, result };
         if generation == 0 {
             running.replay(&campaign.corpus[shard as usize])?;
         } else {
             running.fuzz(task.executions, task.steps, task.stop_after_failures)?;
         }
-        let Running { fuzz, mut result, .. } = running;
+        let Running { fuzz, sample, mut result, .. } = running;
         result.summary.close(fuzz.run().about());
         result.summary.mutators = fuzz.yields();
         result.learned = fuzz.archive()?.learned_since(&before);
+        drop(fuzz);
+        if let Some((counts, world)) = sample.map(Sample::close) {
+            result.summary.tally.add_spec(&counts);
+            snapshots.followed = Some(world);
+        }
         Ok(result)
     }
 
     /// Replays an entry of the regression corpus, and feeds the archive with it.
     fn replay(&mut self, entry: &Entry) -> Result<(), CampaignError> {
-        let mut run = self.campaign.target.open(&entry.setup)?;
+        let mut run = entry.target.as_ref().unwrap_or(self.campaign.target).open(&entry.setup)?;
         let recorded = match &entry.expect {
             Expectation::Fail { fingerprint, .. } => Some(fingerprint.as_str()),
             Expectation::None | Expectation::Pass => None,
         };
         let replay = replay_recorded(&mut *run, entry.seed, &entry.schedule, recorded, false, &mut |_, _| {});
+        replay.violation.iter().try_for_each(unless_error)?;
         let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
         let (as_recorded, expected) = match &entry.expect {
             Expectation::None => (true, String::new()),
@@ -131,6 +152,7 @@ impl<'a> Running<'a> {
                 self.result.last_new = self.progress.executions;
             }
             if let Some(violation) = &observed.execution.violation {
+                unless_error(violation)?;
                 let fingerprint = Fingerprint::of(violation);
                 let solution = is_solution.then(|| (violation.clone(), observed.choices()));
                 self.count(fingerprint);
@@ -138,6 +160,7 @@ impl<'a> Running<'a> {
                     self.found(violation, choices, self.fuzz.seen(fingerprint) == 1);
                 }
             }
+            self.follow()?;
             let options = self.campaign.options;
             if self.result.summary.witness.is_none() && options.is_goal_reached(self.fuzz.run()) {
                 self.result.summary.witness = Some(self.fuzz.observed().choices());
@@ -149,6 +172,19 @@ impl<'a> Running<'a> {
                 self.result.is_stopped = true;
                 break;
             }
+        }
+        Ok(())
+    }
+
+    /// Lets the specification follow the last execution, if that is in its sample.
+    fn follow(&mut self) -> Result<(), CampaignError> {
+        let objection = self.sample.as_mut().and_then(|sample| sample.follow(self.fuzz.observed()));
+        let Some((violation, choices)) = objection else { return Ok(()) };
+        unless_error(&violation)?;
+        let fingerprint = Fingerprint::of(&violation);
+        self.count(fingerprint);
+        if self.fuzz.count(fingerprint) {
+            self.found(violation, choices, self.fuzz.seen(fingerprint) == 1);
         }
         Ok(())
     }

@@ -32,6 +32,8 @@ pub struct Snapshots {
     /// Replays run in a world of their own, so that a task's counts do not depend on them.
     world: Option<Box<dyn Run>>,
     can_save: Option<CanSave>,
+    /// The world in which a specification follows a sample, between two tasks.
+    pub(crate) followed: Option<Box<dyn Run>>,
     report: Report,
     execution: Execution,
 }

@@ -158,7 +158,7 @@ impl Job {
     /// Does it. `snapshots` only save time: give a worker's jobs the same ones.
     ///
     /// # Errors
-    /// A target that cannot be opened, a strategy that does not exist, an internal error.
+    /// A target that cannot be opened, a strategy that does not exist, a mapping that cannot be evaluated, an internal error.
     pub fn run(
         self,
         campaign: &Campaign<'_>,

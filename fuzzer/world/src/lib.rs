@@ -24,6 +24,7 @@ mod last_step;
 mod links;
 pub mod log;
 mod names;
+pub mod observe;
 mod panics;
 mod predicates;
 mod profile;

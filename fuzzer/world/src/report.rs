@@ -116,7 +116,8 @@ pub struct Watch {
     pub keys: bool,
     /// The model follows. Lenses at `@model` need it.
     pub model: bool,
-    /// The model's state is compared with the implementation's after each step.
+    /// The model's state is compared with the implementation's after each step, where `model` is on; and a specification
+    /// follows, where the target has [one](crate::observe::Observer).
     pub conformance: bool,
     /// Steps are told in [`Report::trace`].
     pub trace: bool,

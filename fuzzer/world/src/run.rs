@@ -26,6 +26,10 @@ pub trait Run {
     /// Executes one choice. After a report with a violation, only `reset` is meaningful.
     fn step(&mut self, choice: Choice, report: &mut Report);
 
+    /// No more steps may come: a specification makes the checks that it has put off, and leaves a violation in `report`. If
+    /// there is none, the execution can go on as if this had not been called.
+    fn conclude(&mut self, _report: &mut Report) {}
+
     /// Ends the execution: its nodes are gone. Then only [`enabled`](Self::enabled), [`about`](Self::about),
     /// [`crash_states`](Self::crash_states) and `reset` are meaningful.
     fn end(&mut self);
@@ -85,6 +89,10 @@ macro_rules! forward_run {
     ($field:ident) => {
         fn enabled(&self) -> &$crate::Enabled {
             self.$field.enabled()
+        }
+
+        fn conclude(&mut self, report: &mut $crate::Report) {
+            self.$field.conclude(report);
         }
 
         fn end(&mut self) {

@@ -3,6 +3,7 @@
 use crate::budget::{self, Budget};
 use crate::clients::{Answer, Call};
 use crate::disk::{self, DiskHandle};
+use crate::observe::Datum;
 use crate::rng::mix;
 use crate::slab::Slab;
 use crate::vocabulary::Vocabulary;
@@ -56,6 +57,18 @@ pub trait System: Sized + 'static {
 
     /// The kind of a message: a position in the vocabulary's kinds.
     fn kind(&self, message: &Self::Message) -> u8;
+
+    /// A message as a TLA+ specification reads it. The default [parses](Datum::parse) its `Debug` text. The world adds `from`
+    /// and `to`, and the name of the kind as `tag` if there is none.
+    fn message_datum(&self, message: &Self::Message) -> Datum {
+        Datum::debug(message)
+    }
+
+    /// A view as a TLA+ specification reads it. The default parses its [fields](Datum::fields). Override it where those are
+    /// abridged for people, or for speed.
+    fn view_datum(&self, view: &Self::View) -> Datum {
+        Datum::fields(view)
+    }
 }
 
 /// Why a node could not start.

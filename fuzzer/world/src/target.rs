@@ -1,6 +1,7 @@
 //! Targets: systems packed with checker, settings, contract and lenses, registered under a name.
 
 mod model;
+mod observer;
 
 use crate::checker::Checker;
 use crate::contract::Contract;
@@ -13,6 +14,7 @@ use misrule_models::has_model_lens;
 use misrule_models::predicates::PredicateName;
 use model::Attached;
 pub use model::MakeModel;
+use observer::Observed;
 use std::any::{TypeId, type_name};
 use std::sync::Arc;
 
@@ -64,7 +66,7 @@ impl Control {
     ];
 }
 
-type Open = dyn Fn(&Setup, Option<&Attached>) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
+type Open = dyn Fn(&Setup, Option<&Attached>, &Observed) -> Result<Box<dyn Run>, SetupError> + Send + Sync;
 
 type Names = dyn Fn(&Setup) -> Vec<PredicateName> + Send + Sync;
 
@@ -101,6 +103,7 @@ pub struct Target {
     /// The type of its system, and the name of that type.
     system: (TypeId, &'static str),
     model: Option<Attached>,
+    observed: Observed,
     predicates: Arc<Names>,
     /// Lenses that come with a model inside the checker.
     with_model: Vec<&'static str>,
@@ -135,14 +138,17 @@ where
         processes: false,
         system: (TypeId::of::<S>(), type_name::<S>()),
         model: None,
+        observed: Observed::default(),
         predicates: Arc::new(|_| Vec::new()),
         with_model: Vec::new(),
-        open: Arc::new(move |setup, model| {
+        open: Arc::new(move |setup, model, observed| {
+            let (observing, setup) = observed.open(setup)?;
+            let setup = &setup;
             let world = World::open(setup.contract, || {
                 let (beside, own) = model.map(|model| model.open::<S>(setup)).transpose()?.unzip();
                 Ok((make(own.as_ref().unwrap_or(setup))?, beside))
             })?;
-            Ok(Box::new(world))
+            Ok(Box::new(world.with_observing(observing)))
         }),
     }
 }
@@ -303,7 +309,10 @@ impl Target {
         wrap: impl Fn(Box<dyn Run>) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
     ) -> Self {
         let open = Arc::clone(&self.open);
-        Self { open: Arc::new(move |setup, model| wrap(open(setup, model)?)), ..self.clone() }
+        Self {
+            open: Arc::new(move |setup, model, observed| wrap(open(setup, model, observed)?)),
+            ..self.clone()
+        }
     }
 
     /// The target in its world.
@@ -311,6 +320,6 @@ impl Target {
     /// # Errors
     /// Settings that do not go together.
     pub fn open(&self, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-        (self.open)(setup, self.attached(setup)?)
+        (self.open)(setup, self.attached(setup)?, &self.observed)
     }
 }

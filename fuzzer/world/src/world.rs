@@ -6,40 +6,48 @@ mod disks;
 mod finish;
 mod messages;
 mod model;
+mod observing;
 mod recover;
+mod run;
 mod snapshot;
 mod threads;
 mod time;
 mod violations;
 
 use crate::checker::Checker;
-use crate::choice::{Choice, ChoiceKind, When};
+use crate::choice::{Choice, ChoiceKind};
 use crate::clients::{CLIENTS_MAX, Clients};
 use crate::clock::Clock;
 use crate::contract::Contract;
-use crate::disk::{self, CrashStates, Disk};
+use crate::disk::{self, Disk};
 use crate::enabled::Enabled;
 use crate::last_step::LastStep;
 use crate::log;
 use crate::panics::{self, Unwound, guard};
-use crate::recovery::{Recovers, Recovery, Standing};
-use crate::report::{Effect, Report, Violation, Watch};
-use crate::run::{About, FaultCount, Run, Snapshot};
+use crate::report::{Effect, Report, Watch};
+use crate::run::FaultCount;
 use crate::slab::Slab;
 use crate::system::{BootError, Context, Draws, Input, System};
 use crate::trace::Recorder;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 pub(crate) use model::Beside;
+pub(crate) use observing::Observing;
 use recover::Ongoing;
 use threads::Threads;
 use violations::violation;
 
 /// One system with its checker, simulated. It does nothing by itself.
+#[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub struct World<S: System, J> {
     system: S,
     checker: J,
     model: Option<Beside<S>>,
+    observing: Option<Box<Observing>>,
+    /// Whether a model or an observer reads `input` and `sends` in this execution.
+    keeps_messages: bool,
+    /// Whether the checker is left out for the rest of this execution.
+    is_silenced: bool,
     vocabulary: Vocabulary,
     nodes: Vec<Option<S::Node>>,
     disks: Vec<Option<Box<Disk>>>,
@@ -71,7 +79,7 @@ pub struct World<S: System, J> {
 }
 
 impl<S: System, J: Checker<S>> World<S, J> {
-    /// A world for a system, its checker and a contract; [`Run::reset`] comes first.
+    /// A world for a system, its checker and a contract; [`Run::reset`](crate::Run::reset) comes first.
     ///
     /// # Panics
     /// When the vocabulary has no nodes, more than 64, or more than 64 clients: an error of the adapter.
@@ -128,6 +136,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
             system,
             checker,
             model: None,
+            observing: None,
+            keeps_messages: false,
+            is_silenced: false,
             vocabulary,
         }
     }
@@ -146,6 +157,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn start(&mut self, node: NodeId, report: &mut Report) {
         let at = usize::from(node);
         self.begin_call(node, true);
+        self.listen_for_events();
         let (system, cx) = (&self.system, &mut self.cx);
         let (slot, view) = (&mut self.nodes[at], &mut self.views[at]);
         let result = disk::enter(&mut self.disks[at], || {
@@ -165,8 +177,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// Hands an input, a message by its number, to a node inside the guard and refreshes its view.
     #[inline]
     fn give(&mut self, node: NodeId, input: Input<u32>, report: &mut Report) {
-        if self.watch.model || (self.watch.keys && self.checker.reads_input()) {
+        if self.keeps_messages || (self.watch.keys && self.checker.reads_input()) {
             self.input = Some(input.with(|number| self.cx.contents.get(number).clone()));
+            self.listen_for_events();
         }
         let at = usize::from(node);
         self.begin_call(node, false);
@@ -315,7 +328,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
 
     /// Ends the execution that ran, if there was one: its nodes are gone.
     fn end_execution(&mut self, watch: Watch) {
-        (self.watch, self.is_full) = (watch, false);
+        (self.watch, self.is_full) = (self.narrowed(watch), false);
+        self.begin_observing();
         if let Some(recovery) = self.recovery.take() {
             (self.faults, self.overflow) = (recovery.faults, recovery.overflow);
         }
@@ -371,124 +385,5 @@ impl<S: System, J> World<S, J> {
 impl<S: System, J> Drop for World<S, J> {
     fn drop(&mut self) {
         self.drop_nodes();
-    }
-}
-
-impl<S: System, J: Checker<S>> Run for World<S, J> {
-    fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.end_execution(watch);
-        misrule_interpose::seed(seed);
-        self.begin_step(report);
-        self.cx.contents.clear();
-        self.enabled.clear();
-        if let Some(clock) = &mut self.clock {
-            clock.clear();
-            self.cx.timed.clear();
-        }
-        self.clients.clear();
-        self.cx.draws.seed = seed;
-        self.cx.restarts = false;
-        self.cx.draws.counts.fill(0);
-        self.cx.draws.fixed.fill(None);
-        if watch.trace {
-            self.recorder.reset(self.vocabulary.nodes);
-        }
-        for node in 0..self.vocabulary.nodes {
-            if let Some(disk) = self.disks[usize::from(node)].as_mut() {
-                disk.clear();
-            }
-        }
-        for node in 0..self.vocabulary.nodes {
-            let before = report.violation.take();
-            self.start(node, report);
-            report.violation = before.or(report.violation.take());
-            self.set_up(node, self.nodes[usize::from(node)].is_some());
-        }
-        self.offer_timers();
-        self.touched = self.enabled.all_nodes();
-        self.finish(None, true, report);
-    }
-
-    fn enabled(&self) -> &Enabled {
-        &self.enabled
-    }
-
-    fn step(&mut self, choice: Choice, report: &mut Report) {
-        self.begin_step(report);
-        report.choice = choice;
-        match self.act(choice, report) {
-            Ok(node) => {
-                report.effect = Effect::Applied;
-                if self.clock.is_some() {
-                    self.offer_timers();
-                }
-                let kind = choice.kind();
-                let count = &mut self.faults[kind as usize];
-                count.drawn += 1;
-                let later = matches!(choice, Choice::CrashAt { .. }) || kind.row().when == When::Met;
-                count.applied += u64::from(!later);
-                self.finish(node, false, report);
-            }
-            Err(effect) => report.effect = effect,
-        }
-    }
-
-    fn end(&mut self) {
-        self.drop_nodes();
-    }
-
-    fn save(&self) -> Option<Snapshot> {
-        self.save_state()
-    }
-
-    fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool {
-        self.take_up(snapshot, watch)
-    }
-
-    fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
-        let disk = self.disks.get(usize::from(node)).and_then(Option::as_ref);
-        disk.map(|disk| disk.crash_states(limit)).unwrap_or_default()
-    }
-
-    fn recovery(&self) -> Option<Recovery> {
-        self.checker.recovers().map(Recovers::policy)
-    }
-
-    fn recover(&mut self, core: u32, report: &mut Report) {
-        self.begin_recovery(core, report);
-    }
-
-    fn standing(&self) -> Result<Standing, Violation> {
-        self.recovery_standing()
-    }
-
-    fn remaining(&self) -> Option<u64> {
-        self.recovery_remaining()
-    }
-
-    fn waits(&self) -> Vec<String> {
-        self.recovery_waits()
-    }
-
-    fn stall(&self) -> String {
-        self.stall_text()
-    }
-
-    fn take_armed(&mut self) -> u32 {
-        std::mem::take(&mut self.cx.armed)
-    }
-
-    fn about(&self) -> About<'_> {
-        let (faults, overflow) = self
-            .recovery
-            .as_ref()
-            .map_or((self.faults, self.overflow), |begun| (begun.faults, begun.overflow));
-        About {
-            vocabulary: &self.vocabulary,
-            tally: self.tally(),
-            faults,
-            overflow,
-            calls: self.clients.counts,
-        }
     }
 }

@@ -12,7 +12,7 @@ pub use passing::{Change, Passing};
 pub use steps::causes;
 
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
-use crate::failure::{FULL, WATCHES};
+use crate::failure::{FULL, watches};
 use crate::replay::Replay;
 use misrule_world::{NodeId, Run, Watch};
 
@@ -58,10 +58,11 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
 /// What must be watched to see the failure of a replay: one checker may hide another.
 fn showing(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
     let mut execution = Execution::default();
+    let watches = watches(run);
     let shows = |watch: &&Watch| {
         let mode = Mode { seed, watch: **watch, misfit: Misfit::Skip };
         execute_explicit(run, mode, &replay.choices, &mut execution);
         execution.fingerprint() == replay.fingerprint()
     };
-    WATCHES.iter().rev().find(shows).copied().unwrap_or(FULL)
+    watches.iter().rev().find(shows).copied().unwrap_or(FULL)
 }

@@ -1,6 +1,6 @@
 //! Which part of misrule reported a violation.
 
-use misrule_world::Violation;
+use misrule_world::{Violation, observe};
 
 /// One of misrule's own checkers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,10 +31,16 @@ pub enum Source {
     Regression,
     /// A check of what clients saw.
     History,
+    /// The specification refused a step.
+    SpecRefusal,
+    /// An invariant of the specification broke.
+    SpecInvariant,
+    /// The mapping cannot be evaluated: an error of the user's input, not a finding.
+    SpecError,
 }
 
 /// Each source with its checker name and its properties. Those of a model are not known in advance.
-const TABLE: [(Source, &str, &[&str]); 13] = [
+const TABLE: [(Source, &str, &[&str]); 16] = [
     (Source::Panic, "panic", &["no-panic"]),
     (
         Source::StepBudget,
@@ -62,6 +68,9 @@ const TABLE: [(Source, &str, &[&str]); 13] = [
             "writes-are-not-repeated",
         ],
     ),
+    (Source::SpecRefusal, observe::REFUSAL, &[observe::SPECIFICATION]),
+    (Source::SpecInvariant, observe::INVARIANT, &[]),
+    (Source::SpecError, observe::ERROR, &[observe::EVALUATES]),
 ];
 
 /// What every target can fail, by checker. The properties of a model are not listed: they are what the model refuses

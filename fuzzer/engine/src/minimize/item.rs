@@ -80,6 +80,14 @@ impl ItemRun {
                 }
             }
         }
+        self.conclude(run)
+    }
+
+    /// The violation of the last step, or of a check that was put off.
+    fn conclude(&mut self, run: &mut dyn Run) -> Option<misrule_world::Violation> {
+        if self.report.violation.is_none() {
+            run.conclude(&mut self.report);
+        }
         self.report.violation.take()
     }
 
@@ -106,8 +114,8 @@ impl ItemRun {
 
     /// Ends the execution with a recovery, unless it has failed, and returns the violation.
     pub(super) fn recover(&mut self, run: &mut dyn Run, core: u32) -> Option<misrule_world::Violation> {
-        if self.report.violation.is_some() {
-            return self.report.violation.take();
+        if let Some(violation) = self.conclude(run) {
+            return Some(violation);
         }
         let execution = &mut self.execution;
         execution.clear();

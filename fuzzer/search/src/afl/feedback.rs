@@ -78,6 +78,15 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
 pub(super) struct Seen(pub(super) BTreeMap<Fingerprint, u64>);
 impl_serdeany!(Seen);
 
+impl Seen {
+    /// Counts a failure, and returns whether it is worth a look.
+    pub(super) fn count(&mut self, fingerprint: Fingerprint) -> bool {
+        let seen = self.0.entry(fingerprint).or_default();
+        *seen += 1;
+        seen.is_power_of_two()
+    }
+}
+
 /// The objective. Another bug may fail with the same fingerprint, and minimizing each violation takes too long: so the 1st, 2nd,
 /// 4th, 8th and so on are solutions.
 #[derive(Debug)]
@@ -103,8 +112,6 @@ impl<EM, OT: MatchName, S: HasMetadata> Feedback<EM, Candidate, OT, S> for Failu
         let Some(fingerprint) = observed(observers, &self.0)?.execution.fingerprint() else {
             return Ok(false);
         };
-        let seen = state.metadata_mut::<Seen>()?.0.entry(fingerprint).or_default();
-        *seen += 1;
-        Ok(seen.is_power_of_two())
+        Ok(state.metadata_mut::<Seen>()?.count(fingerprint))
     }
 }

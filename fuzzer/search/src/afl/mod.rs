@@ -174,6 +174,11 @@ impl<'a> Loop<'a> {
         self.state.metadata::<Seen>().ok().and_then(|seen| seen.0.get(&fingerprint)).copied().unwrap_or(0)
     }
 
+    /// Counts a failure that was found outside the loop. Returns whether it is worth a look.
+    pub(crate) fn count(&mut self, fingerprint: Fingerprint) -> bool {
+        self.state.metadata_mut::<Seen>().is_ok_and(|seen| seen.count(fingerprint))
+    }
+
     pub(crate) fn archive(&self) -> Result<&Archive, CampaignError> {
         self.state.metadata::<Archive>().map_err(internal)
     }

@@ -1,6 +1,7 @@
 //! What stays the same over a task.
 
 use crate::campaign::{Campaign, CampaignError, Conformance};
+use crate::following::Following;
 use crate::sample::RecoveryWhen;
 use crate::signal::{growth_facet, open};
 use crate::snapshots::{CanSave, Snapshots};
@@ -17,6 +18,8 @@ pub(crate) struct Settings {
     pub(crate) contract: Contract,
     pub(crate) faults: FaultProfile,
     conformance: Conformance,
+    /// Whether a specification follows every execution.
+    is_followed: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
     pub(crate) steps_max: u32,
@@ -56,6 +59,7 @@ impl Settings {
             contract: enabled.contract,
             faults: options.faults,
             conformance: options.conformance,
+            is_followed: Following::of(campaign) == Following::Always,
             recovery: options.recovery,
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
@@ -75,8 +79,8 @@ impl Settings {
             Conformance::Off => false,
         };
         let keys = self.has_lenses && is_keyed;
-        let watch =
-            Watch { keys, model: conformance || self.model_guides && keys, conformance, trace: false };
+        let model = conformance || self.model_guides && keys;
+        let watch = Watch { keys, model, conformance: conformance || self.is_followed, trace: false };
         Mode { seed: self.draw_seed, watch, misfit: Misfit::Skip }
     }
 

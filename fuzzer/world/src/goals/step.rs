@@ -43,7 +43,7 @@ pub(super) fn listen() {
 }
 
 /// Code that runs after its node's crash point would not run in a real process.
-fn is_listening() -> bool {
+pub(crate) fn is_listening() -> bool {
     panics::is_inside() && !IS_MUTED.get() && !disk::has_crashed()
 }
 

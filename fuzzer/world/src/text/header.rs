@@ -3,7 +3,7 @@
 use super::error::{ParseError, ParseErrorKind};
 use super::format_1::Dialect;
 use super::scan::{Content, Line, Lines, Word, Words, is_digits};
-use super::{FORMAT, LIMITS, Limits};
+use super::{FORMAT, FORMAT_WITH_SPEC, LIMITS, Limits};
 use crate::contract::{Contract, ContractError};
 use crate::schedule::{Comment, CommentPlace, Expectation, Header};
 use crate::spelling::plain;
@@ -20,6 +20,7 @@ pub struct Body<'a> {
     /// The dialect that a word of the header suggests.
     pub(super) hint: Option<Dialect>,
     header_lines: HeaderLines,
+    spec: Option<(SpecLines, usize)>,
 }
 
 impl Body<'_> {
@@ -32,6 +33,24 @@ impl Body<'_> {
     pub fn header_lines(&self) -> &HeaderLines {
         &self.header_lines
     }
+
+    /// The specification that the header names, and the number of its line.
+    pub fn spec(&self) -> Option<(&SpecLines, usize)> {
+        self.spec.as_ref().map(|(spec, line)| (spec, *line))
+    }
+}
+
+/// What a header says of the TLA+ specification that follows the schedule.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SpecLines {
+    /// The digest of its files.
+    pub hash: u64,
+    /// The path of the root module.
+    pub module: String,
+    /// The path of the configuration, unless it is the module's own.
+    pub config: Option<String>,
+    /// Whether the target's own checkers are off.
+    pub only: bool,
 }
 
 /// The lines of a header, counted from 1.
@@ -75,6 +94,7 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
     }
     version.text.clone_into(&mut header.version);
     reader.end(words)?;
+    let spec = if format == FORMAT_WITH_SPEC { Some(spec_lines(&mut reader)?) } else { None };
     header_lines.contract = settings(&mut reader, &mut header, &mut header_lines)?;
     let mut words = reader.line("seed")?;
     header.seed = words.need("a seed")?.number(0, u64::MAX, "a seed")?;
@@ -88,7 +108,7 @@ pub(super) fn parse_header_within(text: &str, limits: Limits) -> Result<(Header,
         reader.end(words)?;
     }
     let Reader { lines, comments, hint, .. } = reader;
-    Ok((header, Body { lines, comments, limits, format, hint, header_lines }))
+    Ok((header, Body { lines, comments, limits, format, hint, header_lines, spec }))
 }
 
 /// The longest version. Warnings print it.
@@ -111,10 +131,35 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     }
     // Beyond 64 bits is newer too.
     let number = format.text.parse().unwrap_or(u64::MAX);
-    if number > FORMAT {
-        return Err(format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT}")));
+    if number > FORMAT_WITH_SPEC {
+        return Err(
+            format.error_of(ParseErrorKind::NewerFormat { number }, format!("format {FORMAT_WITH_SPEC}"))
+        );
     }
-    format.number(1, FORMAT, "a format")
+    format.number(1, FORMAT_WITH_SPEC, "a format")
+}
+
+/// Reads `spec`, `spec-config` and `checkers`, and returns the number of the first line too.
+fn spec_lines(reader: &mut Reader<'_>) -> Result<(SpecLines, usize), ParseError> {
+    let mut words = reader.line("spec")?;
+    let digits = hash(words.need("the hash of the specification")?)?;
+    let mut spec = SpecLines {
+        hash: u64::from_str_radix(&digits, 16).unwrap_or_default(),
+        module: words.need_rest("the path of a module")?.text.to_owned(),
+        ..SpecLines::default()
+    };
+    if let Some(mut words) = reader.optional("spec-config") {
+        spec.config = Some(words.need_rest("the path of a configuration")?.text.to_owned());
+    }
+    if let Some(mut words) = reader.optional("checkers") {
+        let word = words.need("`off`")?;
+        if !word.is("off") {
+            return Err(word.error("`off`"));
+        }
+        spec.only = true;
+        reader.end(words)?;
+    }
+    Ok((spec, words.line().number))
 }
 
 /// Reads the settings and the contract, and returns the contract's line.

@@ -1,4 +1,4 @@
-//! The text form of schedules, format 2 (`docs/formats.md`): made to be read, written and reviewed by people.
+//! The text form of schedules, formats 2 and 3 (`docs/formats.md`): made to be read, written and reviewed by people.
 //!
 //! The words of choices depend on the target and its settings, so text is read in two stages:
 //! [`parse_header`] needs nothing, its caller opens the target that the header names, and
@@ -24,14 +24,17 @@ use crate::schedule::STEPS_MAX;
 pub use choices::choice_line;
 pub use error::{Found, ParseError, ParseErrorKind};
 pub use format_1::{Dialect, Position, Written};
-pub use header::{Body, HeaderLines, parse_header};
+pub use header::{Body, HeaderLines, SpecLines, parse_header};
 pub use parse::{parse, parse_body, parse_written};
-pub use print::print;
+pub use print::{print, print_with_spec};
 pub use profile::{parse_faults, parse_profiles};
 pub use scan::utf8;
 
-/// The format that this build writes. It reads all earlier ones too.
+/// The format that this build writes, unless a schedule names a specification. It reads all earlier ones too.
 pub const FORMAT: u64 = 2;
+
+/// The format of a schedule that names a specification: [`FORMAT`] with [`SpecLines`]. It is the newest that this build reads.
+pub const FORMAT_WITH_SPEC: u64 = 3;
 
 /// The longest text that is read, in bytes: 64 MiB.
 pub const TEXT_BYTES_MAX: usize = 64 << 20;

@@ -1,7 +1,7 @@
 //! Writes schedules.
 
-use super::FORMAT;
 use super::choices::choice_line;
+use super::{FORMAT, FORMAT_WITH_SPEC, SpecLines};
 use crate::choice::Choice;
 use crate::schedule::{Comment, CommentPlace, Expectation, Header, ScheduleFile, Tail};
 use crate::vocabulary::Vocabulary;
@@ -13,8 +13,14 @@ use std::fmt::Write as _;
 /// hold no white space, choices are ones that the vocabulary has, and comments are in order. A comment that would not read
 /// back as one gets a `#` in front, so it never becomes a choice.
 pub fn print(file: &ScheduleFile, vocabulary: &Vocabulary) -> String {
+    print_with_spec(file, None, vocabulary)
+}
+
+/// Like [`print()`]; with a specification, in [`FORMAT_WITH_SPEC`]. Its paths read back if each is one line, without white
+/// space at its ends.
+pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> String {
     let mut out = String::new();
-    write_header(&mut out, &file.header);
+    write_header(&mut out, &file.header, spec);
     let mut comments: Vec<&Comment> = file.comments.iter().collect();
     comments.sort_by_key(|comment| (comment.after, comment.place));
     let mut comments = comments.into_iter().peekable();
@@ -51,13 +57,22 @@ pub fn print(file: &ScheduleFile, vocabulary: &Vocabulary) -> String {
     out
 }
 
-fn write_header(out: &mut String, header: &Header) {
+fn write_header(out: &mut String, header: &Header, spec: Option<&SpecLines>) {
     let mut line = |line: std::fmt::Arguments<'_>| {
         // Writing to a string cannot fail.
         let _ = writeln!(out, "{line}");
     };
-    line(format_args!("misrule schedule {FORMAT}"));
+    line(format_args!("misrule schedule {}", if spec.is_some() { FORMAT_WITH_SPEC } else { FORMAT }));
     line(format_args!("target {} {}", header.target, header.version));
+    if let Some(SpecLines { hash, module, config, only }) = spec {
+        line(format_args!("spec {hash:016x} {module}"));
+        if let Some(config) = config {
+            line(format_args!("spec-config {config}"));
+        }
+        if *only {
+            line(format_args!("checkers off"));
+        }
+    }
     for (name, value) in &header.settings {
         line(format_args!("set {name}={value}"));
     }

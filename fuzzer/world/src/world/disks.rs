@@ -99,6 +99,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
         if self.ended_full > 0 {
             tally.undecided.push((Budget::DiskBytes.property(), self.ended_full));
         }
+        if let Some(observer) = self.observing.as_ref().and_then(|observing| observing.observer.as_ref()) {
+            tally.add_spec(&observer.counts());
+        }
         tally
     }
 
@@ -120,6 +123,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
     pub(super) fn crash(&mut self, node: NodeId, keep: Keep, report: &mut Report) {
         let at = usize::from(node);
         let running = self.nodes[at].take();
+        self.listen_for_events();
         if let Err(unwound) = muted(|| guard(node, || drop(running)))
             && let Unwound::Panicked(place) = *unwound
         {

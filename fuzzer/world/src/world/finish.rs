@@ -37,7 +37,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             choice: report.choice,
             node,
             input: if watched { self.input.as_ref() } else { None },
-            sends: &self.sends,
+            sends: if self.watch.model { &self.sends } else { &[] },
             clients: &self.clients.events,
             operations: operations.map_or(&[], |disk| disk.operations()),
             views: &self.views,
@@ -47,7 +47,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
             links: Messages { links: &self.enabled.links, contents: &self.cx.contents },
         };
         let (checker, model) = (&mut self.checker, &mut self.model);
-        if report.violation.is_none() {
+        let has_failed = report.violation.is_some();
+        if !has_failed && !self.is_silenced {
             let result = guard(CHECKER, || {
                 if first {
                     checker.reset(&seen, report);
@@ -67,6 +68,9 @@ impl<S: System, J: Checker<S>> World<S, J> {
         }
         if goals::step::any() {
             self.take_goals(report);
+        }
+        if self.observing.is_some() {
+            self.observe(node, first, has_failed, report);
         }
         if self.watch.trace {
             self.record(node, first, report);
@@ -100,7 +104,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
 }
 
 #[cold]
-fn checker_failed(unwound: Unwound, report: &mut Report) {
+pub(super) fn checker_failed(unwound: Unwound, report: &mut Report) {
     if let Unwound::Panicked(place) = unwound {
         let mut violation = panic_violation(place);
         violation.checker = "checker";

@@ -18,7 +18,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
             let message = self.cx.contents.get(number);
             let kind = self.system.kind(message);
             self.doing.sent |= 1 << (kind & 63);
-            if self.watch.model {
+            if self.keeps_messages {
                 self.sends.push((to, message.clone()));
             }
             if to >= self.vocabulary.nodes {

@@ -26,6 +26,8 @@ struct Saved<S: System> {
     goals: Vec<u64>,
     checker: Box<dyn Any>,
     model: Option<Box<dyn Any>>,
+    observer: Option<Box<dyn Any>>,
+    is_silenced: bool,
 }
 
 impl<S: System, J: Checker<S>> World<S, J> {
@@ -43,6 +45,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
             checker: self.checker.save()?,
             model: self.model.as_ref().map_or(Some(None), |model| model.follower.save().map(Some))?,
             nodes: self.nodes.iter().map(fork).collect::<Option<_>>()?,
+            observer: self.observing.as_ref().and_then(|observing| observing.save()),
+            is_silenced: self.is_silenced,
             watch: self.watch,
             disks: self.disks.clone(),
             views: self.views.clone(),
@@ -59,7 +63,11 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// where it was not.
     pub(super) fn take_up(&mut self, snapshot: &Snapshot, watch: Watch) -> bool {
         let Some(saved) = snapshot.get::<Saved<S>>() else { return false };
-        let lacks = watch.model && !saved.watch.model || watch.keys && !saved.watch.keys;
+        let watch = self.narrowed(watch);
+        let follows = self.observing.as_ref().is_some_and(|observing| observing.follows_under(watch));
+        let lacks = watch.model && !saved.watch.model
+            || watch.keys && !saved.watch.keys
+            || follows && saved.observer.is_none();
         if watch.trace || lacks {
             return false;
         }
@@ -84,6 +92,11 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.checker.load(&*saved.checker);
         if let (Some(model), Some(saved)) = (&mut self.model, &saved.model) {
             model.follower.load(&**saved);
+        }
+        self.is_silenced = saved.is_silenced;
+        let observer = self.observing.as_mut().and_then(|observing| observing.observer.as_mut());
+        if let (Some(observer), Some(saved), true) = (observer, &saved.observer, follows) {
+            observer.load(&**saved);
         }
         true
     }

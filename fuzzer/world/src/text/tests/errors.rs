@@ -31,21 +31,21 @@ fn first_lines() {
             "line 1, column 17: expected a format number, found the end of the line",
         ),
         ("misrule schedule one\n", Kind::Syntax, "line 1, column 18: expected a format number, found `one`"),
-        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 2, found `0`"),
+        ("misrule schedule 0\n", Kind::Syntax, "line 1, column 18: expected a format from 1 to 3, found `0`"),
         (
             "misrule schedule 1 2\n",
             Kind::Syntax,
             "line 1, column 20: expected the end of the line, found `2`",
         ),
         (
-            "misrule schedule 3\nnew stuff",
-            newer(3),
-            "line 1, column 18: format 3 is newer than this build, which reads format 2",
+            "misrule schedule 4\nnew stuff",
+            newer(4),
+            "line 1, column 18: format 4 is newer than this build, which reads format 3",
         ),
         (
             "misrule schedule 99999999999999999999999\n",
             newer(u64::MAX),
-            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 2",
+            "line 1, column 18: format 99999999999999999999999 is newer than this build, which reads format 3",
         ),
         (
             "{\"failure\": 1}\n",

@@ -5,6 +5,7 @@ mod errors;
 mod format_1;
 mod pasted;
 mod round_trip;
+mod spec;
 
 use crate::vocabulary::{Argument, DrawName, KeyedValues, Operation, Vocabulary};
 

@@ -1,0 +1,96 @@
+//! What an observer counts. It travels in the lists of a [`Tally`], under names that end in `@spec`.
+
+use super::{at_spec, kept, spec_lens_name};
+use crate::checker::Tally;
+
+type Counts = Vec<(&'static str, u64)>;
+
+/// Entries among the transitions that are no actions. No identifier has a space.
+const TOTALS: [&str; 3] = ["followed executions", "followed steps", "refused executions"];
+
+/// What was counted while a specification followed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SpecCounts {
+    /// Executions that it followed, from the start or from a snapshot.
+    pub executions: u64,
+    /// Steps of nodes that it allowed.
+    pub steps: u64,
+    /// Executions in which it refused a step or an invariant broke.
+    pub refused: u64,
+    /// Each action, and in how many steps it was taken.
+    pub actions: Counts,
+    /// Each deviation, and in how many steps it was taken.
+    pub deviations: Counts,
+    /// Why it could not follow executions to their end, and how many. They neither pass nor fail.
+    pub out_of_bounds: Counts,
+}
+
+impl SpecCounts {
+    /// What the same observer has counted since `before`.
+    #[must_use]
+    pub fn since(&self, before: &Self) -> Self {
+        let less = |now: &Counts, before: &Counts| -> Counts {
+            let earlier =
+                |name| before.iter().find(|(known, _)| *known == name).map_or(0, |(_, count)| *count);
+            now.iter().map(|(name, count)| (*name, count - earlier(*name))).collect()
+        };
+        let mut out_of_bounds = less(&self.out_of_bounds, &before.out_of_bounds);
+        out_of_bounds.retain(|(_, count)| *count > 0);
+        out_of_bounds.sort_unstable();
+        Self {
+            executions: self.executions - before.executions,
+            steps: self.steps - before.steps,
+            refused: self.refused - before.refused,
+            actions: less(&self.actions, &before.actions),
+            deviations: less(&self.deviations, &before.deviations),
+            out_of_bounds,
+        }
+    }
+}
+
+impl Tally {
+    /// What the specification has counted; `None` if there is none.
+    pub fn of_spec(&self) -> Option<SpecCounts> {
+        let own = |counts: &Counts| -> Counts {
+            counts.iter().filter_map(|(name, count)| Some((spec_lens_name(name)?, *count))).collect()
+        };
+        let (totals, actions): (Counts, Counts) =
+            own(&self.transitions).into_iter().partition(|(name, _)| TOTALS.contains(name));
+        let [executions, steps, refused] =
+            TOTALS.map(|name| totals.iter().find(|(known, _)| *known == name).map(|(_, count)| *count));
+        Some(SpecCounts {
+            executions: executions?,
+            steps: steps?,
+            refused: refused?,
+            actions,
+            deviations: own(&self.deviations),
+            out_of_bounds: own(&self.undecided),
+        })
+    }
+
+    /// What the target's checker and its Rust model have counted.
+    #[must_use]
+    pub fn without_spec(&self) -> Self {
+        let mut own = self.clone();
+        for counts in [&mut own.transitions, &mut own.deviations, &mut own.undecided] {
+            counts.retain(|(name, _)| spec_lens_name(name).is_none());
+        }
+        own
+    }
+
+    /// Adds what a specification has counted.
+    pub fn add_spec(&mut self, counts: &SpecCounts) {
+        let marked = |counts: &[(&str, u64)]| -> Counts {
+            counts.iter().map(|(name, count)| (kept(&at_spec(name)), *count)).collect()
+        };
+        let totals = TOTALS.into_iter().zip([counts.executions, counts.steps, counts.refused]);
+        let transitions: Counts = totals.chain(counts.actions.iter().copied()).collect();
+        self.add(&Self {
+            transitions: marked(&transitions),
+            deviations: marked(&counts.deviations),
+            undecided: marked(&counts.out_of_bounds),
+            ..Self::default()
+        });
+    }
+}

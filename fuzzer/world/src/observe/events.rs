@@ -1,0 +1,80 @@
+//! What a node says that it has done. A step never leaves its thread, so thread-locals hold it.
+
+use super::Datum;
+use crate::goals::step::is_listening;
+use std::cell::{Cell, RefCell};
+
+/// An action of the specification that a node says it has taken.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Event {
+    /// The action's name.
+    pub name: String,
+    /// Its arguments.
+    pub args: Vec<Datum>,
+}
+
+thread_local! {
+    static IS_FOLLOWED: Cell<bool> = const { Cell::new(false) };
+    static EVENTS: RefCell<Vec<Event>> = const { RefCell::new(Vec::new()) };
+    static MALFORMED: RefCell<Option<String>> = const { RefCell::new(None) };
+    static LOST: Cell<Option<&'static str>> = const { Cell::new(None) };
+}
+
+/// Whether a specification follows the call that runs on this thread.
+#[inline]
+pub fn is_followed() -> bool {
+    IS_FOLLOWED.get()
+}
+
+/// Adds an event to the running step. `args` is called only if a specification follows, so it must have no effect on the node.
+/// Events beyond a crash point, and those of a node that is being dropped after a crash, are left out. More than
+/// [`SENDS_MAX`](crate::SENDS_MAX) in one step exceed the step budget.
+#[inline]
+pub fn event(name: &str, args: impl FnOnce() -> Vec<Datum>) {
+    if is_followed() && is_listening() {
+        let event = Event { name: name.to_owned(), args: args() };
+        if EVENTS.with_borrow(Vec::len) >= crate::SENDS_MAX {
+            crate::budget::exceed(crate::budget::Budget::Sends);
+        }
+        EVENTS.with_borrow_mut(|events| events.push(event));
+    }
+}
+
+/// Says that what the node tells the specification cannot be read, such as a line that is no JSON. If a specification follows,
+/// the step ends in an [error](super::ERROR) with this text, which is no failure of the target.
+pub fn malformed(text: impl FnOnce() -> String) {
+    if is_followed() && is_listening() && MALFORMED.with_borrow(Option::is_none) {
+        MALFORMED.set(Some(text()));
+    }
+}
+
+/// Says that the node has done something that no step shows. From this step on the execution is out of bounds, for that reason.
+/// It also counts while a node is dropped at a crash, and does nothing between executions.
+pub fn lose_track(reason: &'static str) {
+    if is_followed() {
+        LOST.set(Some(reason));
+    }
+}
+
+/// The reason given to [`lose_track`] since this was last asked.
+pub(crate) fn take_lost() -> Option<&'static str> {
+    LOST.take()
+}
+
+/// What was [`malformed`] first, since this was last asked.
+pub(crate) fn take_malformed() -> Option<String> {
+    MALFORMED.take()
+}
+
+/// Collects events until [`take`].
+pub(crate) fn listen() {
+    IS_FOLLOWED.set(true);
+}
+
+/// Appends the events since [`listen`], and stops collecting.
+pub(crate) fn take(out: &mut Vec<Event>) {
+    if IS_FOLLOWED.replace(false) {
+        EVENTS.with_borrow_mut(|events| out.append(events));
+    }
+}

@@ -1,0 +1,170 @@
+//! How a specification follows any target: steps as untyped values, and the [`Observer`] that reads them.
+//!
+//! An adapter needs nothing from here. It may supply [`Datum`]s itself, with [`System::message_datum`](crate::System::message_datum)
+//! and [`System::view_datum`](crate::System::view_datum), and its nodes may emit [`event`]s.
+
+mod counts;
+mod datum;
+mod debug_text;
+pub(crate) mod events;
+#[cfg(test)]
+mod tests;
+
+pub use counts::SpecCounts;
+pub use datum::{Datum, Name};
+pub use events::{Event, event, is_followed, lose_track, malformed};
+
+use crate::report::Violation;
+use misrule_models::{Key, NodeId};
+use std::any::Any;
+
+/// The checker of a step that the specification refuses.
+pub const REFUSAL: &str = "spec";
+/// The property of such a step.
+pub const SPECIFICATION: &str = "specification";
+/// The checker of an invariant of the specification; the property is its name.
+pub const INVARIANT: &str = "spec-invariant";
+/// The checker of a mapping that cannot be evaluated. That ends the execution, but it is no finding about the target.
+pub const ERROR: &str = "spec-error";
+/// The property that goes with [`ERROR`].
+pub const EVALUATES: &str = "mapping-evaluates";
+
+const SUFFIX: &str = "@spec";
+
+/// The [`ERROR`] with this text.
+pub fn error(text: String) -> Violation {
+    Violation::new(ERROR, EVALUATES, text)
+}
+
+/// What is wrong with the mapping, if the violation is an [`ERROR`].
+pub fn error_of(violation: &Violation) -> Option<&str> {
+    (violation.checker == ERROR && violation.property == EVALUATES).then_some(&violation.message)
+}
+
+/// `view` for `view@spec`; `None` for a lens that is not the specification's.
+pub fn spec_lens_name(full: &str) -> Option<&str> {
+    full.strip_suffix(SUFFIX)
+}
+
+/// Whether any of these full names is that of a lens at the specification.
+pub fn has_spec_lens(lenses: &[impl AsRef<str>]) -> bool {
+    lenses.iter().any(|lens| spec_lens_name(lens.as_ref()).is_some())
+}
+
+/// The full name of a lens at the specification.
+pub fn at_spec(name: &str) -> String {
+    format!("{name}{SUFFIX}")
+}
+
+/// A name that is only known at run time, as counts and targets hold it. Each name is allocated once, and never freed.
+pub fn kept(name: &str) -> &'static str {
+    crate::names::kept(name)
+}
+
+/// Follows the steps of nodes, after the target's checker and model. It runs in executions that watch
+/// [`conformance`](crate::Watch::conformance), and in those that make keys if the setup has a lens at the specification.
+pub trait Observer: 'static {
+    /// A new execution.
+    fn reset(&mut self);
+
+    /// Follows a step, and appends the keys of its lenses if they are wanted.
+    ///
+    /// # Errors
+    /// The violation that ends the execution.
+    fn step(&mut self, step: &Step<'_>, keys: Option<&mut Vec<Key>>) -> Result<(), Violation>;
+
+    /// The steps from here on cannot be trusted to show all that happens; see [`lose_track`].
+    fn lose_track(&mut self, reason: &'static str);
+
+    /// Makes the checks that were put off. The execution may go on afterwards, exactly as it would without this call.
+    ///
+    /// # Errors
+    /// The violation that ends the execution.
+    fn conclude(&mut self) -> Result<(), Violation>;
+
+    /// A copy of what it remembers of the execution.
+    fn save(&self) -> Box<dyn Any>;
+
+    /// Restores what [`save`](Self::save) returned, maybe in another world of the same target.
+    fn load(&mut self, saved: &dyn Any);
+
+    /// What it has counted over all executions.
+    fn counts(&self) -> SpecCounts;
+}
+
+/// Why a node took a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StepKind {
+    /// It started for the first time. This is a step only if it sent or emitted something.
+    Start,
+    /// It got a message.
+    Deliver,
+    /// A timer fired.
+    Timer,
+    /// A local step ran.
+    Local,
+    /// A client asked, or asked again.
+    Request,
+    /// It stopped between two calls.
+    Crash,
+    /// It started again.
+    Restart,
+    /// It stopped in the middle of a call. What it sent and emitted before that point stands.
+    Died,
+}
+
+impl StepKind {
+    /// The word in a step's record.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Start => "start",
+            Self::Deliver => "deliver",
+            Self::Timer => "timer",
+            Self::Local => "local",
+            Self::Request => "request",
+            Self::Crash => "crash",
+            Self::Restart => "restart",
+            Self::Died => "died",
+        }
+    }
+}
+
+/// One step of a node.
+#[non_exhaustive]
+pub struct Step<'a> {
+    /// Its number in the execution, from 1; 0 for first starts.
+    pub number: u32,
+    /// Why the node ran.
+    pub kind: StepKind,
+    /// The same, but for a node that died: what it was doing.
+    pub during: StepKind,
+    /// The node, from 0.
+    pub node: NodeId,
+    /// The message's kind, the timer, the local step or the operation; else empty.
+    pub name: &'static str,
+    /// How many nodes there are.
+    pub nodes: NodeId,
+    /// Bit set of the nodes that run.
+    pub up: u64,
+    /// What the node emitted, in order.
+    pub events: &'a [Event],
+    /// The parts that cost something to make.
+    pub values: &'a dyn Values,
+}
+
+/// Makes the values of a step when they are asked for. In them, nodes and clients count from 1.
+pub trait Values {
+    /// The message, with `tag`, `from` and `to`; or the request, with `tag`, `args`, `client`, `call` and `retry`; or a record with
+    /// only an empty `tag`.
+    fn got(&self) -> Datum;
+
+    /// The sequence of messages that the node sent, lost ones included.
+    fn sent(&self) -> Datum;
+
+    /// The sequence of answers that clients got, with `tag`, `args`, `client` and `call`.
+    fn answers(&self) -> Datum;
+
+    /// A node's view; the last one that it had, if it is down. It changes only in steps of that node.
+    fn view(&self, node: NodeId) -> Datum;
+}

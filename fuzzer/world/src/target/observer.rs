@@ -1,0 +1,69 @@
+//! `Target::observed`: a specification beside any checker and model.
+
+use super::{Setup, SetupError, Target};
+use crate::observe::{Observer, has_spec_lens, spec_lens_name};
+use crate::world::Observing;
+use misrule_models::model_lens_name;
+use std::sync::Arc;
+
+type Make = dyn Fn(&Setup) -> Result<Box<dyn Observer>, SetupError> + Send + Sync;
+
+/// A target's observer, and whether it has the last word.
+#[derive(Clone, Default)]
+pub(super) struct Observed {
+    make: Option<Arc<Make>>,
+    is_alone: bool,
+}
+
+impl Observed {
+    /// What the world needs, and the setup for the checker and the model: those never see the observer's lenses.
+    pub(super) fn open(&self, setup: &Setup) -> Result<(Option<Observing>, Setup), SetupError> {
+        let observer = self.make.as_ref().map(|make| make(setup)).transpose()?;
+        if observer.is_none() {
+            return Ok((self.is_alone.then(|| Observing::new(None, true, None)), setup.clone()));
+        }
+        let others = (0..).zip(&setup.lenses).filter(|(_, name)| spec_lens_name(name).is_none());
+        let (positions, lenses) = others.map(|(position, name): (u8, _)| (position, name.clone())).unzip();
+        let positions = has_spec_lens(&setup.lenses).then_some(positions);
+        Ok((Some(Observing::new(observer, self.is_alone, positions)), Setup { lenses, ..setup.clone() }))
+    }
+}
+
+impl Target {
+    /// The same target with an observer in each of its worlds, in place of the one that it had. `make` gets the whole setup,
+    /// and the observer makes the keys of the lenses named `NAME@spec` there.
+    #[must_use]
+    pub fn observed(
+        &self,
+        make: impl Fn(&Setup) -> Result<Box<dyn Observer>, SetupError> + Send + Sync + 'static,
+    ) -> Self {
+        let mut target = self.unobserved();
+        target.observed.make = Some(Arc::new(make));
+        target
+    }
+
+    /// The same target without its observer and that one's lenses.
+    #[must_use]
+    pub fn unobserved(&self) -> Self {
+        let mut target = self.clone();
+        target.observed.make = None;
+        target.lenses.retain(|lens| spec_lens_name(lens).is_none());
+        target
+    }
+
+    /// Whether a specification follows the target.
+    pub fn has_observer(&self) -> bool {
+        self.observed.make.is_some()
+    }
+
+    /// Turns off the target's checker, its model, `always!` and recoveries, to see what an observer catches alone. Panics and
+    /// other failures of a node remain. The checker still makes keys, up to its first objection in an execution.
+    #[must_use]
+    pub fn unchecked(mut self) -> Self {
+        (self.observed.is_alone, self.model) = (true, None);
+        self.lenses.retain(|lens| model_lens_name(lens).is_none());
+        self.with_model.clear();
+        self.properties.clear();
+        self
+    }
+}
