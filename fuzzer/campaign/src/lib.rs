@@ -31,6 +31,7 @@ mod result;
 mod run;
 pub mod schedules;
 pub mod shown;
+pub mod spec;
 mod store;
 mod supervisor;
 pub mod upgrade;

@@ -118,9 +118,10 @@
 //! | --- | --- |
 //! | `lab` | the commands `experiment`, `report` and `lens` |
 //! | `redis` | campaigns on several machines: `fuzz --join`, `pull`, `status URL` |
+//! | `tla` | TLA+ specifications: `--spec`, and [`Campaign::spec`] in tests |
 //! | `tls` | `redis`, with `rediss://` addresses |
 //!
-//! `lab` and `redis` are on by default. Tests need neither, and build faster with `default-features = false`.
+//! `lab`, `redis` and `tla` are on by default. Tests without a specification need none, and build faster with `default-features = false`.
 //!
 //! On Linux with glibc, this crate replaces the libc functions for random numbers and the time in any binary that links it.
 //! Outside a simulated node they call the system as usual. Make it a dev-dependency to keep it out of what you ship.

@@ -1,0 +1,68 @@
+//! Reads a module, its configuration and the modules beside it.
+
+use crate::folder;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_tla::Sources;
+use std::path::{Path, PathBuf};
+
+/// The files of a specification, and where they were.
+#[derive(Clone, Debug)]
+pub struct Read {
+    /// Their text.
+    pub sources: Sources,
+    /// Their paths.
+    pub paths: Paths,
+}
+
+/// The paths of a module and its configuration, as the user would type them.
+#[derive(Clone, Debug)]
+pub struct Paths {
+    /// The module. Those that it extends are beside it.
+    pub module: PathBuf,
+    /// The configuration, which may not exist.
+    pub config: PathBuf,
+}
+
+/// Reads a specification. The default configuration is the module's path with the ending `.cfg`, and counts as empty if it is
+/// missing.
+pub fn read(session: &Session<'_>, module: &Path, config: Option<&Path>) -> Result<Read, Error> {
+    let beside = || module.with_extension("cfg");
+    let paths = Paths { module: module.to_owned(), config: config.map_or_else(beside, Path::to_owned) };
+    let optional = |path: &Path| session.at(path).exists().then(|| folder::read(session, path)).transpose();
+    let root = folder::read(session, module)?;
+    let settings = match config {
+        Some(config) => folder::read(session, config)?,
+        None => optional(&paths.config)?.unwrap_or_default(),
+    };
+    let other = |name: &str| optional(&module.with_file_name(name)).map_err(|error| error.to_string());
+    match Sources::gather((&name(module), &root), (&name(&paths.config), &settings), other) {
+        Ok(sources) => Ok(Read { sources, paths }),
+        Err(error) => Err(paths.error(&error, |file| session.at(&module.with_file_name(file)).exists())),
+    }
+}
+
+fn name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+impl Read {
+    /// An error in one of the files, with the user's path to it.
+    pub fn error(&self, error: &misrule_tla::Error) -> Error {
+        let files = self.sources.files();
+        self.paths.error(error, |name| files.iter().any(|file| file.name == name && !file.built_in))
+    }
+}
+
+impl Paths {
+    /// `is_beside` tells the user's modules from misrule's own, which have no path.
+    fn error(&self, error: &misrule_tla::Error, is_beside: impl Fn(&str) -> bool) -> Error {
+        let misrule_tla::Place { file, line, column } = &error.place;
+        let path = match file {
+            file if *file == name(&self.config) => self.config.clone(),
+            file if is_beside(file) => self.module.with_file_name(file),
+            file => PathBuf::from(file),
+        };
+        Error::Input(format!("{}:{line}:{column}: {}", path.display(), error.message))
+    }
+}

@@ -1,0 +1,7 @@
+//! TLA+ specifications on disk.
+
+#[cfg(feature = "tla")]
+mod files;
+
+#[cfg(feature = "tla")]
+pub use files::{Paths, Read, read};
