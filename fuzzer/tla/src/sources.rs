@@ -2,6 +2,7 @@
 
 mod decode;
 mod gather;
+mod order;
 
 use crate::error::{Error, Place, Problem, Span};
 use serde::{Deserialize, Serialize};

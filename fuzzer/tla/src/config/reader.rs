@@ -94,7 +94,7 @@ fn operator(p: &mut Parser) -> Fallible<Name> {
 }
 
 fn constant(p: &mut Parser) -> Fallible<Constant> {
-    let mut name = operator(p)?;
+    let mut name = if p.ahead(1) == Tok::Gets { operator(p)? } else { name(p)? };
     while p.eat(Tok::Bang) {
         let next = operator(p)?;
         name.text.extend(["!", &next.text]);

@@ -4,6 +4,10 @@
 //! TLC's Java code. A definition whose body is `NATIVE` is implemented in Rust, by its name; one whose body is `UNSUPPORTED`
 //! is an error to evaluate. A module declares a native of another module as `LOCAL`, since a user's file may replace that one.
 
+mod identifiers;
+
+pub(crate) use identifiers::identifiers;
+
 macro_rules! modules {
     ($($name:ident)*) => {
         &[$((stringify!($name), include_str!(concat!(stringify!($name), ".tla")))),*]
@@ -11,8 +15,11 @@ macro_rules! modules {
 }
 
 static MODULES: &[(&str, &str)] = modules! {
-    Bags BagsExt FiniteSets FiniteSetsExt Folds Functions Integers Misrule Naturals Reals Sequences
-    SequencesExt TLC
+    Bags BagsExt BagsTheorems Bitwise CSV Combinatorics DyadicRationals FiniteSetTheorems FiniteSets
+    FiniteSetsExt FiniteSetsExtTheorems Folds FoldsTheorems FunctionTheorems Functions GraphTheorems GraphViz
+    Graphs IOUtils Integers Json Misrule Naturals NaturalsInduction Quorum QuorumTheorems Randomization
+    RealTime Reals Relation SVG SequenceTheorems Sequences SequencesExt SequencesExtTheorems Statistics TLAPS
+    TLC TLCExt Toolbox UndirectedGraphs VectorClocks WellFoundedInduction
 };
 
 /// The text of the built-in module `name`.

@@ -5,7 +5,7 @@ use super::{File, Sources};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind, Fallible, Span};
 use crate::library;
-use crate::syntax::{self, Name, Need, Parsed, Read};
+use crate::syntax::{self, Name, Need, Parsed};
 use std::collections::BTreeMap;
 
 /// Of all the user's files together.
@@ -13,7 +13,7 @@ const MAX_BYTES: usize = 4 << 20;
 const MAX_MODULES: usize = 256;
 
 /// The modules after the first in the root's file, by name. As in TLC, they stand in for missing files.
-type Further = BTreeMap<String, Fallible<Read>>;
+type Further = BTreeMap<String, Fallible<Parsed>>;
 
 impl Sources {
     /// Reads a module and a configuration, each given by the name of its file and its bytes, and all modules that the
@@ -46,24 +46,24 @@ impl Sources {
     /// # Errors
     /// A syntax error, which sources from [`Self::gather`] do not have.
     pub fn parse(&self) -> Fallible<(Vec<Parsed>, Config)> {
-        let (mut trees, mut needs, mut config) = (Vec::new(), Vec::new(), Config::default());
+        let (mut trees, mut needs, mut config) = (Vec::new(), Vec::<Need>::new(), Config::default());
         let mut further = Further::new();
         for (index, file) in (0..).zip(&self.files) {
             if index == Self::CONFIG {
                 config = Config::parse(&file.text, index)?;
-                trees.push(Parsed { modules: Vec::new(), words: Vec::new() });
+                trees.push(Parsed::default());
                 continue;
             }
-            let read = parse_file(file, index, &mut further)?;
-            further.remove(&read.parsed.modules[0].name.text);
-            needs.extend(read.needs);
-            trees.push(read.parsed);
+            let parsed = parse_file(file, index, &mut further)?;
+            further.remove(&parsed.modules[0].name.text);
+            needs.extend_from_slice(&parsed.needs);
+            trees.push(parsed);
         }
         let mut used = Vec::new();
         while let Some(need) = needs.pop() {
-            if let Some(read) = further.remove(&need.module.text).transpose()? {
-                needs.extend(read.needs);
-                used.push(read.parsed);
+            if let Some(parsed) = further.remove(&need.module.text).transpose()? {
+                needs.extend_from_slice(&parsed.needs);
+                used.push(parsed);
             }
         }
         if !used.is_empty() {
@@ -76,19 +76,19 @@ impl Sources {
 }
 
 /// The file's own module. Fills `further` if it is the root.
-fn parse_file(file: &File, index: u32, further: &mut Further) -> Fallible<Read> {
-    let (read, rest) = syntax::parse_each(&file.text, index)?;
-    let name = &read.parsed.modules[0].name;
+fn parse_file(file: &File, index: u32, further: &mut Further) -> Fallible<Parsed> {
+    let (parsed, rest) = syntax::parse_each(&file.text, index)?;
+    let name = &parsed.modules[0].name;
     if file.name.rsplit_once('.').map_or(file.name.as_str(), |(stem, _)| stem) != name.text {
         let message = format!("the module `{0}` must be in a file named {0}.tla", name.text);
         return Err(ErrorKind::Name.at(name.span, message));
     }
     if index == Sources::ROOT {
-        for (name, read) in rest {
-            further.entry(name.text).or_insert(read);
+        for (name, module) in rest {
+            further.entry(name.text).or_insert(module);
         }
     }
-    Ok(read)
+    Ok(parsed)
 }
 
 struct Gathering {
@@ -155,8 +155,8 @@ impl Gathering {
             .at(span, format!("with this file the specification has more than {} MiB", MAX_BYTES >> 20)))
     }
 
-    fn add_module(&mut self, Read { parsed, mut needs }: Read) -> Fallible<()> {
-        let name = &parsed.modules[0].name;
+    fn add_module(&mut self, Parsed { modules, mut needs, .. }: Parsed) -> Fallible<()> {
+        let name = &modules[0].name;
         if self.modules.len() == MAX_MODULES {
             return Err(ErrorKind::Limit
                 .at(name.span, format!("the specification has more than {MAX_MODULES} modules")));

@@ -71,7 +71,8 @@ impl Parser<'_> {
     /// An expression without an infix or postfix operator at its top.
     fn prefixed(&mut self, left: Option<&Operator>) -> Fallible<Expr> {
         let start = self.span();
-        if self.defines(self.at) {
+        // If `a +` ends a line and `b == ...` starts the next, the error belongs at `b`.
+        if !matches!(self.ahead(1), Tok::Operator(_)) && self.defines(self.at) {
             return Err(self.expected("an expression"));
         }
         let kind = match self.peek() {

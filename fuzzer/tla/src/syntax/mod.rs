@@ -21,19 +21,6 @@ pub use tree::*;
 use crate::error::{ErrorKind, Fallible, Span};
 use rustc_hash::FxHashSet;
 
-/// One outermost module.
-pub(crate) struct Read {
-    pub parsed: Parsed,
-    pub needs: Vec<Need>,
-}
-
-/// A module in `EXTENDS` or `INSTANCE` that is no inner module.
-#[derive(Clone)]
-pub(crate) struct Need {
-    pub module: Name,
-    pub extends: bool,
-}
-
 /// The modules of a file whose lines end in `\n`.
 ///
 /// Text before the first header and after a module's last line is a comment. So is a further module that does not parse.
@@ -42,14 +29,14 @@ pub(crate) struct Need {
 /// The first syntax error of the first module.
 pub fn parse(text: &str, file: u32) -> Fallible<Parsed> {
     let (first, further) = parse_each(text, file)?;
-    Ok(join(first.parsed, further.filter_map(|(_, read)| Some(read.ok()?.parsed))))
+    Ok(join(first, further.filter_map(|(_, parsed)| parsed.ok())))
 }
 
 /// The first module, and then each further one with the name in its header.
 pub(crate) fn parse_each(
     text: &str,
     file: u32,
-) -> Fallible<(Read, impl Iterator<Item = (Name, Fallible<Read>)>)> {
+) -> Fallible<(Parsed, impl Iterator<Item = (Name, Fallible<Parsed>)>)> {
     let Some(start) = lexer::find_header(text, 0) else {
         let message = "no module starts in this file: expected a line such as `---- MODULE Name ----`";
         return Err(ErrorKind::Syntax.at(Span { file, start: 0, end: 0 }, message));
@@ -68,10 +55,17 @@ pub(crate) fn join(mut first: Parsed, further: impl Iterator<Item = Parsed>) -> 
     for parsed in further {
         first.modules.extend(parsed.modules);
         first.words.extend(parsed.words);
+        first.identifiers.extend(parsed.identifiers);
+        first.needs.extend(parsed.needs);
     }
-    if first.modules.len() > 1 {
-        let mut seen = FxHashSet::default();
-        first.words.retain(|word| seen.insert(word.clone()));
+    for words in [&mut first.words, &mut first.identifiers] {
+        *words = distinct(words.iter().map(String::as_str));
     }
     first
+}
+
+/// Each word where it first appears.
+pub(crate) fn distinct<'a>(words: impl Iterator<Item = &'a str>) -> Vec<String> {
+    let mut seen = FxHashSet::default();
+    words.filter(|word| seen.insert(*word)).map(str::to_owned).collect()
 }

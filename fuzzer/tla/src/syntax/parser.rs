@@ -3,9 +3,9 @@
 use super::operators::{Fix, Operator};
 use super::token::{Flaw, Tok, Token};
 use super::tree::{Expr, Kind, Name, Parsed};
-use super::{Need, Read, lexer};
+use super::{Need, distinct, lexer};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use rustc_hash::FxHashSet;
+use std::borrow::Cow;
 
 /// How deep expressions, proofs and modules may nest. Each operator of a chain such as `a + b + c` is one level, but for
 /// chains of `/\`, `\/`, `\X` and `\cdot`.
@@ -52,18 +52,17 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads the module.
-    pub(super) fn read(&mut self) -> Fallible<Read> {
+    pub(super) fn read(&mut self) -> Fallible<Parsed> {
         let modules = vec![self.module()?];
-        let mut seen = FxHashSet::default();
-        let words = self.tokens.iter().filter(|token| matches!(token.kind, Tok::Name | Tok::String));
-        let words =
-            words.map(|token| (token.kind, self.spelling(token))).filter(|(_, text)| seen.insert(*text));
-        let mut words: Vec<_> = words
-            .map(|(kind, text)| if kind == Tok::String { unquote(text) } else { text.to_owned() })
-            .collect();
-        let mut seen = FxHashSet::default();
-        words.retain(|word| seen.insert(word.clone()));
-        Ok(Read { parsed: Parsed { modules, words }, needs: std::mem::take(&mut self.needs) })
+        let words = self.tokens.iter().filter_map(|token| match token.kind {
+            Tok::Name => Some(Cow::Borrowed(self.spelling(token))),
+            Tok::String => Some(Cow::Owned(unquote(self.spelling(token)))),
+            _ => None,
+        });
+        let words = distinct(words.collect::<Vec<_>>().iter().map(Cow::as_ref));
+        let names = self.tokens.iter().filter(|token| token.kind == Tok::Name);
+        let identifiers = distinct(names.map(|token| self.spelling(token)));
+        Ok(Parsed { modules, words, identifiers, needs: std::mem::take(&mut self.needs) })
     }
 
     /// What stands in the module's header.

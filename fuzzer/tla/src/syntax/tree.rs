@@ -23,12 +23,25 @@ pub struct Module {
 }
 
 /// The modules of one file.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Parsed {
     /// The first is the file's own. Others may follow its last line.
     pub modules: Vec<Module>,
-    /// Every identifier and string, once, in order of first appearance: TLC sorts strings so.
+    /// Every identifier and string, once, in order of first appearance.
     pub words: Vec<String>,
+    /// The same without the strings.
+    pub identifiers: Vec<String>,
+    /// The modules in `EXTENDS` and `INSTANCE`, but for inner modules and those in proofs.
+    pub needs: Vec<Need>,
+}
+
+/// A module that another one names.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Need {
+    /// Its name.
+    pub module: Name,
+    /// Whether it is extended. If not, it is instantiated.
+    pub extends: bool,
 }
 
 /// One item of a module or of a `LET`.

@@ -1,5 +1,8 @@
 //! The integration tests of `misrule-tla`.
 
+mod config;
 mod corpus;
-#[allow(dead_code, reason = "not every helper has a user yet")]
+mod shape;
+mod sources;
 mod support;
+mod syntax;

@@ -1,0 +1,4 @@
+---- MODULE Toolbox ----
+_TETrace == UNSUPPORTED
+_TEPosition == UNSUPPORTED
+====
