@@ -9,8 +9,8 @@ mod release;
 mod release;
 
 pub(crate) use release::{
-    APPLIES, FLUSHES, MEMBERSHIPS, advance_apply, open, propose_change, read_conf, reconfigure, settled,
-    timeout, write_conf,
+    APPLIES, FLUSHES, MEMBERSHIPS, advance_apply, commit_term, open, propose_change, read_conf, reconfigure,
+    settled, timeout, write_conf,
 };
 
 use crate::image::Store;

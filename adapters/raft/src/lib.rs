@@ -30,6 +30,7 @@
 
 mod client;
 mod compat;
+mod datum;
 mod image;
 #[cfg(feature = "since-0-6")]
 mod logger;

@@ -1,14 +1,15 @@
 //! The crate as a system of the world: the public interface, driven as a user would.
 
 use crate::client::{OPERATIONS, workload};
-use crate::compat;
 use crate::image::{Image, Store};
 use crate::machine::Machine;
 use crate::message::{KINDS, Wire};
 use crate::node::{APPLY, Flush, Node, Options, REPORT};
 use crate::view::View;
+use crate::{compat, datum};
 use misrule_models::NodeId;
 use misrule_models::raft::Configuration;
+use misrule_world::observe::Datum;
 use misrule_world::{
     BootError, Context, DrawName, Input, Setup, SetupError, System, Vocabulary, with_any_entropy,
 };
@@ -144,6 +145,14 @@ impl System for Raft {
     fn view(&self, node: &Node, out: &mut View) {
         out.image.clone_from(&node.image);
         out.state = node.state();
+    }
+
+    fn message_datum(&self, message: &Wire) -> Datum {
+        datum::message(message)
+    }
+
+    fn view_datum(&self, view: &View) -> Datum {
+        datum::view(view)
     }
 
     fn kind(&self, message: &Wire) -> u8 {

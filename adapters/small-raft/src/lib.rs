@@ -9,7 +9,7 @@
 //!
 //! What lives where: `message` and `log` are what servers say and keep, `server` is a server's state and its disk,
 //! `election`, `replication` and `client` the protocol; `view` what checkers and lenses see; `reads` what clients may
-//! rely on; `mapping` how steps become actions of the Raft model; [`BUGS`] what can be planted.
+//! rely on; `mapping` how steps become actions of the Raft model; `datum` what a TLA+ specification sees; [`BUGS`] what can be planted.
 //!
 //! What this implementation leaves out: snapshots (the log is never cut), a state machine (a read returns how much is
 //! committed), pre-votes, leader transfer, the catching up of new servers before they are added.
@@ -33,6 +33,7 @@
 
 mod bugs;
 mod client;
+mod datum;
 mod election;
 mod log;
 mod mapping;

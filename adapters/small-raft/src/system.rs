@@ -1,10 +1,11 @@
 //! The servers as a system of the world.
 
 use crate::bugs::Bug;
-use crate::client;
 use crate::message::Message;
 use crate::server::{NODES_MAX, Server};
 use crate::view::View;
+use crate::{client, datum};
+use misrule_world::observe::Datum;
 use misrule_world::{Argument, BootError, Context, Input, NodeId, Operation, Setup, System, Vocabulary};
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -128,6 +129,14 @@ impl System for SmallRaft {
 
     fn fork(&self, node: &Node) -> Option<Node> {
         Some(node.clone())
+    }
+
+    fn message_datum(&self, message: &Message) -> Datum {
+        datum::message(message)
+    }
+
+    fn view_datum(&self, view: &View) -> Datum {
+        datum::view(view)
     }
 
     fn kind(&self, message: &Message) -> u8 {

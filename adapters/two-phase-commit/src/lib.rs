@@ -34,6 +34,7 @@
 mod bugs;
 mod checker;
 mod coordinator;
+mod datum;
 mod inbox;
 mod manager;
 mod mapping;

@@ -2,7 +2,8 @@
 
 use crate::bugs::Bug;
 use crate::state::{COORDINATOR, LANES_MAX, Message, Node, VOTE_BELOW, View};
-use crate::{coordinator, manager};
+use crate::{coordinator, datum, manager};
+use misrule_world::observe::Datum;
 use misrule_world::{Argument, BootError, Context, DrawName, Input, NodeId, Operation, System, Vocabulary};
 
 /// Two-phase commit with one coordinator and some managers.
@@ -77,6 +78,14 @@ impl System for TwoPhaseCommit {
 
     fn fork(&self, node: &Node) -> Option<Node> {
         Some(node.clone())
+    }
+
+    fn message_datum(&self, message: &Message) -> Datum {
+        datum::message(*message)
+    }
+
+    fn view_datum(&self, view: &View) -> Datum {
+        datum::view(view)
     }
 
     fn kind(&self, message: &Message) -> u8 {

@@ -22,6 +22,11 @@ pub(crate) fn open(config: &Config, store: Store, _voters: u64) -> Result<RawNod
     RawNode::new(config, store, &crate::logger::shared()).map_err(|error| error.to_string())
 }
 
+/// The term of the entry at the commit index that a message carries.
+pub(crate) fn commit_term(message: &Wire) -> u64 {
+    message.commit_term
+}
+
 pub(crate) fn timeout(node: &RawNode<Store>) -> usize {
     node.raft.randomized_election_timeout()
 }

@@ -23,6 +23,11 @@ pub(crate) fn open(config: &Config, store: Store, voters: u64) -> Result<RawNode
     RawNode::new(config, store, peers).map_err(|error| error.to_string())
 }
 
+/// Messages do not have that field yet.
+pub(crate) fn commit_term(_: &Wire) -> u64 {
+    0
+}
+
 pub(crate) fn timeout(node: &RawNode<Store>) -> usize {
     node.raft.get_randomized_election_timeout()
 }
