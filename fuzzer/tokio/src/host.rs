@@ -202,8 +202,8 @@ impl Disorder {
 }
 
 /// Shows a value of this node in reports: `report("role", "leader")`. The last value of a name counts until the node stops.
-/// [`Service::guided_by_reports`](crate::Service::guided_by_reports) lets it guide the search. Outside of misrule it does
-/// nothing.
+/// [`Service::guided_by_reports`](crate::Service::guided_by_reports) lets it guide the search, and a TLA+ specification
+/// finds it in `s.now`. Outside of misrule it does nothing.
 #[expect(clippy::needless_pass_by_value, reason = "callers have values, not references")]
 pub fn report(name: &'static str, value: impl ToString) {
     with(|host| {

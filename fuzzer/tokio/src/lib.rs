@@ -6,6 +6,7 @@
 mod checker;
 mod clients;
 mod clock;
+mod event;
 pub mod fs;
 mod host;
 pub mod net;
@@ -20,6 +21,7 @@ pub use tokio as __tokio;
 pub use tokio::*;
 
 pub use clients::Request;
+pub use event::event;
 pub use host::report;
 pub use misrule_world::Answer;
 pub use service::{Ending, Node, Service};
