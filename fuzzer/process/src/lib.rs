@@ -12,8 +12,10 @@
 mod checker;
 mod goals;
 mod guard;
+mod lines;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 mod linux;
+mod log;
 mod node;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 mod portable;
@@ -21,6 +23,7 @@ mod process;
 mod program;
 mod repeats;
 mod services;
+mod shown;
 mod starter;
 mod threads;
 mod workloads;

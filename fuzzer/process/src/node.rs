@@ -1,11 +1,13 @@
 //! Nodes as the world knows them: messages, requests and services become lines, and lines become messages and answers.
 
-use crate::goals;
+use crate::log::Reader;
 use crate::process::{Fault, Process};
 use crate::repeats::{Repeated, Situation};
 use crate::services::{SERVICES, STATES, Services};
 use crate::starter::Starter;
 use crate::workloads::{Asked, Entry, Workload, malformed};
+use crate::{goals, shown};
+use misrule_world::observe::{self, Datum};
 use misrule_world::{
     Answer, BootError, Call, Context, DrawName, Fields, Input, NodeId, Settings, System, Violation,
     Vocabulary, log, outside,
@@ -85,7 +87,7 @@ impl fmt::Debug for Body {
 /// A running node.
 pub(crate) struct Node {
     process: Process,
-    goals: goals::Reader,
+    log: Reader,
     /// For each service, requests that it has not got, and replies that have not arrived here.
     services: [(VecDeque<Value>, VecDeque<Value>); SERVICES.len()],
     situation: Situation,
@@ -99,11 +101,21 @@ pub(crate) struct Node {
     fault: Option<Fault>,
 }
 
+impl Drop for Node {
+    fn drop(&mut self) {
+        if observe::is_followed() {
+            self.log.end(&self.process.kill());
+        }
+    }
+}
+
 /// What is seen of a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
     replied: String,
     served: String,
+    /// What the node has shown to a specification.
+    shown: Option<Rc<Datum>>,
     /// Bit set of what is on its way: for each service requests, then replies.
     pub(crate) services: u8,
     /// Whether it will do nothing more unless it gets a message or a request.
@@ -163,7 +175,7 @@ impl Nodes {
         let (services, situation) = (Default::default(), Situation::new(cx.me()));
         let mut node = Node {
             process,
-            goals: goals::Reader::default(),
+            log: Reader::default(),
             services,
             situation,
             replied: String::new(),
@@ -212,10 +224,19 @@ impl System for Nodes {
     fn view(&self, node: &Node, out: &mut View) {
         out.replied.clone_from(&node.replied);
         out.served.clone_from(&node.served);
+        out.shown.clone_from(&node.log.view);
         let queues = node.services.iter().flat_map(|(requests, replies)| [requests, replies]);
         out.services = queues.zip(0..).map(|(queue, bit)| u8::from(!queue.is_empty()) << bit).sum();
         out.is_idle = !node.has_timer && out.services == 0;
         out.fault.clone_from(&node.fault);
+    }
+
+    fn message_datum(&self, message: &Body) -> Datum {
+        shown::datum(&message.0)
+    }
+
+    fn view_datum(&self, view: &View) -> Datum {
+        view.shown.as_deref().cloned().unwrap_or(Datum::Record(Vec::new()))
     }
 
     fn kind(&self, message: &Body) -> u8 {
@@ -383,11 +404,11 @@ impl Node {
 
     /// Hands on what the process has written to standard error.
     fn tell_log(&mut self, me: NodeId, nodes: &Nodes) {
-        let text = self.process.take_log();
+        let text = self.process.take_log(self.fault.is_none());
         if log::wanted() {
             String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
         }
-        if let Err(fault) = self.goals.read(&text, me, &nodes.goals) {
+        if let Err(fault) = self.log.read(&text, me, &nodes.goals) {
             self.fault.get_or_insert(fault);
         }
     }

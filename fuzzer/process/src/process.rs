@@ -3,8 +3,10 @@
 use crate::guard::Guard;
 use crate::platform;
 use crate::program::Program;
+use crate::shown::json_of;
 use crate::threads::Threads;
 use misrule_world::goals::Line;
+use misrule_world::observe::is_followed;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_setfl};
 use rustix::io::ioctl_fionread;
@@ -55,6 +57,8 @@ pub(crate) struct Process {
     /// What it wrote and was not taken yet.
     written: Vec<u8>,
     log: File,
+    /// The part of its log that was read and not taken yet.
+    logged: Vec<u8>,
 }
 
 impl Process {
@@ -83,7 +87,7 @@ impl Process {
         fcntl_setfl(&stdin, OFlags::NONBLOCK)?;
         fcntl_setfl(&stdout, OFlags::NONBLOCK)?;
         let threads = Threads::of(child.id());
-        Ok(Self { child, stdin, stdout, threads, runs: 0, written: Vec::new(), log })
+        Ok(Self { child, stdin, stdout, threads, runs: 0, written: Vec::new(), log, logged: Vec::new() })
     }
 
     /// Limits the memory that the node takes from now on. What it has reserved at its start does not count: sanitizers reserve
@@ -123,6 +127,9 @@ impl Process {
     }
 
     /// Waits until the node has read all that it was given, and all its threads sleep.
+    ///
+    /// A timer may wake the node right afterward. A specification must not see half of what it does then, so its output and its
+    /// log are both read up to the same moment at which it slept.
     pub(crate) fn settle(&mut self) -> Result<(), Fault> {
         let (begun, computed) = (now(), self.threads.computed());
         let mut pause = PAUSE.0;
@@ -132,7 +139,8 @@ impl Process {
             match asleep {
                 // It may have slept because its output was full.
                 Some(runs) if unread == 0 => {
-                    if !self.read()? {
+                    let has_logged = is_followed() && self.read_log();
+                    if !self.read()? && !has_logged {
                         self.runs = runs;
                         return Ok(());
                     }
@@ -186,11 +194,24 @@ impl Process {
         String::from_utf8_lossy(&lines).lines().map(str::to_owned).collect()
     }
 
-    /// The part of its log that is new since the last call.
-    pub(crate) fn take_log(&mut self) -> Vec<u8> {
-        let mut text = Vec::new();
-        let _ = self.log.read_to_end(&mut text);
-        text
+    /// The part of its log that is new since the last call. For a specification, it ends where the node last settled.
+    pub(crate) fn take_log(&mut self, has_settled: bool) -> Vec<u8> {
+        if !is_followed() || !has_settled {
+            self.read_log();
+        }
+        std::mem::take(&mut self.logged)
+    }
+
+    /// Kills the node, and returns the rest of its log.
+    pub(crate) fn kill(&mut self) -> Vec<u8> {
+        self.stop();
+        self.read_log();
+        std::mem::take(&mut self.logged)
+    }
+
+    /// Reads what the node has logged, if there is something.
+    fn read_log(&mut self) -> bool {
+        self.log.read_to_end(&mut self.logged).is_ok_and(|length| length > 0)
     }
 
     /// Takes what the node has written, if there is something.
@@ -251,19 +272,26 @@ impl Process {
         let length = self.log.metadata().map_or(0, |log| log.len());
         let read = self.log.read_at(&mut text, length.saturating_sub(LOG_END as u64)).unwrap_or(0);
         let text = String::from_utf8_lossy(&text[..read]);
-        let last = text.lines().map(str::trim).rfind(|line| !line.is_empty() && Line::parse(line).is_none());
+        let is_ours = |line: &str| Line::parse(line).is_some() || json_of(line.as_bytes()).is_some();
+        let last = text.lines().map(str::trim).rfind(|line| !line.is_empty() && !is_ours(line));
         last.map_or_else(String::new, |line| format!("; the last line of its log: {line}"))
     }
-}
 
-impl Drop for Process {
-    fn drop(&mut self) {
+    fn stop(&mut self) {
         let _ = self.child.kill();
         for process in self.threads.descendants() {
             let process = i32::try_from(process).ok().and_then(Pid::from_raw);
             let _ = process.map(|process| kill_process(process, Signal::KILL));
         }
         let _ = self.child.wait();
+        // Their numbers may be given to other processes now.
+        self.threads = Threads::of(self.child.id());
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.stop();
     }
 }
 

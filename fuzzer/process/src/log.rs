@@ -1,0 +1,53 @@
+//! Reads the lines of a node's standard error that are meant for misrule.
+
+use crate::goals::{self, Names};
+use crate::lines::Lines;
+use crate::process::Fault;
+use crate::shown::{Shown, json_of};
+use misrule_world::NodeId;
+use misrule_world::observe::{self, Datum};
+use std::rc::Rc;
+
+/// Reads the log of one node.
+#[derive(Default)]
+pub(crate) struct Reader {
+    lines: Lines,
+    /// The last view that the node has shown to a specification.
+    pub(crate) view: Option<Rc<Datum>>,
+}
+
+impl Reader {
+    /// Tells the world what the new part of the log says. Without a specification, views and events are ordinary lines.
+    pub(crate) fn read(&mut self, log: &[u8], node: NodeId, names: &Names) -> Result<(), Fault> {
+        let (mut result, is_followed) = (Ok(()), observe::is_followed());
+        self.lines.read(log, |line| match is_followed.then(|| Shown::parse(line)).flatten() {
+            Some(Ok(Shown { view, event })) => {
+                if let Some(view) = view {
+                    self.view = Some(Rc::new(view));
+                }
+                if let Some((name, args)) = event {
+                    observe::event(&name, || args);
+                }
+            }
+            Some(Err(why)) => {
+                let line: String = String::from_utf8_lossy(line).trim().chars().take(200).collect();
+                observe::malformed(|| {
+                    format!("n{} wrote a line to standard error that {why}: {line}", node + 1)
+                });
+            }
+            None if result.is_ok() => result = goals::tell(&String::from_utf8_lossy(line), node, names),
+            None => {}
+        });
+        result
+    }
+
+    /// Reads the rest of the log of a killed node. If a timer of its own has done something since its last step, the node's
+    /// files may be ahead of the specification.
+    pub(crate) fn end(&mut self, log: &[u8]) {
+        let mut has_acted = false;
+        self.lines.read(&[log, b"\n"].concat(), |line| has_acted |= json_of(line).is_some());
+        if has_acted {
+            observe::lose_track("a node crashed after it had acted between two steps");
+        }
+    }
+}
