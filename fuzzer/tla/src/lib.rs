@@ -1,10 +1,26 @@
-//! TLA+ without Java: a front end, and an evaluator with TLC's semantics.
+//! TLA+ without Java: a front end, and an evaluator with TLC's semantics. It does no I/O.
+//!
+//! [`Sources::gather`] collects the files, and [`Spec::load`] resolves their names. [`Spec::explore`] then visits all
+//! states, as TLC does. A [`Follower`] checks the steps of one execution.
 
 pub mod config;
 mod error;
+mod eval;
+mod explore;
+mod follow;
+mod labels;
 mod library;
+mod program;
+mod resolve;
 mod sources;
+mod spec;
 pub mod syntax;
+mod value;
 
 pub use error::{Error, ErrorKind, Fallible, Place, Problem, Span};
+pub use explore::{Broken, Counterexample, Explored, Limits};
+pub use follow::{Follower, Following, Refusal, Stop};
+pub use labels::Label;
 pub use sources::{File, Sources};
+pub use spec::{Spec, Stage};
+pub use value::{Function, Shape, State, Text, Value};

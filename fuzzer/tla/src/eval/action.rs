@@ -1,0 +1,267 @@
+//! The steps of an action, found as TLC finds them: the first `x' = e` or `x' \in S` gives `x'` its value.
+
+use super::scope::{Bound, Env, lookup, with_value};
+use super::{Assigned, Context, Native, Path, READS_NEXT, READS_STATE, Trail, equal, expected};
+use crate::error::{ErrorKind, Fallible};
+use crate::program::{Node, Op, Variables, indexes};
+use crate::value::{State, Value};
+use std::rc::Rc;
+
+/// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
+pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
+
+impl Context<'_> {
+    /// Whether the node is a plain formula here. Any formula of an initial predicate may give a variable its value.
+    #[inline]
+    fn is_guard(&self, node: &Node) -> bool {
+        !node.acts && (!self.primed || matches!(node.op, Op::Not | Op::Native(_) | Op::Const(_)))
+    }
+
+    pub(crate) fn act(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(node.span, || self.act(node, env, then));
+        }
+        let kids = &*node.kids;
+        match &node.op {
+            _ if self.is_guard(node) => self.conjoin(std::slice::from_ref(node), env, then),
+            Op::And => self.conjoin(kids, env, then),
+            Op::Or => {
+                for kid in kids {
+                    if self.act(kid, env, then)? {
+                        return Ok(true);
+                    }
+                }
+                Ok(false)
+            }
+            Op::Call(_) | Op::CallLocal(_) | Op::Let => self.act_of_call(node, env, then),
+            Op::Equal => match self.target(&kids[0], env, self.primed) {
+                Some(index) => self.assign(index, &*self.eval(&kids[1], env)?, then),
+                None => self.test(node, env, then),
+            },
+            Op::Unchanged(Some(variables)) if !self.primed => self.keep(**variables, node, then),
+            Op::Case => self.act(self.branch(node, env)?, env, then),
+            _ => self.rarer_act(node, env, then),
+        }
+    }
+
+    #[inline(never)]
+    fn act_of_call(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let label =
+            if let Op::Call(index) = node.op { self.machine.program.definitions[index].label } else { None };
+        match label {
+            Some(label) => {
+                let trail = Trail { label, call: node, env, before: self.trail };
+                let inside = Context { trail: Some(&trail), ..*self };
+                inside.enter(node, env, |body, env| inside.act(body, env, then))
+            }
+            None => self.enter(node, env, |body, env| self.act(body, env, then)),
+        }
+    }
+
+    #[inline(never)]
+    fn rarer_act(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let kids = &*node.kids;
+        match &node.op {
+            Op::Exists => {
+                let mut is_empty = true;
+                let stop = self.any(&kids[0], env, |value| {
+                    is_empty = false;
+                    with_value(value, env, |env| self.act(&kids[1], env, then))
+                })?;
+                if is_empty && self.machine.probe.is_some() {
+                    self.missed(node, env, 0, None)
+                } else {
+                    Ok(stop)
+                }
+            }
+            Op::Forall => self.for_all(&self.set(&kids[0], env)?, &kids[1], env, then),
+            Op::Implies if self.truth(&kids[0], env)? => self.act(&kids[1], env, then),
+            Op::Implies => then(self),
+            Op::Once(_) => self.act(&kids[0], env, then),
+            Op::Local(slot)
+                if let Bound::Lazy(thunk) = lookup(env, *slot)
+                    && !self.is_guard(thunk.node) =>
+            {
+                self.act(thunk.node, thunk.env, then)
+            }
+            Op::In if let Some(index) = self.target(&kids[0], env, self.primed) => {
+                self.any(&kids[1], env, |value| self.assign(index, value, then))
+            }
+            Op::Subseteq if let Some(index) = self.target(&kids[0], env, self.primed) => {
+                let subsets =
+                    Node { op: Op::Subset, kids: Box::new([kids[1].clone()]), symbolic: true, ..*node };
+                self.any(&subsets, env, |value| self.assign(index, value, then))
+            }
+            Op::Unchanged(_) => self.unchanged(&kids[0], env, then),
+            Op::MayStep => Ok(self.act(&kids[0], env, then)? || self.unchanged(&kids[1], env, then)?),
+            Op::MustStep => {
+                self.act(&kids[0], env, &mut |next| Ok(!next.stays(&kids[1], env)? && then(next)?))
+            }
+            Op::Native(Native::Skip) => self.keep(self.machine.program.all_variables(), node, then),
+            Op::Native(Native::Deviation) => self.deviate(node, env, then),
+            Op::Compose | Op::Native(Native::Repeat | Native::Each) => self.composite(node, env, then),
+            _ => self.test(node, env, then),
+        }
+    }
+
+    fn test(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        if self.truth(node, env)? { then(self) } else { self.missed(node, env, 0, None) }
+    }
+
+    fn conjoin(&self, conjuncts: &[Node], env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let guards = conjuncts.iter().take_while(|conjunct| self.is_guard(conjunct)).count();
+        for (held, guard) in conjuncts[..guards].iter().enumerate() {
+            if !self.truth(guard, env)? {
+                return self.missed(
+                    guard,
+                    env,
+                    held,
+                    Some(&mut |waived| waived.conjoin(&conjuncts[held + 1..], env, then)),
+                );
+            }
+        }
+        let further;
+        let here = if self.machine.probe.is_some() {
+            further = Context { progress: self.progress + guards as u32, ..*self };
+            &further
+        } else {
+            self
+        };
+        match &conjuncts[guards..] {
+            [] => then(here),
+            [last] => here.act(last, env, then),
+            [first, rest @ ..] => here.act(first, env, &mut |next| next.conjoin(rest, env, then)),
+        }
+    }
+
+    fn for_all(&self, elements: &[Value], body: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let [first, rest @ ..] = elements else { return then(self) };
+        self.machine.spend(1, body.span)?;
+        with_value(first, env, |inner| self.act(body, inner, &mut |next| next.for_all(rest, body, env, then)))
+    }
+
+    /// The variable that the node stands for in the next state, if that has no value yet.
+    fn target<'n>(&'n self, mut node: &'n Node, mut env: Env<'n>, mut primed: bool) -> Option<usize> {
+        // Only a recursion without end has a longer chain of names.
+        for _ in 0..super::MAX_CALLS {
+            match node.op {
+                Op::Variable(index) => {
+                    return Some(index).filter(|_| primed && (self.changed | self.kept) & 1 << index == 0);
+                }
+                Op::Prime if !primed => (node, primed) = (&node.kids[0], true),
+                Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, slot) => {
+                    (node, env) = (thunk.node, thunk.env)
+                }
+                Op::Call(index) if node.kids.is_empty() => {
+                    let definition = &self.machine.program.definitions[index];
+                    env = if definition.depth == 0 {
+                        None
+                    } else {
+                        super::scope::outer(env, node.depth - definition.depth)
+                    };
+                    node = &definition.body;
+                }
+                _ => break,
+            }
+        }
+        None
+    }
+
+    #[inline]
+    fn assign(&self, index: usize, value: &Value, then: Then<'_>) -> Fallible<bool> {
+        let assigned = Assigned { index, value, before: self.assigned };
+        let stamp = self.machine.stamp();
+        let state_stamp = if self.primed { stamp } else { self.state_stamp };
+        let (changed, progress) = (self.changed | 1 << index, self.progress + 1);
+        then(&Context { assigned: Some(&assigned), changed, stamp, state_stamp, progress, ..*self })
+    }
+
+    /// `UNCHANGED` of variables.
+    pub(super) fn keep(&self, variables: Variables, node: &Node, then: Then<'_>) -> Fallible<bool> {
+        self.machine.note(READS_STATE | READS_NEXT);
+        let given = if self.composed { variables } else { variables & self.changed };
+        for index in indexes(given & !self.machine.frozen) {
+            if !equal(self.next_value(index, node.span)?, &self.state[index], node.span)? {
+                return self.missed_variable(index, node);
+            }
+        }
+        // No value that was known changes, so the stamp holds.
+        then(&Context { kept: self.kept | variables & !self.changed, progress: self.progress + 1, ..*self })
+    }
+
+    /// `UNCHANGED` of any expression.
+    fn unchanged(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(node.span, || self.unchanged(node, env, then));
+        }
+        self.prime(node.span)?;
+        match node.op {
+            Op::Variable(index) => self.keep(1 << index, node, then),
+            Op::Tuple => self.all_unchanged(&node.kids, env, then),
+            Op::Once(_) => self.unchanged(&node.kids[0], env, then),
+            Op::Call(_) | Op::Let => self.enter(node, env, |body, env| self.unchanged(body, env, then)),
+            Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, slot) => {
+                self.unchanged(thunk.node, thunk.env, then)
+            }
+            _ => Ok(self.stays(node, env)? && then(self)?),
+        }
+    }
+
+    fn all_unchanged(&self, nodes: &[Node], env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let [first, rest @ ..] = nodes else { return then(self) };
+        self.unchanged(first, env, &mut |next| next.all_unchanged(rest, env, then))
+    }
+
+    fn deviate(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let name = self.eval(&node.kids[0], env)?;
+        let known = self.machine.program.deviations.iter().find(|(known, _)| *known == *name);
+        let label = known.ok_or_else(|| expected("a string in quotes", &name, node.kids[0].span))?.1;
+        let trail = Trail { label, call: node, env, before: self.trail };
+        let all = self.machine.program.all_variables();
+        Context { trail: Some(&trail), ..*self }
+            .act(&node.kids[1], env, &mut |next| then(&Context { kept: all & !next.changed, ..*next }))
+    }
+
+    /// The next state, once every variable has its value.
+    pub(crate) fn next_state(&self, action: &Node) -> Fallible<State> {
+        let (program, frozen) = (self.machine.program, self.machine.frozen);
+        if let Some(index) = indexes(program.all_variables() & !(self.changed | self.kept | frozen)).next() {
+            let (name, span) =
+                (&program.variables[index], self.trail.map_or(action.span, |trail| trail.call.span));
+            let (what, prime) =
+                if self.state.is_empty() { ("initial predicate", "") } else { ("action", "'") };
+            return Err(ErrorKind::Evaluation.at(span, format!("this {what} gives {name}{prime} no value")));
+        }
+        let mut state = match self.state {
+            [] => vec![Value::Bool(false); program.variables.len()].into(),
+            _ => Rc::clone(&self.base.state),
+        };
+        for assigned in std::iter::successors(self.assigned, |assigned| assigned.before) {
+            if frozen & 1 << assigned.index == 0 && !state[assigned.index].is(assigned.value) {
+                Rc::make_mut(&mut state)[assigned.index] = assigned.value.clone();
+            }
+        }
+        Ok(state)
+    }
+
+    pub(super) fn enabled(&self, action: &Node, env: Env<'_>) -> Fallible<bool> {
+        let state = if self.primed { self.next_state(action)? } else { self.state.into() };
+        let here = Path::at(state);
+        let before = self.machine.reads.get();
+        let quiet = self.machine.probe.map(super::Probe::silence);
+        let enabled = self.machine.at(&here).act(action, env, &mut |_| Ok(true));
+        drop(quiet);
+        self.machine.reads.set(before | if self.primed { READS_NEXT } else { READS_STATE });
+        enabled
+    }
+
+    /// An action as a formula over two known states.
+    pub(super) fn holds_of_step(&self, action: &Node, env: Env<'_>) -> Fallible<bool> {
+        self.prime(action.span)?;
+        if (self.changed | self.kept) != self.machine.program.all_variables() {
+            return Err(ErrorKind::Evaluation.at(action.span, "an action stands where a value is needed"));
+        }
+        self.machine.note(READS_STATE | READS_NEXT);
+        self.act(action, env, &mut |_| Ok(true))
+    }
+}

@@ -1,0 +1,217 @@
+//! Finds out why an action is not possible. A refused step is evaluated again with a [`Probe`].
+
+use super::action::Then;
+use super::scope::{Bound, Env, lookup, with_value};
+use super::{Context, Path};
+use crate::error::{Fallible, Span};
+use crate::program::{Node, Op, Slot};
+use crate::value::Value;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+/// A false formula, as small as it can be told.
+pub(crate) struct Miss {
+    pub span: Span,
+    /// The operands, with their values.
+    pub sides: Vec<(Span, Value)>,
+    /// The parameters and bound names that it mentions.
+    pub bindings: Vec<(Span, Value)>,
+    /// Whether `bindings` and a state are all that its value depends on.
+    pub is_closed: bool,
+    /// The path to the state in which it is false. Its `progress` counts the conjuncts that held before.
+    pub path: Path,
+}
+
+/// Collects the miss that got furthest.
+#[derive(Default)]
+pub(crate) struct Probe {
+    /// Whether a path may step over one false guard of an action, to see whether that was all that stood in its way.
+    pub waives: bool,
+    pub furthest: RefCell<Option<Rc<Miss>>>,
+    silent: Cell<bool>,
+}
+
+/// Below `ENABLED` a false guard is an answer, not an obstacle.
+pub(super) struct Silence<'a>(&'a Probe, bool);
+
+impl Drop for Silence<'_> {
+    fn drop(&mut self) {
+        self.0.silent.set(self.1);
+    }
+}
+
+impl Probe {
+    pub(crate) fn waiving() -> Self {
+        Self { waives: true, ..Self::default() }
+    }
+
+    pub(super) fn silence(&self) -> Silence<'_> {
+        Silence(self, self.silent.replace(true))
+    }
+
+    fn offer(&self, miss: &Rc<Miss>) {
+        let mut furthest = self.furthest.borrow_mut();
+        if furthest.as_ref().is_none_or(|furthest| miss.path.progress > furthest.path.progress) {
+            *furthest = Some(Rc::clone(miss));
+        }
+    }
+}
+
+impl Context<'_> {
+    /// A guard is false after `held` more conjuncts. `beyond` goes on as if it were true.
+    #[inline]
+    pub(super) fn missed(
+        &self,
+        guard: &Node,
+        env: Env<'_>,
+        held: usize,
+        beyond: Option<Then<'_>>,
+    ) -> Fallible<bool> {
+        match self.machine.probe {
+            Some(probe) if !probe.silent.get() && self.waived.is_none() => {
+                self.tell(probe, guard, env, held, beyond)
+            }
+            _ => Ok(false),
+        }
+    }
+
+    #[cold]
+    fn tell(
+        &self,
+        probe: &Probe,
+        guard: &Node,
+        env: Env<'_>,
+        held: usize,
+        beyond: Option<Then<'_>>,
+    ) -> Fallible<bool> {
+        self.machine.spend(1, guard.span)?;
+        let here = Context { progress: self.progress + held as u32, ..*self };
+        let miss = Rc::new(here.blame(guard, env));
+        probe.offer(&miss);
+        match beyond {
+            Some(beyond) if probe.waives && self.trail.is_some() => {
+                Ok(beyond(&Context { waived: Some(&miss), ..here }).unwrap_or(false))
+            }
+            _ => Ok(false),
+        }
+    }
+
+    /// An action has changed a variable that `UNCHANGED` names.
+    pub(super) fn missed_variable(&self, index: usize, node: &Node) -> Fallible<bool> {
+        if let Some(probe) = self.machine.probe.filter(|probe| !probe.silent.get() && self.waived.is_none()) {
+            let sides = [&self.state[index], self.next_value(index, node.span)?]
+                .map(|value| (node.span, value.clone()))
+                .into();
+            let path = self.path_to(self.state.into());
+            probe.offer(&Rc::new(Miss {
+                span: node.span,
+                sides,
+                bindings: Vec::new(),
+                is_closed: false,
+                path,
+            }));
+        }
+        Ok(false)
+    }
+
+    /// Why a formula is false.
+    pub(crate) fn blame(&self, formula: &Node, env: Env<'_>) -> Miss {
+        let _silence = self.machine.probe.map(Probe::silence);
+        self.deeper_blame(formula, env).ok().flatten().unwrap_or_else(|| self.miss(formula, env))
+    }
+
+    /// The part of a false formula that makes it false, if there is one.
+    fn deeper_blame(&self, formula: &Node, env: Env<'_>) -> Fallible<Option<Miss>> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(formula.span, || self.deeper_blame(formula, env));
+        }
+        let kids = &*formula.kids;
+        let after = |held: usize| Context { progress: self.progress + held as u32, ..*self };
+        let mut furthest: Option<Miss> = None;
+        let mut offer = |miss: Miss| {
+            if furthest.as_ref().is_none_or(|furthest| miss.path.progress > furthest.path.progress) {
+                furthest = Some(miss);
+            }
+        };
+        match &formula.op {
+            Op::And => {
+                for (held, kid) in kids.iter().enumerate() {
+                    if !self.truth(kid, env)? {
+                        return Ok(Some(after(held).blame(kid, env)));
+                    }
+                }
+            }
+            Op::Forall => {
+                let mut held = 0;
+                self.any(&kids[0], env, |value| {
+                    with_value(value, env, |env| {
+                        let holds = self.truth(&kids[1], env)?;
+                        if !holds {
+                            offer(after(held).blame(&kids[1], env));
+                        }
+                        held += 1;
+                        Ok(!holds)
+                    })
+                })?;
+            }
+            Op::Or => kids.iter().for_each(|kid| offer(self.blame(kid, env))),
+            Op::Exists => {
+                self.any(&kids[0], env, |value| {
+                    offer(with_value(value, env, |env| self.blame(&kids[1], env)));
+                    Ok(false)
+                })?;
+            }
+            Op::Implies => offer(self.blame(&kids[1], env)),
+            Op::Once(_) => offer(self.blame(&kids[0], env)),
+            Op::Case => offer(self.blame(self.branch(formula, env)?, env)),
+            Op::Call(index) if self.machine.program.definitions[*index].built_in => {}
+            Op::Call(_) | Op::CallLocal(_) | Op::Let => {
+                offer(self.enter(formula, env, |body, env| Ok(self.blame(body, env)))?)
+            }
+            Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, *slot) => {
+                offer(self.blame(thunk.node, thunk.env))
+            }
+            _ => {}
+        }
+        Ok(furthest)
+    }
+
+    fn miss(&self, formula: &Node, env: Env<'_>) -> Miss {
+        let inner = if matches!(formula.op, Op::Not) { formula.kids[0].bare() } else { formula };
+        let operands = match inner.op {
+            Op::Exists | Op::Forall => &inner.kids[..1],
+            Op::Equal | Op::In | Op::Subseteq | Op::Equivalent | Op::Native(_) | Op::Call(_) => &inner.kids,
+            _ => &[],
+        };
+        let has_value = |kid: &&Node| !matches!(kid.op, Op::Lambda);
+        let sides = operands
+            .iter()
+            .filter(has_value)
+            .filter_map(|kid| Some((kid.span, self.value(kid, env).ok()?)))
+            .collect();
+        let (mut bindings, mut is_closed) = (Vec::new(), true);
+        formula.walk(|node| match node.op {
+            // Bound inside the formula.
+            Op::Local(_) | Op::Part(..) if node.reach > formula.depth => {}
+            Op::Local(slot) | Op::Part(slot, ..) => {
+                let slot = Slot { up: formula.depth - node.reach, ..slot };
+                let op = if let Op::Part(_, item, of) = node.op {
+                    Op::Part(slot, item, of)
+                } else {
+                    Op::Local(slot)
+                };
+                let is_operator =
+                    matches!(lookup(env, slot), Bound::Lazy(thunk) if matches!(thunk.node.op, Op::Lambda));
+                match (!is_operator).then(|| self.value(&Node { op, kids: Box::new([]), ..*node }, env)) {
+                    Some(Ok(value)) => bindings.push((node.span, value)),
+                    _ => is_closed = false,
+                }
+            }
+            Op::Call(index) => is_closed &= self.machine.program.definitions[index].depth == 0,
+            Op::CallLocal(_) | Op::Prime | Op::Unchanged(_) => is_closed = false,
+            _ => {}
+        });
+        is_closed &= self.machine.watching(|| self.truth(formula, env)).1 & super::READS_NEXT == 0;
+        Miss { span: formula.span, sides, bindings, is_closed, path: self.path_to(self.state.into()) }
+    }
+}

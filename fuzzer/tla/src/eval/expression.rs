@@ -1,0 +1,342 @@
+//! The value of an expression.
+
+use super::scope::{Bound, Env, lookup, with_value};
+use super::{Context, Native, READS_STATE, SHOWN, equal, expected};
+use crate::error::{ErrorKind, Fallible, Problem, Span};
+use crate::program::{Node, Op};
+use crate::value::Value;
+use std::borrow::Cow;
+use std::rc::Rc;
+
+/// What [`Context::at_key`] does with the expression for a key.
+pub(super) type AtKey<'w, T> = &'w mut dyn FnMut(&Node, Env<'_>) -> Fallible<T>;
+
+#[cold]
+fn outside_domain(function: &Value, key: &Value, span: Span) -> Box<Problem> {
+    let (key, text) = (key.brief(SHOWN), function.brief(SHOWN));
+    match function.values() {
+        Some(_) => ErrorKind::Evaluation.at(span, format!("{key} is not in the domain of {text}")),
+        None => ErrorKind::Evaluation
+            .at(span, format!("{text} is not a function or record, so it has no value for {key}")),
+    }
+}
+
+/// Collects values into one allocation of the right size, which the standard library does only for infallible iterators.
+#[inline]
+pub(super) fn filled<I, T>(
+    items: &[I],
+    mut each: impl FnMut(&I) -> Fallible<Value>,
+    collect: impl FnOnce(&mut dyn FnMut(&I) -> Value, &[I]) -> T,
+) -> Fallible<T> {
+    let mut failed = None;
+    let mut next = |item: &I| match failed.is_none().then(|| each(item)) {
+        Some(Ok(value)) => value,
+        Some(Err(problem)) => {
+            failed = Some(problem);
+            Value::Bool(false)
+        }
+        None => Value::Bool(false),
+    };
+    let result = collect(&mut next, items);
+    failed.map_or(Ok(result), Err)
+}
+
+impl Context<'_> {
+    /// Borrowed if the value is part of a state, a scope or the program.
+    #[inline]
+    pub(super) fn eval<'v>(&'v self, node: &'v Node, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
+        match &node.op {
+            Op::Const(value) => Ok(Cow::Borrowed(value)),
+            Op::Local(slot) => self.local(*slot, env),
+            Op::Variable(index) if !self.primed => {
+                self.machine.note(READS_STATE);
+                Ok(Cow::Borrowed(&self.state[*index]))
+            }
+            _ => self.compound(node, env),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn value(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        self.eval(node, env).map(Cow::into_owned)
+    }
+
+    /// Any expression, with a check of the stack.
+    #[inline(never)]
+    pub(super) fn compound<'v>(&'v self, node: &'v Node, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(node.span, || self.compound(node, env));
+        }
+        match &node.op {
+            Op::Index => {
+                let key = self.eval(&node.kids[1], env)?;
+                let missing = |function: &Value| outside_domain(function, &key, node.span);
+                match self.eval(&node.kids[0], env) {
+                    Ok(Cow::Borrowed(function)) => {
+                        function.get(&key).map(Cow::Borrowed).ok_or_else(|| missing(function))
+                    }
+                    Ok(Cow::Owned(function)) => {
+                        function.get(&key).cloned().map(Cow::Owned).ok_or_else(|| missing(&function))
+                    }
+                    // Perhaps its domain is infinite.
+                    Err(problem) if problem.kind == ErrorKind::Unsupported => {
+                        self.pointwise(node, env).map(Cow::Owned)
+                    }
+                    Err(problem) => Err(problem),
+                }
+            }
+            Op::Once(kept) => match kept.value.get() {
+                Some(value) => Ok(Cow::Borrowed(value)),
+                None => match self.constant(node, kept, env)? {
+                    Some(value) => Ok(Cow::Borrowed(value)),
+                    None => self.eval(&node.kids[0], env),
+                },
+            },
+            Op::Variable(index) if self.primed => self.next_value(*index, node.span).map(Cow::Borrowed),
+            Op::Const(_) | Op::Local(_) | Op::Variable(_) => self.eval(node, env),
+            Op::Case => self.eval(self.branch(node, env)?, env),
+            Op::Call(_) | Op::CallLocal(_) | Op::Let => self.called(node, env).map(Cow::Owned),
+            Op::Native(native) => self.native(*native, node, env).map(Cow::Owned),
+            _ => self.built(node, env).map(Cow::Owned),
+        }
+    }
+
+    #[inline(never)]
+    fn called(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        self.enter(node, env, |body, env| self.value(body, env))
+    }
+
+    #[inline(never)]
+    fn built(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        let (kids, span) = (&*node.kids, node.span);
+        match &node.op {
+            Op::Part(slot, item, of) => match &*self.local(*slot, env)? {
+                Value::Seq(items) if items.len() == *of => Ok(items[*item].clone()),
+                other => Err(expected(&format!("a tuple of {of} items"), other, span)),
+            },
+            Op::Tuple => filled(
+                kids,
+                |kid| self.value(kid, env),
+                |each, kids| Value::Seq(kids.iter().map(each).collect()),
+            ),
+            Op::Record(fields) => filled(
+                kids,
+                |kid| self.value(kid, env),
+                |each, kids| Value::over(fields, kids.iter().map(each)),
+            ),
+            Op::Function => {
+                let domain = self.set(&kids[0], env)?;
+                self.machine.spend(domain.len(), span)?;
+                let at = |key: &Value| with_value(key, env, |env| self.value(&kids[1], env));
+                filled(&domain, at, |each, keys| Value::over(&domain, keys.iter().map(each)))
+            }
+            Op::Except => {
+                let mut function = self.value(&kids[0], env)?;
+                self.update(&mut function, node, 2, env)?;
+                Ok(function)
+            }
+            Op::Pointwise => self.pointwise(node, env),
+            Op::Prime => self.prime(span)?.value(&kids[0], env),
+            Op::Choose => {
+                let chosen = self.find(&kids[0], env, |env| self.truth(&kids[1], env))?;
+                chosen.ok_or_else(|| {
+                    ErrorKind::Evaluation.at(span, "CHOOSE finds no element that satisfies the formula")
+                })
+            }
+            Op::And
+            | Op::Or
+            | Op::Not
+            | Op::Implies
+            | Op::Equivalent
+            | Op::Forall
+            | Op::Exists
+            | Op::Equal
+            | Op::In
+            | Op::Subseteq
+            | Op::Unchanged(_)
+            | Op::Enabled
+            | Op::MayStep
+            | Op::MustStep
+            | Op::Compose => self.truth(node, env).map(Value::Bool),
+            Op::Always | Op::Temporal => {
+                Err(ErrorKind::Unsupported.at(span, "misrule cannot evaluate a temporal formula"))
+            }
+            Op::Unsupported(what) => {
+                Err(ErrorKind::Unsupported.at(span, format!("misrule cannot evaluate {what}")))
+            }
+            _ => self.built_set(node, env).map(Value::Set),
+        }
+    }
+
+    /// Follows the keys of an `EXCEPT` from kid `next` on. As in TLC, a key outside the domain changes nothing.
+    fn update(&self, slot: &mut Value, node: &Node, next: usize, env: Env<'_>) -> Fallible<()> {
+        let Some(key) = node.kids.get(next) else {
+            *slot = with_value(slot, env, |env| self.value(&node.kids[1], env))?;
+            return Ok(());
+        };
+        let size = slot.values().ok_or_else(|| expected("a function", slot, node.span))?.len();
+        self.machine.spend(size / 16, node.span)?;
+        match slot.place_of(&*self.eval(key, env)?) {
+            Some(place) => self.update(&mut slot.values_mut()[place], node, next + 1, env),
+            None => Ok(()),
+        }
+    }
+
+    /// `f[x]` without the rest of `f`.
+    fn pointwise(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        let key = self.eval(&node.kids[1], env)?;
+        self.at_key(&node.kids[0], env, &key, node.span, &mut |node, env| self.value(node, env))
+    }
+
+    /// Runs `work` on the expression that defines `function[key]`.
+    pub(super) fn at_key<T>(
+        &self,
+        function: &Node,
+        env: Env<'_>,
+        key: &Value,
+        span: Span,
+        work: AtKey<'_, T>,
+    ) -> Fallible<T> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(span, || self.at_key(function, env, key, span, work));
+        }
+        let function = function.bare();
+        let outside = || {
+            ErrorKind::Evaluation.at(span, format!("{} is not in the function's domain", key.brief(SHOWN)))
+        };
+        match &function.op {
+            Op::Function if self.member(key, &function.kids[0], env)? => {
+                with_value(key, env, |env| work(&function.kids[1], env))
+            }
+            Op::Function => Err(outside()),
+            Op::Record(fields) => {
+                work(&function.kids[fields.binary_search(key).map_err(|_| outside())?], env)
+            }
+            Op::Call(_) | Op::CallLocal(_) | Op::Let => {
+                self.enter(function, env, |body, env| self.at_key(body, env, key, span, work))
+            }
+            Op::Case => self.at_key(self.branch(function, env)?, env, key, span, work),
+            Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, *slot) => {
+                self.at_key(thunk.node, thunk.env, key, span, work)
+            }
+            Op::Index | Op::Pointwise => {
+                let outer = self.eval(&function.kids[1], env)?;
+                self.at_key(&function.kids[0], env, &outer, span, &mut |inner, env| {
+                    self.at_key(inner, env, key, span, work)
+                })
+            }
+            _ => {
+                let whole = self.eval(function, env)?;
+                let value = whole.get(key).ok_or_else(|| outside_domain(&whole, key, span))?;
+                work(&Node { op: Op::Const(value.clone()), kids: Box::new([]), ..*function }, None)
+            }
+        }
+    }
+
+    /// The arm of an `IF` or a `CASE` that holds.
+    #[inline]
+    pub(super) fn branch<'n>(&self, node: &'n Node, env: Env<'_>) -> Fallible<&'n Node> {
+        for arm in node.kids.chunks(2) {
+            match arm {
+                [guard, _] if !self.truth(guard, env)? => {}
+                _ => return Ok(&arm[arm.len() - 1]),
+            }
+        }
+        Err(ErrorKind::Evaluation.at(node.span, "no guard of this CASE holds, and it has no OTHER"))
+    }
+
+    /// A formula. `/\`, `\/` and `=>` stop at the first operand that decides.
+    pub(crate) fn truth(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(node.span, || self.truth(node, env));
+        }
+        let kids = &*node.kids;
+        match &node.op {
+            Op::Equal => equal(&*self.eval(&kids[0], env)?, &*self.eval(&kids[1], env)?, node.span),
+            Op::And | Op::Or => {
+                let decisive = matches!(node.op, Op::Or);
+                for kid in kids {
+                    if self.truth(kid, env)? == decisive {
+                        return Ok(decisive);
+                    }
+                }
+                Ok(!decisive)
+            }
+            Op::Not => Ok(!self.truth(&kids[0], env)?),
+            Op::Implies => Ok(!self.truth(&kids[0], env)? || self.truth(&kids[1], env)?),
+            Op::In => self.member(&*self.eval(&kids[0], env)?, &kids[1], env),
+            Op::Native(Native::Less) => Ok(self.number(&kids[0], env)? < self.number(&kids[1], env)?),
+            Op::Native(Native::AtMost) => Ok(self.number(&kids[0], env)? <= self.number(&kids[1], env)?),
+            Op::Native(Native::Greater) => Ok(self.number(&kids[0], env)? > self.number(&kids[1], env)?),
+            Op::Native(Native::AtLeast) => Ok(self.number(&kids[0], env)? >= self.number(&kids[1], env)?),
+            Op::Call(_)
+            | Op::CallLocal(_)
+            | Op::Let
+            | Op::Case
+            | Op::Forall
+            | Op::Exists
+            | Op::Equivalent
+            | Op::Subseteq
+            | Op::Unchanged(_)
+            | Op::Enabled
+            | Op::MayStep
+            | Op::MustStep
+            | Op::Compose => self.longer_truth(node, env),
+            _ => match &*self.eval(node, env)? {
+                Value::Bool(truth) => Ok(*truth),
+                other => Err(expected("TRUE or FALSE", other, node.span)),
+            },
+        }
+    }
+
+    /// Apart from `truth`, so that simple formulas need a small frame.
+    #[inline(never)]
+    fn longer_truth(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
+        let kids = &*node.kids;
+        match &node.op {
+            Op::Case => self.truth(self.branch(node, env)?, env),
+            Op::Forall => Ok(!self
+                .any(&kids[0], env, |value| with_value(value, env, |env| Ok(!self.truth(&kids[1], env)?)))?),
+            Op::Exists => {
+                self.any(&kids[0], env, |value| with_value(value, env, |env| self.truth(&kids[1], env)))
+            }
+            Op::Equivalent => Ok(self.truth(&kids[0], env)? == self.truth(&kids[1], env)?),
+            Op::Subseteq => Ok(!self.any(&kids[0], env, |value| Ok(!self.member(value, &kids[1], env)?))?),
+            Op::Unchanged(_) => self.stays(&kids[0], env),
+            Op::MayStep => Ok(self.truth(&kids[0], env)? || self.stays(&kids[1], env)?),
+            Op::MustStep => Ok(self.truth(&kids[0], env)? && !self.stays(&kids[1], env)?),
+            Op::Enabled => self.enabled(&kids[0], env),
+            Op::Compose => self.holds_of_step(node, env),
+            _ => self.enter(node, env, |body, env| self.truth(body, env)),
+        }
+    }
+
+    /// `node' = node`.
+    pub(super) fn stays(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
+        equal(&*self.prime(node.span)?.eval(node, env)?, &*self.eval(node, env)?, node.span)
+    }
+
+    #[inline]
+    pub(super) fn number(&self, node: &Node, env: Env<'_>) -> Fallible<i64> {
+        match &*self.eval(node, env)? {
+            Value::Int(number) => Ok(*number),
+            other => Err(expected("a number", other, node.span)),
+        }
+    }
+
+    #[inline]
+    pub(super) fn set(&self, node: &Node, env: Env<'_>) -> Fallible<Rc<[Value]>> {
+        match self.value(node, env)? {
+            Value::Set(elements) => Ok(elements),
+            other => Err(expected("a set", &other, node.span)),
+        }
+    }
+
+    #[inline]
+    pub(super) fn sequence(&self, node: &Node, env: Env<'_>) -> Fallible<Rc<[Value]>> {
+        match self.value(node, env)? {
+            Value::Seq(items) => Ok(items),
+            other => Err(expected("a sequence", &other, node.span)),
+        }
+    }
+}

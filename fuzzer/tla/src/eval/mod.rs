@@ -1,0 +1,264 @@
+//! The evaluator. Scopes and the primed values so far are lists on the stack, so backtracking undoes nothing.
+//!
+//! Arguments and `LET` are lazy, as in TLC. A lazy value is kept with a stamp of the states that it read.
+
+mod action;
+mod blame;
+mod compose;
+mod expression;
+mod membership;
+mod natives;
+mod scope;
+mod sets;
+
+pub(crate) use blame::{Miss, Probe};
+pub(crate) use compose::{History, Path, Paths, Table};
+pub(crate) use natives::Native;
+pub(crate) use scope::with_values;
+
+use crate::error::{ErrorKind, Fallible, Problem, Span};
+use crate::program::{Node, Program, Variables};
+use crate::value::Value;
+use scope::Env;
+use std::cell::{Cell, RefCell};
+
+/// How deep calls of operators may nest.
+const MAX_CALLS: u32 = 10_000;
+/// The stack is extended by a segment when less than the reserve is left. The reserve is for comparing and dropping values.
+const RESERVE: usize = 256 << 10;
+const SEGMENT: usize = 8 << 20;
+const MAX_SEGMENTS: u32 = 64;
+/// The work for one state of `explore`, or for one constant. A unit is one call or one element, about 50 ns.
+pub(crate) const MUCH_WORK: i64 = 200_000_000;
+/// How many characters of a value a message shows.
+pub(crate) const SHOWN: usize = 400;
+
+/// What an evaluation has read, as bits.
+const READS_STATE: u8 = 1;
+const READS_NEXT: u8 = 2;
+
+/// What one evaluation shares.
+pub(crate) struct Machine<'a> {
+    pub program: &'a Program,
+    /// These keep their value, whatever an action gives them.
+    pub frozen: Variables,
+    /// Set while a refusal is explained.
+    pub probe: Option<&'a Probe>,
+    pub table: Option<&'a RefCell<Table>>,
+    /// Whether paths keep their intermediate states.
+    pub records: bool,
+    /// The work that is left.
+    pub fuel: Cell<i64>,
+    reads: Cell<u8>,
+    stamps: Cell<u64>,
+    calls: Cell<u32>,
+    /// The address below which the stack must be extended.
+    floor: Cell<usize>,
+    segments: Cell<u32>,
+}
+
+#[inline]
+fn stack_address() -> usize {
+    let marker = 0_u8;
+    (&raw const marker).addr()
+}
+
+fn stack_floor() -> usize {
+    stack_address().saturating_sub(stacker::remaining_stack().unwrap_or(0)) + RESERVE
+}
+
+impl<'a> Machine<'a> {
+    pub(crate) fn new(program: &'a Program, fuel: i64) -> Self {
+        Self {
+            program,
+            frozen: 0,
+            probe: None,
+            table: None,
+            records: false,
+            fuel: Cell::new(fuel),
+            reads: Cell::new(0),
+            stamps: Cell::new(0),
+            calls: Cell::new(0),
+            floor: Cell::new(stack_floor()),
+            segments: Cell::new(0),
+        }
+    }
+
+    fn stamp(&self) -> u64 {
+        self.stamps.set(self.stamps.get() + 1);
+        self.stamps.get()
+    }
+
+    #[inline]
+    fn note(&self, reads: u8) {
+        self.reads.set(self.reads.get() | reads);
+    }
+
+    /// Runs `work`, and tells what it read.
+    #[inline]
+    fn watching<T>(&self, work: impl FnOnce() -> T) -> (T, u8) {
+        let before = self.reads.replace(0);
+        let result = work();
+        let reads = self.reads.get();
+        self.note(before);
+        (result, reads)
+    }
+
+    #[inline]
+    fn spend(&self, work: usize, span: Span) -> Fallible<()> {
+        self.fuel.set(self.fuel.get() - work.cast_signed() as i64);
+        if self.fuel.get() < 0 {
+            Err(ErrorKind::Limit.at(span, "the evaluation takes too long"))
+        } else {
+            Ok(())
+        }
+    }
+
+    #[inline]
+    fn stack_is_low(&self) -> bool {
+        stack_address() < self.floor.get()
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn on_more_stack<T>(&self, span: Span, work: impl FnOnce() -> Fallible<T>) -> Fallible<T> {
+        if self.segments.get() == MAX_SEGMENTS {
+            return Err(ErrorKind::Limit.at(span, "the evaluation nests too deeply"));
+        }
+        self.segments.set(self.segments.get() + 1);
+        let floor = self.floor.get();
+        let result = stacker::grow(SEGMENT, || {
+            self.floor.set(stack_floor());
+            work()
+        });
+        self.floor.set(floor);
+        self.segments.set(self.segments.get() - 1);
+        result
+    }
+
+    /// Where a path has come to, with no primed variable given yet.
+    pub(crate) fn at(&'a self, path: &'a Path) -> Context<'a> {
+        Context {
+            machine: self,
+            state: &path.state,
+            base: path,
+            assigned: None,
+            changed: 0,
+            kept: 0,
+            primed: false,
+            composed: false,
+            state_stamp: self.stamp(),
+            stamp: self.stamp(),
+            trail: None,
+            waived: path.waived.as_ref(),
+            progress: path.progress,
+        }
+    }
+
+    /// Before any state. An initial predicate gives values to the variables as an action does to the primed ones.
+    pub(crate) fn before(&'a self, nothing: &'a Path) -> Context<'a> {
+        Context { primed: true, ..self.at(nothing) }
+    }
+}
+
+/// A primed variable and its value, and those before it.
+struct Assigned<'a> {
+    index: usize,
+    value: &'a Value,
+    before: Option<&'a Assigned<'a>>,
+}
+
+/// An action that was entered, and those before it.
+struct Trail<'a> {
+    label: u16,
+    call: &'a Node,
+    env: Env<'a>,
+    before: Option<&'a Trail<'a>>,
+}
+
+/// A state, and as much of the next one as is known.
+#[derive(Clone, Copy)]
+pub(crate) struct Context<'a> {
+    machine: &'a Machine<'a>,
+    state: &'a [Value],
+    /// The path to `state`, or if `composed` to the state that `\cdot` has led to.
+    base: &'a Path,
+    assigned: Option<&'a Assigned<'a>>,
+    /// The variables in `assigned`.
+    changed: Variables,
+    /// The variables whose next value is that of `base`.
+    kept: Variables,
+    /// Whether a variable means its next value.
+    primed: bool,
+    composed: bool,
+    /// Contexts with the same `state_stamp` give variables the same values; with the same `stamp`, primed ones too.
+    state_stamp: u64,
+    stamp: u64,
+    trail: Option<&'a Trail<'a>>,
+    /// The false guard that an explanation has stepped over.
+    waived: Option<&'a std::rc::Rc<Miss>>,
+    /// How many conjuncts have held on the way here.
+    progress: u32,
+}
+
+impl Context<'_> {
+    #[inline]
+    fn next(&self, index: usize) -> Option<&Value> {
+        if self.changed & 1 << index == 0 {
+            return self.base.state.get(index).filter(|_| self.kept & 1 << index != 0);
+        }
+        std::iter::successors(self.assigned, |assigned| assigned.before)
+            .find(|a| a.index == index)
+            .map(|a| a.value)
+    }
+
+    #[inline]
+    fn next_value(&self, index: usize, span: Span) -> Fallible<&Value> {
+        self.machine.note(READS_NEXT);
+        self.next(index).ok_or_else(|| self.unassigned(index, span))
+    }
+
+    #[cold]
+    fn unassigned(&self, index: usize, span: Span) -> Box<Problem> {
+        let prime = if self.state.is_empty() { "" } else { "'" };
+        ErrorKind::Evaluation
+            .at(span, format!("{}{prime} has no value here", self.machine.program.variables[index]))
+    }
+
+    /// The context for what stands below a prime.
+    fn prime(&self, span: Span) -> Fallible<Self> {
+        if self.primed {
+            return Err(
+                ErrorKind::Evaluation.at(span, "a prime below a prime, or where there is no next state")
+            );
+        }
+        let stamp = self.machine.stamp();
+        Ok(Self { primed: true, state_stamp: stamp, stamp, ..*self })
+    }
+}
+
+/// A value of the wrong kind.
+#[cold]
+fn expected(what: &str, value: &Value, span: Span) -> Box<Problem> {
+    ErrorKind::Evaluation.at(span, format!("{what} is needed here, not {}", value.brief(SHOWN)))
+}
+
+/// An error if TLC refuses to compare the two, which differ.
+#[inline]
+fn comparable(a: &Value, b: &Value, span: Span) -> Fallible<()> {
+    match (a, b) {
+        (Value::Int(_), Value::Int(_)) | (Value::Str(_), Value::Str(_)) | (Value::Model(_), _) => Ok(()),
+        _ => a.clash(b).map_or(Ok(()), |(a, b)| {
+            let (left, right) = (a.brief(SHOWN), b.brief(SHOWN));
+            let message =
+                format!("cannot compare {left}, {}, with {right}, {}", a.kind_name(), b.kind_name());
+            Err(ErrorKind::Evaluation.at(span, message))
+        }),
+    }
+}
+
+/// `a = b`.
+#[inline]
+fn equal(a: &Value, b: &Value, span: Span) -> Fallible<bool> {
+    if a == b { Ok(true) } else { comparable(a, b, span).map(|()| false) }
+}

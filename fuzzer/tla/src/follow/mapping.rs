@@ -1,0 +1,170 @@
+//! The operators of a mapping, and what one step does to the candidates.
+
+use super::Following;
+use crate::error::{ErrorKind, Fallible};
+use crate::eval::{History, MUCH_WORK, Machine, Path, Paths, SHOWN, Table, with_values};
+use crate::program::{Node, Op, Variables};
+use crate::resolve::Operator;
+use crate::spec::Spec;
+use crate::value::Value;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// What all executions share.
+pub(super) struct Mapping {
+    pub spec: Rc<Spec>,
+    step: Option<Node>,
+    pub agrees: Option<Node>,
+    pub copies: Option<Node>,
+    pub views: Vec<Node>,
+    /// None if there are too many.
+    pub initial: Option<Rc<[Path]>>,
+    /// Whether it can tell a step that a crash cut short from others.
+    pub handles_died: bool,
+    frozen: Variables,
+    table: Option<RefCell<Table>>,
+    records: bool,
+}
+
+/// A step's record, and the key of a copy if the mapping has `Copies`.
+#[derive(Clone, Copy)]
+pub(super) struct Input<'a> {
+    pub record: &'a Value,
+    pub key: Option<&'a Value>,
+}
+
+impl<'a> Input<'a> {
+    pub(super) fn arguments(self) -> impl Iterator<Item = &'a Value> {
+        std::iter::once(self.record).chain(self.key)
+    }
+}
+
+/// An operator of the mapping. A specification may have one of the same name, so only the root module's own count.
+fn own(spec: &Spec, name: &str, arity: usize, parameters: &str) -> Fallible<Option<Node>> {
+    let Some(operator) = spec.operators.get(name) else { return Ok(None) };
+    let is_own = operator.call.span.file == spec.title.file;
+    match operator {
+        Operator { call, arity: given } if *given == arity && (is_own || spec.is_mapping(call.span)) => {
+            Ok(Some(call.clone()))
+        }
+        Operator { call, .. } if is_own => {
+            Err(ErrorKind::Name.at(call.span, format!("a mapping defines {name}{parameters}")))
+        }
+        _ => Ok(None),
+    }
+}
+
+fn frozen(spec: &Spec) -> Fallible<Variables> {
+    let Some(node) = own(spec, "Frozen", 0, " without parameters")? else { return Ok(0) };
+    let names = Machine::new(&spec.program, MUCH_WORK).before(&Path::at(Rc::new([]))).value(&node, None);
+    let variable = |name: &Value| {
+        Some(1 << spec.variables().iter().position(|variable| Some(variable.as_str()) == name.as_str())?)
+    };
+    let frozen = names.ok().and_then(|names| names.as_set()?.iter().map(variable).sum());
+    frozen.ok_or_else(|| {
+        ErrorKind::Evaluation.at(node.span, "Frozen must be a set of names of variables, in quotes")
+    })
+}
+
+fn view(spec: &Spec, name: &str) -> Fallible<Node> {
+    match (name, &spec.config().view, spec.operators.get(name)) {
+        ("", Some(view), _) => spec.named(view).cloned(),
+        ("", None, _) => Err(ErrorKind::Config.at(spec.title, "the configuration has no VIEW")),
+        (_, _, Some(Operator { call, arity: 0 })) => Ok(call.clone()),
+        _ => {
+            Err(ErrorKind::Name
+                .at(spec.title, format!("this module has no operator {name} without parameters")))
+        }
+    }
+}
+
+impl Mapping {
+    pub(super) fn new(spec: Rc<Spec>, following: &Following) -> Fallible<Self> {
+        let copies = own(&spec, "Copies", 1, "(s)")?;
+        let (arity, parameters) =
+            if copies.is_some() { (2, "(s, key) if it has Copies") } else { (1, "(s)") };
+        let mut initial = Paths::default();
+        let machine = Machine::new(&spec.program, MUCH_WORK);
+        spec.each_initial(|state| {
+            let history =
+                History { state: Rc::clone(&state), labels: Vec::new(), calls: Vec::new(), before: None };
+            initial.add(
+                Path { history: following.record.then(|| Rc::new(history)), ..Path::at(state) },
+                &machine,
+                spec.title,
+            )?;
+            Ok(initial.all.len() > super::MAX_INITIAL)
+        })?;
+        if initial.all.is_empty() {
+            return Err(
+                ErrorKind::Evaluation.at(spec.behavior()?.0.span, "no state satisfies the initial predicate")
+            );
+        }
+        Ok(Self {
+            step: own(&spec, "Step", arity, parameters)?,
+            agrees: own(&spec, "Agrees", arity, parameters)?,
+            copies,
+            views: following.views.iter().map(|name| view(&spec, name)).collect::<Fallible<_>>()?,
+            initial: (initial.all.len() <= super::MAX_INITIAL).then(|| initial.all.as_slice().into()),
+            handles_died: spec.mentions("died"),
+            frozen: frozen(&spec)?,
+            table: following.table.then(RefCell::default),
+            records: following.record,
+            spec,
+        })
+    }
+
+    pub(super) fn machine(&self, fuel: i64) -> Machine<'_> {
+        let mut machine = Machine::new(&self.spec.program, fuel);
+        (machine.frozen, machine.table, machine.records) = (self.frozen, self.table.as_ref(), self.records);
+        machine
+    }
+
+    pub(super) fn agrees(&self, machine: &Machine<'_>, path: &Path, input: Input<'_>) -> Fallible<bool> {
+        let Some(agrees) = &self.agrees else { return Ok(true) };
+        with_values(input.arguments(), |env| machine.at(path).truth(agrees, env))
+    }
+
+    /// All that the step may have led to, before `Agrees`.
+    pub(super) fn successors(
+        &self,
+        machine: &Machine<'_>,
+        candidates: &[Path],
+        input: Input<'_>,
+    ) -> Fallible<Paths> {
+        let mut to = Paths::default();
+        for candidate in candidates {
+            let from = Path { history: candidate.history.clone(), ..Path::at(Rc::clone(&candidate.state)) };
+            match &self.step {
+                Some(step) => with_values(input.arguments(), |env| machine.steps(&from, step, env, &mut to))?,
+                None => {
+                    let reached = self.default_step(machine, from, input)?;
+                    reached.all.into_iter().try_for_each(|path| to.add(path, machine, self.spec.title))?;
+                }
+            }
+        }
+        Ok(to)
+    }
+
+    /// The events as actions. Without events it is `Repeat(Next)`, put off while the candidate still agrees: the next
+    /// `Repeat` reaches all that this one would have.
+    fn default_step(&self, machine: &Machine<'_>, from: Path, input: Input<'_>) -> Fallible<Paths> {
+        let events = input.record.field("events").and_then(Value::as_sequence).unwrap_or_default();
+        if events.is_empty() && !self.agrees(machine, &from, input)? {
+            return machine.repeat(&from, &self.spec.behavior()?.1, None);
+        }
+        let mut reached = Paths::default();
+        reached.all.push(from);
+        for event in events {
+            let name = event.field("name").and_then(Value::as_str).unwrap_or_default();
+            let arguments = event.field("args").and_then(Value::as_sequence).unwrap_or_default();
+            let operator = self.spec.operators.get(name).filter(|operator| operator.arity == arguments.len());
+            let Some(Operator { call: call @ Node { op: Op::Call(_), .. }, .. }) = operator else {
+                let message = format!("no action of this module fits the event {}", event.brief(SHOWN));
+                return Err(ErrorKind::Name.at(self.spec.title, message));
+            };
+            reached = with_values(arguments, |env| machine.stage(&reached, call, env))?;
+        }
+        Ok(reached)
+    }
+}

@@ -1,0 +1,304 @@
+//! Follows an execution: keeps the states that the specification may be in.
+
+mod mapping;
+mod refusal;
+
+pub use refusal::Refusal;
+
+use crate::error::{Error, ErrorKind, Fallible, Problem};
+use crate::eval::{History, Machine, Miss, Path, SHOWN, with_values};
+use crate::program::{Variables, indexes};
+use crate::spec::{Spec, Stage};
+use crate::value::{Digester, MAX_DEPTH, Value};
+use mapping::{Input, Mapping};
+use smallvec::SmallVec;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// How many states may remain after a step.
+const MAX_CANDIDATES: usize = 256;
+/// How many initial states there may be. The first step must rule out most.
+const MAX_INITIAL: usize = 4096;
+/// The work for one step, and for one evaluation of the invariants or of a view. A unit is one call or one element.
+const STEP_FUEL: i64 = 2_000_000;
+const CHECK_FUEL: i64 = 50_000_000;
+/// Invariants are evaluated after each of the first steps. Later they get a share of the work, since their cost grows with the state.
+const STEPS_ALWAYS_CHECKED: u64 = 200;
+const WORK_PER_CHECK: i64 = 4;
+
+/// Options of a [`Follower`].
+#[derive(Clone, Debug)]
+pub struct Following {
+    /// Operators for [`Follower::view_key`]. The empty name stands for the configuration's `VIEW`.
+    pub views: Vec<String>,
+    /// Whether to remember the results of `Repeat`. It changes only the speed.
+    pub table: bool,
+    /// Whether to keep all states, for [`Follower::behavior`].
+    pub record: bool,
+}
+
+impl Default for Following {
+    fn default() -> Self {
+        Self { views: Vec::new(), table: true, record: false }
+    }
+}
+
+/// Why a [`Follower`] cannot go on.
+#[derive(Clone, Debug)]
+pub enum Stop {
+    /// The specification does not allow the step.
+    Refused(Box<Refusal>),
+    /// An invariant is false in every state that the specification may be in.
+    Invariant(Box<Refusal>),
+    /// misrule cannot tell. The reason is one of a few texts.
+    Inconclusive(String),
+    /// The mapping or the specification has a fault.
+    Error(Error),
+}
+
+/// One copy of the specification.
+#[derive(Clone)]
+struct Copy {
+    candidates: Rc<[Path]>,
+    /// The variables that have changed since the invariants were evaluated.
+    unchecked: Variables,
+}
+
+/// Checks that the steps of an execution are those of a specification. A clone is a snapshot.
+#[derive(Clone)]
+pub struct Follower {
+    mapping: Rc<Mapping>,
+    /// By key, which is none without `Copies`. A copy starts when a step first names it.
+    copies: BTreeMap<Option<Value>, Copy>,
+    /// The copies of the last step that had any.
+    touched: SmallVec<[Option<Value>; 1]>,
+    taken: SmallVec<[usize; 16]>,
+    steps: u64,
+    /// The work that the invariants may take. It is negative after they took more.
+    credit: i64,
+    /// The behavior that led to a refusal.
+    stopped_at: Option<Rc<History>>,
+}
+
+impl Follower {
+    /// # Errors
+    /// An operator of the mapping has the wrong parameters, a view is missing, or there is no initial state.
+    pub fn new(spec: Rc<Spec>, following: &Following) -> Result<Self, Error> {
+        let owner = Rc::clone(&spec);
+        let mapping = Mapping::new(spec, following).map_err(|problem| owner.locate(&problem))?;
+        Ok(Self::starting(Rc::new(mapping)))
+    }
+
+    fn starting(mapping: Rc<Mapping>) -> Self {
+        Self {
+            mapping,
+            copies: BTreeMap::new(),
+            touched: SmallVec::new(),
+            taken: SmallVec::new(),
+            steps: 0,
+            credit: 0,
+            stopped_at: None,
+        }
+    }
+
+    /// Back to the initial states.
+    pub fn reset(&mut self) {
+        *self = Self::starting(Rc::clone(&self.mapping));
+    }
+
+    /// Follows one step, given as its record.
+    ///
+    /// # Errors
+    /// See [`Stop`]. Only [`reset`](Self::reset) and [`behavior`](Self::behavior) are meaningful afterwards.
+    pub fn step(&mut self, record: &Value) -> Result<(), Stop> {
+        let mapping = Rc::clone(&self.mapping);
+        self.taken.clear();
+        self.steps += 1;
+        if !mapping.handles_died && record.field("kind").and_then(Value::as_str) == Some("died") {
+            return Err(Stop::Inconclusive(
+                "a node crashed in the middle of a step, and Step does not handle the kind \"died\"".into(),
+            ));
+        }
+        let machine = mapping.machine(STEP_FUEL);
+        let keys = self.keys(&machine, record).map_err(|problem| self.stop(&problem))?;
+        for key in &keys {
+            self.advance(&machine, Input { record, key: key.as_ref() })?;
+        }
+        self.credit += (STEP_FUEL - machine.fuel.get() + 10) / WORK_PER_CHECK;
+        if self.steps <= STEPS_ALWAYS_CHECKED || self.credit >= 0 {
+            self.credit = 0;
+            keys.iter().try_for_each(|key| self.check(key.as_ref()))?;
+        }
+        if !keys.is_empty() {
+            self.touched = keys;
+        }
+        Ok(())
+    }
+
+    /// Evaluates the invariants that are still due.
+    ///
+    /// # Errors
+    /// See [`Stop`].
+    pub fn finish(&mut self) -> Result<(), Stop> {
+        let due: Vec<_> =
+            self.copies.iter().filter(|(_, copy)| copy.unchecked != 0).map(|(key, _)| key.clone()).collect();
+        due.iter().try_for_each(|key| self.check(key.as_ref()))
+    }
+
+    /// Indexes of [`Spec::labels`]: the actions on any path that survived the last step, and the deviations on the path with the fewest.
+    pub fn taken(&self) -> &[usize] {
+        &self.taken
+    }
+
+    /// The most states that a copy of the last step may be in.
+    pub fn candidates(&self) -> usize {
+        self.current().map(<[_]>::len).max().unwrap_or(0)
+    }
+
+    /// A digest of the values that a view has in the candidates of the last step's copies. It depends on no key and no order.
+    ///
+    /// # Errors
+    /// The view has no value in one of them.
+    pub fn view_key(&self, index: usize) -> Result<u64, Error> {
+        let (view, machine, mut digester) =
+            (&self.mapping.views[index], self.mapping.machine(CHECK_FUEL), Digester::default());
+        let mut digest = |path: &Path| {
+            let value = machine.at(path).value(view, None)?;
+            digester
+                .digest([&value])
+                .map_err(|_| ErrorKind::Limit.at(view.span, "the value of this view is too large"))
+        };
+        let digests = self.current().flatten().map(&mut digest).collect::<Fallible<SmallVec<[_; 2]>>>();
+        let mut digests = digests.map_err(|problem| self.mapping.spec.locate(&problem))?;
+        digests.sort_unstable();
+        digests.dedup();
+        Ok(digests.iter().fold(0, |key: u64, digest| key.wrapping_add(*digest as u64)))
+    }
+
+    /// With [`Following::record`], a behavior from an initial state: to the state of the refusal, or else to a candidate.
+    pub fn behavior(&self) -> Vec<Stage> {
+        let candidate = || {
+            self.copies.values().map(|copy| &copy.candidates).chain(&self.mapping.initial).next()?[0]
+                .history
+                .as_ref()
+        };
+        let stages =
+            std::iter::successors(self.stopped_at.as_ref().or_else(candidate), |stage| stage.before.as_ref());
+        let mut stages: Vec<_> = stages.map(|stage| self.mapping.spec.stage(stage)).collect();
+        stages.reverse();
+        stages
+    }
+
+    fn current(&self) -> impl Iterator<Item = &[Path]> {
+        let initial = self.mapping.initial.as_deref().filter(|_| self.touched.is_empty());
+        self.touched.iter().filter_map(|key| Some(&*self.copies.get(key)?.candidates)).chain(initial)
+    }
+
+    fn stop(&self, problem: &Problem) -> Stop {
+        match problem.kind {
+            ErrorKind::Limit => Stop::Inconclusive(problem.message.clone()),
+            _ => Stop::Error(self.mapping.spec.locate(problem)),
+        }
+    }
+
+    fn keys(&self, machine: &Machine<'_>, record: &Value) -> Fallible<SmallVec<[Option<Value>; 1]>> {
+        let Some(copies) = &self.mapping.copies else { return Ok([None].into()) };
+        let keys = with_values([record], |env| machine.before(&Path::at(Rc::new([]))).value(copies, env))?;
+        let wrong = || {
+            ErrorKind::Evaluation
+                .at(copies.span, format!("Copies must give a set, not {}", keys.brief(SHOWN)))
+        };
+        Ok(keys.as_set().ok_or_else(wrong)?.iter().cloned().map(Some).collect())
+    }
+
+    fn refuse(&mut self, miss: &Miss, key: Option<&Value>) -> Box<Refusal> {
+        self.stopped_at.clone_from(&miss.path.history);
+        Box::new(self.mapping.spec.refusal(miss, key))
+    }
+
+    fn advance(&mut self, machine: &Machine<'_>, input: Input<'_>) -> Result<(), Stop> {
+        let too_many = |what: &str, limit| Stop::Inconclusive(format!("more than {limit} {what}"));
+        let key = input.key.cloned();
+        let Copy { candidates, mut unchecked } = match self.copies.get(&key) {
+            Some(copy) => copy.clone(),
+            None => Copy {
+                candidates: self
+                    .mapping
+                    .initial
+                    .clone()
+                    .ok_or_else(|| too_many("initial states", MAX_INITIAL))?,
+                unchecked: Variables::MAX,
+            },
+        };
+        let mut survivors = SmallVec::<[Path; 2]>::new();
+        for path in
+            self.mapping.successors(machine, &candidates, input).map_err(|problem| self.stop(&problem))?.all
+        {
+            if self.mapping.agrees(machine, &path, input).map_err(|problem| self.stop(&problem))? {
+                survivors.push(path);
+            }
+        }
+        let Some(closest) = survivors.iter().min_by_key(|path| path.deviations(machine)) else {
+            let miss = self.mapping.explain(&candidates, input);
+            return Err(Stop::Refused(self.refuse(&miss, input.key)));
+        };
+        if survivors.len() > MAX_CANDIDATES {
+            return Err(too_many("candidate states", MAX_CANDIDATES));
+        }
+        let labels = self.mapping.spec.labels();
+        let actions = survivors
+            .iter()
+            .flat_map(|path| &path.labels)
+            .filter(|label| !labels[usize::from(**label)].deviation);
+        for label in closest.labels.iter().chain(actions).map(|label| usize::from(*label)) {
+            if !self.taken.contains(&label) {
+                self.taken.push(label);
+            }
+        }
+        unchecked |= match (&*candidates, &*survivors) {
+            ([before], [after]) => (0..after.state.len())
+                .filter(|index| !before.state[*index].is(&after.state[*index]))
+                .map(|index| 1 << index)
+                .sum(),
+            _ => Variables::MAX,
+        };
+        self.copies.insert(key, Copy { candidates: survivors.drain(..).collect(), unchecked });
+        Ok(())
+    }
+
+    fn check(&mut self, key: Option<&Value>) -> Result<(), Stop> {
+        let mapping = Rc::clone(&self.mapping);
+        let Some(copy) = self.copies.get_mut(&key.cloned()) else { return Ok(()) };
+        let (candidates, unchecked) = (Rc::clone(&copy.candidates), std::mem::take(&mut copy.unchecked));
+        let machine = mapping.machine(CHECK_FUEL);
+        for ((invariant, variables), name) in mapping.spec.checks.iter().zip(mapping.spec.invariants()) {
+            if unchecked & variables == 0 && unchecked != Variables::MAX {
+                continue;
+            }
+            let holds = candidates
+                .iter()
+                .map(|path| machine.at(path).truth(invariant, None))
+                .find(|holds| *holds != Ok(false));
+            if holds.transpose().map_err(|problem| self.stop(&problem))?.is_none() {
+                let miss = machine.at(&candidates[0]).blame(invariant, None);
+                return Err(Stop::Invariant(Box::new(Refusal {
+                    invariant: Some(name.clone()),
+                    ..*self.refuse(&miss, key)
+                })));
+            }
+        }
+        self.credit -= CHECK_FUEL - machine.fuel.get();
+        // A value that grows a level with each step would overflow the stack in the end.
+        if self.steps % 64 == 0 || self.steps > STEPS_ALWAYS_CHECKED {
+            let mut parts = usize::MAX >> 40;
+            let state = &candidates[0].state;
+            let is_shallow = indexes(mapping.spec.program.all_variables())
+                .all(|index| state[index].is_shallow(MAX_DEPTH, &mut parts));
+            self.credit -= ((usize::MAX >> 40) - parts).cast_signed() as i64;
+            if !is_shallow {
+                return Err(Stop::Inconclusive("a state is too large, or nests too deeply".into()));
+            }
+        }
+        Ok(())
+    }
+}

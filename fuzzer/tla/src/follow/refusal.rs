@@ -1,0 +1,172 @@
+//! Why the specification does not allow a step or a state.
+
+use super::mapping::{Input, Mapping};
+use crate::error::{Place, Span};
+use crate::eval::{Miss, Path, Probe, SHOWN, with_values};
+use crate::spec::Spec;
+use crate::value::{State, Value};
+use std::cmp::Reverse;
+use std::fmt::{self, Write};
+use std::rc::Rc;
+
+/// An explanation evaluates more than the step did.
+const FUEL: i64 = 4 * super::STEP_FUEL;
+
+/// A formula that is false where the execution needs it to be true.
+#[derive(Clone, Debug)]
+pub struct Refusal {
+    /// The action that got furthest.
+    pub action: Option<String>,
+    /// The definition in which the conjunct stands.
+    pub definition: String,
+    /// The invariant, if the step itself was allowed.
+    pub invariant: Option<String>,
+    /// The key of the copy, if the mapping has `Copies`.
+    pub copy: Option<String>,
+    /// Where the conjunct stands.
+    pub place: Place,
+    /// Its text, on one line.
+    pub conjunct: String,
+    /// Its operands, with their values.
+    pub sides: Vec<(String, String)>,
+    /// The parameters and bound names in it, with their values.
+    pub bindings: Vec<(String, String)>,
+    /// The conjunct with those values, as a formula of the root module, unless it needs more than `state`.
+    pub closed: Option<String>,
+    /// The state in which it is false.
+    pub state: State,
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&self.invariant, &self.action) {
+            (Some(invariant), _) => write!(f, "the invariant {invariant} is false")?,
+            (None, Some(action)) => {
+                write!(f, "the specification does not allow this step; {action} got furthest")?
+            }
+            (None, None) => write!(f, "the specification does not allow this step")?,
+        }
+        self.copy.iter().try_for_each(|key| write!(f, " (copy {key})"))?;
+        write!(f, "\n{}, in {}, is false: {}", self.place, self.definition, self.conjunct)?;
+        let others = self.bindings.iter().filter(|(name, _)| self.sides.iter().all(|(side, _)| side != name));
+        let mut values = self.sides.iter().chain(others).filter(|(text, value)| text != value);
+        values.try_for_each(|(text, value)| write!(f, "\n  {text} is {value}"))
+    }
+}
+
+/// Without comments at the ends of lines.
+fn one_line(text: &str) -> String {
+    let code = text.lines().map(|line| {
+        line.split_once("\\*")
+            .filter(|(code, _)| code.matches('"').count() % 2 == 0)
+            .map_or(line, |(code, _)| code)
+    });
+    let line = code
+        .flat_map(str::split_whitespace)
+        .collect::<Vec<_>>()
+        .join(" ")
+        .replace(char::is_control, "\u{fffd}");
+    line.char_indices().nth(SHOWN).map_or_else(|| line.clone(), |(end, _)| format!("{} ...", &line[..end]))
+}
+
+impl Spec {
+    /// Whether a span stands in a module that extends `Misrule`, as the shared part of two mappings may.
+    pub(super) fn is_mapping(&self, span: Span) -> bool {
+        self.mappings.contains(&span.file)
+    }
+
+    fn closed(&self, miss: &Miss, names: &[(&str, &Value)]) -> Option<String> {
+        let is_visible = miss.is_closed
+            && self.extended.contains(&miss.span.file)
+            && names.iter().all(|(name, _)| *name != "@" && !self.defines(name));
+        let mut text = is_visible.then(String::new)?;
+        for (name, value) in names {
+            write!(text, "{} {name} == {value}", if text.is_empty() { "LET" } else { "\n   " }).ok()?;
+        }
+        // A list of conjuncts needs its columns.
+        let indent = " ".repeat(self.sources().place(miss.span).column as usize - 1);
+        Some(format!(
+            "{text}{}\n{indent}{}",
+            if names.is_empty() { "" } else { " IN" },
+            self.sources().text(miss.span)
+        ))
+    }
+
+    pub(super) fn refusal(&self, miss: &Miss, key: Option<&Value>) -> Refusal {
+        let sources = self.sources();
+        let mut names: Vec<(&str, &Value)> = Vec::new();
+        for (span, value) in &miss.bindings {
+            if names.iter().all(|(name, _)| *name != sources.text(*span)) {
+                names.push((sources.text(*span), value));
+            }
+        }
+        let encloses = |span: Span| {
+            span.file == miss.span.file && span.start <= miss.span.start && miss.span.end <= span.end
+        };
+        let around = self
+            .program
+            .definitions
+            .iter()
+            .filter(|definition| !definition.name.is_empty() && encloses(definition.span));
+        Refusal {
+            action: miss.path.labels.last().map(|label| self.labels()[usize::from(*label)].name.clone()),
+            definition: around
+                .min_by_key(|definition| definition.span.start)
+                .map_or("the module", |definition| &definition.name)
+                .to_owned(),
+            invariant: None,
+            copy: key.map(|key| key.brief(SHOWN)),
+            place: sources.place(miss.span),
+            conjunct: one_line(sources.text(miss.span)),
+            sides: miss
+                .sides
+                .iter()
+                .map(|(span, value)| (one_line(sources.text(*span)), value.brief(SHOWN)))
+                .collect(),
+            bindings: names.iter().map(|(name, value)| ((*name).to_owned(), value.brief(SHOWN))).collect(),
+            closed: self.closed(miss, &names),
+            state: Rc::clone(&miss.path.state),
+        }
+    }
+}
+
+impl Mapping {
+    /// The one false guard without which the step would be allowed.
+    fn only_obstacle(&self, candidates: &[Path], input: Input<'_>) -> Option<Rc<Miss>> {
+        let probe = Probe::waiving();
+        let mut machine = self.machine(FUEL);
+        machine.probe = Some(&probe);
+        let reached = self.successors(&machine, candidates, input).ok()?.all;
+        let agreeing = reached.into_iter().filter(|path| self.agrees(&machine, path, input) == Ok(true));
+        agreeing.min_by_key(|path| path.labels.len())?.waived
+    }
+
+    /// Why no candidate allows a step.
+    pub(super) fn explain(&self, candidates: &[Path], input: Input<'_>) -> Rc<Miss> {
+        let probe = Probe::default();
+        let mut machine = self.machine(FUEL);
+        machine.probe = Some(&probe);
+        let reached = self.successors(&machine, candidates, input).map(|paths| paths.all).unwrap_or_default();
+        let disagreement = |path: Path| {
+            let (agrees, steps) = (self.agrees.as_ref()?, path.progress);
+            let miss = with_values(input.arguments(), |env| {
+                machine.at(&Path { progress: 0, ..path }).blame(agrees, env)
+            });
+            Some(((miss.path.progress, Reverse(steps)), miss))
+        };
+        let furthest = probe.furthest.take();
+        match reached.into_iter().filter_map(disagreement).rev().max_by_key(|(rank, _)| *rank) {
+            Some((_, miss)) => self.only_obstacle(candidates, input).unwrap_or_else(|| Rc::new(miss)),
+            None => furthest.unwrap_or_else(|| {
+                let span = self.spec.operators.get("Step").map_or(self.spec.title, |step| step.call.span);
+                Rc::new(Miss {
+                    span,
+                    sides: Vec::new(),
+                    bindings: Vec::new(),
+                    is_closed: false,
+                    path: candidates[0].clone(),
+                })
+            }),
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! Which definitions are the actions of a specification, and what each definition mentions.
+
+use crate::eval::Native;
+use crate::program::{Node, Op, Program, Variables};
+use crate::sources::Sources;
+
+/// An action of the specification, or a deviation of the mapping.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Label {
+    /// The name of the definition, or the deviation's text.
+    pub name: String,
+    /// Whether it is a deviation.
+    pub deviation: bool,
+}
+
+/// What an expression mentions, with the definitions that it calls.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Mentions {
+    pub variables: Variables,
+    pub primes: bool,
+    pub temporal: bool,
+}
+
+/// [`Mentions`] of every definition.
+pub(crate) struct Survey(Vec<Mentions>);
+
+impl Survey {
+    pub(crate) fn new(program: &Program) -> Self {
+        let mut survey = Self(vec![Mentions::default(); program.definitions.len()]);
+        // Definitions mostly call earlier ones, so few rounds are needed.
+        let mut changed = true;
+        while std::mem::take(&mut changed) {
+            for (index, definition) in program.definitions.iter().enumerate() {
+                let mentions = survey.of(&definition.body);
+                changed |= std::mem::replace(&mut survey.0[index], mentions) != mentions;
+            }
+        }
+        survey
+    }
+
+    pub(crate) fn of(&self, node: &Node) -> Mentions {
+        let mut all = Mentions::default();
+        node.walk(|node| match node.op {
+            Op::Variable(index) => all.variables |= 1 << index,
+            Op::Prime | Op::Unchanged(_) | Op::MayStep | Op::MustStep => all.primes = true,
+            Op::Always | Op::Temporal => all.temporal = true,
+            Op::Call(index) => {
+                let Mentions { variables, primes, temporal } = self.0[index];
+                all = Mentions {
+                    variables: all.variables | variables,
+                    primes: all.primes | primes,
+                    temporal: all.temporal | temporal,
+                };
+            }
+            _ => {}
+        });
+        all
+    }
+}
+
+/// Finds actions: the definitions with primes that are alternatives of the next-state relation or of another action, and
+/// those that a mapping calls in other modules. One that only chooses among others is not an action itself.
+struct Finder<'a> {
+    program: &'a Program,
+    survey: &'a Survey,
+    /// For each definition, whether it was visited as a part, and as an alternative.
+    visited: Vec<[bool; 2]>,
+    actions: Vec<usize>,
+}
+
+impl<'a> Finder<'a> {
+    /// The one conjunct that does something, if there is only one.
+    fn main_part(&self, conjunction: &'a Node) -> Option<&'a Node> {
+        let mut parts = conjunction
+            .kids
+            .iter()
+            .filter(|kid| !matches!(kid.op, Op::Unchanged(_)) && kid.acts && self.survey.of(kid).primes);
+        parts.next().filter(|_| parts.next().is_none())
+    }
+
+    /// Whether the node only chooses among named actions. `chosen` tells whether it stands below a choice.
+    fn only_chooses(&self, mut node: &'a Node, mut chosen: bool) -> bool {
+        // Bounded, since a definition may be its own body.
+        for _ in 0..1000 {
+            node = match node.op {
+                Op::Or => return node.kids.iter().all(|kid| self.only_chooses(kid, true)),
+                Op::Call(_) | Op::Unchanged(_) if chosen => return true,
+                Op::Call(index) => &self.program.definitions[index].body,
+                Op::Exists | Op::Let => {
+                    chosen |= matches!(node.op, Op::Exists);
+                    &node.kids[1]
+                }
+                Op::And if chosen && let Some(part) = self.main_part(node) => part,
+                _ => break,
+            };
+        }
+        false
+    }
+
+    fn visit(&mut self, root: &'a Node, alternative: bool) {
+        let mut open = vec![(root, alternative)];
+        while let Some((node, alternative)) = open.pop() {
+            let mut push =
+                |kids: &'a [Node], alternative| open.extend(kids.iter().rev().map(|kid| (kid, alternative)));
+            match node.op {
+                Op::Or => push(&node.kids, true),
+                Op::Exists => push(&node.kids[1..], true),
+                Op::And => {
+                    let main = self.main_part(node).filter(|_| alternative);
+                    open.extend(
+                        node.kids
+                            .iter()
+                            .rev()
+                            .map(|kid| (kid, main.is_some_and(|main| std::ptr::eq(main, kid)))),
+                    );
+                }
+                Op::Compose | Op::Native(Native::Repeat | Native::Each) => push(&node.kids, true),
+                Op::Case | Op::Let | Op::Lambda | Op::Once(_) | Op::Implies | Op::MayStep | Op::MustStep => {
+                    push(&node.kids, alternative)
+                }
+                Op::Call(index) => {
+                    let definition = &self.program.definitions[index];
+                    let alternative = alternative && !matches!(definition.body.op, Op::Unchanged(_));
+                    if std::mem::replace(&mut self.visited[index][usize::from(alternative)], true) {
+                        continue;
+                    }
+                    let chooses = definition.name.is_empty() || self.only_chooses(&definition.body, false);
+                    if alternative && !chooses && self.survey.0[index].primes {
+                        self.actions.push(index);
+                    }
+                    open.push((&definition.body, alternative && chooses));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// The actions of other modules that the mapping's definitions call.
+    fn visit_mapping(&mut self, step: &'a Node) {
+        let (mut open, mut seen, mut calls) = (vec![step], vec![false; self.visited.len()], Vec::new());
+        while let Some(node) = open.pop() {
+            match node.op {
+                Op::Native(Native::Deviation) | Op::Enabled => continue,
+                Op::Call(index) if !std::mem::replace(&mut seen[index], true) => {
+                    let definition = &self.program.definitions[index];
+                    if definition.span.file == Sources::ROOT {
+                        open.push(&definition.body)
+                    } else {
+                        calls.push(node)
+                    }
+                }
+                _ => {}
+            }
+            open.extend(node.kids.iter().rev());
+        }
+        calls.into_iter().for_each(|call| self.visit(call, true));
+    }
+}
+
+/// Labels the definitions that are actions, and then the deviations. `next` are the candidates for the next-state relation:
+/// the first that has actions counts.
+pub(crate) fn assign<'a>(
+    program: &mut Program,
+    survey: &Survey,
+    next: impl Iterator<Item = &'a Node>,
+    step: Option<&Node>,
+) -> Vec<Label> {
+    let visited = vec![[false; 2]; program.definitions.len()];
+    let mut finder = Finder { program, survey, visited, actions: Vec::new() };
+    for next in next {
+        if finder.actions.is_empty() {
+            finder.visit(next, true);
+        }
+    }
+    step.into_iter().for_each(|step| finder.visit_mapping(step));
+    let mut labels: Vec<Label> = Vec::new();
+    let mut label = |name: &str, deviation| {
+        let label = Label { name: name.to_owned(), deviation };
+        let known = labels.iter().position(|known| *known == label);
+        let index = u16::try_from(known.unwrap_or(labels.len())).ok().filter(|index| *index < u16::MAX)?;
+        labels.extend(known.is_none().then_some(label));
+        Some(index)
+    };
+    for index in finder.actions {
+        program.definitions[index].label = label(&program.definitions[index].name, false);
+    }
+    for definition in &program.definitions {
+        definition.body.walk(|node| {
+            if let (Op::Native(Native::Deviation), Some(Op::Const(name))) =
+                (&node.op, node.kids.first().map(|kid| &kid.op))
+            {
+                program.deviations.extend(
+                    name.as_str().and_then(|text| label(text, true)).map(|label| (name.clone(), label)),
+                );
+            }
+        });
+    }
+    labels
+}

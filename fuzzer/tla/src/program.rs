@@ -1,0 +1,188 @@
+//! A specification with its names resolved: what the evaluator walks.
+
+use crate::error::Span;
+use crate::eval::Native;
+use crate::value::{Value, Words};
+use std::cell::{Cell, OnceCell};
+use std::rc::Rc;
+
+/// A set of variables, by index.
+pub(crate) type Variables = u128;
+
+/// An expression. Every binder binds one name, and opens one scope.
+#[derive(Clone, Debug)]
+pub(crate) struct Node {
+    pub op: Op,
+    pub kids: Box<[Node]>,
+    pub span: Span,
+    /// How many scopes are open around it.
+    pub depth: u16,
+    /// The outermost scope that it uses, from 1.
+    pub reach: u16,
+    /// Whether it may give a primed variable its value. If not, it is a guard, and is evaluated like any formula.
+    pub acts: bool,
+    /// Whether it may be a set that is cheaper to test for an element than to build, or an infinite one.
+    pub symbolic: bool,
+    /// Whether it is known to mention a variable.
+    pub varies: bool,
+}
+
+impl Node {
+    /// Whether its value is the same in every scope.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.reach > self.depth
+    }
+
+    /// Itself, or what it keeps the value of.
+    pub(crate) fn bare(&self) -> &Self {
+        if matches!(self.op, Op::Once(_)) { &self.kids[0] } else { self }
+    }
+
+    /// Calls `visit` for this node and all below it, but not for the bodies of definitions.
+    pub(crate) fn walk<'a>(&'a self, mut visit: impl FnMut(&'a Self)) {
+        let mut open = vec![self];
+        while let Some(node) = open.pop() {
+            visit(node);
+            open.extend(node.kids.iter().rev());
+        }
+    }
+}
+
+/// A name that is bound `up` scopes further out.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Slot {
+    pub up: u16,
+    pub index: u16,
+}
+
+/// What a node does with its kids.
+#[derive(Clone, Debug)]
+pub(crate) enum Op {
+    Const(Value),
+    Variable(usize),
+    /// A bound name, a parameter or a `LET` without parameters.
+    Local(Slot),
+    /// Item `.1` of a bound tuple of `.2` items.
+    Part(Slot, usize, usize),
+    /// The kids are the arguments.
+    Call(usize),
+    /// A parameter that is an operator.
+    CallLocal(Slot),
+    /// `[body]`, only as an argument.
+    Lambda,
+    /// `[expression]`: probably a constant, so its value is kept.
+    Once(Box<Kept>),
+    /// `[value, body]`.
+    Let,
+    Native(Native),
+    And,
+    Or,
+    Not,
+    Implies,
+    Equivalent,
+    /// `[condition, value, ..., otherwise]`, for `IF` and `CASE`. The last may be missing.
+    Case,
+    /// `[set, body]`, like the next five.
+    Forall,
+    Exists,
+    Choose,
+    Filter,
+    Map,
+    Function,
+    Equal,
+    In,
+    Subseteq,
+    Set,
+    Cup,
+    Cap,
+    Minus,
+    Subset,
+    Union,
+    Product,
+    Functions,
+    /// The kids are in the order of these fields.
+    Records(Rc<[Value]>),
+    Record(Rc<[Value]>),
+    Tuple,
+    Domain,
+    Index,
+    /// `Index` of a definition `f[x \in S] == e`. It may be recursive, so only this one value is computed.
+    Pointwise,
+    /// `[function, value, keys...]`. The value has `@` in a scope.
+    Except,
+    Strings,
+    Prime,
+    /// `[expression]`, and the variables if it is only a tuple of those.
+    Unchanged(Option<Box<Variables>>),
+    Enabled,
+    /// `[action, subscript]`.
+    MayStep,
+    MustStep,
+    Compose,
+    Always,
+    /// Any other temporal operator.
+    Temporal,
+    /// The text completes "misrule cannot evaluate ...".
+    Unsupported(Box<str>),
+}
+
+/// The value of an [`Op::Once`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Kept {
+    pub value: OnceCell<Value>,
+    /// Set once the expression has read a variable.
+    pub varies: Cell<bool>,
+    /// Set once it has turned out to be infinite, or too large to build.
+    pub too_large: Cell<bool>,
+}
+
+/// A definition of a module, or one with parameters of a `LET`.
+#[derive(Debug)]
+pub(crate) struct Definition {
+    /// Empty if it stands for a substitution.
+    pub name: String,
+    /// From its name to its end.
+    pub span: Span,
+    /// The arity of each parameter.
+    pub parameters: Rc<[usize]>,
+    /// How many scopes are open around it. Its parameters, if any, open one more.
+    pub depth: u16,
+    pub body: Node,
+    /// Whether the body is final. It is not while it is being resolved, nor if the configuration may replace it.
+    pub settled: bool,
+    /// Whether it stands in one of misrule's own modules.
+    pub built_in: bool,
+    /// Whether it is written `f[x \in S] == e`.
+    pub function: bool,
+    /// Its index in [`Spec::labels`](crate::Spec::labels), if it is an action.
+    pub label: Option<u16>,
+}
+
+/// All definitions of all modules.
+#[derive(Default)]
+pub(crate) struct Program {
+    pub definitions: Vec<Definition>,
+    pub variables: Vec<String>,
+    pub words: Words,
+    /// The label of each deviation's name.
+    pub deviations: Vec<(Value, u16)>,
+}
+
+impl Program {
+    pub(crate) fn all_variables(&self) -> Variables {
+        Variables::MAX.checked_shr(Variables::BITS - self.variables.len() as u32).unwrap_or(0)
+    }
+
+    pub(crate) fn string(&self, text: &str) -> Value {
+        Value::Str(self.words.text(text))
+    }
+}
+
+/// The indexes in a set of variables.
+pub(crate) fn indexes(mut variables: Variables) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let index = (variables != 0).then(|| variables.trailing_zeros() as usize)?;
+        variables &= variables - 1;
+        Some(index)
+    })
+}

@@ -1,0 +1,206 @@
+//! Names and their arguments.
+
+use super::{Entity, Resolver};
+use crate::error::{ErrorKind, Fallible, Span};
+use crate::program::{Node, Op, Slot};
+use crate::syntax::{Expr, Kind, Name, Segment};
+use crate::value::Value;
+use std::rc::Rc;
+
+/// The operators of the language itself, with their arity and whether the result is negated.
+fn primitive(name: &str) -> Option<(Op, usize, bool)> {
+    let (op, arity) = match name {
+        "TRUE" => (Op::Const(Value::Bool(true)), 0),
+        "FALSE" => (Op::Const(Value::Bool(false)), 0),
+        "BOOLEAN" => (Op::Const(Value::set([false, true].map(Value::Bool))), 0),
+        "STRING" => (Op::Strings, 0),
+        "~" => (Op::Not, 1),
+        "/\\" => (Op::And, 2),
+        "\\/" => (Op::Or, 2),
+        "=>" => (Op::Implies, 2),
+        "<=>" => (Op::Equivalent, 2),
+        "=" | "/=" => (Op::Equal, 2),
+        "\\in" | "\\notin" => (Op::In, 2),
+        "\\subseteq" => (Op::Subseteq, 2),
+        "\\cup" => (Op::Cup, 2),
+        "\\cap" => (Op::Cap, 2),
+        "\\" => (Op::Minus, 2),
+        "\\X" => (Op::Product, 2),
+        "\\cdot" => (Op::Compose, 2),
+        "SUBSET" => (Op::Subset, 1),
+        "UNION" => (Op::Union, 1),
+        "DOMAIN" => (Op::Domain, 1),
+        "'" => (Op::Prime, 1),
+        "UNCHANGED" => (Op::Unchanged(None), 1),
+        "ENABLED" => (Op::Enabled, 1),
+        "[]" => (Op::Always, 1),
+        "<>" => (Op::Temporal, 1),
+        "~>" | "-+->" => (Op::Temporal, 2),
+        _ => return None,
+    };
+    Some((op, arity, matches!(name, "/=" | "\\notin")))
+}
+
+fn arguments(count: usize) -> String {
+    format!("{count} argument{}", if count == 1 { "" } else { "s" })
+}
+
+impl<'a> Resolver<'a> {
+    pub(super) fn lookup(&self, name: &str) -> Option<&Entity> {
+        let local = self.locals.iter().rev().find(|(local, _)| *local == name);
+        local.map(|(_, entity)| entity).or_else(|| Some(&self.names.get(name)?.entity))
+    }
+
+    pub(super) fn find(&self, name: &Name) -> Fallible<Entity> {
+        self.lookup(&name.text).cloned().ok_or_else(|| {
+            let hint = match name.text.as_str() {
+                "Skip" | "Repeat" | "Each" | "Deviation" => "; add Misrule to EXTENDS",
+                "Nat" | "+" | "-" | "*" | "<" | ">" | "<=" | ">=" | ".." | "%" | "\\div" => {
+                    "; add Naturals to EXTENDS"
+                }
+                "Int" | "-." => "; add Integers to EXTENDS",
+                "Seq" | "Len" | "Append" | "Head" | "Tail" | "SubSeq" | "SelectSeq" | "\\o" => {
+                    "; add Sequences to EXTENDS"
+                }
+                "Cardinality" => "; add FiniteSets to EXTENDS",
+                ":>" | "@@" => "; add TLC to EXTENDS",
+                _ => "",
+            };
+            ErrorKind::Name.at(name.span, format!("{} is not defined{hint}", name.text.replace("-.", "-")))
+        })
+    }
+
+    /// The arity of each parameter.
+    pub(super) fn signature(&self, entity: &Entity) -> Rc<[usize]> {
+        match entity {
+            Entity::Const(_) | Entity::Variable(_) | Entity::Part { .. } => Rc::new([]),
+            Entity::Local { arity, .. } => vec![0; *arity].into(),
+            Entity::Definition(index) => Rc::clone(&self.program.definitions[*index].parameters),
+            Entity::Native(_, parameters) => Rc::clone(parameters),
+            Entity::Instance(instance) => Rc::clone(&instance.parameters),
+        }
+    }
+
+    /// The parameters of the innermost scope from `first` on, as arguments.
+    fn passed_on(&mut self, first: usize, count: usize, span: Span) -> Vec<Node> {
+        (first..first + count)
+            .map(|index| self.node(Op::Local(Slot { up: 0, index: index as u16 }), Vec::new(), span))
+            .collect()
+    }
+
+    /// The entity, applied to the parameters of the innermost scope.
+    pub(super) fn forward(&mut self, entity: &Entity, span: Span) -> Fallible<Node> {
+        let arguments = self.passed_on(0, self.signature(entity).len(), span);
+        self.call(std::slice::from_ref(entity), arguments, span)
+    }
+
+    /// Applies `I!J!Op` to the arguments of all three.
+    fn call(&mut self, path: &[Entity], arguments: Vec<Node>, span: Span) -> Fallible<Node> {
+        let slot = |depth: u16, index| Slot { up: self.depth - depth, index };
+        let op = match &path[0] {
+            Entity::Const(value) => Op::Const(value.clone()),
+            Entity::Variable(index) => Op::Variable(*index),
+            Entity::Local { depth, index, arity: 0, lazy } => {
+                let node = self.node(Op::Local(slot(*depth, *index)), arguments, span);
+                return Ok(Node { acts: *lazy, symbolic: *lazy, ..node });
+            }
+            Entity::Local { depth, index, .. } => Op::CallLocal(slot(*depth, *index)),
+            Entity::Part { depth, item, of } => Op::Part(slot(*depth, 0), *item, *of),
+            Entity::Definition(index) => match &self.program.definitions[*index] {
+                // The error belongs to the user's line, not to the built-in module.
+                definition if definition.settled && definition.built_in => match &definition.body.op {
+                    Op::Unsupported(what) => return Ok(Self::unsupported(what, span)),
+                    _ => Op::Call(*index),
+                },
+                _ => Op::Call(*index),
+            },
+            Entity::Native(native, _) => Op::Native(*native),
+            Entity::Instance(_) if path.len() == 1 => {
+                return Err(ErrorKind::Name.at(span, "an instance needs `!` and a name"));
+            }
+            Entity::Instance(instance) if instance.parameters.is_empty() => {
+                return self.call(&path[1..], arguments, span);
+            }
+            // One scope takes all arguments. The instance's definitions see their parameters at its start.
+            Entity::Instance(instance) => {
+                let (own, all) = (instance.parameters.len(), arguments.len());
+                let depth = std::mem::replace(&mut self.depth, instance.depth);
+                let index = self.declare("", span, vec![0; all].into());
+                let body = self.scoped(|this| {
+                    let rest = this.passed_on(own, all - own, span);
+                    this.call(&path[1..], rest, span)
+                });
+                self.depth = depth;
+                let defined = &mut self.program.definitions[index];
+                (defined.body, defined.settled) = (body?, true);
+                Op::Call(index)
+            }
+        };
+        Ok(self.node(op, arguments, span))
+    }
+
+    /// `x`, `F(a)` or `I(a)!F(b)`. The last name takes `more` arguments from the innermost scope.
+    pub(super) fn application(&mut self, segments: &'a [Segment], more: usize, span: Span) -> Fallible<Node> {
+        let primitive = primitive(&segments[0].name.text).filter(|_| segments.len() == 1);
+        let (mut path, mut all) = (Vec::new(), Vec::new());
+        for (position, Segment { name, arguments: given }) in segments.iter().enumerate() {
+            let signature = if let Some((_, arity, _)) = primitive {
+                vec![0; arity].into()
+            } else {
+                let entity = match path.last() {
+                    None => self.find(name)?,
+                    Some(Entity::Instance(instance)) => {
+                        let entry =
+                            instance.names.get(&name.text).filter(|entry| entry.exported && !entry.parameter);
+                        let missing = || {
+                            format!("{} has no definition {}", segments[position - 1].name.text, name.text)
+                        };
+                        entry.ok_or_else(|| ErrorKind::Name.at(name.span, missing()))?.entity.clone()
+                    }
+                    Some(_) => return Ok(Self::unsupported("a reference to a part of a definition", span)),
+                };
+                path.push(entity);
+                self.signature(&path[position])
+            };
+            let is_last = position + 1 == segments.len();
+            let count = given.len() + if is_last { more } else { 0 };
+            if !is_last && !matches!(path[position], Entity::Instance(_)) {
+                continue;
+            }
+            if count != signature.len() || (is_last && more > 0 && signature.iter().any(|arity| *arity > 0)) {
+                let message = format!("{} takes {}, not {count}", name.text, arguments(signature.len()));
+                return Err(ErrorKind::Name.at(name.span, message));
+            }
+            for (argument, arity) in given.iter().zip(signature.iter()) {
+                all.push(self.argument(argument, *arity)?);
+            }
+        }
+        all.extend(self.passed_on(0, more, span));
+        let Some((op, _, negated)) = primitive else { return self.call(&path, all, span) };
+        let op = match op {
+            Op::Unchanged(_) => Op::Unchanged(self.variables_of(&all[0]).map(Box::new)),
+            op => op,
+        };
+        let node = self.node(op, all, span);
+        Ok(if negated { self.node(Op::Not, vec![node], span) } else { node })
+    }
+
+    /// What is given for a parameter of this arity: an expression, or a `Lambda`.
+    pub(super) fn argument(&mut self, argument: &'a Expr, arity: usize) -> Fallible<Node> {
+        let body = match &argument.kind {
+            _ if arity == 0 => return self.expression(argument),
+            Kind::Lambda(names, body) if names.len() == arity => self.scoped(|this| {
+                for (name, index) in names.iter().zip(0..=u16::MAX) {
+                    this.locals
+                        .push((&name.text, Entity::Local { depth: this.depth, index, arity: 0, lazy: true }));
+                }
+                this.expression(body)
+            }),
+            Kind::Apply(segments) => self.scoped(|this| this.application(segments, arity, argument.span)),
+            Kind::Unsupported(what) => Ok(Self::unsupported(what, argument.span)),
+            _ => Err(ErrorKind::Name
+                .at(argument.span, format!("an operator that takes {} is needed here", arguments(arity)))),
+        }?;
+        Ok(self.node(Op::Lambda, vec![body], argument.span))
+    }
+}

@@ -1,0 +1,123 @@
+//! What the configuration does to names: constants, and replaced definitions.
+
+use super::{Entity, Operator, Resolver};
+use crate::config::{Config, Constant, Literal, Meaning};
+use crate::error::{ErrorKind, Fallible};
+use crate::program::Definition;
+use crate::syntax::{Name, Parsed};
+use crate::value::{Value, Words};
+use std::collections::BTreeMap;
+
+/// TLC reads the configuration first.
+pub(super) fn words(config: &Config, files: &[Parsed]) -> Words {
+    fn add(words: &mut Words, literal: &Literal) {
+        match literal {
+            Literal::String(text) | Literal::Model(text) => words.add(text),
+            Literal::Set(elements) => elements.iter().for_each(|element| add(words, element)),
+            Literal::Bool(_) | Literal::Number(_) => {}
+        }
+    }
+    let mut words = Words::default();
+    for constant in &config.constants {
+        if let Meaning::Value(literal, _) = &constant.meaning {
+            add(&mut words, literal);
+        }
+    }
+    files.iter().flat_map(|file| &file.words).for_each(|word| words.add(word));
+    words
+}
+
+impl Resolver<'_> {
+    fn literal(&self, literal: &Literal) -> Value {
+        match literal {
+            Literal::Bool(truth) => Value::Bool(*truth),
+            Literal::Number(number) => Value::Int(*number),
+            Literal::String(text) => self.program.string(text),
+            Literal::Model(name) => Value::Model(self.program.words.text(name)),
+            Literal::Set(elements) => Value::set(elements.iter().map(|element| self.literal(element))),
+        }
+    }
+
+    /// A constant of the root module. As in TLC, `<-` wins over `=`, and the last of several values.
+    pub(super) fn constant(&mut self, name: &Name, arity: usize) -> Entity {
+        let given = self.config.constants.iter().filter(|given| given.name.text == name.text);
+        match given
+            .max_by_key(|given| matches!(given.meaning, Meaning::Operator(_)))
+            .map(|given| &given.meaning)
+        {
+            Some(Meaning::Value(literal, _)) if arity == 0 => Entity::Const(self.literal(literal)),
+            _ => {
+                let index = self.declare(&name.text, name.span, vec![0; arity].into());
+                self.open_constants.push(index);
+                Entity::Definition(index)
+            }
+        }
+    }
+
+    /// Acts on `name = value` and `name <- other` for all that is a definition. `names` are those of the root module.
+    pub(super) fn replace_definitions(&mut self) -> Fallible<()> {
+        let mut constants: Vec<_> = self.config.constants.iter().collect();
+        constants.sort_by_key(|constant| matches!(constant.meaning, Meaning::Operator(_)));
+        for constant @ Constant { name, module, meaning } in constants {
+            let entries: Vec<_> = match module {
+                None => self.names.get(&name.text).into_iter().collect(),
+                Some(module) => {
+                    let copies = self.copies.iter().filter(|(copy, _)| *copy == module.text);
+                    copies.filter_map(|(_, names)| names.get(&name.text)).collect()
+                }
+            };
+            // `a = a` often only declares a model value.
+            if entries.is_empty() && (module.is_some() || matches!(meaning, Meaning::Operator(_))) {
+                return Err(
+                    ErrorKind::Config.at(name.span, format!("the module has no {} to replace", name.text))
+                );
+            }
+            for entity in entries.into_iter().map(|entry| entry.entity.clone()).collect::<Vec<_>>() {
+                match entity {
+                    Entity::Definition(index) => self.replace(index, constant)?,
+                    Entity::Const(_) => {}
+                    _ => {
+                        return Err(ErrorKind::Config
+                            .at(name.span, format!("{} is not a constant or an operator", name.text)));
+                    }
+                }
+            }
+        }
+        let Some(&index) = self.open_constants.first() else { return Ok(()) };
+        let Definition { name, span, .. } = &self.program.definitions[index];
+        Err(ErrorKind::Config.at(*span, format!("the configuration gives the constant {name} no value")))
+    }
+
+    fn replace(&mut self, index: usize, Constant { name, meaning, .. }: &Constant) -> Fallible<()> {
+        let Definition { parameters, depth, .. } = &self.program.definitions[index];
+        let parameters = parameters.clone();
+        self.depth = depth + u16::from(!parameters.is_empty());
+        let (entity, span) = match meaning {
+            Meaning::Value(literal, span) => (Entity::Const(self.literal(literal)), *span),
+            Meaning::Operator(other) => (self.find(other)?, other.span),
+        };
+        // TLC takes a value for an operator too, and ignores the arguments.
+        if self.signature(&entity) != parameters && !matches!(meaning, Meaning::Value(..)) {
+            return Err(
+                ErrorKind::Config.at(span, format!("this does not have the parameters of {}", name.text))
+            );
+        }
+        self.program.definitions[index].body = self.forward(&entity, span)?;
+        self.open_constants.retain(|open| *open != index);
+        self.depth = 0;
+        Ok(())
+    }
+
+    pub(super) fn operators(&mut self) -> Fallible<BTreeMap<String, Operator>> {
+        let mut operators = BTreeMap::new();
+        for (name, entry) in self.names.clone() {
+            let signature = self.signature(&entry.entity);
+            if signature.iter().all(|arity| *arity == 0) && !matches!(entry.entity, Entity::Instance(_)) {
+                self.depth = u16::from(!signature.is_empty());
+                let call = self.forward(&entry.entity, entry.span)?;
+                operators.insert(name, Operator { call, arity: signature.len() });
+            }
+        }
+        Ok(operators)
+    }
+}

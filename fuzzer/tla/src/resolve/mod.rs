@@ -1,0 +1,498 @@
+//! From trees to a [`Program`]: `EXTENDS`, `INSTANCE`, and the replacements of the configuration.
+//!
+//! A module with constants or variables is resolved again for each instance, with its parameters standing for the substitutions.
+
+mod apply;
+mod configure;
+mod expression;
+mod node;
+
+use crate::config::Config;
+use crate::error::{ErrorKind, Fallible, Span};
+use crate::eval::Native;
+use crate::program::{Definition, Node, Op, Program, Variables};
+use crate::sources::Sources;
+use crate::syntax::{self, Declared, Instance, Kind, Module, Name, Parsed, Unit};
+use crate::value::Value;
+use std::collections::BTreeMap;
+use std::mem::{replace, take};
+use std::rc::Rc;
+
+/// How deep `EXTENDS` and `INSTANCE` may nest.
+const MAX_NESTING: usize = 100;
+
+/// What a name stands for.
+#[derive(Clone)]
+enum Entity {
+    Const(Value),
+    Variable(usize),
+    /// `lazy` unless a quantifier binds it.
+    Local {
+        depth: u16,
+        index: u16,
+        arity: usize,
+        lazy: bool,
+    },
+    Part {
+        depth: u16,
+        item: usize,
+        of: usize,
+    },
+    Definition(usize),
+    Native(Native, Rc<[usize]>),
+    Instance(Rc<Instantiated>),
+}
+
+/// `I(parameters) == INSTANCE M`.
+struct Instantiated {
+    parameters: Rc<[usize]>,
+    depth: u16,
+    names: Rc<Names>,
+}
+
+#[derive(Clone)]
+struct Entry {
+    entity: Entity,
+    /// Where it was declared or defined.
+    span: Span,
+    /// Whether it is a constant or a variable. `INSTANCE` does not pass those on.
+    parameter: bool,
+    exported: bool,
+}
+
+type Names = BTreeMap<String, Entry>;
+
+/// What the constants and variables of a module, and of those that it extends, stand for.
+#[derive(Default)]
+struct Setting {
+    /// None for the root module, where the configuration says it.
+    substitutions: Option<(BTreeMap<String, Entity>, Span)>,
+    resolved: BTreeMap<String, Rc<Names>>,
+}
+
+/// An operator of the root module, applied to the names of one scope.
+pub(crate) struct Operator {
+    pub call: Node,
+    pub arity: usize,
+}
+
+/// The result of [`resolve`].
+pub(crate) struct Resolved {
+    pub program: Program,
+    /// Those whose parameters are values.
+    pub operators: BTreeMap<String, Operator>,
+    /// Those of the root module and the modules that it extends.
+    pub assumptions: Vec<Node>,
+    /// The files of these modules.
+    pub extended: Vec<u32>,
+}
+
+struct Resolver<'a> {
+    sources: &'a Sources,
+    config: &'a Config,
+    program: Program,
+    /// Each module with the names around it, which only one inside another module has.
+    modules: BTreeMap<&'a str, (&'a Module, Rc<Names>)>,
+    /// Modules without parameters: all instances share them.
+    shared: BTreeMap<String, Rc<Names>>,
+    /// Every time that a module was resolved, for `<- [M]`.
+    copies: Vec<(&'a str, Rc<Names>)>,
+    open_modules: Vec<&'a str>,
+    /// Those of the module at hand.
+    names: Names,
+    /// The bound names and `LET` definitions around the expression at hand.
+    locals: Vec<(&'a str, Entity)>,
+    depth: u16,
+    nodes: usize,
+    /// Declared `RECURSIVE`, and not defined yet.
+    promised: Vec<usize>,
+    /// Constants that `<-` must define.
+    open_constants: Vec<usize>,
+    assumptions: Vec<Node>,
+    extended: Vec<u32>,
+}
+
+pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> Fallible<Resolved> {
+    let modules = files.iter().flat_map(|file| &file.modules);
+    let mut resolver = Resolver {
+        sources,
+        config,
+        program: Program { words: configure::words(config, files), ..Program::default() },
+        modules: modules.rev().map(|module| (module.name.text.as_str(), (module, Rc::default()))).collect(),
+        shared: BTreeMap::new(),
+        copies: Vec::new(),
+        open_modules: Vec::new(),
+        names: Names::new(),
+        locals: Vec::new(),
+        depth: 0,
+        nodes: 0,
+        promised: Vec::new(),
+        open_constants: Vec::new(),
+        assumptions: Vec::new(),
+        extended: Vec::new(),
+    };
+    let root = &files[Sources::ROOT as usize].modules[0].name;
+    resolver.names = Names::clone(&*resolver.module(root, &mut Setting::default())?);
+    resolver.replace_definitions()?;
+    let operators = resolver.operators()?;
+    let Resolver { program, assumptions, extended, .. } = resolver;
+    Ok(Resolved { program, operators, assumptions, extended })
+}
+
+fn arities(parameters: &[Declared]) -> Rc<[usize]> {
+    parameters.iter().map(|parameter| parameter.arity).collect()
+}
+
+/// Runs `work` with enough stack for one level of a tree.
+fn deeper<T>(work: impl FnOnce() -> T) -> T {
+    stacker::maybe_grow(128 << 10, 2 << 20, work)
+}
+
+impl<'a> Resolver<'a> {
+    fn find_module(&self, name: &Name) -> Fallible<(&'a Module, Rc<Names>)> {
+        let found = self.modules.get(name.text.as_str()).cloned();
+        found.ok_or_else(|| ErrorKind::Name.at(name.span, format!("there is no module {}", name.text)))
+    }
+
+    /// The constants and variables of a module and of those that it extends.
+    fn parameters(&self, name: &Name) -> Fallible<Vec<Declared>> {
+        let (mut open, mut seen, mut all) = (vec![name], Vec::new(), Vec::new());
+        while let Some(name) = open.pop() {
+            if seen.contains(&&name.text) {
+                continue;
+            }
+            seen.push(&name.text);
+            let module = self.find_module(name)?.0;
+            open.extend(&module.extends);
+            for unit in &module.units {
+                match unit {
+                    Unit::Constants(constants) => all.extend(constants.iter().cloned()),
+                    Unit::Variables(names) => {
+                        all.extend(names.iter().map(|name| Declared { name: name.clone(), arity: 0 }))
+                    }
+                    _ => {}
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// All names of a module, at the present depth.
+    fn module(&mut self, name: &Name, setting: &mut Setting) -> Fallible<Rc<Names>> {
+        let (module, around) = self.find_module(name)?;
+        let key = module.name.text.as_str();
+        if setting.substitutions.is_none() && !self.extended.contains(&module.name.span.file) {
+            self.extended.push(module.name.span.file);
+        }
+        if let Some(names) = setting.resolved.get(key).or_else(|| self.shared.get(key)) {
+            return Ok(Rc::clone(names));
+        }
+        if self.open_modules.contains(&key) || self.open_modules.len() >= MAX_NESTING {
+            return Err(ErrorKind::Name
+                .at(name.span, format!("module {key} depends on itself, or is nested too deeply")));
+        }
+        let is_shared = around.is_empty() && self.parameters(name)?.is_empty();
+        let depth = if is_shared { 0 } else { self.depth };
+        let hidden =
+            around.iter().map(|(name, entry)| (name.clone(), Entry { exported: false, ..entry.clone() }));
+        let outer = (
+            replace(&mut self.names, hidden.collect()),
+            take(&mut self.locals),
+            replace(&mut self.depth, depth),
+        );
+        self.open_modules.push(key);
+        deeper(|| self.contents(module, setting))?;
+        self.open_modules.pop();
+        let names = Rc::new(replace(&mut self.names, outer.0));
+        (self.locals, self.depth) = (outer.1, outer.2);
+        self.copies.push((key, Rc::clone(&names)));
+        (if is_shared { &mut self.shared } else { &mut setting.resolved })
+            .insert(key.to_owned(), Rc::clone(&names));
+        Ok(names)
+    }
+
+    fn contents(&mut self, module: &'a Module, setting: &mut Setting) -> Fallible<()> {
+        for name in &module.extends {
+            let names = self.module(name, setting)?;
+            self.import(names.iter().filter(|(_, entry)| entry.exported), true, name.span)?;
+        }
+        let promised = self.promised.len();
+        for unit in &module.units {
+            match unit {
+                Unit::Constants(constants) => {
+                    constants.iter().try_for_each(|constant| {
+                        self.parameter(&constant.name, Some(constant.arity), setting)
+                    })?;
+                }
+                Unit::Variables(names) => {
+                    names.iter().try_for_each(|name| self.parameter(name, None, setting))?
+                }
+                Unit::Assume(name, formula) => {
+                    let node = self.expression(formula)?;
+                    if setting.substitutions.is_none() {
+                        self.assumptions.push(node.clone());
+                    }
+                    name.iter().try_for_each(|name| self.fact(name, node.clone()))?;
+                }
+                Unit::Theorem(name, formula) => {
+                    // Proofs are skipped, and a theorem may use names that only a prover knows.
+                    let (locals, depth, promised) = (self.locals.len(), self.depth, self.promised.len());
+                    let node = self.expression(formula);
+                    self.locals.truncate(locals);
+                    self.promised.truncate(promised);
+                    self.depth = depth;
+                    self.fact(name, node.unwrap_or_else(|_| Self::unsupported("a theorem", formula.span)))?;
+                }
+                Unit::Module(inner) => {
+                    _ = self.modules.insert(&inner.name.text, (inner, Rc::new(self.names.clone())))
+                }
+                Unit::Recursive(_) | Unit::Definition(_) | Unit::Instance(_) => self.unit(unit, false)?,
+            }
+        }
+        self.keep_promises(promised)
+    }
+
+    fn fact(&mut self, name: &'a Name, body: Node) -> Fallible<()> {
+        let index = self.declare(&name.text, name.span.to(body.span), Rc::new([]));
+        self.program.definitions[index].body = body;
+        self.define(name, Entity::Definition(index), Some(true))
+    }
+
+    fn keep_promises(&self, since: usize) -> Fallible<()> {
+        let Some(&index) = self.promised.get(since) else { return Ok(()) };
+        let Definition { name, span, .. } = &self.program.definitions[index];
+        Err(ErrorKind::Name.at(*span, format!("{name} is declared RECURSIVE, but not defined")))
+    }
+
+    /// A constant with its arity, or a variable.
+    fn parameter(&mut self, name: &'a Name, arity: Option<usize>, setting: &Setting) -> Fallible<()> {
+        let entity = match (&setting.substitutions, arity) {
+            (Some((substitutions, span)), _) => substitutions.get(&name.text).cloned().ok_or_else(|| {
+                ErrorKind::Name.at(*span, format!("this instance needs `WITH {} <- ...`", name.text))
+            })?,
+            (None, Some(arity)) => self.constant(name, arity),
+            (None, None) if self.program.variables.len() == Variables::BITS as usize => {
+                return Err(ErrorKind::Limit
+                    .at(name.span, format!("misrule takes at most {} variables", Variables::BITS)));
+            }
+            (None, None) => {
+                self.program.variables.push(name.text.clone());
+                Entity::Variable(self.program.variables.len() - 1)
+            }
+        };
+        self.define(name, entity, Some(true))?;
+        self.names.entry(name.text.clone()).and_modify(|entry| entry.parameter = true);
+        Ok(())
+    }
+
+    fn is_built_in(&self, span: Span) -> bool {
+        self.sources.files()[span.file as usize].built_in
+    }
+
+    /// Gives a name its meaning: in the module, exported or not, or else until the end of a `LET`.
+    fn define(&mut self, name: &'a Name, entity: Entity, exported: Option<bool>) -> Fallible<()> {
+        let Some(exported) = exported else {
+            self.locals.push((&name.text, entity));
+            return Ok(());
+        };
+        let entry = Entry { entity, span: name.span, parameter: false, exported };
+        match self.names.insert(name.text.clone(), entry) {
+            // A specification may be older than an operator of the community's modules.
+            Some(first) if !self.is_built_in(first.span) => {
+                let message =
+                    format!("{} is already defined at {}", name.text, self.sources.place(first.span));
+                Err(ErrorKind::Name.at(name.span, message))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// As SANY does, it keeps the first of two definitions with the same name and number of parameters.
+    fn import<'n>(
+        &mut self,
+        names: impl Iterator<Item = (&'n String, &'n Entry)>,
+        exported: bool,
+        at: Span,
+    ) -> Fallible<()> {
+        for (name, entry) in names {
+            let Some(first) = self.names.get(name) else {
+                self.names.insert(name.clone(), Entry { exported, ..entry.clone() });
+                continue;
+            };
+            let (mine, theirs) = (self.is_built_in(first.span), self.is_built_in(entry.span));
+            let alike = first.parameter == entry.parameter
+                && self.signature(&first.entity) == self.signature(&entry.entity);
+            if !(alike || mine || theirs) {
+                let [first, second] = [first.span, entry.span].map(|span| self.sources.place(span));
+                return Err(
+                    ErrorKind::Name.at(at, format!("{name} is defined both at {first} and at {second}"))
+                );
+            }
+            let winner = if mine && !theirs && !alike { entry } else { first };
+            self.names.insert(name.clone(), Entry { exported: exported || first.exported, ..winner.clone() });
+        }
+        Ok(())
+    }
+
+    /// A definition without a body yet, at the present depth.
+    fn declare(&mut self, name: &str, span: Span, parameters: Rc<[usize]>) -> usize {
+        let body = Self::unsupported("a definition that is missing", span);
+        let (name, depth, built_in) = (name.to_owned(), self.depth, self.is_built_in(span));
+        self.program.definitions.push(Definition {
+            name,
+            span,
+            parameters,
+            depth,
+            body,
+            settled: false,
+            built_in,
+            function: false,
+            label: None,
+        });
+        self.program.definitions.len() - 1
+    }
+
+    /// Runs `work` in a scope of these parameters, if there are any.
+    fn with_parameters<T>(
+        &mut self,
+        parameters: &'a [Declared],
+        work: impl FnOnce(&mut Self) -> Fallible<T>,
+    ) -> Fallible<T> {
+        if parameters.is_empty() {
+            return work(self);
+        }
+        self.scoped(|this| {
+            for (Declared { name, arity }, index) in parameters.iter().zip(0..=u16::MAX) {
+                this.locals.push((
+                    &name.text,
+                    Entity::Local { depth: this.depth, index, arity: *arity, lazy: true },
+                ));
+            }
+            work(this)
+        })
+    }
+
+    /// Runs `work` in one more scope.
+    fn scoped<T>(&mut self, work: impl FnOnce(&mut Self) -> Fallible<T>) -> Fallible<T> {
+        let locals = self.locals.len();
+        self.depth += 1;
+        let result = deeper(|| work(self));
+        self.depth -= 1;
+        self.locals.truncate(locals);
+        result
+    }
+
+    /// A unit that a module or a `LET` may have.
+    fn unit(&mut self, unit: &'a Unit, in_let: bool) -> Fallible<()> {
+        let exported = |local: bool| (!in_let).then_some(!local);
+        match unit {
+            Unit::Recursive(operators) => operators.iter().try_for_each(|Declared { name, arity }| {
+                let index = self.declare(&name.text, name.span, vec![0; *arity].into());
+                self.promised.push(index);
+                self.define(name, Entity::Definition(index), exported(false))
+            }),
+            Unit::Definition(definition) => self.definition(definition, exported(definition.local)),
+            Unit::Instance(instance) => self.instance(instance, exported(instance.local)),
+            _ => unreachable!("the callers take the other units"),
+        }
+    }
+
+    fn promise_of(&self, name: &Name) -> Option<usize> {
+        let Entity::Definition(index) = self.lookup(&name.text)? else { return None };
+        self.promised.iter().position(|promised| promised == index)
+    }
+
+    fn definition(&mut self, definition: &'a syntax::Definition, exported: Option<bool>) -> Fallible<()> {
+        let syntax::Definition { name, parameters, body, function, .. } = definition;
+        let replaced = exported.is_some()
+            && self.config.constants.iter().any(|constant| constant.name.text == name.text);
+        let marker = match &body.kind {
+            Kind::Apply(segments) if self.is_built_in(body.span) => segments[0].name.text.as_str(),
+            _ => "",
+        };
+        let native = Native::named(&name.text).filter(|_| marker == "NATIVE");
+        if let (Some(native), false) = (native, replaced) {
+            return self.define(name, Entity::Native(native, arities(parameters)), exported);
+        }
+        let promise = self.promise_of(name).map(|position| self.promised.remove(position));
+        let index = promise.unwrap_or_else(|| self.declare(&name.text, name.span, arities(parameters)));
+        let declared = &self.program.definitions[index];
+        if declared.parameters != arities(parameters) {
+            return Err(ErrorKind::Name
+                .at(name.span, format!("{} has other parameters than RECURSIVE says", name.text)));
+        }
+        // A call finds the scopes of a recursive operator from its declaration, so they must be those of its body.
+        if declared.depth != self.depth {
+            return Err(ErrorKind::Unsupported
+                .at(name.span, "misrule needs RECURSIVE and its definition in the same LET"));
+        }
+        self.program.definitions[index].function = *function;
+        if *function && promise.is_none() {
+            self.define(name, Entity::Definition(index), exported)?;
+        }
+        let mut node = self.with_parameters(parameters, |this| match (native, marker) {
+            (Some(native), _) => this.forward(&Entity::Native(native, arities(parameters)), name.span),
+            (None, "NATIVE" | "UNSUPPORTED") => Ok(Self::unsupported(&name.text, name.span)),
+            _ => this.expression(body),
+        })?;
+        if parameters.is_empty() {
+            node = self.kept(node);
+        }
+        let entity = match &node.op {
+            Op::Const(value) if parameters.is_empty() && !replaced => Entity::Const(value.clone()),
+            _ => Entity::Definition(index),
+        };
+        let defined = &mut self.program.definitions[index];
+        (defined.body, defined.settled, defined.span) = (node, !replaced, name.span.to(body.span));
+        if *function || promise.is_some() { Ok(()) } else { self.define(name, entity, exported) }
+    }
+
+    fn instance(&mut self, instance: &'a Instance, exported: Option<bool>) -> Fallible<()> {
+        let names = self.with_parameters(&instance.parameters, |this| {
+            let substitutions = this.substitutions(instance)?;
+            let mut setting =
+                Setting { substitutions: Some((substitutions, instance.module.span)), ..Setting::default() };
+            this.module(&instance.module, &mut setting)
+        })?;
+        if let Some(name) = &instance.name {
+            let instantiated =
+                Instantiated { parameters: arities(&instance.parameters), depth: self.depth, names };
+            return self.define(name, Entity::Instance(Rc::new(instantiated)), exported);
+        }
+        let definitions = names.iter().filter(|(_, entry)| entry.exported && !entry.parameter);
+        self.import(definitions, exported.unwrap_or(false), instance.module.span)
+    }
+
+    fn substitutions(&mut self, instance: &'a Instance) -> Fallible<BTreeMap<String, Entity>> {
+        let parameters = self.parameters(&instance.module)?;
+        let mut substitutions = BTreeMap::new();
+        for Declared { name, arity } in &parameters {
+            let implicit = self.lookup(&name.text).filter(|entity| self.signature(entity).len() == *arity);
+            substitutions.extend(implicit.map(|entity| (name.text.clone(), entity.clone())));
+        }
+        for (name, expression) in &instance.substitutions {
+            let Some(parameter) = parameters.iter().find(|parameter| parameter.name.text == name.text) else {
+                let message = format!("{} has no constant or variable {}", instance.module.text, name.text);
+                return Err(ErrorKind::Name.at(name.span, message));
+            };
+            let node = self.argument(expression, parameter.arity)?;
+            let entity = match node.op {
+                Op::Const(value) => Entity::Const(value),
+                Op::Variable(index) => Entity::Variable(index),
+                _ => {
+                    let index = self.declare("", expression.span, vec![0; parameter.arity].into());
+                    let body = if parameter.arity == 0 {
+                        self.kept(node)
+                    } else {
+                        node.kids.into_vec().swap_remove(0)
+                    };
+                    let defined = &mut self.program.definitions[index];
+                    (defined.body, defined.settled) = (body, true);
+                    Entity::Definition(index)
+                }
+            };
+            substitutions.insert(name.text.clone(), entity);
+        }
+        Ok(substitutions)
+    }
+}

@@ -1,0 +1,132 @@
+//! Makes nodes, with what is known of them before any evaluation.
+
+use super::Resolver;
+use crate::error::Span;
+use crate::eval::Native;
+use crate::program::{Node, Op, Variables};
+
+impl Resolver<'_> {
+    pub(super) fn unsupported(what: &str, span: Span) -> Node {
+        let op = Op::Unsupported(what.into());
+        Node {
+            op,
+            kids: Box::new([]),
+            span,
+            depth: 0,
+            reach: u16::MAX,
+            acts: false,
+            symbolic: false,
+            varies: false,
+        }
+    }
+
+    /// A node at the present depth. One that builds a constant keeps it.
+    pub(super) fn node(&mut self, op: Op, kids: Vec<Node>, span: Span) -> Node {
+        self.nodes += 1;
+        let (acts, symbolic) = (self.acts(&op, &kids), self.is_symbolic(&op, &kids));
+        let (reach, varies) = match &op {
+            Op::Local(slot) | Op::Part(slot, ..) | Op::CallLocal(slot) => (self.depth - slot.up, false),
+            Op::Call(index) => {
+                let definition = &self.program.definitions[*index];
+                (if definition.depth == 0 { u16::MAX } else { 0 }, definition.body.varies)
+            }
+            Op::Variable(_)
+            | Op::Native(Native::Skip | Native::Repeat | Native::Each | Native::Deviation) => {
+                (u16::MAX, true)
+            }
+            _ => (u16::MAX, false),
+        };
+        let reach = kids.iter().map(|kid| kid.reach).fold(reach, u16::min);
+        let varies = varies || kids.iter().any(|kid| kid.varies);
+        let node = Node { op, kids: kids.into(), span, depth: self.depth, reach, acts, symbolic, varies };
+        match node.op {
+            Op::Call(_) | Op::Native(_) if node.kids.is_empty() => node,
+            Op::Lambda | Op::Once(_) | Op::Strings | Op::Always | Op::Temporal => node,
+            _ => self.kept(node),
+        }
+    }
+
+    /// Wraps a node so that it is evaluated once, unless that cannot help.
+    pub(super) fn kept(&self, node: Node) -> Node {
+        if node.varies
+            || !node.is_closed()
+            || matches!(node.op, Op::Const(_) | Op::Once(_) | Op::Unsupported(_))
+        {
+            return node;
+        }
+        let Node { span, reach, acts, symbolic, .. } = node;
+        Node {
+            op: Op::Once(Box::default()),
+            kids: Box::new([node]),
+            span,
+            depth: self.depth,
+            reach,
+            acts,
+            symbolic,
+            varies: false,
+        }
+    }
+
+    fn acts(&self, op: &Op, kids: &[Node]) -> bool {
+        match op {
+            // `apply` clears it for names that quantifiers bind.
+            Op::Local(_)
+            | Op::CallLocal(_)
+            | Op::Prime
+            | Op::Unchanged(_)
+            | Op::MayStep
+            | Op::MustStep
+            | Op::Compose => true,
+            Op::Native(native) => {
+                matches!(native, Native::Skip | Native::Repeat | Native::Each | Native::Deviation)
+            }
+            Op::Call(index) => {
+                let definition = &self.program.definitions[*index];
+                !definition.settled || definition.body.acts
+            }
+            Op::And | Op::Or | Op::Case => kids.iter().any(|kid| kid.acts),
+            Op::Implies | Op::Forall | Op::Exists | Op::Let => kids[1].acts,
+            Op::Equal | Op::In | Op::Subseteq => kids[0].acts,
+            _ => false,
+        }
+    }
+
+    fn is_symbolic(&self, op: &Op, kids: &[Node]) -> bool {
+        match op {
+            Op::Local(_) | Op::CallLocal(_) | Op::Domain | Op::Strings => true,
+            Op::Subset | Op::Product | Op::Functions | Op::Records(_) => true,
+            Op::Native(native) => matches!(native, Native::Nat | Native::Int | Native::Range | Native::Seq),
+            Op::Call(index) => {
+                let definition = &self.program.definitions[*index];
+                !definition.settled || definition.body.symbolic
+            }
+            Op::Cup | Op::Cap | Op::Minus | Op::Case => kids.iter().any(|kid| kid.symbolic),
+            Op::Filter => kids[0].symbolic,
+            Op::Let => kids[1].symbolic,
+            Op::Union => match kids[0].bare() {
+                Node { op: Op::Set, kids, .. } => kids.iter().any(|kid| kid.symbolic),
+                Node { op: Op::Map, kids, .. } => kids[1].symbolic,
+                _ => false,
+            },
+            _ => false,
+        }
+    }
+
+    /// The variables of `x` or `<<x, vars>>`, if the expression is no more than that.
+    pub(super) fn variables_of(&self, node: &Node) -> Option<Variables> {
+        let (mut open, mut seen, mut variables) = (vec![node], Vec::new(), 0);
+        while let Some(node) = open.pop() {
+            match node.op {
+                Op::Variable(index) => variables |= 1 << index,
+                Op::Tuple => open.extend(&node.kids),
+                Op::Call(index) if seen.contains(&index) => {}
+                Op::Call(index) if node.kids.is_empty() && self.program.definitions[index].settled => {
+                    seen.push(index);
+                    open.push(&self.program.definitions[index].body);
+                }
+                _ => return None,
+            }
+        }
+        Some(variables)
+    }
+}

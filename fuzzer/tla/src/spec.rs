@@ -1,0 +1,317 @@
+//! A specification that is ready to be evaluated.
+
+use crate::config::Config;
+use crate::error::{Error, ErrorKind, Fallible, Problem, Span};
+use crate::eval::{History, MUCH_WORK, Machine, Path};
+use crate::labels::{self, Label, Survey};
+use crate::program::{Node, Op, Program, Variables};
+use crate::resolve::{Operator, Resolved, resolve};
+use crate::sources::Sources;
+use crate::syntax::Name;
+use crate::value::{Shape, State, Value};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// A module with its configuration, and all names resolved.
+pub struct Spec {
+    sources: Sources,
+    config: Config,
+    pub(crate) program: Program,
+    pub(crate) operators: BTreeMap<String, Operator>,
+    /// The files of the root module and of those that it extends.
+    pub(crate) extended: Vec<u32>,
+    /// The files whose module extends `Misrule`.
+    pub(crate) mappings: Vec<u32>,
+    /// The name of the root module.
+    pub(crate) title: Span,
+    behavior: Option<(Node, Node)>,
+    /// Each with the variables that it reads.
+    pub(crate) checks: Vec<(Node, Variables)>,
+    invariants: Vec<String>,
+    extends: Vec<String>,
+    mentioned: BTreeSet<String>,
+    labels: Vec<Label>,
+    notes: Vec<String>,
+}
+
+/// A state of a behavior, and what led to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Stage {
+    /// Indexes of [`Spec::labels`], the outermost action first. None for an initial state.
+    pub labels: Vec<usize>,
+    /// Those actions with their arguments, such as `Prepare(2)`, if the root module can name them.
+    pub calls: Vec<String>,
+    /// The state after them.
+    pub state: State,
+}
+
+/// An operator that the configuration names.
+fn named<'a>(operators: &'a BTreeMap<String, Operator>, name: &Name) -> Fallible<&'a Node> {
+    match operators.get(&name.text) {
+        Some(Operator { call, arity: 0 }) => Ok(call),
+        Some(_) => Err(ErrorKind::Config.at(name.span, format!("{} must not have parameters", name.text))),
+        None => Err(ErrorKind::Config.at(name.span, format!("the module does not define {}", name.text))),
+    }
+}
+
+/// Takes `Init /\ [][Next]_vars /\ Fairness` apart.
+fn decompose(program: &Program, survey: &Survey, formula: &Node, at: Span) -> Fallible<(Node, Node)> {
+    let (mut open, mut seen, mut init, mut next) = (vec![formula], BTreeSet::new(), Vec::new(), Vec::new());
+    let body = |node: &Node| match node.op {
+        Op::Call(index) if node.kids.is_empty() => Some(&program.definitions[index].body),
+        _ => None,
+    };
+    while let Some(node) = open.pop() {
+        match node.op {
+            _ if !survey.of(node).temporal => init.push(node.clone()),
+            Op::And | Op::Once(_) => open.extend(node.kids.iter().rev()),
+            Op::Call(index) if node.kids.is_empty() => open.extend(body(node).filter(|_| seen.insert(index))),
+            Op::Always => match body(&node.kids[0]).unwrap_or(&node.kids[0]).bare() {
+                Node { op: Op::MayStep, kids, .. } => next.push(&kids[0]),
+                inner if survey.of(inner).temporal => {}
+                _ => {
+                    return Err(ErrorKind::Unsupported
+                        .at(node.span, "misrule, like TLC, cannot take this conjunct of a specification"));
+                }
+            },
+            _ => {}
+        }
+    }
+    match (init.as_slice(), next.as_slice()) {
+        ([first, ..], [next]) => {
+            Ok((Node { op: Op::And, acts: true, kids: init.as_slice().into(), ..*first }, (*next).clone()))
+        }
+        _ => Err(ErrorKind::Unsupported.at(
+            at,
+            "misrule needs a specification of the form Init /\\ [][Next]_vars; or give INIT and NEXT",
+        )),
+    }
+}
+
+fn behavior(resolved: &Resolved, survey: &Survey, config: &Config) -> Fallible<Option<(Node, Node)>> {
+    let named = |name| named(&resolved.operators, name);
+    match (&config.specification, &config.init, &config.next) {
+        (None, None, None) => Ok(None),
+        (Some(name), None, None) => decompose(&resolved.program, survey, named(name)?, name.span).map(Some),
+        (None, Some(init), Some(next)) => Ok(Some((named(init)?.clone(), named(next)?.clone()))),
+        (Some(name), ..) | (None, Some(name), None) | (None, None, Some(name)) => {
+            Err(ErrorKind::Config.at(name.span, "give either SPECIFICATION, or both INIT and NEXT"))
+        }
+    }
+}
+
+impl Spec {
+    /// Resolves all names and checks the assumptions.
+    ///
+    /// # Errors
+    /// A name is unknown, the configuration does not fit, or an assumption is false.
+    pub fn load(sources: &Sources) -> Result<Self, Error> {
+        Self::resolved(sources).map_err(|problem| sources.locate(&problem))
+    }
+
+    fn resolved(sources: &Sources) -> Fallible<Self> {
+        let (files, config) = sources.parse()?;
+        let mut resolved = resolve(sources, &files, &config)?;
+        let survey = Survey::new(&resolved.program);
+        let behavior = behavior(&resolved, &survey, &config)?;
+        let Resolved { program, operators, assumptions, .. } = &mut resolved;
+        let nothing = Path::at(Rc::new([]));
+        for assumption in assumptions {
+            if !Machine::new(program, MUCH_WORK).before(&nothing).truth(assumption, None)? {
+                return Err(ErrorKind::Config.at(assumption.span, "this assumption is false"));
+            }
+        }
+        let others =
+            [&config.properties, &config.constraints, &config.action_constraints].into_iter().flatten();
+        others
+            .chain(&config.view)
+            .chain(&config.symmetry)
+            .try_for_each(|name| named(operators, name).map(drop))?;
+        let checks = config
+            .invariants
+            .iter()
+            .map(|name| named(operators, name).map(|node| (node.clone(), survey.of(node).variables)));
+        let checks = checks.collect::<Fallible<_>>()?;
+        let call = |name: &str| operators.get(name).map(|operator| &operator.call);
+        let labels = labels::assign(
+            program,
+            &survey,
+            behavior.iter().map(|(_, next)| next).chain(call("Next")),
+            call("Step"),
+        );
+        let properties = config
+            .properties
+            .iter()
+            .map(|name| format!("the property {} is not checked: misrule checks only invariants", name.text));
+        let notes =
+            properties.chain(config.ignored.iter().map(|name| format!("{} is ignored", name.text))).collect();
+        let users = files.iter().zip(sources.files()).filter(|(_, file)| !file.built_in);
+        let root = &files[Sources::ROOT as usize].modules[0];
+        Ok(Self {
+            sources: sources.clone(),
+            mappings: files
+                .iter()
+                .flat_map(|file| &file.modules)
+                .flat_map(|module| &module.extends)
+                .filter(|name| name.text == "Misrule")
+                .map(|name| name.span.file)
+                .collect(),
+            title: root.name.span,
+            extends: root.extends.iter().map(|name| name.text.clone()).collect(),
+            mentioned: users.flat_map(|(parsed, _)| parsed.words.iter().cloned()).collect(),
+            invariants: config.invariants.iter().map(|name| name.text.clone()).collect(),
+            program: resolved.program,
+            operators: resolved.operators,
+            extended: resolved.extended,
+            config,
+            behavior,
+            checks,
+            labels,
+            notes,
+        })
+    }
+
+    /// The texts.
+    pub fn sources(&self) -> &Sources {
+        &self.sources
+    }
+
+    /// The configuration as written.
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// The names of the variables, in the order of a [`State`].
+    pub fn variables(&self) -> &[String] {
+        &self.program.variables
+    }
+
+    /// The names of the configuration's invariants.
+    pub fn invariants(&self) -> &[String] {
+        &self.invariants
+    }
+
+    /// The modules that the root module extends.
+    pub fn extends(&self) -> &[String] {
+        &self.extends
+    }
+
+    /// The actions, then the deviations.
+    pub fn labels(&self) -> &[Label] {
+        &self.labels
+    }
+
+    /// What the configuration asks for and misrule skips.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// Whether the configuration has a `VIEW`.
+    pub fn has_view(&self) -> bool {
+        self.config.view.is_some()
+    }
+
+    /// Whether the root module has an operator of this name.
+    pub fn defines(&self, name: &str) -> bool {
+        self.operators.contains_key(name)
+    }
+
+    /// Whether one of the user's modules has this identifier or string.
+    pub fn mentions(&self, word: &str) -> bool {
+        self.mentioned.contains(word)
+    }
+
+    /// A string.
+    pub fn string(&self, text: &str) -> Value {
+        self.program.string(text)
+    }
+
+    /// A model value. It equals the configuration's of the same name.
+    pub fn model_value(&self, name: &str) -> Value {
+        Value::Model(self.program.words.text(name))
+    }
+
+    /// For records with these fields.
+    pub fn shape(&self, fields: &[&str]) -> Shape {
+        Shape::new(&fields.iter().map(|field| self.string(field)).collect::<Vec<_>>())
+    }
+
+    /// A record. A [`Shape`] makes many of one kind faster.
+    pub fn record<'a>(&self, fields: impl IntoIterator<Item = (&'a str, Value)>) -> Value {
+        Value::function(fields.into_iter().map(|(name, value)| (self.string(name), value)))
+    }
+
+    /// The initial states, perhaps some of them twice.
+    ///
+    /// # Errors
+    /// The initial predicate cannot be evaluated, or the configuration has none.
+    pub fn initial_states(&self) -> Result<Vec<State>, Error> {
+        let mut states = Vec::new();
+        let result = self.each_initial(|state| {
+            states.push(state);
+            Ok(false)
+        });
+        result.map(|()| states).map_err(|problem| self.locate(&problem))
+    }
+
+    /// The states that one step leads to, perhaps some of them twice.
+    ///
+    /// # Errors
+    /// The next-state relation cannot be evaluated, or the configuration has none.
+    pub fn successors(&self, state: &State) -> Result<Vec<State>, Error> {
+        let (from, machine, mut states) =
+            (Path::at(Rc::clone(state)), Machine::new(&self.program, MUCH_WORK), Vec::new());
+        let result = self.behavior().and_then(|(_, next)| {
+            machine.at(&from).act(next, None, &mut |step| {
+                states.push(step.next_state(next)?);
+                Ok(false)
+            })
+        });
+        result.map(|_| states).map_err(|problem| self.locate(&problem))
+    }
+
+    pub(crate) fn locate(&self, problem: &Problem) -> Error {
+        self.sources.locate(problem)
+    }
+
+    pub(crate) fn named(&self, name: &Name) -> Fallible<&Node> {
+        named(&self.operators, name)
+    }
+
+    /// The initial predicate and the next-state relation.
+    pub(crate) fn behavior(&self) -> Fallible<&(Node, Node)> {
+        let missing = || {
+            ErrorKind::Config
+                .at(self.title, "this module needs a configuration with SPECIFICATION, or with INIT and NEXT")
+        };
+        self.behavior.as_ref().ok_or_else(missing)
+    }
+
+    /// Calls `each` for the initial states, until it returns true.
+    pub(crate) fn each_initial(&self, mut each: impl FnMut(State) -> Fallible<bool>) -> Fallible<()> {
+        let (init, nothing) = (&self.behavior()?.0, Path::at(Rc::new([])));
+        let machine = Machine::new(&self.program, MUCH_WORK);
+        machine.before(&nothing).act(init, None, &mut |start| each(start.next_state(init)?)).map(drop)
+    }
+
+    pub(crate) fn stage(&self, history: &History) -> Stage {
+        let call = |(index, arguments): &(usize, Vec<Value>)| {
+            let name = &self.program.definitions[*index].name;
+            self.operators
+                .get(name)
+                .filter(|operator| matches!(operator.call.op, Op::Call(own) if own == *index))?;
+            let arguments: Vec<_> = arguments.iter().map(Value::to_string).collect();
+            Some(if arguments.is_empty() {
+                name.clone()
+            } else {
+                format!("{name}({})", arguments.join(", "))
+            })
+        };
+        let labels = history.labels.iter().map(|label| usize::from(*label)).collect();
+        Stage {
+            labels,
+            calls: history.calls.iter().filter_map(call).collect(),
+            state: Rc::clone(&history.state),
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Equality, order and digests of values.
+
+use super::Value;
+use std::cmp::Ordering;
+use std::rc::Rc;
+use xxhash_rust::xxh3::xxh3_128;
+
+/// How deep the value of a variable may nest. Comparing and printing recurse.
+pub(crate) const MAX_DEPTH: usize = 200;
+/// How many bytes the encoding of one variable may take. Shared parts count each time.
+const MAX_BYTES: usize = 1 << 25;
+
+impl Value {
+    /// Values of different kinds are sorted by this. TLC compares them only if one is a model value.
+    fn kind(&self) -> u8 {
+        match self {
+            Self::Model(_) => 0,
+            Self::Bool(_) => 1,
+            Self::Int(_) => 2,
+            Self::Str(_) => 3,
+            Self::Set(_) => 4,
+            Self::Seq(_) | Self::Fun(_) => 5,
+        }
+    }
+
+    /// The kind, with its article.
+    pub(crate) fn kind_name(&self) -> &'static str {
+        ["a model value", "a Boolean", "a number", "a string", "a set", "a function"]
+            [usize::from(self.kind())]
+    }
+
+    /// Whether the two are the same scalar or the same allocation. If not, they may still be equal.
+    #[inline]
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Int(a), Self::Int(b)) => a == b,
+            (Self::Str(a), Self::Str(b)) | (Self::Model(a), Self::Model(b)) => a == b,
+            (Self::Bool(a), Self::Bool(b)) => a == b,
+            (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => Rc::ptr_eq(a, b),
+            (Self::Fun(a), Self::Fun(b)) => Rc::ptr_eq(&a.0, &b.0),
+            _ => false,
+        }
+    }
+
+    /// Of two values that differ, the first parts that differ, if TLC refuses to compare those.
+    pub(crate) fn clash(&self, other: &Self) -> Option<(Self, Self)> {
+        let first = |a: &[Self], b: &[Self]| {
+            let (a, b) = a.iter().zip(b).filter(|_| a.len() == b.len()).find(|(a, b)| a != b)?;
+            a.clash(b)
+        };
+        match (self, other) {
+            (Self::Model(_), _) | (_, Self::Model(_)) => None,
+            (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => first(a, b),
+            (Self::Fun(a), Self::Fun(b)) if a.domain() == b.domain() => first(a.values(), b.values()),
+            _ => (self.kind() != other.kind()).then(|| (self.clone(), other.clone())),
+        }
+    }
+
+    /// Whether it nests no deeper than `depth`, looking at no more than `budget` parts.
+    pub(crate) fn is_shallow(&self, depth: usize, budget: &mut usize) -> bool {
+        let parts: &[Self] = match self {
+            Self::Set(parts) | Self::Seq(parts) => parts,
+            Self::Fun(function) => &function.0,
+            _ => return true,
+        };
+        let Some(left) = budget.checked_sub(parts.len()) else { return false };
+        *budget = left;
+        depth > 0 && parts.iter().all(|part| part.is_shallow(depth - 1, budget))
+    }
+
+    fn compare_parts(&self, other: &Self) -> Ordering {
+        let lists = |a: &Rc<[Self]>, b: &Rc<[Self]>| {
+            if Rc::ptr_eq(a, b) {
+                Ordering::Equal
+            } else {
+                a.len().cmp(&b.len()).then_with(|| a.iter().cmp(b.iter()))
+            }
+        };
+        match (self, other) {
+            (Self::Bool(a), Self::Bool(b)) => a.cmp(b),
+            (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => lists(a, b),
+            (Self::Fun(a), Self::Fun(b)) if Rc::ptr_eq(&a.0, &b.0) => Ordering::Equal,
+            (Self::Fun(a), Self::Fun(b)) => {
+                lists(a.domain(), b.domain()).then_with(|| a.values().cmp(b.values()))
+            }
+            // Their domains differ.
+            _ => match (self.values(), other.values()) {
+                (Some(a), Some(b)) => a.len().cmp(&b.len()).then_with(|| {
+                    (0..a.len()).map(|place| self.key(place)).cmp((0..b.len()).map(|place| other.key(place)))
+                }),
+                _ => self.kind().cmp(&other.kind()),
+            },
+        }
+    }
+
+    fn has_equal_parts(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => **a == **b,
+            (Self::Fun(a), Self::Fun(b)) => *a.0 == *b.0,
+            _ => false,
+        }
+    }
+}
+
+impl PartialEq for Value {
+    #[inline]
+    fn eq(&self, other: &Self) -> bool {
+        self.is(other)
+            || matches!(self, Self::Set(_) | Self::Seq(_) | Self::Fun(_)) && self.has_equal_parts(other)
+    }
+}
+
+impl Eq for Value {}
+
+impl PartialOrd for Value {
+    #[inline]
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+/// TLC's order: sets and functions by size first, and functions by their domains before their values.
+impl Ord for Value {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        match (self, other) {
+            (Self::Int(a), Self::Int(b)) => a.cmp(b),
+            (Self::Str(a), Self::Str(b)) | (Self::Model(a), Self::Model(b)) => a.cmp(b),
+            _ => self.compare_parts(other),
+        }
+    }
+}
+
+/// A value nests deeper than [`MAX_DEPTH`], or has millions of parts.
+#[derive(Debug)]
+pub(crate) struct TooLarge;
+
+/// Makes digests of values by content. It keeps its buffer.
+#[derive(Default)]
+pub(crate) struct Digester(Vec<u8>);
+
+impl Digester {
+    pub(crate) fn digest<'a>(
+        &mut self,
+        values: impl IntoIterator<Item = &'a Value>,
+    ) -> Result<u128, TooLarge> {
+        self.0.clear();
+        values.into_iter().try_for_each(|value| self.write(value, 0))?;
+        Ok(xxh3_128(&self.0))
+    }
+
+    /// A tag of three bits and a number. Most take one byte.
+    #[inline]
+    fn head(&mut self, tag: u8, number: u64) {
+        if number < 30 {
+            self.0.push(tag << 5 | number as u8);
+        } else if let Ok(number) = u16::try_from(number) {
+            let [low, high] = number.to_le_bytes();
+            self.0.extend_from_slice(&[tag << 5 | 0x1e, low, high]);
+        } else {
+            self.0.push(tag << 5 | 0x1f);
+            self.0.extend_from_slice(&number.to_le_bytes());
+        }
+    }
+
+    #[inline]
+    fn write(&mut self, value: &Value, depth: usize) -> Result<(), TooLarge> {
+        match value {
+            Value::Bool(truth) => self.head(1, u64::from(*truth)),
+            Value::Int(number) => self.head(2, number.cast_unsigned()),
+            Value::Model(text) | Value::Str(text) => {
+                if let Some(rank) = text.rank() {
+                    self.head(value.kind(), u64::from(rank));
+                } else {
+                    self.head(7, text.as_str().len() as u64);
+                    self.0.extend_from_slice(text.as_str().as_bytes());
+                }
+            }
+            Value::Set(parts) => return self.write_parts(4, parts, depth),
+            Value::Seq(parts) => return self.write_parts(5, parts, depth),
+            Value::Fun(function) => return self.write_parts(6, &function.0, depth),
+        }
+        Ok(())
+    }
+
+    fn write_parts(&mut self, tag: u8, parts: &[Value], depth: usize) -> Result<(), TooLarge> {
+        if depth >= MAX_DEPTH || self.0.len() > MAX_BYTES {
+            return Err(TooLarge);
+        }
+        self.head(tag, parts.len() as u64);
+        parts.iter().try_for_each(|part| self.write(part, depth + 1))
+    }
+}

@@ -1,0 +1,83 @@
+//! Operations on sorted sets and on the domains of functions.
+
+use super::Value;
+use smallvec::SmallVec;
+use std::cmp::Ordering;
+use std::rc::Rc;
+
+type Set = Rc<[Value]>;
+
+/// Calls `each` for every element of either set, in order, with its places in the two.
+#[inline]
+fn zip(a: &[Value], b: &[Value], mut each: impl FnMut(Option<usize>, Option<usize>)) {
+    let (mut i, mut j) = (0, 0);
+    loop {
+        let order = match (a.get(i), b.get(j)) {
+            (Some(a), Some(b)) => a.cmp(b),
+            (Some(_), None) => Ordering::Less,
+            (None, Some(_)) => Ordering::Greater,
+            (None, None) => return,
+        };
+        each(order.is_le().then_some(i), order.is_ge().then_some(j));
+        i += usize::from(order.is_le());
+        j += usize::from(order.is_ge());
+    }
+}
+
+/// A subset or superset of `whole`, which is shared if the two have the same size.
+fn shared(whole: &Set, elements: &[&Value]) -> Set {
+    if elements.len() == whole.len() {
+        Rc::clone(whole)
+    } else {
+        elements.iter().map(|&element| element.clone()).collect()
+    }
+}
+
+pub(crate) fn union(a: &Set, b: &Set) -> Set {
+    let (large, small) = if a.len() >= b.len() { (a, b) } else { (b, a) };
+    if let [element] = &**small {
+        let Err(place) = large.binary_search(element) else { return Rc::clone(large) };
+        return large[..place].iter().chain(small.iter()).chain(&large[place..]).cloned().collect();
+    }
+    let mut elements = SmallVec::<[&Value; 16]>::new();
+    zip(a, b, |i, j| elements.extend(i.map(|i| &a[i]).or(j.map(|j| &b[j]))));
+    shared(large, &elements)
+}
+
+pub(crate) fn intersection(a: &Set, b: &Set) -> Set {
+    let mut elements = SmallVec::<[&Value; 16]>::new();
+    zip(a, b, |i, j| elements.extend(j.and(i).map(|i| &a[i])));
+    shared(a, &elements)
+}
+
+pub(crate) fn difference(a: &Set, b: &Set) -> Set {
+    let mut elements = SmallVec::<[&Value; 16]>::new();
+    zip(a, b, |i, j| elements.extend(i.filter(|_| j.is_none()).map(|i| &a[i])));
+    shared(a, &elements)
+}
+
+/// The function that has, for each key of `f` or `g`, what `combine` makes of their values. None unless both are functions.
+pub(crate) fn merge(
+    f: &Value,
+    g: &Value,
+    mut combine: impl FnMut(Option<&Value>, Option<&Value>) -> Option<Value>,
+) -> Option<Value> {
+    let (a, b, of_f, of_g) = (f.domain()?, g.domain()?, f.values()?, g.values()?);
+    let (mut keys, mut values) = (SmallVec::<[&Value; 16]>::new(), SmallVec::<[Value; 16]>::new());
+    let (mut all_of_f, mut all_of_g) = (true, true);
+    zip(&a, &b, |i, j| {
+        let value = combine(i.map(|i| &of_f[i]), j.map(|j| &of_g[j]));
+        all_of_f &= i.is_some() == value.is_some();
+        all_of_g &= j.is_some() == value.is_some();
+        if let Some(value) = value {
+            keys.extend(i.map(|i| &a[i]).or(j.map(|j| &b[j])));
+            values.push(value);
+        }
+    });
+    let domain = match (all_of_f, all_of_g) {
+        (true, _) => Rc::clone(&a),
+        (_, true) => Rc::clone(&b),
+        _ => keys.iter().map(|&key| key.clone()).collect(),
+    };
+    Some(Value::over(&domain, values.iter_mut().map(|value| std::mem::replace(value, Value::Bool(false)))))
+}

@@ -1,0 +1,73 @@
+//! Strings, in TLC's order.
+
+use rustc_hash::FxHashMap;
+use std::cmp::Ordering;
+use std::rc::Rc;
+
+/// The rank of a string that the specification does not contain.
+const FOREIGN: u32 = u32::MAX;
+
+/// A string or the name of a model value.
+///
+/// TLC sorts strings by their first appearance, and `CHOOSE` shows it. Strings that the specification does not contain
+/// come last, sorted by text, so that their order does not depend on earlier executions.
+#[derive(Clone, Debug)]
+pub struct Text {
+    rank: u32,
+    text: Rc<String>,
+}
+
+impl Text {
+    /// The characters.
+    pub fn as_str(&self) -> &str {
+        &self.text
+    }
+
+    /// The position among the specification's words, if it is one.
+    pub(super) fn rank(&self) -> Option<u32> {
+        (self.rank != FOREIGN).then_some(self.rank)
+    }
+}
+
+impl PartialEq for Text {
+    #[inline]
+    fn eq(&self, other: &Self) -> bool {
+        self.rank == other.rank && (self.rank != FOREIGN || self.text == other.text)
+    }
+}
+
+impl Eq for Text {}
+
+impl PartialOrd for Text {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Text {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        if self.rank == FOREIGN && other.rank == FOREIGN {
+            self.text.cmp(&other.text)
+        } else {
+            self.rank.cmp(&other.rank)
+        }
+    }
+}
+
+/// The identifiers and strings of a specification. It does not change after loading.
+#[derive(Default)]
+pub(crate) struct Words(FxHashMap<String, Text>);
+
+impl Words {
+    pub(crate) fn add(&mut self, word: &str) {
+        if !self.0.contains_key(word) {
+            let text = Text { rank: self.0.len() as u32, text: Rc::new(word.to_owned()) };
+            self.0.insert(word.to_owned(), text);
+        }
+    }
+
+    pub(crate) fn text(&self, word: &str) -> Text {
+        self.0.get(word).cloned().unwrap_or_else(|| Text { rank: FOREIGN, text: Rc::new(word.to_owned()) })
+    }
+}
