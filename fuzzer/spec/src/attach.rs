@@ -1,0 +1,76 @@
+//! Gives a target a specification.
+
+use crate::following::SpecObserver;
+use misrule_tla::{Error, Follower, Following, Sources, Spec};
+use misrule_world::observe::{SPECIFICATION, at_spec, kept, spec_lens_name};
+use misrule_world::{Setup, SetupError, Target};
+use std::rc::Rc;
+
+/// The name of the lens that is the configuration's `VIEW`.
+pub const VIEW: &str = "view";
+
+/// How a specification follows a target.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Options {
+    /// Operators to offer as lenses `NAME@spec`. The configuration's `VIEW` is always offered, as [`VIEW`].
+    pub views: Vec<String>,
+    /// Whether the target's own checkers and model are [off](Target::unchecked).
+    pub alone: bool,
+    /// Whether the follower may remember successors. That changes no result.
+    pub table: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { views: Vec::new(), alone: false, table: true }
+    }
+}
+
+/// The target with a specification that follows it, in place of any that it had. It gains the specification's lenses and
+/// properties.
+///
+/// # Errors
+/// The specification does not load, or has no operator for one of the views.
+pub fn attach(target: &Target, sources: &Sources, options: &Options) -> Result<Target, Error> {
+    let spec = Rc::new(Spec::load(sources)?);
+    let views = spec.has_view().then_some(VIEW).into_iter().chain(options.views.iter().map(String::as_str));
+    let views: Vec<&str> = views.collect();
+    follower(&spec, views.iter().copied(), false)?;
+
+    let (sources, table) = (sources.clone(), options.table);
+    let mut target = target.observed(move |setup| match open(&sources, setup, table) {
+        Ok(observer) => Ok(Box::new(observer)),
+        Err(error) => Err(SetupError(error.to_string())),
+    });
+    if options.alone {
+        target = target.unchecked();
+    }
+    let invariants =
+        spec.invariants().iter().map(|name| (kept(name), "this invariant of the specification holds"));
+    for property in [(SPECIFICATION, "the specification allows each step")].into_iter().chain(invariants) {
+        if !target.properties.contains(&property) {
+            target.properties.push(property);
+        }
+    }
+    Ok(target.lenses(&views.iter().map(|name| kept(&at_spec(name))).collect::<Vec<_>>()))
+}
+
+fn open(sources: &Sources, setup: &Setup, table: bool) -> Result<SpecObserver, Error> {
+    let spec = Rc::new(Spec::load(sources)?);
+    let lenses =
+        (0..).zip(&setup.lenses).filter_map(|(position, full)| Some((position, spec_lens_name(full)?)));
+    let (positions, views): (Vec<u8>, Vec<&str>) = lenses.unzip();
+    let follower = follower(&spec, views.into_iter(), table)?;
+    Ok(SpecObserver::new(spec, follower, positions))
+}
+
+fn follower<'a>(
+    spec: &Rc<Spec>,
+    lenses: impl Iterator<Item = &'a str>,
+    table: bool,
+) -> Result<Follower, Error> {
+    let is_configured = |name: &str| name == VIEW && (spec.has_view() || !spec.defines(VIEW));
+    let views =
+        lenses.map(|name| if is_configured(name) { String::new() } else { name.to_owned() }).collect();
+    Follower::new(Rc::clone(spec), &Following { views, table, ..Following::default() })
+}

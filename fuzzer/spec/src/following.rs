@@ -1,0 +1,131 @@
+//! The follower of a specification, as the observer of a world.
+
+use crate::records::{Head, Records};
+use crate::verdict;
+use misrule_tla::{ErrorKind, Follower, Spec, Stop};
+use misrule_world::observe::{Observer, SpecCounts, Step, kept};
+use misrule_world::{Key, Violation};
+use std::any::Any;
+use std::rc::Rc;
+
+/// What is remembered of an execution.
+#[derive(Clone)]
+struct Position {
+    follower: Follower,
+    /// Whether the rest of the execution is not followed.
+    has_stopped: bool,
+}
+
+pub(crate) struct SpecObserver {
+    spec: Rc<Spec>,
+    records: Records,
+    position: Position,
+    /// For each view of the follower, its position among the campaign's lenses.
+    lenses: Vec<u8>,
+    /// By label, the steps that took it.
+    taken: Vec<u64>,
+    counts: SpecCounts,
+}
+
+impl SpecObserver {
+    pub(crate) fn new(spec: Rc<Spec>, follower: Follower, lenses: Vec<u8>) -> Self {
+        Self {
+            records: Records::new(Rc::clone(&spec), false),
+            position: Position { follower, has_stopped: false },
+            lenses,
+            taken: vec![0; spec.labels().len()],
+            counts: SpecCounts::default(),
+            spec,
+        }
+    }
+
+    /// Counts a step that the follower has allowed, and makes its keys.
+    fn allowed(&mut self, keys: Option<&mut Vec<Key>>) -> Result<(), Stop> {
+        self.counts.steps += 1;
+        for label in self.position.follower.taken() {
+            self.taken[*label] += 1;
+        }
+        let Some(keys) = keys else { return Ok(()) };
+        for (view, lens) in self.lenses.iter().enumerate() {
+            let code = self.position.follower.view_key(view).map_err(|error| match error.kind {
+                ErrorKind::Limit => Stop::Inconclusive(error.message),
+                _ => Stop::Error(error),
+            })?;
+            keys.push(Key { lens: *lens, facet: 0, code });
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, stop: &Stop) {
+        match stop {
+            Stop::Refused(_) | Stop::Invariant(_) => self.counts.refused += 1,
+            Stop::Inconclusive(reason) => self.count_out_of_bounds(reason),
+            Stop::Error(_) => {}
+        }
+    }
+
+    fn count_out_of_bounds(&mut self, reason: &str) {
+        match self.counts.out_of_bounds.iter_mut().find(|(known, _)| *known == reason) {
+            Some((_, count)) => *count += 1,
+            None => self.counts.out_of_bounds.push((kept(reason), 1)),
+        }
+    }
+}
+
+impl Observer for SpecObserver {
+    fn reset(&mut self) {
+        self.counts.executions += 1;
+        self.records.jump();
+        self.position.follower.reset();
+        self.position.has_stopped = false;
+    }
+
+    fn step(&mut self, step: &Step<'_>, keys: Option<&mut Vec<Key>>) -> Result<(), Violation> {
+        if self.position.has_stopped {
+            return Ok(());
+        }
+        let record = self.records.of(Head::of(step), step.events, step.values);
+        let Err(stop) = self.position.follower.step(&record).and_then(|()| self.allowed(keys)) else {
+            return Ok(());
+        };
+        self.position.has_stopped = true;
+        self.count(&stop);
+        verdict::in_step(&stop, step, &record).map_or(Ok(()), Err)
+    }
+
+    fn lose_track(&mut self, reason: &'static str) {
+        if !std::mem::replace(&mut self.position.has_stopped, true) {
+            self.count_out_of_bounds(reason);
+        }
+    }
+
+    fn conclude(&mut self) -> Result<(), Violation> {
+        if self.position.has_stopped {
+            return Ok(());
+        }
+        // On a copy: when invariants are due must not depend on where snapshots were made.
+        let Err(stop) = self.position.follower.clone().finish() else { return Ok(()) };
+        self.count(&stop);
+        verdict::violation(&stop).map_or(Ok(()), Err)
+    }
+
+    fn save(&self) -> Box<dyn Any> {
+        Box::new(self.position.clone())
+    }
+
+    fn load(&mut self, saved: &dyn Any) {
+        let position: &Position = saved.downcast_ref().expect("a snapshot of the same target");
+        self.position.clone_from(position);
+        self.records.jump();
+        self.counts.executions += u64::from(!position.has_stopped);
+    }
+
+    fn counts(&self) -> SpecCounts {
+        let mut counts = self.counts.clone();
+        for (label, taken) in self.spec.labels().iter().zip(&self.taken) {
+            let list = if label.deviation { &mut counts.deviations } else { &mut counts.actions };
+            list.push((kept(&label.name), *taken));
+        }
+        counts
+    }
+}

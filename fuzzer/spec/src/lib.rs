@@ -1,0 +1,16 @@
+//! Checks any target against a TLA+ specification.
+//!
+//! [`attach`] puts a follower into each world of a target. The world shows it the steps of nodes as
+//! [`Datum`](misrule_world::observe::Datum)s, which become the record `s` that the mapping's `Step` and `Agrees` read. A
+//! [`Probe`] only collects those records.
+
+mod attach;
+mod convert;
+mod following;
+mod probe;
+mod records;
+mod verdict;
+
+pub use attach::{Options, VIEW, attach};
+pub use probe::{Probe, Recorded, Recording};
+pub use verdict::violation;

@@ -1,0 +1,47 @@
+//! What ends an execution, as a violation. Its message has several lines, and the first stands alone.
+
+use misrule_tla::{Refusal, Stop, Value};
+use misrule_world::Violation;
+use misrule_world::observe::{INVARIANT, REFUSAL, SPECIFICATION, Step, error};
+
+/// Characters of a step's record that an error shows.
+const SHOWN_MAX: usize = 600;
+
+/// The violation that a follower's stop stands for; `None` if it is inconclusive. Only names enter its fingerprint.
+pub fn violation(stop: &Stop) -> Option<Violation> {
+    match stop {
+        Stop::Refused(refusal) => {
+            let Refusal { action, definition, .. } = &**refusal;
+            let detail = match action {
+                Some(action) if action != definition => format!("{definition} after {action}"),
+                _ => definition.clone(),
+            };
+            Some(Violation { detail, ..Violation::new(REFUSAL, SPECIFICATION, refusal.to_string()) })
+        }
+        Stop::Invariant(refusal) => {
+            let name = refusal.invariant.as_ref().unwrap_or(&refusal.definition);
+            Some(Violation::new(INVARIANT, name, refusal.to_string()))
+        }
+        Stop::Inconclusive(_) => None,
+        Stop::Error(problem) => Some(error(problem.to_string())),
+    }
+}
+
+/// The same, and says which step it was. An invariant may have been false for some steps, so it gets none.
+pub(crate) fn in_step(stop: &Stop, step: &Step<'_>, record: &Value) -> Option<Violation> {
+    let violation = violation(stop)?;
+    let what = format!("n{}, {} {}", step.node + 1, step.kind.word(), step.name);
+    let (what, text) = (what.trim_end(), &violation.message);
+    let message = match stop {
+        Stop::Refused(_) => format!("{what}: {text}"),
+        Stop::Error(_) => {
+            let mut shown = record.to_string();
+            if let Some((cut, _)) = shown.char_indices().nth(SHOWN_MAX) {
+                shown.replace_range(cut.., " ...");
+            }
+            format!("{text}\nin step {} ({what}), with the record {shown}", step.number)
+        }
+        _ => return Some(violation),
+    };
+    Some(Violation { message, ..violation })
+}

@@ -1,0 +1,94 @@
+//! A specification in campaigns: which executions it follows, and that workers and caches change nothing.
+
+use crate::gossip::{BY_EVENTS, campaign, followed, gossip, setup, sources};
+use misrule_engine::{Class, Source};
+use misrule_search::{CampaignError, Conformance, FOLLOWED_ONE_IN, Options, Outcome};
+use misrule_spec::attach;
+
+fn options(executions: u64, conformance: Conformance) -> Options {
+    Options {
+        shards: 2,
+        steps_max: 40,
+        stop_after_executions: Some(executions),
+        conformance,
+        ..Options::default()
+    }
+}
+
+#[test]
+fn a_sample_is_followed_and_the_search_goes_as_without_it() {
+    let target = followed(BY_EVENTS, "", false);
+    let setup = setup(&target, "none", &["shape"]);
+    let run = |target, conformance| campaign(target, &setup, &options(500, conformance), 1).unwrap().summary;
+    let (plain, sampled) = (run(&target, Conformance::Off), run(&target, Conformance::Sampled));
+    assert_eq!((plain.tally.of_spec(), plain.corpus_digest), (None, sampled.corpus_digest));
+    let counts = sampled.tally.of_spec().unwrap();
+    let share = sampled.steps / FOLLOWED_ONE_IN;
+    assert!((share / 2..share * 3).contains(&counts.steps), "{counts:?} of {} steps", sampled.steps);
+    let never: Vec<_> = counts.actions.iter().filter(|(_, count)| *count == 0).collect();
+    assert_eq!((counts.actions.len(), never), (3, vec![&("Forget", 0)]));
+}
+
+#[test]
+fn always_processes_and_a_lens_follow_every_execution() {
+    let target = followed(BY_EVENTS, "VIEW Order", false);
+    for (target, lens, conformance) in [
+        (target.clone(), "shape", Conformance::Always),
+        (target.clone().processes(), "shape", Conformance::Sampled),
+        (target, "view@spec", Conformance::Sampled),
+    ] {
+        let outcome =
+            campaign(&target, &setup(&target, "none", &[lens]), &options(30, conformance), 1).unwrap();
+        assert_eq!((outcome.summary.tally.of_spec().unwrap().executions, outcome.failures), (30, Vec::new()));
+    }
+}
+
+#[test]
+fn a_refusal_is_minimized_and_blamed() {
+    let found = |alone| {
+        let target = followed(BY_EVENTS, "", alone);
+        let setup = setup(&target, "overwrites", &["shape"]);
+        campaign(&target, &setup, &options(5_000, Conformance::Sampled), 1).unwrap().failures.remove(0)
+    };
+    let alone = found(true);
+    assert_eq!(Source::of(&alone.violation), Some(Source::SpecRefusal));
+    assert_eq!((alone.class, alone.minimal), (Class::ImplementationOrMapping, true));
+    assert!(alone.minimized.len() < 8 && alone.minimized.len() <= alone.found.len(), "{:?}", alone.minimized);
+    let own = found(false);
+    assert_eq!((own.violation.checker, own.class), ("gossip", Class::Implementation));
+    assert!(own.evidence.starts_with("the specification objects too"), "{}", own.evidence);
+}
+
+#[test]
+fn an_error_of_the_mapping_ends_the_campaign() {
+    let target = followed("Agrees(s) == s.now.worth = 0", "", false);
+    for conformance in [Conformance::Sampled, Conformance::Always] {
+        let result = campaign(&target, &setup(&target, "none", &[]), &options(2, conformance), 1);
+        assert!(matches!(result, Err(CampaignError::Mapping(text)) if text.starts_with("Map.tla:3:")));
+    }
+}
+
+#[test]
+fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
+    let sources = sources(BY_EVENTS, "VIEW Order");
+    let options = Options {
+        guidance: "frontier".to_owned(),
+        stop_after_failures: 0,
+        steps_max: 20,
+        ..options(450, Conformance::Sampled)
+    };
+    for lenses in [&["view@spec", "shape"][..], &["shape"]] {
+        let run = |workers, table| {
+            let target =
+                attach(&gossip(), &sources, &misrule_spec::Options { table, alone: true, views: Vec::new() })
+                    .unwrap();
+            let Outcome { summary, failures, .. } =
+                campaign(&target, &setup(&target, "overwrites", lenses), &options, workers).unwrap();
+            assert!(summary.kept > 0 && summary.steps_returning == 0, "it returns by snapshots");
+            (summary.corpus_digest, summary.cells, summary.tally.of_spec().unwrap(), failures)
+        };
+        let one = run(1, true);
+        assert_eq!(run(2, true), one, "two workers");
+        assert_eq!(run(0, false), one, "no table, and no snapshot outlives a task");
+    }
+}
