@@ -222,7 +222,7 @@ impl<'a> Search<'a> {
     /// Returns true to stop. As TLC does, it checks the invariants also in a state that breaks a constraint.
     fn visit(&mut self, machine: &Machine<'_>, path: &Path, origin: Origin, allowed: bool) -> Fallible<bool> {
         self.found.generated += 1;
-        path.labels.iter().for_each(|label| self.found.taken[usize::from(*label)] += 1);
+        path.labels.iter().for_each(|label| self.found.taken[label] += 1);
         let context = machine.at(path);
         if allowed && all_hold(&context, &self.constraints)? {
             let digest = self.digest(machine, &path.state)?;
@@ -319,15 +319,12 @@ impl<'a> Search<'a> {
                 left -= 1;
                 if left == 0 {
                     let Path { state, labels, history, .. } = step.path(next)?;
-                    let calls = history
-                        .filter(|only| only.before.is_none())
-                        .map(|only| spec.stage(&only).calls)
-                        .unwrap_or_default();
-                    stages.push(Stage {
-                        labels: labels.into_iter().map(usize::from).collect(),
-                        calls,
+                    let only = history.filter(|only| only.before.is_none()).map(|only| spec.stage(&only));
+                    stages.push(only.unwrap_or_else(|| Stage {
+                        labels: labels.iter().collect(),
+                        calls: Vec::new(),
                         state,
-                    });
+                    }));
                 }
                 Ok(left == 0)
             })?;

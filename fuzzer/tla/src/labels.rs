@@ -1,8 +1,11 @@
 //! Which definitions are the actions of a specification, and what each definition mentions.
 
 use crate::eval::Native;
-use crate::program::{Node, Op, Program, Variables};
+use crate::program::{Node, Op, Program, Variables, indexes};
 use crate::sources::Sources;
+
+/// Further actions are followed, but not counted. The other labels are left for deviations.
+const MAX_ACTIONS: u8 = 224;
 
 /// An action of the specification, or a deviation of the mapping.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -11,6 +14,31 @@ pub struct Label {
     pub name: String,
     /// Whether it is a deviation.
     pub deviation: bool,
+}
+
+/// A set of labels, by index.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Labels([u64; 4]);
+
+impl Labels {
+    #[inline]
+    pub(crate) fn with(mut self, label: u8) -> Self {
+        self.0[usize::from(label / 64)] |= 1 << (label % 64);
+        self
+    }
+
+    pub(crate) fn iter(self) -> impl Iterator<Item = usize> {
+        self.0
+            .into_iter()
+            .enumerate()
+            .flat_map(|(word, bits)| indexes(bits.into()).map(move |bit| word * 64 + bit))
+    }
+
+    pub(crate) fn deviations(self, program: &Program) -> usize {
+        self.iter()
+            .filter(|label| program.deviations.iter().any(|(_, deviation)| usize::from(*deviation) == *label))
+            .count()
+    }
 }
 
 /// What an expression mentions, with the definitions that it calls.
@@ -90,7 +118,10 @@ impl<'a> Finder<'a> {
                     chosen |= matches!(node.op, Op::Exists);
                     &node.kids[1]
                 }
-                Op::And if chosen && let Some(part) = self.main_part(node) => part,
+                Op::And if chosen => match self.main_part(node) {
+                    Some(part) => part,
+                    None => break,
+                },
                 _ => break,
             };
         }
@@ -177,7 +208,8 @@ pub(crate) fn assign<'a>(
     let mut label = |name: &str, deviation| {
         let label = Label { name: name.to_owned(), deviation };
         let known = labels.iter().position(|known| *known == label);
-        let index = u16::try_from(known.unwrap_or(labels.len())).ok().filter(|index| *index < u16::MAX)?;
+        let limit = if deviation { u8::MAX } else { MAX_ACTIONS - 1 };
+        let index = u8::try_from(known.unwrap_or(labels.len())).ok().filter(|index| *index <= limit)?;
         labels.extend(known.is_none().then_some(label));
         Some(index)
     };

@@ -1,9 +1,9 @@
 //! A specification with its names resolved: what the evaluator walks.
 
 use crate::error::Span;
-use crate::eval::Native;
+use crate::eval::{Memo, Native};
 use crate::value::{Value, Words};
-use std::cell::{Cell, OnceCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
 /// A set of variables, by index.
@@ -23,6 +23,8 @@ pub(crate) struct Node {
     pub acts: bool,
     /// Whether it may be a set that is cheaper to test for an element than to build, or an infinite one.
     pub symbolic: bool,
+    /// Whether it only picks a part of a variable, a constant or a bound name, such as `log[i][k].term`.
+    pub picks: bool,
     /// Whether it is known to mention a variable.
     pub varies: bool,
 }
@@ -105,7 +107,8 @@ pub(crate) enum Op {
     Record(Rc<[Value]>),
     Tuple,
     Domain,
-    Index,
+    /// With the place in the domain where the key was last found.
+    Index(Cell<u8>),
     /// `Index` of a definition `f[x \in S] == e`. It may be recursive, so only this one value is computed.
     Pointwise,
     /// `[function, value, keys...]`. The value has `@` in a scope.
@@ -154,8 +157,10 @@ pub(crate) struct Definition {
     pub built_in: bool,
     /// Whether it is written `f[x \in S] == e`.
     pub function: bool,
+    /// Its last results, if it has one parameter and a loop.
+    pub memo: Option<Box<RefCell<Memo>>>,
     /// Its index in [`Spec::labels`](crate::Spec::labels), if it is an action.
-    pub label: Option<u16>,
+    pub label: Option<u8>,
 }
 
 /// All definitions of all modules.
@@ -165,7 +170,7 @@ pub(crate) struct Program {
     pub variables: Vec<String>,
     pub words: Words,
     /// The label of each deviation's name.
-    pub deviations: Vec<(Value, u16)>,
+    pub deviations: Vec<(Value, u8)>,
 }
 
 impl Program {

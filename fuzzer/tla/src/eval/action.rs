@@ -1,6 +1,6 @@
 //! The steps of an action, found as TLC finds them: the first `x' = e` or `x' \in S` gives `x'` its value.
 
-use super::scope::{Bound, Env, lookup, with_value};
+use super::scope::{Env, thunk, with_value};
 use super::{Assigned, Context, Native, Path, READS_NEXT, READS_STATE, Trail, equal, expected};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Node, Op, Variables, indexes};
@@ -52,9 +52,9 @@ impl Context<'_> {
             Some(label) => {
                 let trail = Trail { label, call: node, env, before: self.trail };
                 let inside = Context { trail: Some(&trail), ..*self };
-                inside.enter(node, env, |body, env| inside.act(body, env, then))
+                self.machine.enter(node, env, |body, env| inside.act(body, env, then))
             }
-            None => self.enter(node, env, |body, env| self.act(body, env, then)),
+            None => self.machine.enter(node, env, |body, env| self.act(body, env, then)),
         }
     }
 
@@ -78,20 +78,21 @@ impl Context<'_> {
             Op::Implies if self.truth(&kids[0], env)? => self.act(&kids[1], env, then),
             Op::Implies => then(self),
             Op::Once(_) => self.act(&kids[0], env, then),
-            Op::Local(slot)
-                if let Bound::Lazy(thunk) = lookup(env, *slot)
-                    && !self.is_guard(thunk.node) =>
-            {
-                self.act(thunk.node, thunk.env, then)
-            }
-            Op::In if let Some(index) = self.target(&kids[0], env, self.primed) => {
-                self.any(&kids[1], env, |value| self.assign(index, value, then))
-            }
-            Op::Subseteq if let Some(index) = self.target(&kids[0], env, self.primed) => {
-                let subsets =
-                    Node { op: Op::Subset, kids: Box::new([kids[1].clone()]), symbolic: true, ..*node };
-                self.any(&subsets, env, |value| self.assign(index, value, then))
-            }
+            Op::Local(_) => match thunk(node, env).filter(|thunk| !self.is_guard(thunk.node)) {
+                Some(thunk) => self.act(thunk.node, thunk.env, then),
+                None => self.test(node, env, then),
+            },
+            Op::In | Op::Subseteq => match self.target(&kids[0], env, self.primed) {
+                Some(index) if matches!(node.op, Op::In) => {
+                    self.any(&kids[1], env, |value| self.assign(index, value, then))
+                }
+                Some(index) => {
+                    let subsets =
+                        Node { op: Op::Subset, kids: Box::new([kids[1].clone()]), symbolic: true, ..*node };
+                    self.any(&subsets, env, |value| self.assign(index, value, then))
+                }
+                None => self.test(node, env, then),
+            },
             Op::Unchanged(_) => self.unchanged(&kids[0], env, then),
             Op::MayStep => Ok(self.act(&kids[0], env, then)? || self.unchanged(&kids[1], env, then)?),
             Op::MustStep => {
@@ -149,9 +150,7 @@ impl Context<'_> {
                     return Some(index).filter(|_| primed && (self.changed | self.kept) & 1 << index == 0);
                 }
                 Op::Prime if !primed => (node, primed) = (&node.kids[0], true),
-                Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, slot) => {
-                    (node, env) = (thunk.node, thunk.env)
-                }
+                Op::Local(_) => (node, env) = thunk(node, env).map(|thunk| (thunk.node, thunk.env))?,
                 Op::Call(index) if node.kids.is_empty() => {
                     let definition = &self.machine.program.definitions[index];
                     env = if definition.depth == 0 {
@@ -199,11 +198,13 @@ impl Context<'_> {
             Op::Variable(index) => self.keep(1 << index, node, then),
             Op::Tuple => self.all_unchanged(&node.kids, env, then),
             Op::Once(_) => self.unchanged(&node.kids[0], env, then),
-            Op::Call(_) | Op::Let => self.enter(node, env, |body, env| self.unchanged(body, env, then)),
-            Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, slot) => {
-                self.unchanged(thunk.node, thunk.env, then)
+            Op::Call(_) | Op::Let => {
+                self.machine.enter(node, env, |body, env| self.unchanged(body, env, then))
             }
-            _ => Ok(self.stays(node, env)? && then(self)?),
+            _ => match thunk(node, env) {
+                Some(thunk) => self.unchanged(thunk.node, thunk.env, then),
+                None => Ok(self.stays(node, env)? && then(self)?),
+            },
         }
     }
 

@@ -1,7 +1,7 @@
 //! Finds out why an action is not possible. A refused step is evaluated again with a [`Probe`].
 
 use super::action::Then;
-use super::scope::{Bound, Env, lookup, with_value};
+use super::scope::{Bound, Env, lookup, thunk, with_value};
 use super::{Context, Path};
 use crate::error::{Fallible, Span};
 use crate::program::{Node, Op, Slot};
@@ -166,12 +166,9 @@ impl Context<'_> {
             Op::Case => offer(self.blame(self.branch(formula, env)?, env)),
             Op::Call(index) if self.machine.program.definitions[*index].built_in => {}
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
-                offer(self.enter(formula, env, |body, env| Ok(self.blame(body, env)))?)
+                offer(self.machine.enter(formula, env, |body, env| Ok(self.blame(body, env)))?)
             }
-            Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, *slot) => {
-                offer(self.blame(thunk.node, thunk.env))
-            }
-            _ => {}
+            _ => thunk(formula, env).into_iter().for_each(|thunk| offer(self.blame(thunk.node, thunk.env))),
         }
         Ok(furthest)
     }

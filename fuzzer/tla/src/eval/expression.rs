@@ -1,11 +1,12 @@
 //! The value of an expression.
 
-use super::scope::{Bound, Env, lookup, with_value};
-use super::{Context, Native, READS_STATE, SHOWN, equal, expected};
+use super::scope::{Env, peek, thunk, with_value};
+use super::{Context, Native, SHOWN, equal, expected};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use crate::program::{Node, Op};
 use crate::value::Value;
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::rc::Rc;
 
 /// What [`Context::at_key`] does with the expression for a key.
@@ -43,17 +44,15 @@ pub(super) fn filled<I, T>(
 
 impl Context<'_> {
     /// Borrowed if the value is part of a state, a scope or the program.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "it spares a call for every operand")]
+    #[inline(always)]
     pub(super) fn eval<'v>(&'v self, node: &'v Node, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
-        match &node.op {
-            Op::Const(value) => Ok(Cow::Borrowed(value)),
-            Op::Local(slot) => self.local(*slot, env),
-            Op::Variable(index) if !self.primed => {
-                self.machine.note(READS_STATE);
-                Ok(Cow::Borrowed(&self.state[*index]))
-            }
-            _ => self.compound(node, env),
+        if node.picks
+            && let Some(value) = peek(node, env, Some(self))
+        {
+            return Ok(Cow::Borrowed(value));
         }
+        self.compound(node, env)
     }
 
     #[inline]
@@ -68,23 +67,7 @@ impl Context<'_> {
             return self.machine.on_more_stack(node.span, || self.compound(node, env));
         }
         match &node.op {
-            Op::Index => {
-                let key = self.eval(&node.kids[1], env)?;
-                let missing = |function: &Value| outside_domain(function, &key, node.span);
-                match self.eval(&node.kids[0], env) {
-                    Ok(Cow::Borrowed(function)) => {
-                        function.get(&key).map(Cow::Borrowed).ok_or_else(|| missing(function))
-                    }
-                    Ok(Cow::Owned(function)) => {
-                        function.get(&key).cloned().map(Cow::Owned).ok_or_else(|| missing(&function))
-                    }
-                    // Perhaps its domain is infinite.
-                    Err(problem) if problem.kind == ErrorKind::Unsupported => {
-                        self.pointwise(node, env).map(Cow::Owned)
-                    }
-                    Err(problem) => Err(problem),
-                }
-            }
+            Op::Index(hint) => self.index(node, hint, env),
             Op::Once(kept) => match kept.value.get() {
                 Some(value) => Ok(Cow::Borrowed(value)),
                 None => match self.constant(node, kept, env)? {
@@ -93,7 +76,8 @@ impl Context<'_> {
                 },
             },
             Op::Variable(index) if self.primed => self.next_value(*index, node.span).map(Cow::Borrowed),
-            Op::Const(_) | Op::Local(_) | Op::Variable(_) => self.eval(node, env),
+            Op::Local(slot) => self.local(*slot, env),
+            Op::Const(_) | Op::Variable(_) => self.eval(node, env),
             Op::Case => self.eval(self.branch(node, env)?, env),
             Op::Call(_) | Op::CallLocal(_) | Op::Let => self.called(node, env).map(Cow::Owned),
             Op::Native(native) => self.native(*native, node, env).map(Cow::Owned),
@@ -102,8 +86,20 @@ impl Context<'_> {
     }
 
     #[inline(never)]
-    fn called(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        self.enter(node, env, |body, env| self.value(body, env))
+    fn index<'v>(&'v self, node: &'v Node, hint: &Cell<u8>, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
+        let function = match self.eval(&node.kids[0], env) {
+            // Perhaps its domain is infinite.
+            Err(problem) if problem.kind == ErrorKind::Unsupported => {
+                return self.pointwise(node, env).map(Cow::Owned);
+            }
+            function => function?,
+        };
+        let key = self.eval(&node.kids[1], env)?;
+        let value = match &function {
+            Cow::Borrowed(function) => function.get_near(&key, hint).map(Cow::Borrowed),
+            Cow::Owned(function) => function.get_near(&key, hint).cloned().map(Cow::Owned),
+        };
+        value.ok_or_else(|| outside_domain(&function, &key, node.span))
     }
 
     #[inline(never)]
@@ -200,6 +196,9 @@ impl Context<'_> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(span, || self.at_key(function, env, key, span, work));
         }
+        if let Some(thunk) = thunk(function, env) {
+            return self.at_key(thunk.node, thunk.env, key, span, work);
+        }
         let function = function.bare();
         let outside = || {
             ErrorKind::Evaluation.at(span, format!("{} is not in the function's domain", key.brief(SHOWN)))
@@ -213,13 +212,10 @@ impl Context<'_> {
                 work(&function.kids[fields.binary_search(key).map_err(|_| outside())?], env)
             }
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
-                self.enter(function, env, |body, env| self.at_key(body, env, key, span, work))
+                self.machine.enter(function, env, |body, env| self.at_key(body, env, key, span, work))
             }
             Op::Case => self.at_key(self.branch(function, env)?, env, key, span, work),
-            Op::Local(slot) if let Bound::Lazy(thunk) = lookup(env, *slot) => {
-                self.at_key(thunk.node, thunk.env, key, span, work)
-            }
-            Op::Index | Op::Pointwise => {
+            Op::Index(_) | Op::Pointwise => {
                 let outer = self.eval(&function.kids[1], env)?;
                 self.at_key(&function.kids[0], env, &outer, span, &mut |inner, env| {
                     self.at_key(inner, env, key, span, work)
@@ -228,7 +224,10 @@ impl Context<'_> {
             _ => {
                 let whole = self.eval(function, env)?;
                 let value = whole.get(key).ok_or_else(|| outside_domain(&whole, key, span))?;
-                work(&Node { op: Op::Const(value.clone()), kids: Box::new([]), ..*function }, None)
+                work(
+                    &Node { op: Op::Const(value.clone()), kids: Box::new([]), picks: true, ..*function },
+                    None,
+                )
             }
         }
     }
@@ -307,7 +306,7 @@ impl Context<'_> {
             Op::MustStep => Ok(self.truth(&kids[0], env)? && !self.stays(&kids[1], env)?),
             Op::Enabled => self.enabled(&kids[0], env),
             Op::Compose => self.holds_of_step(node, env),
-            _ => self.enter(node, env, |body, env| self.truth(body, env)),
+            _ => self.machine.enter(node, env, |body, env| self.truth(body, env)),
         }
     }
 

@@ -21,7 +21,7 @@ impl Context<'_> {
             // Perhaps an infinite set in a record or a function.
             Err(problem)
                 if problem.kind == ErrorKind::Unsupported
-                    && matches!(set.bare().op, Op::Index | Op::Pointwise) =>
+                    && matches!(set.bare().op, Op::Index(_) | Op::Pointwise) =>
             {
                 let [function, key] = [0, 1].map(|kid| &set.bare().kids[kid]);
                 return self.at_key(function, env, &*self.eval(key, env)?, set.span, &mut |set, env| {
@@ -66,7 +66,7 @@ impl Context<'_> {
         let member = |kid: &Node| self.member(element, kid, env);
         match &set.op {
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
-                self.enter(set, env, |body, env| self.member(element, body, env))
+                self.machine.enter(set, env, |body, env| self.member(element, body, env))
             }
             Op::Case => member(self.branch(set, env)?),
             // What a call returns may have taken long to compute.

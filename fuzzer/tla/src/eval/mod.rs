@@ -8,12 +8,16 @@ mod compose;
 mod expression;
 mod membership;
 mod natives;
+mod once;
+mod path;
 mod scope;
 mod sets;
 
 pub(crate) use blame::{Miss, Probe};
-pub(crate) use compose::{History, Path, Paths, Table};
+pub(crate) use compose::Table;
 pub(crate) use natives::Native;
+pub(crate) use once::Memo;
+pub(crate) use path::{History, Path, Paths};
 pub(crate) use scope::with_values;
 
 use crate::error::{ErrorKind, Fallible, Problem, Span};
@@ -170,7 +174,7 @@ struct Assigned<'a> {
 
 /// An action that was entered, and those before it.
 struct Trail<'a> {
-    label: u16,
+    label: u8,
     call: &'a Node,
     env: Env<'a>,
     before: Option<&'a Trail<'a>>,

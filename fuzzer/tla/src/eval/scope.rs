@@ -1,8 +1,8 @@
-//! Bound names, calls, and values that are computed once.
+//! Bound names and calls.
 
-use super::{Context, MAX_CALLS, MUCH_WORK, READS_NEXT, READS_STATE};
+use super::{Context, MAX_CALLS, Machine, READS_NEXT, READS_STATE};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Kept, Node, Op, Slot};
+use crate::program::{Node, Op, Slot};
 use crate::value::Value;
 use smallvec::SmallVec;
 use std::borrow::Cow;
@@ -64,18 +64,58 @@ pub(super) fn lookup(env: Env<'_>, slot: Slot) -> Bound<'_> {
     }
 }
 
+/// The argument that a node names, if it names a lazy one.
+#[inline]
+pub(super) fn thunk<'a>(node: &Node, env: Env<'a>) -> Option<&'a Thunk<'a>> {
+    let Op::Local(slot) = node.op else { return None };
+    let Bound::Lazy(thunk) = lookup(env, slot) else { return None };
+    Some(thunk)
+}
+
+/// The value of a node that [picks](Node::picks), if it needs no evaluation. `context` is for variables.
+#[expect(clippy::inline_always, reason = "most operands end here")]
+#[inline(always)]
+pub(super) fn peek<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
+    match &node.op {
+        Op::Const(value) => Some(value),
+        _ => peek_further(node, env, context),
+    }
+}
+
+fn peek_further<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
+    let local = |slot: Slot| match lookup(env, slot) {
+        Bound::Value(value) => Some(value),
+        Bound::Lazy(thunk) => {
+            let (value, stamp) = thunk.first.get()?;
+            (*stamp == CONSTANT || context?.reuses(*stamp)).then_some(value)
+        }
+    };
+    match &node.op {
+        Op::Local(slot) => local(*slot),
+        Op::Index(hint) => {
+            let [function, key] = &*node.kids else { return None };
+            peek(function, env, context)?.get_near(peek(key, env, context)?, hint)
+        }
+        Op::Variable(index) => {
+            let context = context.filter(|context| !context.primed)?;
+            context.machine.note(READS_STATE);
+            context.state.get(*index)
+        }
+        Op::Part(slot, item, of) => {
+            local(*slot)?.as_sequence().filter(|items| items.len() == *of)?.get(*item)
+        }
+        _ => None,
+    }
+}
+
 #[inline]
 fn binding<'a>(node: &'a Node, env: Env<'a>) -> Binding<'a> {
-    match &node.op {
-        Op::Const(value) => Binding::Value(value),
-        Op::Local(slot) => match lookup(env, *slot) {
-            Bound::Value(value) => Binding::Value(value),
-            Bound::Lazy(thunk) => match thunk.first.get() {
-                Some((value, CONSTANT)) => Binding::Value(value),
-                _ => Binding::Shared(thunk),
-            },
-        },
-        _ => Binding::Lazy(Thunk { node, env, first: OnceCell::new(), later: Cell::new(None) }),
+    match (node.picks && !node.varies).then(|| peek(node, env, None)).flatten() {
+        Some(value) => Binding::Value(value),
+        None => thunk(node, env).map_or_else(
+            || Binding::Lazy(Thunk { node, env, first: OnceCell::new(), later: Cell::new(None) }),
+            Binding::Shared,
+        ),
     }
 }
 
@@ -118,7 +158,7 @@ pub(super) fn with_applied<const N: usize, T>(
     work(body, Some(&Scope { bindings: &values.map(Binding::Value), outer }))
 }
 
-impl Context<'_> {
+impl Machine<'_> {
     /// Runs `work` on the body of a `Call`, a `CallLocal` or a `Let`.
     #[inline]
     pub(super) fn enter<T>(
@@ -127,10 +167,9 @@ impl Context<'_> {
         env: Env<'_>,
         work: impl FnOnce(&Node, Env<'_>) -> Fallible<T>,
     ) -> Fallible<T> {
-        let machine = self.machine;
         let ((body, outer), arguments) = match node.op {
             Op::Call(index) => {
-                let definition = &machine.program.definitions[index];
+                let definition = &self.program.definitions[index];
                 let home =
                     if definition.depth == 0 { None } else { outer(env, node.depth - definition.depth) };
                 ((&definition.body, home), &*node.kids)
@@ -138,12 +177,12 @@ impl Context<'_> {
             Op::Let => ((&node.kids[1], env), &node.kids[..1]),
             _ => (lambda(node, env), &*node.kids),
         };
-        let calls = machine.calls.get();
+        let calls = self.calls.get();
         if calls == MAX_CALLS {
             return Err(ErrorKind::Evaluation
                 .at(node.span, format!("calls nest more than {MAX_CALLS} deep; does a recursion not end?")));
         }
-        machine.spend(1, node.span)?;
+        self.spend(1, node.span)?;
         let (one, two, three, many): ([_; 1], [_; 2], [_; 3], Vec<_>);
         let bindings: &[Binding<'_>] = match arguments {
             [] => &[],
@@ -165,12 +204,14 @@ impl Context<'_> {
             }
         };
         let scope = Scope { bindings, outer };
-        machine.calls.set(calls + 1);
+        self.calls.set(calls + 1);
         let result = work(body, if bindings.is_empty() { outer } else { Some(&scope) });
-        machine.calls.set(calls);
+        self.calls.set(calls);
         result
     }
+}
 
+impl Context<'_> {
     /// Whether a value with this stamp holds here.
     #[inline]
     fn reuses(&self, stamp: u64) -> bool {
@@ -214,31 +255,5 @@ impl Context<'_> {
             return Ok(Cow::Owned(value));
         }
         Ok(Cow::Borrowed(&thunk.first.get_or_init(|| (value, stamp)).0))
-    }
-
-    /// The value of a `Once`, unless it varies or is too large to keep. Computing it costs no fuel, or the work of a step
-    /// would depend on earlier executions.
-    pub(super) fn constant<'v>(
-        &self,
-        node: &Node,
-        kept: &'v Kept,
-        env: Env<'_>,
-    ) -> Fallible<Option<&'v Value>> {
-        if kept.value.get().is_none() && !kept.varies.get() && !kept.too_large.get() {
-            let fuel = self.machine.fuel.replace(MUCH_WORK);
-            let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
-            let exhausted = self.machine.fuel.replace(fuel) < 0;
-            match value {
-                _ if reads != 0 => kept.varies.set(true),
-                Ok(value) => _ = kept.value.set(value),
-                Err(problem)
-                    if !exhausted && matches!(problem.kind, ErrorKind::Limit | ErrorKind::Unsupported) =>
-                {
-                    kept.too_large.set(true);
-                }
-                Err(problem) => return Err(problem),
-            }
-        }
-        Ok(kept.value.get())
     }
 }

@@ -168,7 +168,7 @@ impl Context<'_> {
                 self.any_unbuilt(&set.kids[0], env, each)
             }
             Op::Call(_) if set.kids.is_empty() => {
-                self.enter(set, env, |body, env| self.any_unbuilt(body, env, each))
+                self.machine.enter(set, env, |body, env| self.any_unbuilt(body, env, each))
             }
             _ => self.any_built(set, env, each),
         }
@@ -198,7 +198,9 @@ impl Context<'_> {
     ) -> Fallible<Set> {
         let mut gathered = SmallVec::new();
         self.any(set, env, |element| {
-            gathered.extend(each(element)?);
+            if let Some(element) = each(element)? {
+                gathered.push(element);
+            }
             within_limit(gathered.len(), set.span).map(|()| false)
         })?;
         normalized(gathered, set.span)

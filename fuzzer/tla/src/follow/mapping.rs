@@ -132,39 +132,41 @@ impl Mapping {
         candidates: &[Path],
         input: Input<'_>,
     ) -> Fallible<Paths> {
-        let mut to = Paths::default();
-        for candidate in candidates {
-            let from = Path { history: candidate.history.clone(), ..Path::at(Rc::clone(&candidate.state)) };
-            match &self.step {
-                Some(step) => with_values(input.arguments(), |env| machine.steps(&from, step, env, &mut to))?,
-                None => {
-                    let reached = self.default_step(machine, from, input)?;
-                    reached.all.into_iter().try_for_each(|path| to.add(path, machine, self.spec.title))?;
-                }
-            }
+        let start = |candidate: &Path| Path {
+            history: candidate.history.clone(),
+            ..Path::at(Rc::clone(&candidate.state))
+        };
+        let mut paths: Paths = candidates.iter().map(start).collect();
+        match &self.step {
+            Some(step) => with_values(input.arguments(), |env| machine.stage(&mut paths, step, env))?,
+            None => match input.record.field("events").and_then(Value::as_sequence).unwrap_or_default() {
+                [] => return self.any_actions(machine, paths, input),
+                events => events.iter().try_for_each(|event| self.event(machine, &mut paths, event))?,
+            },
         }
-        Ok(to)
+        Ok(paths)
     }
 
-    /// The events as actions. Without events it is `Repeat(Next)`, put off while the candidate still agrees: the next
-    /// `Repeat` reaches all that this one would have.
-    fn default_step(&self, machine: &Machine<'_>, from: Path, input: Input<'_>) -> Fallible<Paths> {
-        let events = input.record.field("events").and_then(Value::as_sequence).unwrap_or_default();
-        if events.is_empty() && !self.agrees(machine, &from, input)? {
-            return machine.repeat(&from, &self.spec.behavior()?.1, None);
+    /// `Repeat(Next)`, put off for a candidate that still agrees: the next `Repeat` reaches all that this one would have.
+    fn any_actions(&self, machine: &Machine<'_>, paths: Paths, input: Input<'_>) -> Fallible<Paths> {
+        let (mut staying, mut moving) = (Vec::new(), Paths::default());
+        for path in paths.all {
+            if self.agrees(machine, &path, input)? { staying.push(path) } else { moving.all.push(path) }
         }
-        let mut reached = Paths::default();
-        reached.all.push(from);
-        for event in events {
-            let name = event.field("name").and_then(Value::as_str).unwrap_or_default();
-            let arguments = event.field("args").and_then(Value::as_sequence).unwrap_or_default();
-            let operator = self.spec.operators.get(name).filter(|operator| operator.arity == arguments.len());
-            let Some(Operator { call: call @ Node { op: Op::Call(_), .. }, .. }) = operator else {
-                let message = format!("no action of this module fits the event {}", event.brief(SHOWN));
-                return Err(ErrorKind::Name.at(self.spec.title, message));
-            };
-            reached = with_values(arguments, |env| machine.stage(&reached, call, env))?;
-        }
-        Ok(reached)
+        machine.repeat(&mut moving, &self.spec.behavior()?.1, None)?;
+        let mut all = Paths::from_iter(staying);
+        moving.all.into_iter().try_for_each(|path| all.add(path, machine, self.spec.title))?;
+        Ok(all)
+    }
+
+    fn event(&self, machine: &Machine<'_>, paths: &mut Paths, event: &Value) -> Fallible<()> {
+        let name = event.field("name").and_then(Value::as_str).unwrap_or_default();
+        let arguments = event.field("args").and_then(Value::as_sequence).unwrap_or_default();
+        let operator = self.spec.operators.get(name).filter(|operator| operator.arity == arguments.len());
+        let Some(Operator { call: call @ Node { op: Op::Call(_), .. }, .. }) = operator else {
+            let message = format!("no action of this module fits the event {}", event.brief(SHOWN));
+            return Err(ErrorKind::Name.at(self.spec.title, message));
+        };
+        with_values(arguments, |env| machine.stage(paths, call, env))
     }
 }

@@ -238,7 +238,8 @@ impl Follower {
                 survivors.push(path);
             }
         }
-        let Some(closest) = survivors.iter().min_by_key(|path| path.deviations(machine)) else {
+        let Some(closest) = survivors.iter().min_by_key(|path| path.labels.deviations(machine.program))
+        else {
             let miss = self.mapping.explain(&candidates, input);
             return Err(Stop::Refused(self.refuse(&miss, input.key)));
         };
@@ -246,11 +247,9 @@ impl Follower {
             return Err(too_many("candidate states", MAX_CANDIDATES));
         }
         let labels = self.mapping.spec.labels();
-        let actions = survivors
-            .iter()
-            .flat_map(|path| &path.labels)
-            .filter(|label| !labels[usize::from(**label)].deviation);
-        for label in closest.labels.iter().chain(actions).map(|label| usize::from(*label)) {
+        let actions =
+            survivors.iter().flat_map(|path| path.labels.iter()).filter(|label| !labels[*label].deviation);
+        for label in closest.labels.iter().chain(actions) {
             if !self.taken.contains(&label) {
                 self.taken.push(label);
             }

@@ -109,7 +109,7 @@ impl Spec {
             .iter()
             .filter(|definition| !definition.name.is_empty() && encloses(definition.span));
         Refusal {
-            action: miss.path.labels.last().map(|label| self.labels()[usize::from(*label)].name.clone()),
+            action: miss.path.last.map(|label| self.labels()[usize::from(label)].name.clone()),
             definition: around
                 .min_by_key(|definition| definition.span.start)
                 .map_or("the module", |definition| &definition.name)
@@ -138,7 +138,7 @@ impl Mapping {
         machine.probe = Some(&probe);
         let reached = self.successors(&machine, candidates, input).ok()?.all;
         let agreeing = reached.into_iter().filter(|path| self.agrees(&machine, path, input) == Ok(true));
-        agreeing.min_by_key(|path| path.labels.len())?.waived
+        agreeing.min_by_key(|path| path.labels.iter().count())?.waived
     }
 
     /// Why no candidate allows a step.

@@ -5,6 +5,7 @@ use crate::error::{ErrorKind, Fallible, Span};
 use crate::program::{Node, Op};
 use crate::syntax::{Bound, Definition, Expr, Kind, Name, Unit, Update};
 use crate::value::Value;
+use std::cell::Cell;
 use std::rc::Rc;
 
 /// Instances of instances can multiply a module's size.
@@ -51,7 +52,7 @@ impl<'a> Resolver<'a> {
                 let kids = vec![self.expression(&parts[0])?, self.expression(&parts[1])?];
                 let pointwise =
                     matches!(kids[0].op, Op::Call(index) if self.program.definitions[index].function);
-                Ok(self.node(if pointwise { Op::Pointwise } else { Op::Index }, kids, span))
+                Ok(self.node(if pointwise { Op::Pointwise } else { Op::Index(Cell::new(0)) }, kids, span))
             }
             Kind::MayStep(parts) => self.all(Op::MayStep, &**parts, span),
             Kind::MustStep(parts) => self.all(Op::MustStep, &**parts, span),

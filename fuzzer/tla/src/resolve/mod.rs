@@ -4,15 +4,16 @@
 
 mod apply;
 mod configure;
+mod definition;
 mod expression;
 mod node;
 
 use crate::config::Config;
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::eval::Native;
-use crate::program::{Definition, Node, Op, Program, Variables};
+use crate::program::{Definition, Node, Program, Variables};
 use crate::sources::Sources;
-use crate::syntax::{self, Declared, Instance, Kind, Module, Name, Parsed, Unit};
+use crate::syntax::{Declared, Module, Name, Parsed, Unit};
 use crate::value::Value;
 use std::collections::BTreeMap;
 use std::mem::{replace, take};
@@ -137,10 +138,6 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
     let operators = resolver.operators()?;
     let Resolver { program, assumptions, extended, .. } = resolver;
     Ok(Resolved { program, operators, assumptions, extended })
-}
-
-fn arities(parameters: &[Declared]) -> Rc<[usize]> {
-    parameters.iter().map(|parameter| parameter.arity).collect()
 }
 
 /// Runs `work` with enough stack for one level of a tree.
@@ -332,167 +329,5 @@ impl<'a> Resolver<'a> {
             self.names.insert(name.clone(), Entry { exported: exported || first.exported, ..winner.clone() });
         }
         Ok(())
-    }
-
-    /// A definition without a body yet, at the present depth.
-    fn declare(&mut self, name: &str, span: Span, parameters: Rc<[usize]>) -> usize {
-        let body = Self::unsupported("a definition that is missing", span);
-        let (name, depth, built_in) = (name.to_owned(), self.depth, self.is_built_in(span));
-        self.program.definitions.push(Definition {
-            name,
-            span,
-            parameters,
-            depth,
-            body,
-            settled: false,
-            built_in,
-            function: false,
-            label: None,
-        });
-        self.program.definitions.len() - 1
-    }
-
-    /// Runs `work` in a scope of these parameters, if there are any.
-    fn with_parameters<T>(
-        &mut self,
-        parameters: &'a [Declared],
-        work: impl FnOnce(&mut Self) -> Fallible<T>,
-    ) -> Fallible<T> {
-        if parameters.is_empty() {
-            return work(self);
-        }
-        self.scoped(|this| {
-            for (Declared { name, arity }, index) in parameters.iter().zip(0..=u16::MAX) {
-                this.locals.push((
-                    &name.text,
-                    Entity::Local { depth: this.depth, index, arity: *arity, lazy: true },
-                ));
-            }
-            work(this)
-        })
-    }
-
-    /// Runs `work` in one more scope.
-    fn scoped<T>(&mut self, work: impl FnOnce(&mut Self) -> Fallible<T>) -> Fallible<T> {
-        let locals = self.locals.len();
-        self.depth += 1;
-        let result = deeper(|| work(self));
-        self.depth -= 1;
-        self.locals.truncate(locals);
-        result
-    }
-
-    /// A unit that a module or a `LET` may have.
-    fn unit(&mut self, unit: &'a Unit, in_let: bool) -> Fallible<()> {
-        let exported = |local: bool| (!in_let).then_some(!local);
-        match unit {
-            Unit::Recursive(operators) => operators.iter().try_for_each(|Declared { name, arity }| {
-                let index = self.declare(&name.text, name.span, vec![0; *arity].into());
-                self.promised.push(index);
-                self.define(name, Entity::Definition(index), exported(false))
-            }),
-            Unit::Definition(definition) => self.definition(definition, exported(definition.local)),
-            Unit::Instance(instance) => self.instance(instance, exported(instance.local)),
-            _ => unreachable!("the callers take the other units"),
-        }
-    }
-
-    fn promise_of(&self, name: &Name) -> Option<usize> {
-        let Entity::Definition(index) = self.lookup(&name.text)? else { return None };
-        self.promised.iter().position(|promised| promised == index)
-    }
-
-    fn definition(&mut self, definition: &'a syntax::Definition, exported: Option<bool>) -> Fallible<()> {
-        let syntax::Definition { name, parameters, body, function, .. } = definition;
-        let replaced = exported.is_some()
-            && self.config.constants.iter().any(|constant| constant.name.text == name.text);
-        let marker = match &body.kind {
-            Kind::Apply(segments) if self.is_built_in(body.span) => segments[0].name.text.as_str(),
-            _ => "",
-        };
-        let native = Native::named(&name.text).filter(|_| marker == "NATIVE");
-        if let (Some(native), false) = (native, replaced) {
-            return self.define(name, Entity::Native(native, arities(parameters)), exported);
-        }
-        let promise = self.promise_of(name).map(|position| self.promised.remove(position));
-        let index = promise.unwrap_or_else(|| self.declare(&name.text, name.span, arities(parameters)));
-        let declared = &self.program.definitions[index];
-        if declared.parameters != arities(parameters) {
-            return Err(ErrorKind::Name
-                .at(name.span, format!("{} has other parameters than RECURSIVE says", name.text)));
-        }
-        // A call finds the scopes of a recursive operator from its declaration, so they must be those of its body.
-        if declared.depth != self.depth {
-            return Err(ErrorKind::Unsupported
-                .at(name.span, "misrule needs RECURSIVE and its definition in the same LET"));
-        }
-        self.program.definitions[index].function = *function;
-        if *function && promise.is_none() {
-            self.define(name, Entity::Definition(index), exported)?;
-        }
-        let mut node = self.with_parameters(parameters, |this| match (native, marker) {
-            (Some(native), _) => this.forward(&Entity::Native(native, arities(parameters)), name.span),
-            (None, "NATIVE" | "UNSUPPORTED") => Ok(Self::unsupported(&name.text, name.span)),
-            _ => this.expression(body),
-        })?;
-        if parameters.is_empty() {
-            node = self.kept(node);
-        }
-        let entity = match &node.op {
-            Op::Const(value) if parameters.is_empty() && !replaced => Entity::Const(value.clone()),
-            _ => Entity::Definition(index),
-        };
-        let defined = &mut self.program.definitions[index];
-        (defined.body, defined.settled, defined.span) = (node, !replaced, name.span.to(body.span));
-        if *function || promise.is_some() { Ok(()) } else { self.define(name, entity, exported) }
-    }
-
-    fn instance(&mut self, instance: &'a Instance, exported: Option<bool>) -> Fallible<()> {
-        let names = self.with_parameters(&instance.parameters, |this| {
-            let substitutions = this.substitutions(instance)?;
-            let mut setting =
-                Setting { substitutions: Some((substitutions, instance.module.span)), ..Setting::default() };
-            this.module(&instance.module, &mut setting)
-        })?;
-        if let Some(name) = &instance.name {
-            let instantiated =
-                Instantiated { parameters: arities(&instance.parameters), depth: self.depth, names };
-            return self.define(name, Entity::Instance(Rc::new(instantiated)), exported);
-        }
-        let definitions = names.iter().filter(|(_, entry)| entry.exported && !entry.parameter);
-        self.import(definitions, exported.unwrap_or(false), instance.module.span)
-    }
-
-    fn substitutions(&mut self, instance: &'a Instance) -> Fallible<BTreeMap<String, Entity>> {
-        let parameters = self.parameters(&instance.module)?;
-        let mut substitutions = BTreeMap::new();
-        for Declared { name, arity } in &parameters {
-            let implicit = self.lookup(&name.text).filter(|entity| self.signature(entity).len() == *arity);
-            substitutions.extend(implicit.map(|entity| (name.text.clone(), entity.clone())));
-        }
-        for (name, expression) in &instance.substitutions {
-            let Some(parameter) = parameters.iter().find(|parameter| parameter.name.text == name.text) else {
-                let message = format!("{} has no constant or variable {}", instance.module.text, name.text);
-                return Err(ErrorKind::Name.at(name.span, message));
-            };
-            let node = self.argument(expression, parameter.arity)?;
-            let entity = match node.op {
-                Op::Const(value) => Entity::Const(value),
-                Op::Variable(index) => Entity::Variable(index),
-                _ => {
-                    let index = self.declare("", expression.span, vec![0; parameter.arity].into());
-                    let body = if parameter.arity == 0 {
-                        self.kept(node)
-                    } else {
-                        node.kids.into_vec().swap_remove(0)
-                    };
-                    let defined = &mut self.program.definitions[index];
-                    (defined.body, defined.settled) = (body, true);
-                    Entity::Definition(index)
-                }
-            };
-            substitutions.insert(name.text.clone(), entity);
-        }
-        Ok(substitutions)
     }
 }

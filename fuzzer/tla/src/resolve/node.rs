@@ -16,6 +16,7 @@ impl Resolver<'_> {
             reach: u16::MAX,
             acts: false,
             symbolic: false,
+            picks: false,
             varies: false,
         }
     }
@@ -38,7 +39,13 @@ impl Resolver<'_> {
         };
         let reach = kids.iter().map(|kid| kid.reach).fold(reach, u16::min);
         let varies = varies || kids.iter().any(|kid| kid.varies);
-        let node = Node { op, kids: kids.into(), span, depth: self.depth, reach, acts, symbolic, varies };
+        let picks = match op {
+            Op::Const(_) | Op::Variable(_) | Op::Local(_) | Op::Part(..) => true,
+            Op::Index(_) => kids.iter().all(|kid| kid.picks),
+            _ => false,
+        };
+        let node =
+            Node { op, kids: kids.into(), span, depth: self.depth, reach, acts, symbolic, picks, varies };
         match node.op {
             Op::Call(_) | Op::Native(_) if node.kids.is_empty() => node,
             Op::Lambda | Op::Once(_) | Op::Strings | Op::Always | Op::Temporal => node,
@@ -63,6 +70,7 @@ impl Resolver<'_> {
             reach,
             acts,
             symbolic,
+            picks: false,
             varies: false,
         }
     }

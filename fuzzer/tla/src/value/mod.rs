@@ -10,6 +10,7 @@ pub(crate) use sets::{difference, intersection, merge, union};
 pub use words::Text;
 pub(crate) use words::Words;
 
+use std::cell::Cell;
 use std::iter::once;
 use std::rc::Rc;
 
@@ -208,8 +209,8 @@ impl Value {
             (Self::Seq(items), Self::Int(index)) => {
                 usize::try_from(index.wrapping_sub(1)).ok().filter(|place| *place < items.len())
             }
-            (Self::Fun(function), Self::Str(_) | Self::Model(_)) if function.0.len() <= 16 => {
-                function.domain().iter().position(|other| other == key)
+            (Self::Fun(function), Self::Str(name)) if function.0.len() <= 16 => {
+                function.domain().iter().position(|other| matches!(other, Self::Str(other) if other == name))
             }
             (Self::Fun(function), _) => function.domain().binary_search(key).ok(),
             _ => None,
@@ -220,6 +221,27 @@ impl Value {
     #[inline]
     pub(crate) fn get(&self, key: &Self) -> Option<&Self> {
         self.values()?.get(self.place_of(key)?)
+    }
+
+    /// `self[key]`, looking first at the place `hint`. An expression mostly sees records of one shape.
+    #[inline]
+    pub(crate) fn get_near(&self, key: &Self, hint: &Cell<u8>) -> Option<&Self> {
+        match (self, key) {
+            (Self::Seq(items), Self::Int(index)) => items.get(usize::try_from(index.wrapping_sub(1)).ok()?),
+            (Self::Fun(function), _)
+                if function.domain().get(usize::from(hint.get())).is_some_and(|near| near.is(key)) =>
+            {
+                function.0.get(usize::from(hint.get()) + 1)
+            }
+            _ => self.get_far(key, hint),
+        }
+    }
+
+    #[inline(never)]
+    fn get_far(&self, key: &Self, hint: &Cell<u8>) -> Option<&Self> {
+        let place = self.place_of(key)?;
+        hint.set(place as u8);
+        self.values()?.get(place)
     }
 
     /// The value with each model value replaced as `permutation` says.

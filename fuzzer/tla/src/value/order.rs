@@ -136,7 +136,7 @@ impl Ord for Value {
 pub(crate) struct TooLarge;
 
 /// Makes digests of values by content. It keeps its buffer.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Digester(Vec<u8>);
 
 impl Digester {

@@ -40,19 +40,21 @@ pub(crate) fn union(a: &Set, b: &Set) -> Set {
         return large[..place].iter().chain(small.iter()).chain(&large[place..]).cloned().collect();
     }
     let mut elements = SmallVec::<[&Value; 16]>::new();
-    zip(a, b, |i, j| elements.extend(i.map(|i| &a[i]).or(j.map(|j| &b[j]))));
+    zip(a, b, |i, j| {
+        i.map(|i| &a[i]).or(j.map(|j| &b[j])).into_iter().for_each(|element| elements.push(element))
+    });
     shared(large, &elements)
 }
 
 pub(crate) fn intersection(a: &Set, b: &Set) -> Set {
     let mut elements = SmallVec::<[&Value; 16]>::new();
-    zip(a, b, |i, j| elements.extend(j.and(i).map(|i| &a[i])));
+    zip(a, b, |i, j| j.and(i).into_iter().for_each(|i| elements.push(&a[i])));
     shared(a, &elements)
 }
 
 pub(crate) fn difference(a: &Set, b: &Set) -> Set {
     let mut elements = SmallVec::<[&Value; 16]>::new();
-    zip(a, b, |i, j| elements.extend(i.filter(|_| j.is_none()).map(|i| &a[i])));
+    zip(a, b, |i, j| i.filter(|_| j.is_none()).into_iter().for_each(|i| elements.push(&a[i])));
     shared(a, &elements)
 }
 
@@ -63,21 +65,23 @@ pub(crate) fn merge(
     mut combine: impl FnMut(Option<&Value>, Option<&Value>) -> Option<Value>,
 ) -> Option<Value> {
     let (a, b, of_f, of_g) = (f.domain()?, g.domain()?, f.values()?, g.values()?);
-    let (mut keys, mut values) = (SmallVec::<[&Value; 16]>::new(), SmallVec::<[Value; 16]>::new());
+    let mut pairs = SmallVec::<[(&Value, Value); 12]>::new();
     let (mut all_of_f, mut all_of_g) = (true, true);
     zip(&a, &b, |i, j| {
         let value = combine(i.map(|i| &of_f[i]), j.map(|j| &of_g[j]));
         all_of_f &= i.is_some() == value.is_some();
         all_of_g &= j.is_some() == value.is_some();
-        if let Some(value) = value {
-            keys.extend(i.map(|i| &a[i]).or(j.map(|j| &b[j])));
-            values.push(value);
+        if let (Some(key), Some(value)) = (i.map(|i| &a[i]).or(j.map(|j| &b[j])), value) {
+            pairs.push((key, value));
         }
     });
     let domain = match (all_of_f, all_of_g) {
         (true, _) => Rc::clone(&a),
         (_, true) => Rc::clone(&b),
-        _ => keys.iter().map(|&key| key.clone()).collect(),
+        _ => pairs.iter().map(|&(key, _)| key.clone()).collect(),
     };
-    Some(Value::over(&domain, values.iter_mut().map(|value| std::mem::replace(value, Value::Bool(false)))))
+    Some(Value::over(
+        &domain,
+        pairs.iter_mut().map(|(_, value)| std::mem::replace(value, Value::Bool(false))),
+    ))
 }

@@ -1,0 +1,76 @@
+//! Results that outlive an evaluation. The fuel that a step takes never depends on them, or a verdict would depend on
+//! earlier executions.
+
+use super::scope::{Env, peek, with_value};
+use super::{Context, MUCH_WORK};
+use crate::error::{ErrorKind, Fallible};
+use crate::program::{Kept, Node, Op};
+use crate::value::Value;
+use std::collections::VecDeque;
+
+/// The last arguments of an operator, with the result and the fuel for each. A mapping converts a node's log at every step,
+/// and the log has rarely changed.
+#[derive(Debug, Default)]
+pub(crate) struct Memo(VecDeque<(Value, Value, usize)>);
+
+impl Memo {
+    const ENTRIES: usize = 8;
+    /// A smaller argument is not worth an entry.
+    const MIN_ITEMS: usize = 6;
+}
+
+impl Context<'_> {
+    /// The value of a `Call`, a `CallLocal` or a `Let`.
+    #[inline(never)]
+    pub(super) fn called(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        if let Op::Call(index) = node.op
+            && let definition = &self.machine.program.definitions[index]
+            && let Some(memo) = definition.memo.as_ref().filter(|_| node.kids[0].picks)
+            && let Some(argument @ Value::Seq(items)) = peek(&node.kids[0], env, Some(self))
+            && items.len() >= Memo::MIN_ITEMS
+        {
+            if let Some((_, result, work)) = memo.borrow().0.iter().find(|(known, ..)| known.is(argument)) {
+                return self.machine.spend(*work, node.span).map(|()| result.clone());
+            }
+            let fuel = self.machine.fuel.get();
+            let (result, reads) =
+                self.machine.watching(|| with_value(argument, None, |env| self.value(&definition.body, env)));
+            if let (Ok(result), 0) = (&result, reads) {
+                let entries = &mut memo.borrow_mut().0;
+                entries.truncate(Memo::ENTRIES - 1);
+                entries.push_front((
+                    argument.clone(),
+                    result.clone(),
+                    (fuel - self.machine.fuel.get()).unsigned_abs() as usize,
+                ));
+            }
+            return result;
+        }
+        self.machine.enter(node, env, |body, env| self.value(body, env))
+    }
+
+    /// The value of a `Once`, unless it varies or is too large to keep. Computing it costs no fuel.
+    pub(super) fn constant<'v>(
+        &self,
+        node: &Node,
+        kept: &'v Kept,
+        env: Env<'_>,
+    ) -> Fallible<Option<&'v Value>> {
+        if kept.value.get().is_none() && !kept.varies.get() && !kept.too_large.get() {
+            let fuel = self.machine.fuel.replace(MUCH_WORK);
+            let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
+            let exhausted = self.machine.fuel.replace(fuel) < 0;
+            match value {
+                _ if reads != 0 => kept.varies.set(true),
+                Ok(value) => _ = kept.value.set(value),
+                Err(problem)
+                    if !exhausted && matches!(problem.kind, ErrorKind::Limit | ErrorKind::Unsupported) =>
+                {
+                    kept.too_large.set(true);
+                }
+                Err(problem) => return Err(problem),
+            }
+        }
+        Ok(kept.value.get())
+    }
+}

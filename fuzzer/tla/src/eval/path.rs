@@ -1,0 +1,176 @@
+//! States with what led to them, and sets of those.
+
+use super::{Context, Machine, Miss, Trail};
+use crate::error::{ErrorKind, Fallible, Span};
+use crate::labels::Labels;
+use crate::program::{Node, Op, Variables, indexes};
+use crate::value::{Digester, State};
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+use std::collections::hash_map::Entry;
+use std::rc::Rc;
+
+/// How many states one stage may have.
+const MAX_PATHS: usize = 10_000;
+/// Up to this many states are compared one by one, and more by their digests.
+const FEW: usize = 8;
+
+/// A state, and what led to it within the step at hand.
+#[derive(Clone)]
+pub(crate) struct Path {
+    pub state: State,
+    pub labels: Labels,
+    /// The label that was entered last.
+    pub last: Option<u8>,
+    /// How many conjuncts have held.
+    pub progress: u32,
+    pub waived: Option<Rc<Miss>>,
+    /// The last stage, if the machine records.
+    pub history: Option<Rc<History>>,
+}
+
+impl Path {
+    pub(crate) fn at(state: State) -> Self {
+        Self { state, labels: Labels::default(), last: None, progress: 0, waived: None, history: None }
+    }
+}
+
+/// One stage of a behavior, and those before it.
+pub(crate) struct History {
+    pub state: State,
+    pub labels: Vec<u8>,
+    /// The actions with their arguments, by definition.
+    pub calls: Vec<(usize, Vec<crate::Value>)>,
+    pub before: Option<Rc<History>>,
+}
+
+impl Drop for History {
+    /// A long list must not be dropped by recursion.
+    fn drop(&mut self) {
+        let mut before = self.before.take();
+        while let Some(mut stage) = before.and_then(Rc::into_inner) {
+            before = stage.before.take();
+        }
+    }
+}
+
+/// Paths to different states, in the order in which they were found.
+#[derive(Clone, Default)]
+pub(crate) struct Paths {
+    pub all: SmallVec<[Path; 1]>,
+    index: Option<Box<Index>>,
+}
+
+/// The place of each state, by its digest.
+#[derive(Clone, Default)]
+struct Index {
+    digester: Digester,
+    places: FxHashMap<u128, usize>,
+}
+
+impl Index {
+    /// The states of one stage share most variables, so only those that differ from `first` count.
+    fn digest(&mut self, state: &State, first: &State, span: Span) -> Fallible<u128> {
+        let differing: Variables =
+            (0..state.len()).filter(|index| state[*index] != first[*index]).map(|index| 1 << index).sum();
+        let digest = self.digester.digest(indexes(differing).map(|index| &state[index]));
+        digest
+            .map(|digest| digest ^ differing)
+            .map_err(|_| ErrorKind::Limit.at(span, "a state is too large, or nests too deeply"))
+    }
+}
+
+impl FromIterator<Path> for Paths {
+    /// The states must differ.
+    fn from_iter<I: IntoIterator<Item = Path>>(paths: I) -> Self {
+        Self { all: paths.into_iter().collect(), index: None }
+    }
+}
+
+impl Paths {
+    /// Of two paths to one state it keeps the first, unless the second follows the specification more closely.
+    pub(crate) fn add(&mut self, path: Path, machine: &Machine<'_>, span: Span) -> Fallible<()> {
+        let known = if self.all.len() < FEW {
+            self.all
+                .iter()
+                .position(|other| Rc::ptr_eq(&other.state, &path.state) || other.state == path.state)
+        } else {
+            let (index, first) = (self.index.get_or_insert_default(), &self.all[0].state);
+            for (place, other) in self.all.iter().enumerate().skip(index.places.len()) {
+                let digest = index.digest(&other.state, first, span)?;
+                index.places.insert(digest, place);
+            }
+            machine.spend(path.state.len(), span)?;
+            let digest = index.digest(&path.state, first, span)?;
+            match index.places.entry(digest) {
+                Entry::Occupied(place) => Some(*place.get()),
+                Entry::Vacant(place) => {
+                    place.insert(self.all.len());
+                    None
+                }
+            }
+        };
+        let distance = |path: &Path| (path.waived.is_some(), path.labels.deviations(machine.program));
+        match known {
+            Some(place) if distance(&path) < distance(&self.all[place]) => self.all[place] = path,
+            Some(_) => {}
+            None if self.all.len() < MAX_PATHS => self.all.push(path),
+            None => {
+                return Err(
+                    ErrorKind::Limit.at(span, format!("one step can lead to more than {MAX_PATHS} states"))
+                );
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Context<'_> {
+    /// The actions that were entered since the last stage, the innermost first.
+    fn entered(&self) -> impl Iterator<Item = &Trail<'_>> {
+        std::iter::successors(self.trail, |trail| trail.before)
+    }
+
+    /// The path so far, as if it had come to `state`.
+    #[inline]
+    pub(super) fn path_to(&self, state: State) -> Path {
+        Path {
+            state,
+            labels: self.entered().fold(self.base.labels, |labels, trail| labels.with(trail.label)),
+            last: self.trail.map(|trail| trail.label).or(self.base.last),
+            progress: self.progress,
+            waived: self.waived.cloned(),
+            history: self.base.history.clone(),
+        }
+    }
+
+    /// The path to the next state.
+    pub(crate) fn path(&self, action: &Node) -> Fallible<Path> {
+        let mut path = self.path_to(self.next_state(action)?);
+        if self.machine.records && !self.composed && (self.trail.is_some() || path.state != self.base.state) {
+            let call = |trail: &Trail<'_>| {
+                let Op::Call(index) = trail.call.op else { return None };
+                let here = self.machine.at(self.base);
+                let is_plain =
+                    self.machine.program.definitions[index].parameters.iter().all(|arity| *arity == 0);
+                let arguments = trail.call.kids.iter().map(|kid| here.value(kid, trail.env).ok());
+                Some((index, is_plain.then(|| arguments.collect::<Option<_>>())??))
+            };
+            let mut entered: Vec<_> = self.entered().collect();
+            entered.reverse();
+            let fuel = self.machine.fuel.get();
+            let (labels, calls) = (
+                entered.iter().map(|trail| trail.label).collect(),
+                entered.into_iter().filter_map(call).collect(),
+            );
+            self.machine.fuel.set(fuel);
+            path.history = Some(Rc::new(History {
+                state: Rc::clone(&path.state),
+                labels,
+                calls,
+                before: path.history.take(),
+            }));
+        }
+        Ok(path)
+    }
+}
