@@ -2,6 +2,8 @@
 
 mod config;
 mod corpus;
+mod library;
+mod mutations;
 mod shape;
 mod sources;
 mod support;
