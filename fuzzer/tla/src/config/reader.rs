@@ -45,6 +45,9 @@ impl Config {
         let mut config = Self::default();
         let p = &mut Parser::new(text, file, 0);
         while p.peek() != Tok::End {
+            if matches!(p.text(), "#" | "##" | "//" | ";") {
+                return Err(p.expected(r"a keyword (a comment starts with `\*`)"));
+            }
             let Some(section) = section(p.text()) else {
                 return Err(p.expected("a keyword such as `CONSTANTS`, `SPECIFICATION` or `INVARIANT`"));
             };

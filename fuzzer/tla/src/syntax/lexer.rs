@@ -4,6 +4,9 @@ use super::operators::OPERATORS;
 use super::token::{Flaw, MARKS, Tok, Token, keyword};
 use std::sync::LazyLock;
 
+/// Messages quote names in full.
+pub(super) const MAX_WORD: usize = 200;
+
 /// Every spelling of a mark or an operator, by first byte, the longest first.
 static SYMBOLS: LazyLock<Vec<Vec<(&str, Tok)>>> = LazyLock::new(|| {
     let operators =
@@ -181,6 +184,9 @@ fn symbol(text: &str) -> Option<(Tok, usize)> {
 
 /// The token at the start of a run of letters, digits and `_`.
 fn word(word: &str) -> (Tok, usize) {
+    if word.len() > MAX_WORD {
+        return (Tok::Bad(Flaw::LongWord), word.len());
+    }
     if word.bytes().all(|byte| byte.is_ascii_digit()) {
         return (Tok::Number, word.len());
     }

@@ -263,6 +263,7 @@ impl<'a> Parser<'a> {
         self.error(match token.kind {
             Tok::Bad(Flaw::OpenComment) => "this comment is never closed by `*)`".to_owned(),
             Tok::Bad(Flaw::OpenString) => "this string is not closed on its line".to_owned(),
+            Tok::Bad(Flaw::LongWord) => format!("a name or number may have at most {} characters", lexer::MAX_WORD),
             Tok::Bad(Flaw::Character) => match self.text().chars().next() {
                 Some(first) if !first.is_ascii_graphic() => {
                     format!("the character U+{:04X} may stand only in comments and strings", u32::from(first))

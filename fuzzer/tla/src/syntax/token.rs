@@ -96,6 +96,7 @@ pub(crate) enum Flaw {
     Character,
     OpenComment,
     OpenString,
+    LongWord,
 }
 
 #[derive(Clone, Copy, Debug)]

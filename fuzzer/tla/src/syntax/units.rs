@@ -135,8 +135,7 @@ impl Parser<'_> {
                     self.expect(Tok::SquareEnd, "`,` or `]`")?;
                 }
                 if self.peek() != Tok::Defines {
-                    let shown: String = name.text.chars().take(40).collect();
-                    return Err(self.expected(&format!("`==` to define `{shown}`")));
+                    return Err(self.expected(&format!("`==` to define `{}`", name.text)));
                 }
                 if bounds.is_none() && self.ahead(1) == Tok::Instance {
                     self.at += 1;

@@ -49,6 +49,7 @@ fn reads_constants() {
 fn an_error_has_its_position() {
     for (text, error) in [
         ("Spec", "1:1: expected a keyword"),
+        ("# why", r"1:1: expected a keyword (a comment starts with `\*`), found `#`"),
         ("INIT A\nINIT B", "2:1: `INIT` may stand only once"),
         ("INIT\nNEXT N", "2:1: expected a name, found `NEXT`"),
         ("INVARIANT A, B", "1:12: expected a name, found `,`"),

@@ -4,13 +4,13 @@ use crate::shape::{children, expressions};
 use crate::support::{files, shared};
 use misrule_tla::syntax::{Expr, Kind, parse};
 
-pub(crate) struct Case {
-    pub title: String,
-    pub text: String,
-    pub tree: String,
+struct Case {
+    title: String,
+    text: String,
+    tree: String,
 }
 
-pub(crate) fn cases() -> Option<Vec<Case>> {
+fn cases() -> Option<Vec<Case>> {
     let mut cases = Vec::new();
     for path in files(&shared("syntax")?, "txt") {
         let mut parts = vec![String::new()];

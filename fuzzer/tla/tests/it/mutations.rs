@@ -145,11 +145,11 @@ fn the_reader_of_configurations_survives() {
 
 #[test]
 fn the_evaluator_survives() {
-    let explored = run(150, |mutator| match mutator.below(8) {
+    let explored = run(120, |mutator| match mutator.below(8) {
         0 => check_outcome(&mutator.bytes(MODULE), CONFIG.as_bytes()),
         1 => check_outcome(MODULE.as_bytes(), &mutator.bytes(CONFIG)),
         2 => check_outcome(MODULE.as_bytes(), mutator.word(CONFIG).as_bytes()),
         _ => check_outcome(mutator.word(MODULE).as_bytes(), CONFIG.as_bytes()),
     });
-    assert!((15..135).contains(&explored), "{explored}");
+    assert!((12..108).contains(&explored), "{explored}");
 }

@@ -147,6 +147,7 @@ fn an_error_has_its_position() {
         ("x == \"é\" \\o \"a\ny == 1", "2:13: this string is not closed on its line"),
         ("x == 1 (* a (* b *)", "2:8: this comment is never closed"),
         ("x ==\u{a0}1", "2:5: the character U+00A0 may stand only in comments and strings"),
+        (&"x".repeat(201), "2:1: a name or number may have at most 200 characters"),
         ("x == 1_000", "2:6: expected an expression, found `1_000`"),
         (r"x == {f[1] \in S : p}", r"2:18: `{a \in S : ...}` needs a name"),
         (r"x == \A a \in S, b : c", r"2:20: expected `\in`, found `:`"),
