@@ -40,7 +40,9 @@ IsSorted(s, op(_, _)) == \A i \in 1..Len(s) : \A j \in (i + 1)..Len(s) : op(s[i]
 
 \* These return an index of s itself, as TLC does, or 0.
 SelectInSubSeq(s, m, n, Test(_)) ==
-    LET part == SubSeq(s, m, n) IN First(m, n, LAMBDA i : Test(part[i + 1 - m]))
+    LET part == SubSeq(s, m, n)
+        found == First(1, Len(part), LAMBDA i : Test(part[i]))
+    IN IF found = 0 THEN 0 ELSE m - 1 + found
 SelectLastInSubSeq(s, m, n, Test(_)) ==
     LET part == SubSeq(s, m, n)
         back == First(1, Len(part), LAMBDA i : Test(part[Len(part) + 1 - i]))

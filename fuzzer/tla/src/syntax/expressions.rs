@@ -187,11 +187,11 @@ impl Parser<'_> {
         let mut positional = false;
         loop {
             match self.peek() {
-                Tok::Name if !segments.is_empty() && self.text() == "@" => {
-                    (positional, self.at) = (true, self.at + 1)
-                }
-                Tok::Angle | Tok::AngleEnd | Tok::Colon | Tok::Number => {
-                    (positional, self.at) = (true, self.at + 1)
+                kind if matches!(kind, Tok::Angle | Tok::AngleEnd | Tok::Colon | Tok::Number)
+                    || (kind == Tok::Name && !segments.is_empty() && self.text() == "@") =>
+                {
+                    positional = true;
+                    self.at += 1;
                 }
                 Tok::Paren => {
                     positional = true;
@@ -250,13 +250,14 @@ impl Parser<'_> {
 
     /// Whether an expression other than the name of a step may start at `index`.
     pub(super) fn starts_expression(&self, index: usize) -> bool {
-        match self.kind(index) {
-            Tok::Name | Tok::Operator(_) => !self.defines(index),
-            Tok::Number | Tok::String | Tok::Dot | Tok::Fair => true,
-            Tok::Paren | Tok::Brace | Tok::Square | Tok::Angle => true,
-            Tok::If | Tok::Case | Tok::Let | Tok::Choose | Tok::Forall | Tok::Exists | Tok::Hiding => true,
-            _ => false,
-        }
+        let kind = self.kind(index);
+        (matches!(kind, Tok::Name | Tok::Operator(_)) && !self.defines(index))
+            || matches!(kind, Tok::Number | Tok::String | Tok::Dot | Tok::Fair)
+            || matches!(kind, Tok::Paren | Tok::Brace | Tok::Square | Tok::Angle)
+            || matches!(
+                kind,
+                Tok::If | Tok::Case | Tok::Let | Tok::Choose | Tok::Forall | Tok::Exists | Tok::Hiding
+            )
     }
 
     /// `.name` or `[a, b]`, as the key that it stands for.

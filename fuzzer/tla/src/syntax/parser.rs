@@ -1,5 +1,7 @@
 //! The parser's position among the tokens, its look ahead and its errors. It never goes back.
 
+#![expect(clippy::unnecessary_box_returns, reason = "`Fallible` holds its problem in a box")]
+
 use super::operators::{Fix, Operator};
 use super::token::{Flaw, Tok, Token};
 use super::tree::{Expr, Kind, Name, Parsed};

@@ -126,8 +126,9 @@ fn the_parser_survives() {
     let parsed = run(500, |mutator| {
         let text = String::from_utf8_lossy(&mutator.bytes(MODULE)).into_owned();
         let result = parse(&text, 0).map_err(|problem| check_span(problem.span, &text));
-        for module in result.iter().flat_map(|parsed| &parsed.modules) {
-            expressions(&module.units).into_iter().for_each(|expr| check_spans(expr, &text));
+        let modules = result.iter().flat_map(|parsed| &parsed.modules);
+        for expr in modules.flat_map(|module| expressions(&module.units)) {
+            check_spans(expr, &text);
         }
         result.is_ok()
     });

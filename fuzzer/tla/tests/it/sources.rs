@@ -77,7 +77,10 @@ fn an_error_names_the_reference() {
 fn size_is_bounded() {
     let large = alone(module("M", "").as_bytes(), &vec![b' '; 4 << 20]).unwrap_err();
     assert_eq!(large.to_string(), "M.cfg:1:1: with this file the specification has more than 4 MiB");
-    let link = |name: &str| module(name, &format!("EXTENDS {name}x")).into_bytes();
+    let link = |name: &str| {
+        let next = name[1..].parse().map_or(0, |number: u32| number + 1);
+        module(name, &format!("EXTENDS M{next}")).into_bytes()
+    };
     let endless = Sources::gather(("M.tla", &link("M")), ("M.cfg", b""), |file| {
         Ok(file.strip_suffix(".tla").map(link))
     });
