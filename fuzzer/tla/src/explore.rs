@@ -4,14 +4,12 @@ use crate::error::{Error, ErrorKind, Fallible};
 use crate::eval::{Context, MUCH_WORK, Machine, Path};
 use crate::program::Node;
 use crate::spec::{Spec, Stage};
+use crate::symmetry::Symmetry;
 use crate::syntax::Name;
 use crate::value::{Digester, MAX_DEPTH, State, Value};
 use rustc_hash::FxHashSet;
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
-
-/// How many permutations `SYMMETRY` may generate.
-const MAX_PERMUTATIONS: usize = 50_000;
 
 /// When [`Spec::explore`] stops.
 #[derive(Clone, Copy, Debug)]
@@ -78,8 +76,7 @@ struct Search<'a> {
     constraints: Vec<&'a Node>,
     action_constraints: Vec<&'a Node>,
     view: Option<&'a Node>,
-    /// Without the identity.
-    permutations: Vec<Value>,
+    symmetry: Option<Symmetry>,
     digester: Digester,
     /// The state whose successors are computed, and the digest of each of its variables.
     parent: Vec<(Value, u128)>,
@@ -99,50 +96,6 @@ impl Spec {
         Search::new(self, limits)
             .and_then(|search| search.run(limits))
             .map_err(|problem| self.locate(&problem))
-    }
-
-    /// The group that the permutations of `SYMMETRY` generate.
-    fn symmetries(&self, name: &Name) -> Fallible<Vec<Value>> {
-        let nothing = Path::at(Rc::new([]));
-        let given = Machine::new(&self.program, MUCH_WORK).before(&nothing).value(self.named(name)?, None)?;
-        let is_permutation = |function: &Value| {
-            let Some((domain, values)) = function.domain().zip(function.values()) else { return false };
-            domain.iter().all(|key| matches!(key, Value::Model(_)))
-                && Value::set(values.iter().cloned()) == Value::Set(domain)
-        };
-        let Some(generators) = given.as_set().filter(|set| set.iter().all(is_permutation)) else {
-            return Err(
-                ErrorKind::Config.at(name.span, "SYMMETRY needs a set of permutations of model values")
-            );
-        };
-        let moved = generators.iter().filter_map(Value::pairs).flatten();
-        let identity = Value::function(moved.map(|(key, _)| (key.clone(), key)));
-        let (mut group, mut used) = (BTreeSet::from([identity.clone()]), Vec::new());
-        let after = |first: &Value, second: &Value| {
-            Value::function(
-                first.pairs().into_iter().flatten().map(|(key, value)| (key, value.permuted(second))),
-            )
-        };
-        for generator in generators {
-            if group.contains(&after(&identity, generator)) {
-                continue;
-            }
-            used.push(generator);
-            let mut open: Vec<_> = group.iter().cloned().collect();
-            while let Some(first) = open.pop() {
-                open.extend(
-                    used.iter()
-                        .map(|second| after(&first, second))
-                        .filter(|product| group.insert(product.clone())),
-                );
-                if group.len() > MAX_PERMUTATIONS {
-                    return Err(ErrorKind::Limit
-                        .at(name.span, format!("misrule takes at most {MAX_PERMUTATIONS} permutations")));
-                }
-            }
-        }
-        group.remove(&identity);
-        Ok(group.into_iter().collect())
     }
 }
 
@@ -164,12 +117,7 @@ impl<'a> Search<'a> {
             constraints: all(&config.constraints)?,
             action_constraints: all(&config.action_constraints)?,
             view: config.view.as_ref().map(|name| spec.named(name)).transpose()?,
-            permutations: config
-                .symmetry
-                .as_ref()
-                .map(|name| spec.symmetries(name))
-                .transpose()?
-                .unwrap_or_default(),
+            symmetry: config.symmetry.as_ref().map(|name| Symmetry::new(spec, name)).transpose()?,
             digester: Digester::default(),
             parent: Vec::new(),
             seen: FxHashSet::default(),
@@ -277,24 +225,24 @@ impl<'a> Search<'a> {
     }
 
     fn digest(&mut self, machine: &Machine<'_>, state: &State) -> Fallible<u128> {
-        let mut least = Rc::clone(state);
-        for permutation in &self.permutations {
-            let permuted = || state.iter().map(|value| value.permuted(permutation));
-            if permuted()
-                .zip(least.iter())
-                .map(|(a, b)| a.cmp(b))
-                .find(|order| order.is_ne())
-                .is_some_and(std::cmp::Ordering::is_lt)
-            {
-                least = permuted().collect();
-            }
-        }
+        let Some(mut symmetry) = self.symmetry.take() else { return self.exact_digest(machine, state) };
+        let own = self.digest_of_variables(state)?;
+        let digest = symmetry.remembering(own, |symmetry| self.exact_digest(machine, &symmetry.least(state)));
+        self.symmetry = Some(symmetry);
+        digest
+    }
+
+    fn exact_digest(&mut self, machine: &Machine<'_>, state: &State) -> Fallible<u128> {
         if let Some(view) = self.view {
-            let value = machine.at(&Path::at(least)).value(view, None)?;
+            let value = machine.at(&Path::at(Rc::clone(state))).value(view, None)?;
             return self.digest_of(&value, "the view");
         }
+        self.digest_of_variables(state)
+    }
+
+    fn digest_of_variables(&mut self, state: &State) -> Fallible<u128> {
         // The digests of the variables are uniform already, so an odd factor and a rotation mix them well enough.
-        least.iter().enumerate().try_fold(0_u128, |sum, (index, value)| {
+        state.iter().enumerate().try_fold(0_u128, |sum, (index, value)| {
             Ok(sum.wrapping_mul(0x2360_ed05_1fc6_5da4_4385_df64_9fcc_f645).rotate_left(61)
                 ^ self.digest_of_variable(index, value)?)
         })

@@ -134,7 +134,7 @@ impl<'a> Finder<'a> {
             let mut push =
                 |kids: &'a [Node], alternative| open.extend(kids.iter().rev().map(|kid| (kid, alternative)));
             match node.op {
-                Op::Or => push(&node.kids, true),
+                Op::Or | Op::Compose | Op::Native(Native::Repeat | Native::Each) => push(&node.kids, true),
                 Op::Exists => push(&node.kids[1..], true),
                 Op::And => {
                     let main = self.main_part(node).filter(|_| alternative);
@@ -145,9 +145,8 @@ impl<'a> Finder<'a> {
                             .map(|kid| (kid, main.is_some_and(|main| std::ptr::eq(main, kid)))),
                     );
                 }
-                Op::Compose | Op::Native(Native::Repeat | Native::Each) => push(&node.kids, true),
                 Op::Case | Op::Let | Op::Lambda | Op::Once(_) | Op::Implies | Op::MayStep | Op::MustStep => {
-                    push(&node.kids, alternative)
+                    push(&node.kids, alternative);
                 }
                 Op::Call(index) => {
                     let definition = &self.program.definitions[index];
@@ -175,16 +174,18 @@ impl<'a> Finder<'a> {
                 Op::Call(index) if !std::mem::replace(&mut seen[index], true) => {
                     let definition = &self.program.definitions[index];
                     if definition.span.file == Sources::ROOT {
-                        open.push(&definition.body)
+                        open.push(&definition.body);
                     } else {
-                        calls.push(node)
+                        calls.push(node);
                     }
                 }
                 _ => {}
             }
             open.extend(node.kids.iter().rev());
         }
-        calls.into_iter().for_each(|call| self.visit(call, true));
+        for call in calls {
+            self.visit(call, true);
+        }
     }
 }
 
@@ -203,7 +204,9 @@ pub(crate) fn assign<'a>(
             finder.visit(next, true);
         }
     }
-    step.into_iter().for_each(|step| finder.visit_mapping(step));
+    if let Some(step) = step {
+        finder.visit_mapping(step);
+    }
     let mut labels: Vec<Label> = Vec::new();
     let mut label = |name: &str, deviation| {
         let label = Label { name: name.to_owned(), deviation };

@@ -3,6 +3,8 @@
 //! [`Sources::gather`] collects the files, and [`Spec::load`] resolves their names. [`Spec::explore`] then visits all
 //! states, as TLC does. A [`Follower`] checks the steps of one execution.
 
+#![expect(clippy::unnecessary_box_returns, reason = "problems are boxed so that results stay small")]
+
 pub mod config;
 mod error;
 mod eval;
@@ -14,6 +16,7 @@ mod program;
 mod resolve;
 mod sources;
 mod spec;
+mod symmetry;
 pub mod syntax;
 mod value;
 

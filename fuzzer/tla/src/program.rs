@@ -2,7 +2,7 @@
 
 use crate::error::Span;
 use crate::eval::{Memo, Native};
-use crate::value::{Value, Words};
+use crate::value::{Merges, Value, Words};
 use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
@@ -11,6 +11,7 @@ pub(crate) type Variables = u128;
 
 /// An expression. Every binder binds one name, and opens one scope.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Node {
     pub op: Op,
     pub kids: Box<[Node]>,
@@ -157,7 +158,7 @@ pub(crate) struct Definition {
     pub built_in: bool,
     /// Whether it is written `f[x \in S] == e`.
     pub function: bool,
-    /// Its last results, if it has one parameter and a loop.
+    /// Its last results, if it has one parameter and builds a value from that alone.
     pub memo: Option<Box<RefCell<Memo>>>,
     /// Its index in [`Spec::labels`](crate::Spec::labels), if it is an action.
     pub label: Option<u8>,
@@ -169,6 +170,7 @@ pub(crate) struct Program {
     pub definitions: Vec<Definition>,
     pub variables: Vec<String>,
     pub words: Words,
+    pub merges: RefCell<Merges>,
     /// The label of each deviation's name.
     pub deviations: Vec<(Value, u8)>,
 }

@@ -166,7 +166,7 @@ impl Context<'_> {
             Op::Case => offer(self.blame(self.branch(formula, env)?, env)),
             Op::Call(index) if self.machine.program.definitions[*index].built_in => {}
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {
-                offer(self.machine.enter(formula, env, |body, env| Ok(self.blame(body, env)))?)
+                offer(self.machine.enter(formula, env, |body, env| Ok(self.blame(body, env)))?);
             }
             _ => thunk(formula, env).into_iter().for_each(|thunk| offer(self.blame(thunk.node, thunk.env))),
         }

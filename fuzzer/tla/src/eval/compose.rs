@@ -143,7 +143,7 @@ impl Context<'_> {
         let mut reached = Paths::from_iter([start]);
         match node.op {
             Op::Native(Native::Each) => {
-                machine.each(&mut reached, &self.sequence(&node.kids[0], env)?, &node.kids[1], env)?
+                machine.each(&mut reached, &self.sequence(&node.kids[0], env)?, &node.kids[1], env)?;
             }
             _ => machine.stage(&mut reached, node, env)?,
         }

@@ -1,5 +1,6 @@
 //! The value of an expression.
 
+use super::natives::arithmetic;
 use super::scope::{Env, peek, thunk, with_value};
 use super::{Context, Native, SHOWN, equal, expected};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
@@ -87,6 +88,12 @@ impl Context<'_> {
 
     #[inline(never)]
     fn index<'v>(&'v self, node: &'v Node, hint: &Cell<u8>, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
+        let is_defined_pointwise = |node: &Node| matches!(node.op, Op::Call(index) if self.machine.program.definitions[index].function);
+        if thunk(&node.kids[0], env)
+            .is_some_and(|thunk| thunk.node.varies && is_defined_pointwise(thunk.node))
+        {
+            return self.pointwise(node, env).map(Cow::Owned);
+        }
         let function = match self.eval(&node.kids[0], env) {
             // Perhaps its domain is infinite.
             Err(problem) if problem.kind == ErrorKind::Unsupported => {
@@ -317,7 +324,28 @@ impl Context<'_> {
 
     #[inline]
     pub(super) fn number(&self, node: &Node, env: Env<'_>) -> Fallible<i64> {
-        match &*self.eval(node, env)? {
+        if node.picks
+            && let Some(Value::Int(number)) = peek(node, env, Some(self))
+        {
+            return Ok(*number);
+        }
+        self.computed_number(node, env)
+    }
+
+    #[inline(never)]
+    fn computed_number(&self, node: &Node, env: Env<'_>) -> Fallible<i64> {
+        match (&node.op, &*node.kids) {
+            (Op::Native(Native::Len), [kid]) if kid.picks => {
+                if let Some(Value::Seq(items)) = peek(kid, env, Some(self)) {
+                    return Ok(items.len().cast_signed() as i64);
+                }
+            }
+            (Op::Native(native @ (Native::Plus | Native::Minus)), [a, b]) if !self.machine.stack_is_low() => {
+                return arithmetic(*native, self.number(a, env)?, self.number(b, env)?, node.span);
+            }
+            _ => {}
+        }
+        match &*self.compound(node, env)? {
             Value::Int(number) => Ok(*number),
             other => Err(expected("a number", other, node.span)),
         }

@@ -111,11 +111,7 @@ impl<'a> Machine<'a> {
     #[inline]
     fn spend(&self, work: usize, span: Span) -> Fallible<()> {
         self.fuel.set(self.fuel.get() - work.cast_signed() as i64);
-        if self.fuel.get() < 0 {
-            Err(ErrorKind::Limit.at(span, "the evaluation takes too long"))
-        } else {
-            Ok(())
-        }
+        if self.fuel.get() < 0 { Err(exhausted(span)) } else { Ok(()) }
     }
 
     #[inline]
@@ -239,6 +235,11 @@ impl Context<'_> {
         let stamp = self.machine.stamp();
         Ok(Self { primed: true, state_stamp: stamp, stamp, ..*self })
     }
+}
+
+#[cold]
+fn exhausted(span: Span) -> Box<Problem> {
+    ErrorKind::Limit.at(span, "the evaluation takes too long")
 }
 
 /// A value of the wrong kind.

@@ -5,7 +5,7 @@ use super::sets::{infinite, within_limit};
 use super::{Context, SHOWN, expected};
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::program::{Node, Op};
-use crate::value::{MAX_DEPTH, Value, merge};
+use crate::value::{MAX_DEPTH, Value, all_equal, merge};
 use std::iter::once;
 use std::rc::Rc;
 
@@ -36,7 +36,8 @@ natives! {
     Repeat "Repeat" Skip "Skip" Each "Each" Deviation "Deviation"
 }
 
-fn arithmetic(native: Native, a: i64, b: i64, span: Span) -> Fallible<Value> {
+#[inline]
+pub(super) fn arithmetic(native: Native, a: i64, b: i64, span: Span) -> Fallible<i64> {
     let undefined = |message| Err(ErrorKind::Evaluation.at(span, message));
     let result = match native {
         Native::Plus => a.checked_add(b),
@@ -54,7 +55,7 @@ fn arithmetic(native: Native, a: i64, b: i64, span: Span) -> Fallible<Value> {
         _ => u32::try_from(b).ok().and_then(|b| a.checked_pow(b)),
     };
     match result {
-        Some(number) if i32::try_from(number).is_ok() => Ok(Value::Int(number)),
+        Some(number) if i32::try_from(number).is_ok() => Ok(number),
         _ => Err(ErrorKind::Evaluation.at(span, format!("the result for {a} and {b} overflows 32 bits"))),
     }
 }
@@ -110,6 +111,7 @@ impl Context<'_> {
             | Native::Modulo
             | Native::Divide => {
                 arithmetic(native, self.number(&kids[0], env)?, self.number(&kids[1], env)?, span)
+                    .map(Value::Int)
             }
             Native::Less | Native::AtMost | Native::Greater | Native::AtLeast => {
                 self.truth(node, env).map(Value::Bool)
@@ -150,7 +152,7 @@ impl Context<'_> {
         let singleton = |key: Value, value: Value| Value::over(&Rc::from([key]), once(value));
         match native {
             Native::Nat | Native::Int | Native::Seq => Err(infinite(span)),
-            Native::Negate => arithmetic(Native::Minus, 0, self.number(&kids[0], env)?, span),
+            Native::Negate => arithmetic(Native::Minus, 0, self.number(&kids[0], env)?, span).map(Value::Int),
             Native::Range => {
                 let (first, last) = (self.number(&kids[0], env)?, self.number(&kids[1], env)?);
                 let size = usize::try_from(last.saturating_sub(first).saturating_add(1)).unwrap_or(0);
@@ -169,9 +171,11 @@ impl Context<'_> {
                 let size = |function: &Value| function.values().map_or(0, <[_]>::len);
                 self.machine.spend((size(&a) + size(&b)) / 4, span)?;
                 match native {
-                    Native::Merge => merge(&a, &b, |a, b| a.or(b).cloned()).ok_or_else(|| {
-                        expected("a function", if a.values().is_some() { &b } else { &a }, span)
-                    }),
+                    Native::Merge => {
+                        self.machine.program.merges.borrow_mut().merge(&a, &b).ok_or_else(|| {
+                            expected("a function", if a.values().is_some() { &b } else { &a }, span)
+                        })
+                    }
                     Native::BagAdd => add_bags(&a, &singleton(b.into_owned(), Value::Int(1)), 1, span),
                     _ => add_bags(&a, &b, if native == Native::BagPlus { 1 } else { -1 }, span),
                 }
@@ -248,7 +252,11 @@ impl Context<'_> {
             Native::Concat => joined(items, &self.sequence(&node.kids[1], env)?),
             Native::IsPrefix => {
                 self.machine.spend(items.len() / 8, node.span)?;
-                Ok(Value::Bool(self.sequence(&node.kids[1], env)?.starts_with(items)))
+                Ok(Value::Bool(
+                    self.sequence(&node.kids[1], env)?
+                        .get(..items.len())
+                        .is_some_and(|start| all_equal(items, start)),
+                ))
             }
             _ => match self.part(native, items.len(), node, env)? {
                 _ if native == Native::Head => Ok(items[0].clone()),

@@ -9,14 +9,14 @@ use crate::value::Value;
 use std::collections::VecDeque;
 
 /// The last arguments of an operator, with the result and the fuel for each. A mapping converts a node's log at every step,
-/// and the log has rarely changed.
+/// though it has rarely changed, and a message several times in one step.
 #[derive(Debug, Default)]
 pub(crate) struct Memo(VecDeque<(Value, Value, usize)>);
 
 impl Memo {
     const ENTRIES: usize = 8;
     /// A smaller argument is not worth an entry.
-    const MIN_ITEMS: usize = 6;
+    const MIN_ITEMS: usize = 3;
 }
 
 impl Context<'_> {
@@ -26,8 +26,8 @@ impl Context<'_> {
         if let Op::Call(index) = node.op
             && let definition = &self.machine.program.definitions[index]
             && let Some(memo) = definition.memo.as_ref().filter(|_| node.kids[0].picks)
-            && let Some(argument @ Value::Seq(items)) = peek(&node.kids[0], env, Some(self))
-            && items.len() >= Memo::MIN_ITEMS
+            && let Some(argument) = peek(&node.kids[0], env, Some(self))
+            && argument.values().is_some_and(|items| items.len() >= Memo::MIN_ITEMS)
         {
             if let Some((_, result, work)) = memo.borrow().0.iter().find(|(known, ..)| known.is(argument)) {
                 return self.machine.spend(*work, node.span).map(|()| result.clone());

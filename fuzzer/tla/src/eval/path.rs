@@ -4,7 +4,7 @@ use super::{Context, Machine, Miss, Trail};
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::labels::Labels;
 use crate::program::{Node, Op, Variables, indexes};
-use crate::value::{Digester, State};
+use crate::value::{Digester, State, all_equal};
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 use std::collections::hash_map::Entry;
@@ -71,8 +71,10 @@ struct Index {
 impl Index {
     /// The states of one stage share most variables, so only those that differ from `first` count.
     fn digest(&mut self, state: &State, first: &State, span: Span) -> Fallible<u128> {
-        let differing: Variables =
-            (0..state.len()).filter(|index| state[*index] != first[*index]).map(|index| 1 << index).sum();
+        let differing: Variables = (0..state.len())
+            .filter(|index| !state[*index].is(&first[*index]) && state[*index] != first[*index])
+            .map(|index| 1 << index)
+            .sum();
         let digest = self.digester.digest(indexes(differing).map(|index| &state[index]));
         digest
             .map(|digest| digest ^ differing)
@@ -91,9 +93,9 @@ impl Paths {
     /// Of two paths to one state it keeps the first, unless the second follows the specification more closely.
     pub(crate) fn add(&mut self, path: Path, machine: &Machine<'_>, span: Span) -> Fallible<()> {
         let known = if self.all.len() < FEW {
-            self.all
-                .iter()
-                .position(|other| Rc::ptr_eq(&other.state, &path.state) || other.state == path.state)
+            self.all.iter().position(|other| {
+                Rc::ptr_eq(&other.state, &path.state) || all_equal(&other.state, &path.state)
+            })
         } else {
             let (index, first) = (self.index.get_or_insert_default(), &self.all[0].state);
             for (place, other) in self.all.iter().enumerate().skip(index.places.len()) {

@@ -42,6 +42,12 @@ pub(super) struct Thunk<'a> {
 }
 
 impl Thunk<'_> {
+    #[inline(never)]
+    fn known(&self, context: Option<&Context<'_>>) -> Option<&Value> {
+        let (value, stamp) = self.first.get()?;
+        (*stamp == CONSTANT || context?.reuses(*stamp)).then_some(value)
+    }
+
     pub(super) fn is_evaluated(&self) -> bool {
         self.first.get().is_some()
     }
@@ -77,33 +83,30 @@ pub(super) fn thunk<'a>(node: &Node, env: Env<'a>) -> Option<&'a Thunk<'a>> {
 #[inline(always)]
 pub(super) fn peek<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
     match &node.op {
+        Op::Local(slot) => match lookup(env, *slot) {
+            Bound::Value(value) => Some(value),
+            Bound::Lazy(thunk) => thunk.known(context),
+        },
         Op::Const(value) => Some(value),
-        _ => peek_further(node, env, context),
-    }
-}
-
-fn peek_further<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
-    let local = |slot: Slot| match lookup(env, slot) {
-        Bound::Value(value) => Some(value),
-        Bound::Lazy(thunk) => {
-            let (value, stamp) = thunk.first.get()?;
-            (*stamp == CONSTANT || context?.reuses(*stamp)).then_some(value)
-        }
-    };
-    match &node.op {
-        Op::Local(slot) => local(*slot),
-        Op::Index(hint) => {
-            let [function, key] = &*node.kids else { return None };
-            peek(function, env, context)?.get_near(peek(key, env, context)?, hint)
-        }
         Op::Variable(index) => {
             let context = context.filter(|context| !context.primed)?;
             context.machine.note(READS_STATE);
             context.state.get(*index)
         }
-        Op::Part(slot, item, of) => {
-            local(*slot)?.as_sequence().filter(|items| items.len() == *of)?.get(*item)
+        _ => peek_inside(node, env, context),
+    }
+}
+
+#[inline(never)]
+fn peek_inside<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
+    match (&node.op, &*node.kids) {
+        (Op::Index(hint), [function, key]) => {
+            peek(function, env, context)?.get_near(peek(key, env, context)?, hint)
         }
+        (Op::Part(slot, item, of), _) => match lookup(env, *slot) {
+            Bound::Value(Value::Seq(items)) if items.len() == *of => items.get(*item),
+            _ => None,
+        },
         _ => None,
     }
 }

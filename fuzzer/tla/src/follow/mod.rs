@@ -23,8 +23,8 @@ const MAX_INITIAL: usize = 4096;
 const STEP_FUEL: i64 = 2_000_000;
 const CHECK_FUEL: i64 = 50_000_000;
 /// Invariants are evaluated after each of the first steps. Later they get a share of the work, since their cost grows with the state.
-const STEPS_ALWAYS_CHECKED: u64 = 200;
-const WORK_PER_CHECK: i64 = 4;
+const STEPS_ALWAYS_CHECKED: u64 = 100;
+const WORK_PER_CHECK: i64 = 9;
 
 /// Options of a [`Follower`].
 #[derive(Clone, Debug)]
@@ -288,7 +288,7 @@ impl Follower {
         }
         self.credit -= CHECK_FUEL - machine.fuel.get();
         // A value that grows a level with each step would overflow the stack in the end.
-        if self.steps % 64 == 0 || self.steps > STEPS_ALWAYS_CHECKED {
+        if self.steps.is_multiple_of(64) || self.steps > STEPS_ALWAYS_CHECKED {
             let mut parts = usize::MAX >> 40;
             let state = &candidates[0].state;
             let is_shallow = indexes(mapping.spec.program.all_variables())

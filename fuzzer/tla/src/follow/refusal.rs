@@ -42,7 +42,7 @@ impl fmt::Display for Refusal {
         match (&self.invariant, &self.action) {
             (Some(invariant), _) => write!(f, "the invariant {invariant} is false")?,
             (None, Some(action)) => {
-                write!(f, "the specification does not allow this step; {action} got furthest")?
+                write!(f, "the specification does not allow this step; {action} got furthest")?;
             }
             (None, None) => write!(f, "the specification does not allow this step")?,
         }

@@ -126,7 +126,10 @@ impl<'a> Resolver<'a> {
         let converts = self.depth == 0
             && *defined.parameters == [0]
             && !node.varies
-            && matches!(node.op, Op::Function | Op::Map);
+            && matches!(
+                node.op,
+                Op::Function | Op::Map | Op::Record(_) | Op::Case | Op::Native(Native::Merge)
+            );
         defined.memo = (converts && !replaced && promise.is_none()).then(Box::default);
         (defined.body, defined.settled, defined.span) = (node, !replaced, name.span.to(body.span));
         if *function || promise.is_some() { Ok(()) } else { self.define(name, entity, exported) }

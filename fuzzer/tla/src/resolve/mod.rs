@@ -165,7 +165,7 @@ impl<'a> Resolver<'a> {
                 match unit {
                     Unit::Constants(constants) => all.extend(constants.iter().cloned()),
                     Unit::Variables(names) => {
-                        all.extend(names.iter().map(|name| Declared { name: name.clone(), arity: 0 }))
+                        all.extend(names.iter().map(|name| Declared { name: name.clone(), arity: 0 }));
                     }
                     _ => {}
                 }
@@ -222,7 +222,7 @@ impl<'a> Resolver<'a> {
                     })?;
                 }
                 Unit::Variables(names) => {
-                    names.iter().try_for_each(|name| self.parameter(name, None, setting))?
+                    names.iter().try_for_each(|name| self.parameter(name, None, setting))?;
                 }
                 Unit::Assume(name, formula) => {
                     let node = self.expression(formula)?;
@@ -241,7 +241,7 @@ impl<'a> Resolver<'a> {
                     self.fact(name, node.unwrap_or_else(|_| Self::unsupported("a theorem", formula.span)))?;
                 }
                 Unit::Module(inner) => {
-                    _ = self.modules.insert(&inner.name.text, (inner, Rc::new(self.names.clone())))
+                    _ = self.modules.insert(&inner.name.text, (inner, Rc::new(self.names.clone())));
                 }
                 Unit::Recursive(_) | Unit::Definition(_) | Unit::Instance(_) => self.unit(unit, false)?,
             }

@@ -101,8 +101,14 @@ impl Resolver<'_> {
 
     fn is_symbolic(&self, op: &Op, kids: &[Node]) -> bool {
         match op {
-            Op::Local(_) | Op::CallLocal(_) | Op::Domain | Op::Strings => true,
-            Op::Subset | Op::Product | Op::Functions | Op::Records(_) => true,
+            Op::Local(_)
+            | Op::CallLocal(_)
+            | Op::Domain
+            | Op::Strings
+            | Op::Subset
+            | Op::Product
+            | Op::Functions
+            | Op::Records(_) => true,
             Op::Native(native) => matches!(native, Native::Nat | Native::Int | Native::Range | Native::Seq),
             Op::Call(index) => {
                 let definition = &self.program.definitions[*index];

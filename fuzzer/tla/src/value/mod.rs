@@ -5,8 +5,8 @@ mod print;
 mod sets;
 mod words;
 
-pub(crate) use order::{Digester, MAX_DEPTH};
-pub(crate) use sets::{difference, intersection, merge, union};
+pub(crate) use order::{Digester, MAX_DEPTH, all_equal};
+pub(crate) use sets::{Merges, difference, intersection, merge, union};
 pub use words::Text;
 pub(crate) use words::Words;
 
@@ -41,6 +41,7 @@ pub enum Value {
 pub struct Function(Rc<[Value]>);
 
 impl Function {
+    #[inline]
     pub(crate) fn domain(&self) -> &Rc<[Value]> {
         match &self.0[0] {
             Value::Set(keys) => keys,
@@ -212,6 +213,10 @@ impl Value {
             (Self::Fun(function), Self::Str(name)) if function.0.len() <= 16 => {
                 function.domain().iter().position(|other| matches!(other, Self::Str(other) if other == name))
             }
+            (Self::Fun(function), Self::Model(name)) if function.0.len() <= 16 => function
+                .domain()
+                .iter()
+                .position(|other| matches!(other, Self::Model(other) if other == name)),
             (Self::Fun(function), _) => function.domain().binary_search(key).ok(),
             _ => None,
         }
@@ -224,15 +229,15 @@ impl Value {
     }
 
     /// `self[key]`, looking first at the place `hint`. An expression mostly sees records of one shape.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "it has two callers, and is most of their work")]
+    #[inline(always)]
     pub(crate) fn get_near(&self, key: &Self, hint: &Cell<u8>) -> Option<&Self> {
         match (self, key) {
             (Self::Seq(items), Self::Int(index)) => items.get(usize::try_from(index.wrapping_sub(1)).ok()?),
-            (Self::Fun(function), _)
-                if function.domain().get(usize::from(hint.get())).is_some_and(|near| near.is(key)) =>
-            {
-                function.0.get(usize::from(hint.get()) + 1)
-            }
+            (Self::Fun(function), Self::Str(name)) => match function.domain().get(usize::from(hint.get())) {
+                Some(Self::Str(near)) if near == name => function.0.get(usize::from(hint.get()) + 1),
+                _ => self.get_far(key, hint),
+            },
             _ => self.get_far(key, hint),
         }
     }

@@ -95,11 +95,16 @@ impl Value {
 
     fn has_equal_parts(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => **a == **b,
-            (Self::Fun(a), Self::Fun(b)) => *a.0 == *b.0,
+            (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => all_equal(a, b),
+            (Self::Fun(a), Self::Fun(b)) => all_equal(&a.0, &b.0),
             _ => false,
         }
     }
+}
+
+/// `a == b`, without a call for each pair of scalars.
+pub(crate) fn all_equal(a: &[Value], b: &[Value]) -> bool {
+    a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.is(b) || a.has_equal_parts(b))
 }
 
 impl PartialEq for Value {

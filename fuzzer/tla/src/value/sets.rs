@@ -1,6 +1,6 @@
 //! Operations on sorted sets and on the domains of functions.
 
-use super::Value;
+use super::{Function, Value};
 use smallvec::SmallVec;
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -41,7 +41,7 @@ pub(crate) fn union(a: &Set, b: &Set) -> Set {
     }
     let mut elements = SmallVec::<[&Value; 16]>::new();
     zip(a, b, |i, j| {
-        i.map(|i| &a[i]).or(j.map(|j| &b[j])).into_iter().for_each(|element| elements.push(element))
+        i.map(|i| &a[i]).or(j.map(|j| &b[j])).into_iter().for_each(|element| elements.push(element));
     });
     shared(large, &elements)
 }
@@ -84,4 +84,45 @@ pub(crate) fn merge(
         &domain,
         pairs.iter_mut().map(|(_, value)| std::mem::replace(value, Value::Bool(false))),
     ))
+}
+
+/// How the fields of two shapes of records merge: the domain, and for each key whether it is the first's, and its place.
+struct Plan {
+    of: [Set; 2],
+    domain: Set,
+    sources: Vec<(bool, usize)>,
+}
+
+/// Computes `f @@ g`. Mappings build messages that way, from a few shapes.
+#[derive(Default)]
+pub(crate) struct Merges(Vec<Plan>);
+
+impl Merges {
+    const PLANS: usize = 32;
+
+    /// None unless both are functions.
+    pub(crate) fn merge(&mut self, f: &Value, g: &Value) -> Option<Value> {
+        let is_record = |function: &Function| {
+            function.domain().len() <= 32 && matches!(function.domain()[0], Value::Str(_))
+        };
+        let (Value::Fun(first), Value::Fun(second)) = (f, g) else {
+            return merge(f, g, |a, b| a.or(b).cloned());
+        };
+        if !is_record(first) || !is_record(second) {
+            return merge(f, g, |a, b| a.or(b).cloned());
+        }
+        let (a, b) = (first.domain(), second.domain());
+        let known = self.0.iter().position(|plan| Rc::ptr_eq(&plan.of[0], a) && Rc::ptr_eq(&plan.of[1], b));
+        let place = known.unwrap_or_else(|| {
+            let mut sources = Vec::new();
+            zip(a, b, |i, j| sources.extend(i.map(|i| (true, i)).or(j.map(|j| (false, j)))));
+            self.0.truncate(Self::PLANS - 1);
+            self.0.insert(0, Plan { of: [a, b].map(Rc::clone), domain: union(a, b), sources });
+            0
+        });
+        let value = |&(is_first, place): &(bool, usize)| {
+            if is_first { first } else { second }.values()[place].clone()
+        };
+        Some(Value::over(&self.0[place].domain, self.0[place].sources.iter().map(value)))
+    }
 }

@@ -23,6 +23,11 @@ impl Text {
         &self.text
     }
 
+    #[inline(never)]
+    fn order_of_text(&self, other: &Self) -> Ordering {
+        self.text.cmp(&other.text)
+    }
+
     /// The position among the specification's words, if it is one.
     pub(super) fn rank(&self) -> Option<u32> {
         (self.rank != FOREIGN).then_some(self.rank)
@@ -32,7 +37,7 @@ impl Text {
 impl PartialEq for Text {
     #[inline]
     fn eq(&self, other: &Self) -> bool {
-        self.rank == other.rank && (self.rank != FOREIGN || self.text == other.text)
+        self.rank == other.rank && (self.rank != FOREIGN || self.order_of_text(other).is_eq())
     }
 }
 
@@ -48,7 +53,7 @@ impl Ord for Text {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
         if self.rank == FOREIGN && other.rank == FOREIGN {
-            self.text.cmp(&other.text)
+            self.order_of_text(other)
         } else {
             self.rank.cmp(&other.rank)
         }
