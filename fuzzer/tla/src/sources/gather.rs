@@ -5,12 +5,11 @@ use super::{File, Sources};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind, Fallible, Span};
 use crate::library;
-use crate::syntax::{self, Name, Need, Parsed};
+use crate::syntax::{self, MAX_MODULES, Name, Need, Parsed};
 use std::collections::BTreeMap;
 
 /// Of all the user's files together.
 const MAX_BYTES: usize = 4 << 20;
-const MAX_MODULES: usize = 256;
 
 /// The modules after the first in the root's file, by name. As in TLC, they stand in for missing files.
 type Further = BTreeMap<String, Fallible<Parsed>>;

@@ -6,6 +6,7 @@ use super::tree::{Bound, Expr, Kind, Unit};
 use crate::error::{ErrorKind, Fallible};
 
 /// Each name of `x, y \in S` gets a copy of `S`. If `S` is again of this form, the tree grows exponentially.
+/// A short module may copy less than these bytes, so that many modules cannot multiply them.
 const MAX_COPIED: u64 = 1 << 18;
 
 impl Parser<'_> {
@@ -149,7 +150,8 @@ impl Parser<'_> {
         let set = self.expression()?;
         let size = u64::from(self.since(start).end - first) + self.copied - copied;
         self.copied += size * (bounds.len() as u64 - 1);
-        if self.copied > MAX_COPIED {
+        let module_size = self.token(usize::MAX).end - self.token(0).start;
+        if self.copied > MAX_COPIED.min(4096 + 4 * u64::from(module_size)) {
             return Err(
                 ErrorKind::Limit.at(start, "too many names share this set; give the set a definition")
             );

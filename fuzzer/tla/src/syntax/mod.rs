@@ -21,6 +21,9 @@ pub use tree::*;
 use crate::error::{ErrorKind, Fallible, Span};
 use rustc_hash::FxHashSet;
 
+/// Of a specification, and of those after the first in one file.
+pub(crate) const MAX_MODULES: usize = 256;
+
 /// The modules of a file whose lines end in `\n`.
 ///
 /// Text before the first header and after a module's last line is a comment. So is a further module that does not parse.
@@ -47,7 +50,7 @@ pub(crate) fn parse_each(
         parser = Parser::new(text, file, lexer::find_header(text, parser.resume())?);
         Some((parser.title(), parser.read()))
     });
-    Ok((first, further))
+    Ok((first, further.take(MAX_MODULES)))
 }
 
 /// Appends further modules of a file to its first.
