@@ -1,13 +1,14 @@
 //! The operators of a mapping, and what one step does to the candidates.
 
 use super::Following;
-use crate::error::{ErrorKind, Fallible};
-use crate::eval::{History, MUCH_WORK, Machine, Path, Paths, SHOWN, Table, with_values};
+use crate::error::{ErrorKind, Fallible, Span};
+use crate::eval::{History, MUCH_WORK, Machine, Native, Path, Paths, SHOWN, Table, with_values};
 use crate::program::{Node, Op, Variables};
 use crate::resolve::Operator;
 use crate::spec::Spec;
 use crate::value::Value;
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// What all executions share.
@@ -66,6 +67,38 @@ fn frozen(spec: &Spec) -> Fallible<Variables> {
     })
 }
 
+/// A mapping that gives the specification's variables their values would check nothing, and no report would say so.
+/// After an action, `x' = e` only narrows it.
+fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
+    let is_mapping = |span: Span| span.file == spec.title.file || spec.is_mapping(span);
+    let (mut open, mut seen) = (vec![step], BTreeSet::new());
+    while let Some(node) = open.pop() {
+        match (&node.op, &*node.kids) {
+            (Op::Native(Native::Deviation), _) => {}
+            (Op::Equal | Op::In, [Node { op: Op::Prime, kids, .. }, _]) => {
+                let Op::Variable(index) = kids[0].op else { continue };
+                let name = &spec.variables()[index];
+                if spec.operators.get(name).is_some_and(|variable| !is_mapping(variable.call.span)) {
+                    let message = format!("a mapping may change {name} only inside Deviation(\"name\", ...)");
+                    return Err(ErrorKind::Name.at(node.span, message));
+                }
+            }
+            (Op::And, kids) => open.extend(kids.iter().find(|kid| kid.acts)),
+            (Op::Case, kids) => open.extend(kids.chunks(2).filter_map(<[_]>::last)),
+            (Op::Call(index), _) => {
+                let definition = &spec.program.definitions[*index];
+                open.extend((is_mapping(definition.span) && seen.insert(*index)).then_some(&definition.body));
+            }
+            (Op::Let | Op::Exists | Op::Forall | Op::Implies | Op::Native(Native::Each), [_, body]) => {
+                open.push(body)
+            }
+            (Op::Or | Op::Compose | Op::Lambda | Op::Native(Native::Repeat), kids) => open.extend(kids),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
 fn view(spec: &Spec, name: &str) -> Fallible<Node> {
     match (name, &spec.config().view, spec.operators.get(name)) {
         ("", Some(view), _) => spec.named(view).cloned(),
@@ -100,8 +133,10 @@ impl Mapping {
                 ErrorKind::Evaluation.at(spec.behavior()?.0.span, "no state satisfies the initial predicate")
             );
         }
+        let step = own(&spec, "Step", arity, parameters)?;
+        step.iter().try_for_each(|step| refuse_own_rules(&spec, step))?;
         Ok(Self {
-            step: own(&spec, "Step", arity, parameters)?,
+            step,
             agrees: own(&spec, "Agrees", arity, parameters)?,
             copies,
             views: following.views.iter().map(|name| view(&spec, name)).collect::<Fallible<_>>()?,

@@ -2,8 +2,10 @@
 
 mod config;
 mod corpus;
+mod follow;
 mod library;
 mod mutations;
+mod recorded;
 mod shape;
 mod sources;
 mod support;

@@ -1,6 +1,7 @@
 //! What several tests need.
 
-use misrule_tla::{Error, Sources};
+use misrule_tla::{Error, Sources, Spec, Value};
+use serde_json::Value as Json;
 use std::path::{Path, PathBuf};
 
 /// A directory of other people's specifications, in `shared/data/tla` beside the checkout.
@@ -45,4 +46,18 @@ pub(crate) fn gather(modules: &[(&str, &str)], config: &str) -> Result<Sources, 
             Ok(found.map(|(name, body)| module(name, body).into_bytes()))
         },
     )
+}
+
+/// JSON as TLA+: an array is a sequence, and an object a record.
+pub(crate) fn from_json(spec: &Spec, json: &Json) -> Value {
+    match json {
+        Json::Null => spec.model_value("None"),
+        Json::Bool(truth) => Value::Bool(*truth),
+        Json::Number(number) => Value::Int(number.as_i64().expect("an integer")),
+        Json::String(text) => spec.string(text),
+        Json::Array(items) => Value::sequence(items.iter().map(|item| from_json(spec, item))),
+        Json::Object(fields) => {
+            spec.record(fields.iter().map(|(name, value)| (name.as_str(), from_json(spec, value))))
+        }
+    }
 }

@@ -1,0 +1,221 @@
+//! What a `Follower` makes of steps.
+
+use crate::support::{from_json, gather};
+use misrule_tla::{Error, Follower, Following, Refusal, Spec, Stop};
+use serde_json::{Value as Json, json};
+use std::rc::Rc;
+
+/// A lock that counts its uses. `coin` is for variables that nothing shows.
+const LOCK: &str = r#"EXTENDS Naturals
+VARIABLES holder, uses, coin
+Init == holder = 0 /\ uses = 0 /\ coin = 0
+Acquire(n) == /\ holder = 0
+              /\ holder' = n
+              /\ uses' = uses + 1
+              /\ UNCHANGED coin
+Release(n) == holder = n /\ holder' = 0 /\ UNCHANGED <<uses, coin>>
+Toss == coin' \in 0..1 /\ UNCHANGED <<holder, uses>>
+Next == Toss \/ \E n \in 1..2 : (uses < 5 /\ Acquire(n)) \/ Release(n)
+Few == uses < 2
+Heads == coin = 0"#;
+
+struct Followed(Rc<Spec>, Follower);
+
+impl Followed {
+    fn try_with(mapping: &str, config: &str, following: &Following) -> Result<Self, Error> {
+        let root = format!("EXTENDS Lock, Misrule\n{mapping}");
+        let sources = gather(&[("Map", &root), ("Lock", LOCK)], &format!("INIT Init NEXT Next {config}"))?;
+        let spec = Rc::new(Spec::load(&sources)?);
+        Ok(Self(Rc::clone(&spec), Follower::new(spec, following)?))
+    }
+
+    fn new(mapping: &str, config: &str) -> Self {
+        Self::try_with(mapping, config, &Following::default()).unwrap()
+    }
+
+    fn step(&mut self, record: &Json) -> Result<(), Stop> {
+        self.1.step(&from_json(&self.0, record))
+    }
+
+    fn events(&mut self, events: &[(&str, i64)]) -> Result<(), Stop> {
+        let events: Vec<_> =
+            events.iter().map(|(name, node)| json!({"name": name, "args": [node]})).collect();
+        self.step(&json!({ "events": events }))
+    }
+
+    fn taken(&self) -> Vec<&str> {
+        self.1.taken().iter().map(|label| self.0.labels()[*label].name.as_str()).collect()
+    }
+}
+
+fn refusal(result: Result<(), Stop>) -> Refusal {
+    match result {
+        Err(Stop::Refused(refusal) | Stop::Invariant(refusal)) => *refusal,
+        other => panic!("not refused: {other:?}"),
+    }
+}
+
+#[test]
+fn events_are_actions_and_a_refusal_names_the_false_guard() {
+    let mut lock = Followed::new("", "");
+    lock.events(&[("Acquire", 1), ("Release", 1), ("Acquire", 2)]).unwrap();
+    assert_eq!(lock.taken(), ["Acquire", "Release"]);
+    lock.events(&[]).unwrap();
+    assert_eq!(
+        refusal(lock.events(&[("Acquire", 1)])).to_string(),
+        "the specification does not allow this step; Acquire got furthest\n\
+         Lock.tla:5:18, in Acquire, is false: holder = 0\n  holder is 2"
+    );
+}
+
+#[test]
+fn an_event_without_an_action_is_an_error() {
+    let Err(Stop::Error(error)) = Followed::new("", "").events(&[("Steal", 1)]) else { panic!("no error") };
+    assert!(error.message.contains("Steal"), "{error}");
+}
+
+#[test]
+fn views_alone_are_enough_and_the_guard_in_the_way_is_named() {
+    let mut lock = Followed::new("Agrees(s) == holder = s.holder /\\ uses = s.uses", "");
+    lock.step(&json!({"holder": 2, "uses": 2})).unwrap();
+    assert_eq!(lock.1.candidates(), 2, "the coin may have been tossed");
+    let refused = refusal(lock.step(&json!({"holder": 1, "uses": 2})));
+    assert_eq!((refused.definition.as_str(), refused.conjunct.as_str()), ("Agrees", "uses = s.uses"));
+
+    let mut lock = Followed::new("Step(s) == Acquire(s.n) \\/ Skip\nAgrees(s) == holder = s.n", "");
+    lock.step(&json!({"n": 1})).unwrap();
+    assert_eq!(refusal(lock.step(&json!({"n": 2}))).conjunct, "holder = 0");
+}
+
+#[test]
+fn composition_evaluates_arguments_in_the_state_of_their_use() {
+    let mapping = "Twice(n) == Acquire(n) \\cdot Release(n) \\cdot Acquire(n)\n\
+                   Step(s) == Each(s.nodes, LAMBDA n : Acquire(n) \\cdot Release(holder)) \\cdot Twice(7)\n\
+                   Agrees(s) == holder = 7 /\\ uses = 4";
+    Followed::new(mapping, "").step(&json!({"nodes": [1, 2]})).unwrap();
+    let late = "Step(s) == LET n == uses IN (n = 0 /\\ Acquire(1)) \\cdot (n = 1 /\\ Release(n))";
+    Followed::new(late, "").step(&json!({})).unwrap();
+}
+
+#[test]
+fn deviations_count_only_where_the_specification_has_no_way() {
+    let mut lock = Followed::new(
+        "Step(s) == Deviation(\"steal\", holder' = s.n) \\/ Release(1)\nAgrees(s) == holder = s.n",
+        "",
+    );
+    lock.step(&json!({"n": 1})).unwrap();
+    assert_eq!(lock.taken(), ["steal"]);
+    lock.step(&json!({"n": 0})).unwrap();
+    assert_eq!(lock.taken(), ["Release"]);
+}
+
+#[test]
+fn a_mapping_primes_variables_only_in_a_deviation_or_after_an_action() {
+    let open =
+        |mapping| Followed::try_with(mapping, "", &Following::default()).err().map(|error| error.to_string());
+    assert_eq!(
+        open("Step(s) == s.n > 0 /\\ holder' = s.n /\\ UNCHANGED <<uses, coin>>").unwrap(),
+        "Map.tla:3:23: a mapping may change holder only inside Deviation(\"name\", ...)"
+    );
+    assert_eq!(open("Step(s) == Next /\\ holder' = s.n"), None);
+    assert_eq!(
+        open("Copies(s) == {1}\nStep(s) == Skip").unwrap(),
+        "Map.tla:4:1: a mapping defines Step(s, key) if it has Copies"
+    );
+}
+
+#[test]
+fn frozen_variables_keep_their_first_value() {
+    let mut lock = Followed::new("Frozen == {\"uses\"}", "INVARIANT Few");
+    for _ in 0..3 {
+        lock.events(&[("Acquire", 1), ("Release", 1)]).unwrap();
+    }
+}
+
+#[test]
+fn copies_are_independent() {
+    let mut locks = Followed::new("Copies(s) == {s.lock}\nStep(s, lock) == Acquire(s.n)", "");
+    locks.step(&json!({"lock": "a", "n": 1})).unwrap();
+    locks.step(&json!({"lock": "b", "n": 2})).unwrap();
+    assert_eq!(refusal(locks.step(&json!({"lock": "a", "n": 2}))).copy.unwrap(), "\"a\"");
+}
+
+#[test]
+fn an_invariant_fails_only_in_all_candidates() {
+    let mut lock = Followed::new("Step(s) == Toss\nAgrees(s) == coin >= s.least", "INVARIANT Heads");
+    lock.step(&json!({"least": 0})).unwrap();
+    assert_eq!(refusal(lock.step(&json!({"least": 1}))).invariant.unwrap(), "Heads");
+}
+
+#[test]
+fn a_costly_invariant_is_put_off_but_not_lost() {
+    let mut lock =
+        Followed::new("Costly == (\\A i \\in 0..2000 : i + uses >= 0) /\\ uses < 130", "INVARIANT Costly");
+    for _ in 0..130 {
+        lock.events(&[("Acquire", 1), ("Release", 1)]).unwrap();
+    }
+    assert_eq!(refusal(lock.1.finish()).conjunct, "uses < 130");
+}
+
+#[test]
+fn what_cannot_be_told_is_never_a_refusal() {
+    let cases = [
+        ("Step(s) == Deviation(\"any\", coin' \\in 0..300)", json!({})),
+        ("Step(s) == Repeat(Acquire(1) \\/ Release(1))\nAgrees(s) == FALSE", json!({})),
+        ("Step(s) == FALSE", json!({"kind": "died"})),
+    ];
+    for (mapping, record) in cases {
+        let result = Followed::new(mapping, "").step(&record);
+        assert!(matches!(result, Err(Stop::Inconclusive(_))), "{mapping}: {result:?}");
+    }
+}
+
+#[test]
+fn a_view_has_the_same_key_for_the_same_value() {
+    let following = Following { views: vec![String::new()], ..Following::default() };
+    let mut lock = Followed::try_with("Held == holder # 0", "VIEW Held", &following).unwrap();
+    let keys = [("Acquire", 1), ("Release", 1), ("Acquire", 2)].map(|event| {
+        lock.events(&[event]).unwrap();
+        lock.1.view_key(0).unwrap()
+    });
+    assert!(keys[0] == keys[2] && keys[0] != keys[1]);
+}
+
+#[test]
+fn the_table_and_snapshots_change_nothing() {
+    let run = |table| {
+        let following = Following { views: vec!["All".into()], table, record: false };
+        let mapping = "All == <<holder, uses, coin>>\nStep(s) == Repeat(Next)\nAgrees(s) == holder = s.n";
+        let mut lock = Followed::try_with(mapping, "", &following).unwrap();
+        let start = lock.1.clone();
+        [1, 0, 2, 2, 1, 0]
+            .repeat(3)
+            .into_iter()
+            .enumerate()
+            .map(|(index, n)| {
+                if index % 6 == 0 {
+                    lock.1 = start.clone();
+                }
+                lock.step(&json!({ "n": n })).unwrap();
+                (lock.1.view_key(0).unwrap(), lock.1.taken().to_vec(), lock.1.candidates())
+            })
+            .collect::<Vec<_>>()
+    };
+    let with = run(true);
+    assert_eq!(with, run(false));
+    assert_eq!(with[..6], with[12..]);
+}
+
+#[test]
+fn a_recorded_behavior_ends_where_the_conjunct_is_false() {
+    let mut lock = Followed::try_with("", "", &Following { record: true, ..Following::default() }).unwrap();
+    let refused = refusal(lock.events(&[("Acquire", 1), ("Release", 1), ("Release", 2)]));
+    let behavior = lock.1.behavior();
+    let calls: Vec<_> = behavior.iter().map(|stage| stage.calls.concat()).collect();
+    assert_eq!(calls, ["", "Acquire(1)", "Release(1)"]);
+    assert_eq!(behavior[2].state, refused.state);
+    assert_eq!(
+        refused.closed.unwrap().split_whitespace().collect::<Vec<_>>().join(" "),
+        "LET n == 2 IN holder = n"
+    );
+}
