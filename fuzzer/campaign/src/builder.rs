@@ -6,11 +6,10 @@ use crate::regressions;
 use crate::result::CampaignResult;
 use crate::run::{Purpose, run_plan};
 use misrule_host::exit::Error;
-use misrule_host::session::{Screen, Session};
-use misrule_report::Style;
+use misrule_host::session::Session;
 use misrule_search::{Conformance, RecoveryWhen};
 use misrule_world::{STEPS_MAX, Target};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{io, panic, slice, thread};
 
@@ -76,6 +75,31 @@ impl Campaign {
         self
     }
 
+    /// Checks executions against a TLA+ module that maps steps to your specification. The path is relative to the package.
+    /// Needs the feature `tla`.
+    pub fn spec(mut self, module: impl AsRef<Path>) -> Self {
+        self.options.spec.module = Some(module.as_ref().display().to_string());
+        self
+    }
+
+    /// Names the TLC configuration of the [specification](Self::spec). By default it is the module with the ending `.cfg`.
+    pub fn spec_config(mut self, config: impl AsRef<Path>) -> Self {
+        self.options.spec.config = Some(config.as_ref().display().to_string());
+        self
+    }
+
+    /// Checks only the [specification](Self::spec): turns off the target's own checkers, model and liveness phase.
+    pub fn spec_only(mut self) -> Self {
+        self.options.spec.only = true;
+        self
+    }
+
+    /// Guides the search by an operator of the [specification](Self::spec). Can be repeated.
+    pub fn view(mut self, name: &str) -> Self {
+        self.options.views.push(name.to_owned());
+        self
+    }
+
     /// Fixes the random seed. Without this, each run draws one.
     pub fn seed(mut self, seed: u64) -> Self {
         self.options.seed = Some(seed);
@@ -131,7 +155,7 @@ impl Campaign {
         self
     }
 
-    /// Says when the implementation is compared with its model.
+    /// Says when the implementation is compared with its model and its specification.
     pub fn conformance(mut self, when: Conformance) -> Self {
         self.options.conformance = when;
         self
@@ -177,7 +201,8 @@ impl Campaign {
     /// Like [`run`](Self::run), but returns what keeps the campaign from running.
     ///
     /// # Errors
-    /// An option that the target does not take, a schedule that cannot be read, or a file that cannot be written.
+    /// An option that the target does not take, a schedule or a specification that cannot be read, an evaluation error in the
+    /// specification, or a file that cannot be written.
     pub fn try_run(self) -> Result<CampaignResult, Error> {
         // Executions seed the random generators of their thread. Those of the test must stay random.
         let name = thread::current().name().unwrap_or("campaign").to_owned();
@@ -196,16 +221,7 @@ impl Campaign {
             self.options.steps = Some(STEPS);
         }
         let (mut out, mut err) = (io::sink(), io::sink());
-        let mut session = Session {
-            targets: slice::from_ref(&self.target),
-            out: Screen(&mut out),
-            err: Screen(&mut err),
-            folder: PathBuf::new(),
-            style: Style::Plain,
-            rewrite: false,
-            program: None,
-            name: "misrule".to_owned(),
-        };
+        let mut session = Session::silent(slice::from_ref(&self.target), &mut out, &mut err);
         let mut temporary = None;
         if self.options.start == Start::New {
             let directory = temporary.insert(tempfile::Builder::new().prefix("misrule-").tempdir()?);

@@ -4,8 +4,10 @@ use crate::commands;
 use crate::folder;
 use crate::plan::Plan;
 use crate::schedules::{self, Loaded};
+use crate::spec::Spec;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
+use misrule_models::stable_hash;
 use misrule_search::Entry;
 use misrule_world::Target;
 use serde::{Deserialize, Serialize};
@@ -15,8 +17,8 @@ use std::path::{Path, PathBuf};
 /// The files as they were when the campaign began. Workers get this copy, so the directory may change meanwhile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Corpus {
-    /// Path and content, in the order of names.
-    files: Vec<(String, Vec<u8>)>,
+    /// Path, content and the specification that the header names, in the order of names.
+    files: Vec<(String, Vec<u8>, Option<Spec>)>,
     /// How many schedules were left out because they start another node program.
     pub(crate) of_other_programs: usize,
 }
@@ -31,14 +33,18 @@ impl Corpus {
             if header.is_some_and(|header| commands::of(plan.target, &header.settings) != own) {
                 corpus.of_other_programs += 1;
             } else {
-                corpus.files.push((path.display().to_string(), bytes));
+                let spec = schedules::spec_of(session, &path, &bytes)?;
+                corpus.files.push((path.display().to_string(), bytes, spec));
             }
         }
         Ok(corpus)
     }
 
     pub(crate) fn load<'a>(&self, target: &'a Target) -> Result<Vec<Loaded<'a>>, Error> {
-        self.files.iter().map(|(path, bytes)| schedules::parse_of(path.clone(), bytes, target)).collect()
+        self.files
+            .iter()
+            .map(|(path, bytes, spec)| schedules::parse_of(path.clone(), bytes, target, spec.clone()))
+            .collect()
     }
 }
 
@@ -50,9 +56,18 @@ pub(crate) fn entries(corpus: &[Loaded<'_>]) -> Vec<Entry> {
         seed: loaded.file.header.seed,
         schedule: loaded.file.schedule.clone(),
         expect: loaded.file.header.expect.clone(),
-        target: None,
+        target: Some(loaded.attached.clone()),
     };
     corpus.iter().map(entry).collect()
+}
+
+/// A hash of all that the replays of these schedules depend on.
+pub(crate) fn hash(corpus: &[Loaded<'_>]) -> u64 {
+    let one = |Loaded { path, setup, file, spec, .. }: &Loaded<'_>| {
+        let spec = spec.as_ref().map(|spec| (spec.hash(), spec.is_only()));
+        format!("{:?}", (path, setup, file.header.seed, &file.schedule, &file.header.expect, spec))
+    };
+    stable_hash(&corpus.iter().map(one).collect::<Vec<_>>())
 }
 
 /// The schedules directly in a directory, in the order of names; none if it does not exist.

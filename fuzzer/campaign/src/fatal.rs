@@ -3,11 +3,12 @@
 use crate::folder::write;
 use crate::pool::{Event, Limits, Order, Pool, read_journal};
 use crate::schedules::Loaded;
+use crate::spec::Spec;
 use misrule_engine::{Attempts, Budget, Fingerprint, Minimized, minimize_with};
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;
-use misrule_world::{Choice, ScheduleFile, Vocabulary, text};
+use misrule_world::{Choice, ScheduleFile, text};
 use std::cell::Cell;
 use std::path::Path;
 
@@ -24,12 +25,19 @@ pub fn minimize(
     let (directory, vocabulary) = (tempfile::tempdir()?, loaded.run.about().vocabulary.clone());
     let goes_on = || in_time() && !interrupt::requested();
     let wanted = loaded.wanted().unwrap_or_default().to_owned();
+    let lines = loaded.spec.as_ref().map(Spec::lines);
+    let print = |file: &ScheduleFile, choices: &[Choice]| {
+        let mut file = file.clone();
+        choices.clone_into(&mut file.schedule.choices);
+        text::print_with_spec(&file, lines.as_ref(), &vocabulary)
+    };
+    let spec = loaded.spec.clone();
     let mut worker =
-        Attempter { pool, wanted, journal: &directory.path().join("journal"), goes_on: &goes_on };
+        Attempter { pool, wanted, spec, journal: &directory.path().join("journal"), goes_on: &goes_on };
     let (file, error) = (&loaded.file, Cell::new(None));
-    let keep = |choices: &[Choice]| write(&session.at(out), &print(file, choices, &vocabulary));
+    let keep = |choices: &[Choice]| write(&session.at(out), &print(file, choices));
     let mut attempt = |choices: &[Choice]| {
-        let executed = worker.attempt(print(file, choices, &vocabulary));
+        let executed = worker.attempt(print(file, choices));
         executed.unwrap_or_else(|problem| error.replace(Some(problem)).and(None))
     };
     let mut kept = usize::MAX;
@@ -51,18 +59,12 @@ pub fn minimize(
     keep(&minimized.choices).map(|()| Some(minimized))
 }
 
-/// The file with other choices.
-fn print(file: &ScheduleFile, choices: &[Choice], vocabulary: &Vocabulary) -> String {
-    let mut file = file.clone();
-    choices.clone_into(&mut file.schedule.choices);
-    text::print(&file, vocabulary)
-}
-
 /// Runs attempts in a worker.
 struct Attempter<'a> {
     pool: Pool,
     /// The fingerprint of the death that counts.
     wanted: String,
+    spec: Option<Spec>,
     journal: &'a Path,
     goes_on: &'a dyn Fn() -> bool,
 }
@@ -70,7 +72,8 @@ struct Attempter<'a> {
 impl Attempter<'_> {
     /// The choices that a schedule executed, if they ended its process in the wanted way.
     fn attempt(&mut self, schedule: String) -> Result<Option<Vec<Choice>>, Error> {
-        self.pool.start(0, &Order::Attempt { schedule, journal: self.journal.into() })?;
+        self.pool
+            .start(0, &Order::Attempt { schedule, spec: self.spec.clone(), journal: self.journal.into() })?;
         while (self.goes_on)() {
             match self.pool.next()? {
                 Some((_, Event::Died(violation)))

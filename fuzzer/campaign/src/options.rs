@@ -1,6 +1,7 @@
 //! What a campaign is asked to do, in the words of the flags of `fuzz`.
 
 use crate::pool::Limits;
+use crate::spec::{Given, Spec};
 use misrule_search::{Conformance, RecoveryWhen};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -40,6 +41,15 @@ pub struct Options {
     pub goal: Option<String>,
     /// Whether failures are minimized.
     pub minimize: bool,
+    /// The TLA+ specification that follows executions.
+    #[serde(default)]
+    pub spec: Given,
+    /// Its files. The supervisor reads them, and everybody else gets this text.
+    #[serde(default)]
+    pub spec_text: Option<Spec>,
+    /// Operators of the specification that guide the search. A plan has them among its lenses.
+    #[serde(default)]
+    pub views: Vec<String>,
 
     /// Stop after this many new failures; 0 for never.
     pub stop_after: usize,
@@ -118,6 +128,9 @@ impl Default for Options {
             until: Vec::new(),
             goal: None,
             minimize: true,
+            spec: Given::default(),
+            spec_text: None,
+            views: Vec::new(),
             stop_after: 1,
             executions: None,
             steps: None,
@@ -153,6 +166,9 @@ impl Options {
         vec![
             ("seed", self.seed.into()),
             ("shards", self.shards.into()),
+            ("spec", self.spec.module.clone().into()),
+            ("spec-config", self.spec.config.clone().into()),
+            ("spec-only", self.spec.only.then_some(true).into()),
             ("guidance", self.strategy.clone().into()),
             ("lens", self.lens.clone().into()),
             ("contract", self.contract.clone().into()),

@@ -2,15 +2,17 @@
 
 use crate::failures::pretty;
 use crate::folder::{Folder, write};
-use crate::options::Options;
-use crate::{goals, resolve};
+use crate::options::{Options, Start};
+use crate::spec::{self, Spec};
+use crate::{goals, resolve, store};
 use misrule_engine::Budget;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_host::{build, clock};
 use misrule_models::stable_hash;
 use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen};
-use misrule_world::{Setup, Target, mix};
+use misrule_world::observe::{at_spec, has_spec_lens, spec_lens_name};
+use misrule_world::{Settings, Setup, Target, mix};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 
@@ -21,6 +23,10 @@ pub const CAMPAIGN: &str = "campaign.toml";
 pub struct Plan<'a> {
     /// The target.
     pub target: &'a Target,
+    /// The target as it runs: with the specification, if there is one.
+    pub attached: Target,
+    /// What the specification has and misrule skips.
+    pub notes: Vec<String>,
     /// What it is opened with.
     pub setup: Setup,
     /// The options with all defaults filled in. They resolve to the same plan in any directory.
@@ -41,19 +47,14 @@ impl<'a> Plan<'a> {
         let contract = resolve::contract(target.contract, asked.contract.as_deref())?;
         let strategy = resolve::guidance(asked.strategy.as_deref())?;
         let may_model_judge = asked.conformance != Conformance::Off && asked.until.is_empty();
-        let mut lenses =
-            resolve::lenses(target, &settings, asked.lens.as_deref(), strategy, may_model_judge)?;
+        let spec = spec_of(session, asked)?;
+        let (lens, views) = lens_and_views(asked, spec.is_some())?;
+        let attached = spec::attached(target, spec.as_ref(), &views)?;
+        let mut lenses = resolve::lenses(&attached, &settings, lens.as_deref(), strategy, may_model_judge)?;
         if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
-            goals::add_lenses(target, &settings, goal, &mut lenses);
+            goals::add_lenses(&attached, &settings, goal, &mut lenses);
         }
-        if asked.stop_after == 0 && !asked.until.is_empty() {
-            return Err(Error::Usage("--until says when to stop, and --stop-after 0 never does".to_owned()));
-        }
-        if asked.conformance == Conformance::Always && !resolve::is_followed(target, &settings) {
-            let text =
-                format!("--conformance always: no model follows `{}` with these settings", target.name);
-            return Err(Error::Usage(text));
-        }
+        check_together(asked, &attached, &settings, &lenses)?;
         let now = clock::since_1970();
         // All who join a campaign have its seed, unless they name another.
         let drawn = || match &asked.join {
@@ -84,18 +85,45 @@ impl<'a> Plan<'a> {
             faults: search.faults.to_string(),
             set: settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
             steps_max: Some(search.steps_max),
+            spec: spec.as_ref().map(Spec::given).unwrap_or_default(),
+            spec_text: spec,
+            views: Vec::new(),
             ..asked.clone()
         };
         let workers = asked.limits.workers(session).min(asked.shards as usize);
         let (setup, faults) = (Setup { settings, contract, lenses }, asked.faults.clone());
-        Ok(Self { target, setup, options, search, workers, faults, started: clock::utc(now) })
+        let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
+        Ok(Self {
+            target,
+            attached,
+            notes,
+            setup,
+            options,
+            search,
+            workers,
+            faults,
+            started: clock::utc(now),
+        })
+    }
+
+    /// The specification that follows executions.
+    pub fn spec(&self) -> Option<&Spec> {
+        self.options.spec_text.as_ref()
+    }
+
+    /// The specification as a JSON object; null without one.
+    pub fn spec_json(&self) -> Value {
+        self.spec().map(Spec::lines).map_or(Value::Null, |lines| {
+            let hash = format!("{:016x}", lines.hash);
+            json!({ "module": lines.module, "config": lines.config, "hash": hash, "only": lines.only })
+        })
     }
 
     /// Opens the target once, so that what cannot run is refused before a directory is made.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let run = misrule_search::open(self.target, &self.setup);
+        let run = misrule_search::open(&self.attached, &self.setup);
         let mut run = run.map_err(|error| Error::Usage(error.to_string()))?;
-        goals::check(self.target, &self.setup, &self.options, &mut *run)?;
+        goals::check(&self.attached, &self.setup, &self.options, &mut *run)?;
         if self.options.recovery == RecoveryWhen::Always && run.recovery().is_none() {
             let name = self.target.name;
             return Err(Error::Usage(format!(
@@ -160,6 +188,10 @@ impl<'a> Plan<'a> {
         ] {
             let _ = writeln!(out, "{name:<11} {value}");
         }
+        if let Some(spec) = self.spec() {
+            let only = if spec.is_only() { ", without the target's own checkers" } else { "" };
+            let _ = writeln!(out, "{:<11} {} ({:016x}){only}", "spec", spec.path(), spec.hash());
+        }
         if let Some(goal) = &options.goal {
             let _ = writeln!(out, "{:<11} {goal}", "goal");
         }
@@ -208,6 +240,7 @@ impl<'a> Plan<'a> {
             "stop_after_findings": options.stop_after,
             "until": options.until,
             "goal": options.goal,
+            "spec": self.spec_json(),
             "minimize": options.minimize,
             "steps_max": options.steps_max,
             "start": self.started,
@@ -216,4 +249,62 @@ impl<'a> Plan<'a> {
         });
         write(&folder.path.join("manifest.json"), &pretty(&manifest))
     }
+}
+
+/// The campaign's specification. Only a supervisor reads files, and one that joins without them gets the server's text.
+fn spec_of(session: &Session<'_>, asked: &Options) -> Result<Option<Spec>, Error> {
+    if asked.spec_text.is_some() {
+        return Ok(asked.spec_text.clone());
+    }
+    if let Start::Resume(folder) = &asked.start {
+        return asked.spec.find(session, folder);
+    }
+    let url = asked.join.as_ref().filter(|_| asked.spec.is_missing(session));
+    let theirs = url.and_then(|url| store::options_at(url).ok()).map(|(_, theirs)| theirs);
+    match theirs.filter(|theirs| theirs.spec == asked.spec) {
+        Some(theirs) => Ok(theirs.spec_text),
+        None => asked.spec.read(session),
+    }
+}
+
+/// The names of `--lens` with those that `--view` stands for, and the operators of the specification among them.
+fn lens_and_views(asked: &Options, has_spec: bool) -> Result<(Option<String>, Vec<String>), Error> {
+    let named = asked.lens.iter().filter(|names| !["none", ""].contains(&names.as_str()));
+    let of_views = asked.views.iter().flat_map(|names| names.split(',')).map(|name| at_spec(name.trim()));
+    let names: Vec<String> = named.cloned().chain(of_views).collect();
+    let lens = if asked.views.is_empty() { asked.lens.clone() } else { Some(names.join(",")) };
+    let mut views: Vec<String> = Vec::new();
+    for view in names.iter().flat_map(|names| names.split(',')).filter_map(|name| spec_lens_name(name.trim()))
+    {
+        if !has_spec {
+            return Err(Error::Usage(format!("the view `{view}` needs --spec")));
+        }
+        if !views.iter().any(|known| known == view) {
+            views.push(view.to_owned());
+        }
+    }
+    Ok((lens, views))
+}
+
+/// Refuses options that contradict each other.
+fn check_together(
+    asked: &Options,
+    target: &Target,
+    settings: &Settings,
+    lenses: &[String],
+) -> Result<(), Error> {
+    let text = match (asked.conformance, target.has_observer()) {
+        _ if asked.stop_after == 0 && !asked.until.is_empty() => {
+            "--until says when to stop, and --stop-after 0 never does".to_owned()
+        }
+        (Conformance::Always, false) if !resolve::is_followed(target, settings) => {
+            format!("--conformance always: no model follows `{}` with these settings", target.name)
+        }
+        (Conformance::Off, true) if !has_spec_lens(lenses) => {
+            "--conformance off: the specification would follow no execution; leave out one of the two"
+                .to_owned()
+        }
+        _ => return Ok(()),
+    };
+    Err(Error::Usage(text))
 }

@@ -10,6 +10,7 @@ use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::{self as report, Style};
 use misrule_search::{Conformance, RecoveryWhen};
+use misrule_world::text::SpecLines;
 use misrule_world::{Choice, Settings};
 use std::path::Path;
 
@@ -33,11 +34,18 @@ pub(crate) fn replay(
             }
             Some(Ok(_)) | None => {}
         }
-        let mut loaded = schedules::parse_of(name, &bytes, plan.target)?;
+        let (recorded, own) = (schedules::spec_lines(&bytes).map(|(lines, _)| lines), plan.spec());
+        let is_own = |lines: &SpecLines| {
+            own.is_some_and(|spec| spec.lines() == SpecLines { hash: spec.hash(), ..lines.clone() })
+        };
+        if !recorded.as_ref().map_or(!plan.options.spec.only, is_own) {
+            continue;
+        }
+        let mut loaded = schedules::parse_of(name, &bytes, plan.target, recorded.and(own.cloned()))?;
         if !is_possible(plan, &loaded) {
             continue;
         }
-        let replay = loaded.replay(true, &mut |_, _| {}).replay;
+        let replay = loaded.replay(true, &mut |_, _| {}).evaluated()?.replay;
         let Some(violation) = &replay.violation else {
             let undecided = replay.inconclusive().map(|why| format!("{}: {why}", loaded.path));
             result.warnings.extend(loaded.first_drift(&replay).or(undecided));

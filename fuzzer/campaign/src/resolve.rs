@@ -8,6 +8,7 @@ use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
 use misrule_search::{GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
+use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, Target};
 use std::path::Path;
@@ -167,7 +168,7 @@ pub fn lenses(
         Some(names) => {
             for name in names.split(',').map(str::trim) {
                 let known = || target.lenses.iter().copied().chain(SIGNALS.iter().map(|(name, _)| *name));
-                let full = [name.to_owned(), at_model(name), format!("{name}@impl")];
+                let full = [name.to_owned(), at_model(name), format!("{name}@impl"), at_spec(name)];
                 let can = |full: &str| full == name || !unfollowed || model_lens_name(full).is_none();
                 let has = |full: &str| {
                     known().any(|known| known == full)
@@ -210,7 +211,9 @@ fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_
     // The first of these that the target has, else its first lens; of the preferred view if it has any.
     let best = |names: &[&str]| {
         let rank = |full: &str| names.iter().position(|name| full.split('@').next() == Some(name));
-        let best = usable.iter().min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
+        // A view of a specification makes it follow every execution, which is too slow for a default.
+        let cheap = usable.iter().filter(|full| spec_lens_name(full).is_none());
+        let best = cheap.min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
         best.map(|full| (*full).to_owned())
     };
     match listens {

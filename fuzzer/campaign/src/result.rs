@@ -4,6 +4,7 @@ use crate::failures::{MINIMIZED, safe};
 use crate::folder::write;
 use crate::regressions;
 use crate::run::{Finished, Verdict};
+use crate::spec::Followed;
 use misrule_host::exit::Error;
 use misrule_report::terminal::{clean, grouped};
 use std::fmt::{self, Write};
@@ -25,6 +26,7 @@ pub struct CampaignResult {
     /// The goal that the campaign concentrated on, if it did not reach it.
     missed_goal: Option<String>,
     goal_schedule: Option<String>,
+    never_taken: Vec<&'static str>,
     seed: u64,
     executions: u64,
     steps: u64,
@@ -68,6 +70,7 @@ impl CampaignResult {
             unreached: Vec::new(),
             missed_goal: None,
             goal_schedule: None,
+            never_taken: Vec::new(),
             seed,
             executions: 0,
             steps: 0,
@@ -81,6 +84,7 @@ impl CampaignResult {
     /// Adds what the search found.
     pub(crate) fn add(&mut self, finished: Finished<'_>, temporary: Option<TempDir>) -> Result<(), Error> {
         self.missed_goal = finished.goal().filter(|(_, count)| *count == 0).map(|(goal, _)| goal.to_owned());
+        self.never_taken = finished.followed.as_ref().map(Followed::never_taken).unwrap_or_default();
         let Finished { plan, folder, outcome, saved, unreached, witness, verdict, problems, error, .. } =
             finished;
         error.map_or(Ok(()), Err)?;
@@ -142,6 +146,11 @@ impl CampaignResult {
     /// The text of a minimized schedule that reaches the campaign's [goal](crate::Campaign::goal).
     pub fn goal_schedule(&self) -> Option<&str> {
         self.goal_schedule.as_deref()
+    }
+
+    /// The actions of the [specification](crate::Campaign::spec) that no execution took.
+    pub fn actions_never_taken(&self) -> &[&str] {
+        &self.never_taken
     }
 
     /// The seed, which repeats the campaign.

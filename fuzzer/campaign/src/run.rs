@@ -9,6 +9,7 @@ use crate::options::{Audience, Options, Start};
 use crate::plan::Plan;
 use crate::pool::{Brief, Pool};
 use crate::problems;
+use crate::spec::{COPY, Followed};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
 use crate::watch::Server;
@@ -69,6 +70,8 @@ pub struct Finished<'a> {
     pub unreached: Vec<&'static str>,
     /// The saved schedule that reaches the campaign's goal.
     pub witness: Option<Witness>,
+    /// How far the specification followed, if there is one. The outcome has only the other counts.
+    pub followed: Option<Followed>,
     /// The verdict.
     pub verdict: Verdict,
     /// What it missed, and what could not be written.
@@ -164,7 +167,7 @@ pub(crate) fn run_plan<'a>(
         Start::Out(path) => Folder::create(session, plan.target.name, Some(path))?,
         Start::Resume(path) => Folder::existing(session, path),
     };
-    let store = Store::open(session, &plan, &folder, &entries, purpose).inspect_err(|_| {
+    let store = Store::open(session, &plan, &folder, &corpus, purpose).inspect_err(|_| {
         if !resumes {
             folder.discard();
         }
@@ -172,6 +175,7 @@ pub(crate) fn run_plan<'a>(
     folder.set_latest();
     plan.write_manifest(&folder, None)?;
     plan.write_campaign(&folder)?;
+    plan.spec().map(|spec| spec.copy_to(&folder.path.join(COPY))).transpose()?;
     if options.audience == Audience::Terminal {
         write!(session.out, "{}", plan.in_words(&folder, corpus.len()))?;
         session.out.flush()?;
@@ -183,7 +187,7 @@ pub(crate) fn run_plan<'a>(
     let program = (options.audience != Audience::Test).then(|| session.name.clone());
     let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), session.style);
     let campaign =
-        Campaign { target: plan.target, setup: &plan.setup, options: &plan.search, corpus: &entries };
+        Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     let mut limits = options.limits;
     // Nodes that are processes cannot make their worker hang, but they can make it slow.
     limits.hang_after = limits.hang_after.saturating_mul(if plan.target.processes { 60 } else { 1 });
@@ -192,7 +196,16 @@ pub(crate) fn run_plan<'a>(
     if let skipped @ 1.. = files.of_other_programs {
         view.note(&format!("skips {skipped} schedule(s) of the corpus that start another node program"))?;
     }
-    let ended = Supervisor::new(&plan, campaign, &saver, store, pool, view).run(purpose)?;
+    for entry in &corpus {
+        entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;
+    }
+    let mut ended = Supervisor::new(&plan, campaign, &saver, store, pool, view).run(purpose)?;
+    // A specification that cannot be evaluated is bad input: there is no verdict to print.
+    if let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) {
+        let _ = plan.write_manifest(&folder, Some(Verdict::Unknown.word_and_code().0));
+        let _ = folder.write_report(session);
+        return Err(error);
+    }
     Ok(conclude(session, plan, folder, ended, purpose))
 }
 
@@ -205,10 +218,12 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, can_resume, error, missing } = ended;
-    outcome.summary.tally.sometimes = goals::counted(plan.target, &outcome.summary.tally);
+    let followed = Followed::take(&mut outcome.summary, &plan);
+    outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
     let summary = &outcome.summary;
-    let unreached = Unreached::of(plan.target, &plan.setup.settings, &summary.tally);
+    let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
+    problems.extend(followed.iter().flat_map(Followed::problems));
     let is_in_doubt = matches!(goal(&plan, &outcome), Some((_, 0)))
         || (plan.options.strict && !problems.is_empty())
         || (purpose == Purpose::Pull && missing.is_some());
@@ -237,6 +252,7 @@ fn conclude<'a>(
         saved,
         unreached,
         witness,
+        followed,
         verdict,
         problems,
         error,

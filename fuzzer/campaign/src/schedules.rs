@@ -3,12 +3,13 @@
 use crate::folder;
 use crate::named;
 use crate::resolve;
+use crate::spec::{self, Spec};
 use crate::upgrade::{Origin, Upgraded, upgrade};
 use misrule_engine::{Fingerprint, RecoveryEnd, Replay, Source, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
 use misrule_host::files::quoted;
 use misrule_host::session::Session;
-use misrule_world::text::{self, HeaderLines, ParseError};
+use misrule_world::text::{self, HeaderLines, ParseError, SpecLines};
 use misrule_world::{
     Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup, Target,
 };
@@ -20,6 +21,12 @@ pub struct Loaded<'a> {
     pub path: String,
     /// Its target.
     pub target: &'a Target,
+    /// The specification that follows it.
+    pub spec: Option<Spec>,
+    /// What the header records of a specification.
+    pub recorded: Option<SpecLines>,
+    /// The target as it runs: with that specification.
+    pub attached: Target,
     /// What the header opens it with.
     pub setup: Setup,
     /// The opened target.
@@ -32,12 +39,38 @@ pub struct Loaded<'a> {
 
 /// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is given.
 pub fn load<'a>(session: &Session<'a>, given: &Path, only: Option<&Target>) -> Result<Loaded<'a>, Error> {
+    load_with(session, given, only, None)
+}
+
+/// Like [`load`]. A specification that is given replaces the schedule's own.
+pub fn load_with<'a>(
+    session: &Session<'a>,
+    given: &Path,
+    only: Option<&Target>,
+    spec: Option<&Spec>,
+) -> Result<Loaded<'a>, Error> {
     let path = &named::schedule(session, given)?;
     let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
-    parse(shown, &bytes, |name| {
+    let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
+    parse(shown, &bytes, spec, |name| {
         let target = session.target(name)?;
         only.map_or(Ok(()), |only| check_target(name, only)).map(|()| target)
     })
+}
+
+/// Finds the specification that the schedule at `path` names. None also if its header cannot be read.
+pub fn spec_of(session: &Session<'_>, path: &Path, bytes: &[u8]) -> Result<Option<Spec>, Error> {
+    let Some((lines, line)) = spec_lines(bytes) else { return Ok(None) };
+    Spec::of_schedule(session, &lines, path).map(Some).map_err(|error| match error {
+        Error::Input(text) => Error::Input(format!("{}:{line}:1: {text}", path.display())),
+        other => other,
+    })
+}
+
+/// What a schedule records of a specification, and on which line.
+pub(crate) fn spec_lines(bytes: &[u8]) -> Option<(SpecLines, usize)> {
+    let (_, body) = text::utf8(bytes).and_then(text::parse_header).ok()?;
+    body.spec().map(|(lines, line)| (lines.clone(), line))
 }
 
 fn check_target(name: &str, only: &Target) -> Result<(), Error> {
@@ -46,8 +79,13 @@ fn check_target(name: &str, only: &Target) -> Result<(), Error> {
 }
 
 /// Reads a schedule of this target from text that stands in `shown`.
-pub fn parse_of<'a>(shown: String, bytes: &[u8], target: &'a Target) -> Result<Loaded<'a>, Error> {
-    parse(shown, bytes, |name| check_target(name, target).map(|()| target))
+pub fn parse_of<'a>(
+    shown: String,
+    bytes: &[u8],
+    target: &'a Target,
+    spec: Option<Spec>,
+) -> Result<Loaded<'a>, Error> {
+    parse(shown, bytes, spec, |name| check_target(name, target).map(|()| target))
 }
 
 /// The header of a schedule, if it can be read. No target is opened.
@@ -61,10 +99,12 @@ pub(crate) fn has_processes(session: &Session<'_>, path: &Path) -> bool {
     header.is_some_and(|header| session.target(&header.target).is_ok_and(|target| target.processes))
 }
 
-/// Reads a schedule from text that stands in `shown`, whose target `find` finds by its name.
+/// Reads a schedule from text that stands in `shown`, whose target `find` finds by its name. `spec` follows it, whatever the header
+/// names.
 pub fn parse<'a>(
     shown: String,
     bytes: &[u8],
+    spec: Option<Spec>,
     find: impl FnOnce(&str) -> Result<&'a Target, Error>,
 ) -> Result<Loaded<'a>, Error> {
     let bad = |error: &ParseError| Error::parse(&shown, error);
@@ -75,10 +115,20 @@ pub fn parse<'a>(
         |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
     let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
     let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
+    let recorded = body.spec().map(|(lines, _)| lines.clone());
     let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
     let written = text::parse_written(header, body, run.about().vocabulary).map_err(|error| bad(&error))?;
-    let Upgraded { setup, run, file, origin } = upgrade(target, setup, run, &written);
-    Ok(Loaded { path: shown, target, setup, run, file, origin })
+    // An old schedule is converted by what the target alone does.
+    let Upgraded { setup, mut run, mut file, origin } = upgrade(target, setup, run, &written);
+    let attached = spec::attached(target, spec.as_ref(), &[])?;
+    if spec.is_some() {
+        run = attached.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    }
+    if spec.as_ref().is_some_and(Spec::is_only) != recorded.as_ref().is_some_and(|lines| lines.only) {
+        // That was recorded with other checkers.
+        file.header.trace_hash = None;
+    }
+    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin })
 }
 
 /// What a header opens its target with, or line, column and text of what is wrong.
@@ -104,6 +154,15 @@ pub struct Checked {
     pub replay: Replay,
     /// What differs from the header, for people.
     pub notes: Vec<String>,
+    /// An evaluation error of the specification. The verdict means nothing then.
+    error: Option<Error>,
+}
+
+impl Checked {
+    /// Itself, unless the specification could not be evaluated.
+    pub fn evaluated(mut self) -> Result<Self, Error> {
+        self.error.take().map_or(Ok(self), Err)
+    }
 }
 
 impl Loaded<'_> {
@@ -119,8 +178,30 @@ impl Loaded<'_> {
         self.setup = Setup { settings, contract, lenses: Vec::new() };
         // That was recorded with others.
         self.file.header.trace_hash = None;
-        self.run = self.target.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
+        self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
         Ok(())
+    }
+
+    /// The text of the file, with the specification that follows it now.
+    pub fn text(&self) -> String {
+        print_file(&*self.run, &self.file, self.spec.as_ref())
+    }
+
+    /// Whether the specification has another content than the header records.
+    pub fn has_spec_changed(&self) -> bool {
+        self.spec.as_ref().zip(self.recorded.as_ref()).is_some_and(|(spec, lines)| spec.hash() != lines.hash)
+    }
+
+    /// How the specification differs from the one that the header records, for people.
+    pub fn spec_note(&self) -> Option<String> {
+        let (spec, lines) = self.spec.as_ref().zip(self.recorded.as_ref())?;
+        if !self.has_spec_changed() {
+            return spec.missing();
+        }
+        let (path, now, then) = (spec.path(), spec.hash(), lines.hash);
+        Some(format!(
+            "the specification has changed: {path} has the hash {now:016x}, the header records {then:016x}"
+        ))
     }
 
     /// The fingerprint that the header expects.
@@ -149,15 +230,27 @@ impl Loaded<'_> {
 
     /// Replays the schedule and checks what it shows by the header.
     pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
-        let (seed, wanted) = (self.file.header.seed, self.wanted().map(str::to_owned));
+        // The failure that is recorded must not hide a refusal of a specification that was asked for.
+        let is_spec_new = self.spec.is_some() && self.recorded.is_none();
+        let (seed, wanted) =
+            (self.file.header.seed, self.wanted().filter(|_| !is_spec_new).map(str::to_owned));
+        let before = self.out_of_bounds();
         let replay =
             replay_recorded(&mut *self.run, seed, &self.file.schedule, wanted.as_deref(), keep, each);
-        self.inspect(replay)
+        let gave_up = self.out_of_bounds().into_iter().find(|count| count.1 > 0 && !before.contains(count));
+        self.inspect(replay, gave_up.map(|(why, _)| why))
     }
 
-    fn inspect(&self, replay: Replay) -> Checked {
+    /// Why the specification has stopped following executions, and how often.
+    fn out_of_bounds(&self) -> Vec<(&'static str, u64)> {
+        let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.of_spec());
+        counts.map(|counts| counts.out_of_bounds).unwrap_or_default()
+    }
+
+    fn inspect(&self, replay: Replay, gave_up: Option<&str>) -> Checked {
         let header = &self.file.header;
         let mut notes = self.origin.notes(&replay.trace_hash);
+        notes.extend(self.spec_note());
         let other_version = header.version != self.target.version;
         if other_version {
             notes.push(format!(
@@ -177,7 +270,8 @@ impl Loaded<'_> {
         if let (Expectation::Fail { property, fingerprint }, "pass" | "other") = (&header.expect, verdict) {
             notes.push(format!("the header expects {property} ({fingerprint})"));
         }
-        if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay)) {
+        let gave_up = gave_up.map(|why| format!("inconclusive: the specification stopped following: {why}"));
+        if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay).or(gave_up)) {
             notes.push(why);
             if code == OK {
                 (verdict, code) = ("unknown", UNKNOWN);
@@ -201,7 +295,9 @@ impl Loaded<'_> {
                 ));
             }
         }
-        Checked { verdict, code, replay, notes }
+        let failed = self.spec.as_ref().zip(replay.violation.as_ref());
+        let error = failed.and_then(|(spec, violation)| spec.evaluated(violation).err());
+        Checked { verdict, code, replay, notes, error }
     }
 
     /// Why a replay without a violation is no pass either, if it is none.
@@ -238,9 +334,13 @@ impl Loaded<'_> {
 }
 
 /// The text of a schedule with its header.
-pub fn print(run: &dyn Run, header: Header, schedule: Schedule) -> String {
-    let file = ScheduleFile { header, schedule, ..ScheduleFile::default() };
-    text::print(&file, run.about().vocabulary)
+pub fn print(run: &dyn Run, header: Header, spec: Option<&Spec>, schedule: Schedule) -> String {
+    print_file(run, &ScheduleFile { header, schedule, ..ScheduleFile::default() }, spec)
+}
+
+/// The text of a file, whose header names `spec`.
+pub(crate) fn print_file(run: &dyn Run, file: &ScheduleFile, spec: Option<&Spec>) -> String {
+    text::print_with_spec(file, spec.map(Spec::lines).as_ref(), run.about().vocabulary)
 }
 
 /// The header of a schedule that was made here.

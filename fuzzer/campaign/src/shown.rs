@@ -6,7 +6,7 @@ use misrule_engine::{Replay, Trace, classify};
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Fate, Field, Message, Step, words};
 use misrule_world::text::choice_line;
-use misrule_world::{Change, Choice, MessageId, NodeId, Run, Setup, Target, Violation, Vocabulary};
+use misrule_world::{Change, Choice, MessageId, NodeId, Run, Setup, Target, Violation, Vocabulary, observe};
 use serde_json::{Value, json};
 
 /// The steps of a trace, the start first.
@@ -80,6 +80,28 @@ fn taken(choice: Choice) -> Option<(Message, Fate)> {
     choice.message().map(|id| (message(id), fate))
 }
 
+/// Splits the message of a specification's checker after its first line. Other messages stay whole.
+pub fn split<'a>(checker: &str, message: &'a str) -> (&'a str, &'a str) {
+    let explains = [observe::REFUSAL, observe::INVARIANT, observe::ERROR].contains(&checker);
+    message.split_once('\n').filter(|_| explains).unwrap_or((message, ""))
+}
+
+/// What a violation says, without the explanation of a refusal.
+pub fn headline(violation: &Violation) -> &str {
+    split(violation.checker, &violation.message).0
+}
+
+/// The lines that explain a refusal.
+pub fn reasons(violation: &Violation) -> Vec<String> {
+    split(violation.checker, &violation.message).1.lines().map(str::to_owned).collect()
+}
+
+/// A violation as it stands above a table of steps.
+pub fn violation(violation: &Violation) -> String {
+    report::terminal::violation(&violation.property, headline(violation))
+        + &report::terminal::reasons(&reasons(violation))
+}
+
 /// What a replay shows, without why. Where nothing failed, there are only the steps and what they ran on.
 pub fn replayed(
     target: &Target,
@@ -94,7 +116,8 @@ pub fn replayed(
     report::Failure {
         checker: text(|violation| violation.checker),
         property: text(|violation| &violation.property),
-        message: text(|violation| &violation.message),
+        message: text(headline),
+        reasons: violation.map(reasons).unwrap_or_default(),
         target: format!("{} {}", target.name, target.version),
         contract: setup.contract.to_string(),
         settings: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
@@ -110,10 +133,10 @@ pub fn replayed(
 pub fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -> Option<report::Failure> {
     let violation = replay.violation.as_ref()?;
     let seed = loaded.file.header.seed;
-    let shown = replayed(loaded.target, &loaded.setup, &*loaded.run, seed, replay);
+    let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
     let (class, evidence) = classify(&mut *loaded.run, seed, violation, &replay.choices);
     Some(report::Failure {
-        meaning: meaning(loaded.target, &violation.property).to_owned(),
+        meaning: meaning(&loaded.attached, &violation.property).to_owned(),
         class: class.name().to_owned(),
         evidence,
         explanation: explanation(&mut *loaded.run, seed, replay, &shown.steps),

@@ -11,6 +11,7 @@ use clap::{Args, Parser};
 use misrule_campaign::regress::{Tested, replay_all, schedules_below};
 use misrule_report::Style;
 use misrule_report::terminal::{self, Detail, clean};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -93,21 +94,26 @@ pub fn corpus_tests(targets: Vec<Target>, folder: &str) -> ExitCode {
 }
 
 /// Replays a schedule and panics if a property fails, whatever the schedule's header expects. `misrule export --as test`
-/// writes tests that call this.
+/// writes tests that call this. A specification that the schedule names is looked for in the package and above it.
 ///
 /// # Panics
 /// A property fails, a choice no longer fits the program, or `schedule` is not a schedule of `target`.
 #[track_caller]
 #[expect(clippy::needless_pass_by_value, reason = "as in `main`")]
 pub fn assert_passes(target: Target, schedule: &str) {
-    let loaded = schedules::parse_of("schedule".to_owned(), schedule.as_bytes(), &target);
+    let (name, bytes) = (Path::new("schedule"), schedule.as_bytes());
+    let spec = schedules::spec_of(&Session::silent(&[], &mut io::sink(), &mut io::sink()), name, bytes);
+    let loaded = spec.and_then(|spec| schedules::parse_of(name.display().to_string(), bytes, &target, spec));
     let mut loaded = loaded.unwrap_or_else(|error| panic!("{error}"));
-    let replay = loaded.replay(true, &mut |_, _| {}).replay;
+    let replay =
+        loaded.replay(true, &mut |_, _| {}).evaluated().unwrap_or_else(|error| panic!("{error}")).replay;
     if let Some(violation) = &replay.violation {
         let steps = shown::steps(&replay.trace, loaded.run.about().vocabulary);
         let violates = steps.last().map(|step| step.number);
         let table = terminal::steps(&steps, violates, Detail::Short, Style::Plain);
-        panic!("{}: {}\n\n{table}", clean(&violation.property), clean(&violation.message));
+        let (message, reasons) =
+            (clean(shown::headline(violation)), terminal::reasons(&shown::reasons(violation)));
+        panic!("{}: {message}\n\n{reasons}{table}", clean(&violation.property));
     }
     if let Some(drift) = loaded.first_drift(&replay) {
         panic!("{drift}");
@@ -134,14 +140,14 @@ fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Resul
         return Ok(OK);
     }
     writeln!(session.out, "\nrunning {} tests", files.len())?;
-    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update)?;
+    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update, None)?;
     let (passed, failed): (Vec<&Tested>, Vec<&Tested>) =
         tested.iter().partition(|tested| tested.outcome.word_and_code().1 == OK);
     for tested in &tested {
         let word = if tested.outcome.word_and_code().1 == OK { "ok" } else { "FAILED" };
         writeln!(session.out, "test {} ... {word}", name(Path::new(&tested.file)))?;
     }
-    for tested in &failed {
+    for tested in tested.iter().filter(|tested| !tested.text.is_empty()) {
         writeln!(session.out, "\n{}", clean(&tested.text))?;
     }
     let is_ok = passed.len() == files.len();

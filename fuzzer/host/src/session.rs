@@ -75,6 +75,21 @@ pub struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
+    /// A session of a test: in the working directory, without output and without a program to start.
+    pub fn silent(targets: &'a [Target], out: &'a mut io::Sink, err: &'a mut io::Sink) -> Self {
+        let (out, err, name) = (Screen(out), Screen(err), "misrule".to_owned());
+        Self {
+            targets,
+            out,
+            err,
+            folder: PathBuf::new(),
+            style: Style::Plain,
+            rewrite: false,
+            program: None,
+            name,
+        }
+    }
+
     /// The target of that name.
     ///
     /// # Errors

@@ -2,7 +2,7 @@
 //! next. No line is longer than 79 characters, unless a word or a command is.
 
 use crate::clauses;
-use crate::terminal::{DIM, RED, Style, clean, grouped};
+use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
 use crate::words::{change, event, node, value, within, wrap};
 use std::collections::BTreeMap;
@@ -31,6 +31,7 @@ pub fn failure(failure: &Failure, style: Style) -> String {
     out.push('\n');
     let shown = steps(failure, style, &mut out);
     out.push('\n');
+    out.push_str(&reasons(&failure.reasons));
     for (at, line) in waits.iter().enumerate() {
         section(if at == 0 { "waits" } else { "" }, &clean(line), &mut out);
     }

@@ -232,6 +232,7 @@ mod tests {
                 name: text(),
                 property: text(),
                 message: text(),
+                reasons: vec![text()],
                 evidence: text(),
                 target: text(),
                 settings: vec![(text(), text())],

@@ -2,6 +2,7 @@
 //! target never reach the terminal.
 
 use crate::values::{Field, Step};
+use crate::words::wrap;
 use std::fmt::Write;
 
 /// Whether to write escape sequences.
@@ -31,6 +32,8 @@ pub const DIM: &str = "2";
 
 /// Lines are broken between fields beyond this width.
 const WIDTH: usize = 118;
+/// Lines that explain a refusal are broken between words beyond this width.
+const REASON_WIDTH: usize = 79;
 /// Choices are padded to at most this width.
 const CHOICE_WIDTH_MAX: usize = 44;
 /// Longer values are cut with [`Detail::Short`].
@@ -65,6 +68,19 @@ pub fn clean(text: &str) -> String {
 /// What failed, above a table of steps.
 pub fn violation(property: &str, message: &str) -> String {
     format!("violation  {}: {}\n\n", clean(property), clean(message))
+}
+
+/// The lines that explain a refusal, and an empty one; nothing if there are none. Long lines continue further right.
+pub fn reasons(lines: &[String]) -> String {
+    let mut out = String::new();
+    for line in lines.iter().map(|line| clean(line)) {
+        let text = line.trim_start();
+        let indent = 2 + line.len() - text.len();
+        for (at, part) in wrap(text, REASON_WIDTH.saturating_sub(indent + 4).max(40)).iter().enumerate() {
+            let _ = writeln!(out, "{:indent$}{part}", "", indent = if at == 0 { indent } else { indent + 4 });
+        }
+    }
+    if out.is_empty() { out } else { out + "\n" }
 }
 
 /// A trace as a table: number, node, choice, and what the step changed.

@@ -18,6 +18,7 @@ use crate::minimizing::Minimizing;
 use crate::plan::Plan;
 use crate::schedules::{self, Loaded};
 use crate::shown;
+use crate::spec::Spec;
 use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Minimized, Replay, Source, replay_recorded};
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order};
@@ -80,8 +81,10 @@ impl Saved {
 
 /// What the failures of a run share.
 pub struct Saver<'a> {
-    /// The target.
+    /// The target, with the specification attached.
     pub target: &'a Target,
+    /// The specification, if there is one.
+    pub spec: Option<&'a Spec>,
     /// What it is opened with.
     pub setup: &'a Setup,
     /// The seed of the target's own random draws.
@@ -105,7 +108,8 @@ impl<'a> Saver<'a> {
         style: Style,
     ) -> Self {
         Self {
-            target: plan.target,
+            target: &plan.attached,
+            spec: plan.spec(),
             setup: &plan.setup,
             seed: mix(plan.search.seed),
             corpus,
@@ -117,9 +121,8 @@ impl<'a> Saver<'a> {
 
     /// Writes one schedule of a pending failure. Returns its path as it is shown.
     pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
-        let (setup, header) = self.origin(violation);
-        let name = Name::pending(violation);
-        self.write(&name, &[(file, text(&*self.open(setup)?, header, choices))])?;
+        let (origin, name) = (self.origin(violation), Name::pending(violation));
+        self.write(&name, &[(file, origin.text(&*origin.open()?, choices))])?;
         Ok(self.shown(&name, file))
     }
 
@@ -165,8 +168,8 @@ impl<'a> Saver<'a> {
     /// Saves a failure whose replay would end this process.
     pub(crate) fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let violation = &failure.violation;
-        let ((setup, header), name) = (self.origin(violation), Name::new(slot.number, violation));
-        let run = self.open(setup)?;
+        let (origin, name) = (self.origin(violation), Name::new(slot.number, violation));
+        let run = origin.open()?;
         let path = self.shown(&name, MINIMIZED).display().to_string();
         let next = match self.program {
             Some(program) => format!("minimize   {program} minimize {}", quoted(&path)),
@@ -174,9 +177,9 @@ impl<'a> Saver<'a> {
         };
         let record = Record::new(failure, &self.told(failure, report::Failure::default()), path);
         let files = [
-            (MINIMIZED, text(&*run, header.clone(), &failure.minimized)),
+            (MINIMIZED, origin.text(&*run, &failure.minimized)),
             (RECORD, pretty(&record.json())),
-            (AS_FOUND, text(&*run, header, &failure.found)),
+            (AS_FOUND, origin.text(&*run, &failure.found)),
         ];
         let problem = self.write(&name, &files).err().map(|error| error.to_string());
         let text = format!(
@@ -193,29 +196,29 @@ impl<'a> Saver<'a> {
         if Source::of(&failure.violation) == Some(Source::Process) {
             return self.save_unreplayed(failure, slot);
         }
-        let (setup, mut header) = self.origin(&failure.violation);
-        let mut run = self.open(setup)?;
-        let found = text(&*run, header.clone(), &failure.found);
-        let (replay, replayed) = self.replay(failure, &mut *run, header.seed);
+        let mut origin = self.origin(&failure.violation);
+        let (mut run, seed) = (origin.open()?, origin.header.seed);
+        let found = origin.text(&*run, &failure.found);
+        let (replay, replayed) = self.replay(failure, &mut *run, seed);
         if self.recorded(&failure.violation).is_none() {
-            header.trace_hash = self.target.recorded(&replay.trace_hash);
+            origin.header.trace_hash = self.target.recorded(&replay.trace_hash);
         }
         let history = history(&replay, &*run)?;
         let seen = history.as_ref().filter(|history| !history.operations().is_empty());
         let specification = seen.and_then(|history| self.specification(history));
         let name = Name::new(slot.number, &failure.violation);
-        let shown = shown::replayed(self.target, setup, &*run, header.seed, &replay);
+        let shown = shown::replayed(self.target, origin.setup, &*run, seed, &replay);
         let report = report::Failure {
             name: name.to_string(),
             replayed: (replayed, REPLAYS),
-            explanation: shown::explanation(&mut *run, header.seed, &replay, &shown.steps),
+            explanation: shown::explanation(&mut *run, seed, &replay, &shown.steps),
             commands: self.commands(failure, &name, slot, specification),
             ..self.told(failure, shown)
         };
         let mut record = Record::new(failure, &report, self.shown(&name, MINIMIZED).display().to_string());
         record.specification = specification.map(|named| named.name().to_owned());
         let mut files = vec![
-            (MINIMIZED, text(&*run, header, &failure.minimized)),
+            (MINIMIZED, origin.text(&*run, &failure.minimized)),
             (RECORD, pretty(&record.json())),
             (AS_FOUND, found),
         ];
@@ -279,15 +282,17 @@ impl<'a> Saver<'a> {
         commands
     }
 
-    fn open(&self, setup: &Setup) -> Result<Box<dyn Run>, Error> {
-        misrule_search::open(self.target, setup).map_err(|error| Error::Internal(error.to_string()))
-    }
-
-    /// The setup and the header of a failure's schedules.
-    fn origin(&self, violation: &Violation) -> (&Setup, Header) {
+    fn origin(&self, violation: &Violation) -> Origin<'_> {
         match self.recorded(violation) {
-            Some(entry) => (&entry.setup, entry.file.header.clone()),
-            None => (self.setup, self.header(violation)),
+            Some(Loaded { attached, setup, spec, file, .. }) => {
+                Origin { target: attached, setup, spec: spec.as_ref(), header: file.header.clone() }
+            }
+            None => Origin {
+                target: self.target,
+                setup: self.setup,
+                spec: self.spec,
+                header: self.header(violation),
+            },
         }
     }
 
@@ -313,7 +318,8 @@ impl<'a> Saver<'a> {
         report::Failure {
             checker: failure.violation.checker.to_owned(),
             property: failure.violation.property.clone(),
-            message: failure.violation.message.clone(),
+            message: shown::headline(&failure.violation).to_owned(),
+            reasons: shown::reasons(&failure.violation),
             fingerprint: failure.fingerprint.to_string(),
             meaning: shown::meaning(self.target, &failure.violation.property).to_owned(),
             class: failure.class.name().to_owned(),
@@ -333,8 +339,8 @@ impl<'a> Saver<'a> {
 /// Returns whether it is.
 pub fn replace(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Failure) -> Result<bool, Error> {
     let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
-    let found =
-        schedules::load(session, &Path::new(&loaded.path).with_file_name(AS_FOUND), Some(loaded.target));
+    let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
+    let found = schedules::load_with(session, &found, Some(loaded.target), loaded.spec.as_ref());
     let failure = Failure {
         found: found.map_or_else(|_| shorter.found.clone(), |found| found.file.schedule.choices),
         executions_minimize: before.executions_minimize + shorter.executions_minimize,
@@ -344,7 +350,8 @@ pub fn replace(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Failure) ->
         ..shorter.clone()
     };
     let saver = Saver {
-        target: loaded.target,
+        target: &loaded.attached,
+        spec: loaded.spec.as_ref(),
         setup: &loaded.setup,
         seed: loaded.file.header.seed,
         corpus: &[],
@@ -383,9 +390,28 @@ fn home(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<(Folder, Name, Rec
     Some((Folder::existing(session, run), Name::parse(directory.file_name()?.to_str()?)?, record))
 }
 
-/// The text of a schedule.
-fn text(run: &dyn Run, header: Header, choices: &[Choice]) -> String {
-    schedules::print(run, header, Schedule { choices: choices.to_vec(), tail: None })
+/// What the schedules of a failure run on: the campaign's target, or that of a corpus entry.
+struct Origin<'a> {
+    target: &'a Target,
+    setup: &'a Setup,
+    spec: Option<&'a Spec>,
+    header: Header,
+}
+
+impl Origin<'_> {
+    fn open(&self) -> Result<Box<dyn Run>, Error> {
+        misrule_search::open(self.target, self.setup).map_err(|error| Error::Internal(error.to_string()))
+    }
+
+    /// The text of a schedule.
+    fn text(&self, run: &dyn Run, choices: &[Choice]) -> String {
+        schedules::print(
+            run,
+            self.header.clone(),
+            self.spec,
+            Schedule { choices: choices.to_vec(), tail: None },
+        )
+    }
 }
 
 /// What the clients of a replay saw; none where the target has no clients.

@@ -71,7 +71,7 @@ impl Record {
             checker: report.checker.clone(),
             property: report.property.clone(),
             detail: failure.violation.detail.clone(),
-            message: report.message.clone(),
+            message: failure.violation.message.clone(),
             faults: failure.needs().iter().map(|kind| kind.word().to_owned()).collect(),
             explanation: (&report.explanation).into(),
             class: report.class.clone(),

@@ -8,7 +8,7 @@ use misrule_host::exit::Error;
 use misrule_search::{open, times_reached};
 use misrule_world::{
     Choice, Comment, CommentPlace, Effect, Expectation, Report, Run, Schedule, ScheduleFile, Snapshot,
-    Violation, Watch, text,
+    Violation, Watch, observe,
 };
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +50,8 @@ impl Witness {
         let Some(minimized) = minimized else { return Ok(None) };
         let (mut run, schedule) = (seeking.run, Schedule { choices: minimized.choices, tail: None });
         let replay = replay_recorded(&mut *run, saver.seed, &schedule, None, false, &mut |_, _| {});
-        let expect = replay.violation.as_ref().map_or(Expectation::Pass, |violation| {
+        let failed = replay.violation.as_ref().filter(|violation| observe::error_of(violation).is_none());
+        let expect = failed.map_or(Expectation::Pass, |violation| {
             schedules::expects(&violation.property, Fingerprint::of(violation))
         });
         let mut header = schedules::header(saver.target, saver.setup, saver.seed, expect);
@@ -58,7 +59,7 @@ impl Witness {
         let comment =
             Comment { after: 0, place: CommentPlace::OwnLine, text: format!("# reaches the goal `{goal}`") };
         let file = ScheduleFile { header, schedule, comments: vec![comment], lines: Vec::new() };
-        let text = text::print(&file, run.about().vocabulary);
+        let text = schedules::print_file(&*run, &file, saver.spec);
         write(&saver.folder.path.join(FILE), &text)?;
         let path = saver.folder.shown.join(FILE).display().to_string();
         Ok(Some(Self { path, steps: file.schedule.choices.len(), minimal: minimized.minimal, text }))

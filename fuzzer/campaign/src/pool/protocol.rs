@@ -6,6 +6,7 @@ use crate::goals::Witness;
 use crate::options::Options;
 use crate::plan::Plan;
 use crate::regress::Tested;
+use crate::spec::Spec;
 use misrule_engine::Failure;
 use misrule_report::Style;
 use misrule_search::{Done, Job};
@@ -56,10 +57,10 @@ pub(crate) enum Order {
     Save(Box<Failure>, Slot),
     /// Minimize and save an execution that reached the campaign's goal.
     Witness(Vec<Choice>),
-    /// Replay a file and compare it with its header; with `update`, record that it passes now.
-    Replay { file: OsString, update: bool },
+    /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec` replaces its own.
+    Replay { file: OsString, update: bool, spec: Option<Spec> },
     /// Execute the text of a schedule, and repair choices that do not fit.
-    Attempt { schedule: String, journal: OsString },
+    Attempt { schedule: String, spec: Option<Spec>, journal: OsString },
 }
 
 /// What a worker says while it works. One that says nothing for too long is killed.
@@ -80,6 +81,8 @@ pub(crate) enum Progress {
 pub(crate) enum Answer {
     /// The result of a job. If it was stopped, that is no function of the job.
     Done { done: Done, was_stopped: bool },
+    /// The job met an evaluation error of the specification.
+    NotEvaluated(String),
     /// The failure's directory, or why none could be made.
     Saved(Result<Box<Saved>, String>),
     /// The schedule that reaches the goal, if it does so again, or why it could not be saved.

@@ -15,7 +15,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::Style;
-use misrule_search::{Campaign, Observer, Snapshots};
+use misrule_search::{Campaign, CampaignError, Entry, Observer, Snapshots};
 use misrule_world::{Choice, Violation, Watch};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -52,14 +52,20 @@ impl Worker<'_> {
             Order::Run { job, journal } => {
                 let journal = journal.map(PathBuf::from);
                 let watched = journal.clone().map(|path| journaled(self.campaign.target, path));
-                let campaign =
-                    Campaign { target: watched.as_ref().unwrap_or(self.campaign.target), ..self.campaign };
+                let corpus = journal.as_ref().map(|path| journaled_corpus(self.campaign.corpus, path));
+                let campaign = Campaign {
+                    target: watched.as_ref().unwrap_or(self.campaign.target),
+                    corpus: corpus.as_deref().unwrap_or(self.campaign.corpus),
+                    ..self.campaign
+                };
                 let mut reporter =
                     Reporter { supervisor, journal, reported: Stopwatch::start(), was_stopped: false };
                 // Snapshots of a journaled target hold their choices too.
                 let snapshots = if watched.is_some() { &mut Snapshots::default() } else { snapshots };
-                let done = job.run(&campaign, snapshots, &mut reporter)?;
-                Ok(Answer::Done { done, was_stopped: reporter.was_stopped })
+                match job.run(&campaign, snapshots, &mut reporter) {
+                    Err(CampaignError::Mapping(text)) => Ok(Answer::NotEvaluated(text)),
+                    done => Ok(Answer::Done { done: done?, was_stopped: reporter.was_stopped }),
+                }
             }
             Order::Save(failure, slot) => {
                 let saved = self.saver.save(&failure, slot);
@@ -77,6 +83,12 @@ impl Worker<'_> {
             Order::Replay { .. } | Order::Attempt { .. } => Err(wrong_order()),
         }
     }
+}
+
+/// Entries bring their own targets, which need the journal too.
+fn journaled_corpus(corpus: &[Entry], journal: &Path) -> Vec<Entry> {
+    let watched = |target| journaled(target, journal.to_owned());
+    corpus.iter().map(|entry| Entry { target: entry.target.as_ref().map(watched), ..entry.clone() }).collect()
 }
 
 fn wrong_order() -> Error {
@@ -140,7 +152,7 @@ pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     let style = if is_colored { Style::Color } else { Style::Plain };
     let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), style);
     let campaign =
-        Campaign { target: plan.target, setup: &plan.setup, options: &plan.search, corpus: &entries };
+        Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     process.work(Some(Worker { campaign, saver: &saver }))
 }
 
@@ -183,17 +195,19 @@ impl Process<'_, '_> {
     ) -> Result<Answer, Error> {
         let session = self.session;
         match order {
-            Order::Replay { file, update } => {
+            Order::Replay { file, update, spec } => {
                 self.confine(schedules::has_processes(session, Path::new(&file)))?;
-                let tested =
-                    regress::test(session, Path::new(&file), update, &mut || self.report(Progress::Alive));
+                let tested = regress::test(session, Path::new(&file), update, spec.as_ref(), &mut || {
+                    self.report(Progress::Alive);
+                });
                 Ok(Answer::Replayed(tested))
             }
-            Order::Attempt { schedule, journal } => {
-                let loaded =
-                    schedules::parse("attempt".to_owned(), schedule.as_bytes(), |name| session.target(name))?;
+            Order::Attempt { schedule, spec, journal } => {
+                let loaded = schedules::parse("attempt".to_owned(), schedule.as_bytes(), spec, |name| {
+                    session.target(name)
+                })?;
                 self.confine(loaded.target.processes)?;
-                let run = journaled(loaded.target, journal.into()).open(&loaded.setup);
+                let run = journaled(&loaded.attached, journal.into()).open(&loaded.setup);
                 let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
                 let watch = Watch { model: true, conformance: true, ..Watch::default() };
                 let mode = Mode { seed: loaded.file.header.seed, watch, misfit: Misfit::Repair };

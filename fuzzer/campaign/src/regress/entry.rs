@@ -2,11 +2,13 @@
 
 use crate::folder::{read, write};
 use crate::schedules::{self, Checked, Loaded};
+use crate::shown;
+use crate::spec::Spec;
 use misrule_engine::Fingerprint;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::{DIVERGED, Error, FOUND, INPUT, OK, UNKNOWN};
 use misrule_host::session::Session;
-use misrule_world::text::{parse_header, print, utf8};
+use misrule_world::text::{parse_header, utf8};
 use misrule_world::{Expectation, Violation};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
@@ -64,25 +66,31 @@ pub struct Tested {
     pub file: String,
     /// What it showed.
     pub outcome: Outcome,
-    /// What is to be said about it, beginning with the file; empty where it behaves as recorded.
+    /// What is to be said about it, beginning with the file; empty where it behaves as recorded and nothing has changed.
     pub text: String,
     /// How long that took.
     pub seconds: f64,
 }
 
 /// Replays a schedule. Calls `alive` now and then.
-pub(crate) fn test(session: &Session<'_>, path: &Path, update: bool, alive: &mut dyn FnMut()) -> Tested {
+pub(crate) fn test(
+    session: &Session<'_>,
+    path: &Path,
+    update: bool,
+    spec: Option<&Spec>,
+    alive: &mut dyn FnMut(),
+) -> Tested {
     let watch = Stopwatch::start();
-    let (outcome, text) = match schedules::load(session, path, None) {
+    let (outcome, text) = match schedules::load_with(session, path, None, spec) {
         Ok(mut loaded) => {
             let checked = loaded.replay(false, &mut |step, _| {
                 if step.is_multiple_of(STEPS_TOLD) {
                     alive();
                 }
             });
-            match judge(&loaded, &checked) {
-                (Outcome::PassesNow, _) if update => guard(session, path, &mut loaded, &checked),
-                judged => judged,
+            match checked.evaluated() {
+                Ok(checked) => conclude(session, path, &mut loaded, &checked, update),
+                Err(error) => (Outcome::Unreadable, format!("{}: {error}", loaded.path)),
             }
         }
         Err(error) => match left_out(session, path) {
@@ -91,6 +99,32 @@ pub(crate) fn test(session: &Session<'_>, path: &Path, update: bool, alive: &mut
         },
     };
     Tested { file: path.display().to_string(), outcome, text, seconds: watch.elapsed().as_secs_f64() }
+}
+
+/// The outcome of a replay. With `update`, the header follows a fixed bug, and a specification whose change made no difference.
+fn conclude(
+    session: &Session<'_>,
+    path: &Path,
+    loaded: &mut Loaded<'_>,
+    checked: &Checked,
+    update: bool,
+) -> (Outcome, String) {
+    match (judge(loaded, checked), loaded.spec_note()) {
+        ((Outcome::PassesNow, _), _) if update => guard(session, path, loaded, checked),
+        ((outcome @ (Outcome::Fails | Outcome::Passes), _), Some(note)) => {
+            let next = match (loaded.has_spec_changed(), update) {
+                (false, _) => String::new(),
+                (true, false) => "; it behaves as recorded, and --update records the new hash".to_owned(),
+                (true, true) => write(&session.at(path), &loaded.text()).map_or_else(
+                    |error| format!("; {error}"),
+                    |()| "; the header has the new hash now".to_owned(),
+                ),
+            };
+            (outcome, format!("{}: {note}{next}", loaded.path))
+        }
+        ((outcome, text), Some(note)) if !text.contains(&note) => (outcome, format!("{text}; {note}")),
+        (judged, _) => judged,
+    }
 }
 
 /// Why a schedule is skipped: its target is not in this build, and a file `OPTIONAL` beside it allows that. Any other unknown
@@ -146,7 +180,7 @@ fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome,
         Expectation::Fail { property, fingerprint } => format!("`fail {property} {fingerprint}`"),
         Expectation::Pass | Expectation::None => "a pass".to_owned(),
     };
-    let Violation { property, message, .. } = violation;
+    let (property, message) = (&violation.property, shown::headline(violation));
     let text =
         format!("{path}: fails otherwise: {property} ({fingerprint}): {message}; {recorded} is recorded");
     (Outcome::FailsOtherwise, text)
@@ -163,8 +197,7 @@ fn guard(
     header.expect = Expectation::Pass;
     header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
     loaded.target.version.clone_into(&mut header.version);
-    let text = print(&loaded.file, loaded.run.about().vocabulary);
-    match write(&session.at(path), &text) {
+    match write(&session.at(path), &loaded.text()) {
         Ok(()) => (Outcome::Updated, format!("{}: passes now, and its header says so", loaded.path)),
         Err(error) => (Outcome::PassesNow, format!("{}: passes now, but {error}", loaded.path)),
     }

@@ -9,6 +9,7 @@ pub use junit::junit;
 
 use crate::pool::{Answer, Event, Limits, Order, Pool};
 use crate::schedules;
+use crate::spec::Spec;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
@@ -18,15 +19,16 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 /// Replays all files and returns what they showed, in their order; fewer after Ctrl-C. With `update`, a schedule that passes now
-/// records that.
+/// records that. `spec` replaces the specification of each.
 pub fn replay_all(
     session: &Session<'_>,
     files: &[PathBuf],
     limits: Limits,
     update: bool,
+    spec: Option<&Spec>,
 ) -> Result<Vec<Tested>, Error> {
     let Some(mut pool) = Pool::new(session, limits.workers(session).min(files.len()), limits, None) else {
-        return Ok(files.iter().map(|file| test(session, file, update, &mut || ())).collect());
+        return Ok(files.iter().map(|file| test(session, file, update, spec, &mut || ())).collect());
     };
     interrupt::install();
     // Nodes that are processes come first: a worker limits its memory once it runs other code under test.
@@ -38,7 +40,10 @@ pub fn replay_all(
             && let Some(file) = order.next()
         {
             running.insert(worker, (file, Stopwatch::start()));
-            pool.start(worker, &Order::Replay { file: files[file].clone().into(), update })?;
+            pool.start(
+                worker,
+                &Order::Replay { file: files[file].clone().into(), update, spec: spec.cloned() },
+            )?;
         }
         let Some((worker, event)) = pool.next()? else { continue };
         let (file, since) = running[&worker];

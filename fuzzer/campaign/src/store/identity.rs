@@ -1,14 +1,14 @@
-//! What makes two runs one campaign: the options that results depend on, the corpus, and the code under test.
+//! What makes two runs one campaign: the options that results depend on, the specification, the corpus, and the code under test.
 
 use super::programs;
-use crate::commands;
 use crate::options::Options;
 use crate::plan::Plan;
 use crate::pool::running;
+use crate::schedules::Loaded;
+use crate::spec::{COPY, Spec};
+use crate::{commands, corpus};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
-use misrule_models::stable_hash;
-use misrule_search::Entry;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +25,7 @@ pub(super) struct Identity {
 }
 
 impl Identity {
-    pub(super) fn of(session: &Session<'_>, plan: &Plan<'_>, corpus: &[Entry]) -> Result<Self, Error> {
+    pub(super) fn of(session: &Session<'_>, plan: &Plan<'_>, corpus: &[Loaded<'_>]) -> Result<Self, Error> {
         let program = session.program.clone().unwrap_or_default();
         let executable = programs::hash(running(&program));
         Ok(Self {
@@ -42,7 +42,7 @@ impl Identity {
             executable: executable
                 .map_err(|error| Error::Input(format!("{}: {error}", program.display())))?,
             programs: programs::files(session, &commands::of(plan.target, &plan.options.set)),
-            corpus: stable_hash(&format!("{corpus:?}")),
+            corpus: corpus::hash(corpus),
         })
     }
 
@@ -62,11 +62,17 @@ impl Identity {
         let option = keys(theirs).into_iter().zip(keys(self)).find(|(theirs, mine)| theirs != mine);
         let paths: BTreeSet<&String> = self.programs.keys().chain(theirs.programs.keys()).collect();
         let program = paths.into_iter().find(|path| self.programs.get(*path) != theirs.programs.get(*path));
+        let spec = |one: &Self| one.options.spec_text.as_ref().map(Spec::hash);
         Error::Usage(match (option, program) {
             (Some(((key, theirs), (_, mine))), _) => format!(
                 "the campaign has `{key} = {theirs}`, and this is `{key} = {mine}`: leave the option out, or start a new campaign"
             ),
             _ if self.executable != theirs.executable => return other_executable(),
+            _ if spec(self) != spec(theirs) => format!(
+                "the specification has changed since the campaign began ({}): restore it from {COPY}/ in the campaign's run \
+                 directory, or start a new campaign",
+                self.options.spec.module.as_deref().unwrap_or_default()
+            ),
             (_, Some(path)) => {
                 format!(
                     "the node program has changed since the campaign began ({path}): restore it, or start a new campaign"

@@ -13,13 +13,14 @@ use crate::exchange::{self, Exchange, Put, Trouble};
 use crate::folder::Folder;
 use crate::plan::Plan;
 use crate::run::Purpose;
+use crate::schedules::Loaded;
 use identity::Identity;
 use misrule_engine::Failure;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
-use misrule_search::{Campaign, Checkpoint, Done, Entry, Place, Tasks, Work};
+use misrule_search::{Campaign, Checkpoint, Done, Place, Tasks, Work};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,7 +87,7 @@ impl Store {
         session: &Session<'_>,
         plan: &Plan<'_>,
         folder: &Folder,
-        corpus: &[Entry],
+        corpus: &[Loaded<'_>],
         purpose: Purpose,
     ) -> Result<Self, Error> {
         let mut store = Self {

@@ -52,7 +52,7 @@ pub(crate) struct Supervisor<'m, 's> {
     stopwatch: Stopwatch,
     /// How long the campaign had run before this process took part.
     before: Duration,
-    /// What ends the campaign early: a failure that could not be saved.
+    /// What ends the campaign early: a failure that could not be saved, or a specification that could not be evaluated.
     error: Option<Error>,
 }
 
@@ -238,7 +238,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             self.store.put(work, &done);
         }
         if self.tasks.put(work, done, self.elapsed()).is_some() {
-            self.activity.learn(&self.tasks.outcome(false).summary, &self.campaign);
+            self.activity.learn(&self.tasks.outcome(false).summary, &self.campaign, self.plan);
             self.store.checkpoint(&self.tasks);
         }
         self.admit_settled();

@@ -5,7 +5,7 @@ use crate::failures::Slot;
 use crate::pool::{Answer, Event, Order, Pool, Worker, read_journal};
 use misrule_engine::Failure;
 use misrule_host::exit::Error;
-use misrule_search::{Done, Found, Job, TaskResult, Work};
+use misrule_search::{Done, Found, Job, Place, TaskResult, Work};
 use misrule_world::{Choice, Violation};
 use std::fs;
 use std::path::PathBuf;
@@ -137,6 +137,15 @@ impl Supervisor<'_, '_> {
                     *self.activity.executions.entry(worker).or_default() += result.executions();
                 }
                 self.take(work, done, was_stopped);
+            }
+            (Some(Asked::Job(work, _)), Answer::NotEvaluated(text)) => {
+                // A schedule of the corpus has a specification of its own.
+                let entry = match work {
+                    Work::Task(Place { generation: 0, shard }) => self.saver.corpus.get(shard as usize),
+                    _ => None,
+                };
+                let spec = entry.and_then(|entry| entry.spec.as_ref()).or(self.plan.spec());
+                self.check(Err(spec.map_or_else(|| Error::Input(text.clone()), |spec| spec.located(&text))));
             }
             (Some(Asked::Save(failure, _)), Answer::Saved(saved)) => {
                 self.take_saved(&failure, saved.map(|saved| *saved).map_err(Error::Write));

@@ -4,8 +4,11 @@ use super::Supervisor;
 use super::orders::Asked;
 use crate::failures::id;
 use crate::goals::Unreached;
+use crate::plan::Plan;
 use crate::problems;
+use crate::spec::Followed;
 use crate::watch::{Exercised, Status, WorkerStatus};
+use misrule_host::exit::Error;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
 use std::collections::BTreeMap;
 
@@ -23,11 +26,16 @@ pub(super) struct Activity {
 }
 
 impl Activity {
-    pub(super) fn learn(&mut self, summary: &Summary, campaign: &Campaign<'_>) {
+    pub(super) fn learn(&mut self, summary: &Summary, campaign: &Campaign<'_>, plan: &Plan<'_>) {
+        let mut summary = summary.clone();
+        let followed = Followed::take(&mut summary, plan);
+        let summary = &summary;
         let unreached = Unreached::of(campaign.target, &campaign.setup.settings, &summary.tally);
         self.problems = problems::missed(summary, campaign.options.faults, &unreached);
         self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
         self.exercised = problems::exercised(summary, campaign);
+        self.problems.extend(followed.iter().flat_map(Followed::problems));
+        self.exercised.extend(followed.iter().flat_map(Followed::exercised));
     }
 }
 
@@ -60,7 +68,7 @@ impl Supervisor<'_, '_> {
     /// The status of the campaign that has ended.
     pub(super) fn last_status(&mut self, outcome: &Outcome) -> Status {
         let summary = &outcome.summary;
-        self.activity.learn(summary, &self.campaign);
+        self.activity.learn(summary, &self.campaign, self.plan);
         let mut status = self.status();
         (status.executions, status.steps, status.exhausted) =
             (summary.executions, summary.steps, summary.exhausted);
@@ -70,6 +78,7 @@ impl Supervisor<'_, '_> {
             shown.count = alike.map(|failure| failure.count).sum::<u64>().max(shown.count);
         }
         let why = match (self.tasks.is_over(), self.wants_end()) {
+            _ if matches!(self.error, Some(Error::Input(_))) => "the specification could not be evaluated",
             (true, _) => "it has done what it was asked for",
             (false, true) => "interrupted",
             (false, false) => "its time is over",

@@ -6,6 +6,7 @@ use super::records::{about, read, read_samples, read_status};
 use super::text::{count, duration, faults, moment, rate, short, time};
 use super::{FailureStatus, Sample, Samples, Status, WorkerStatus};
 use crate::early_run::Layout;
+use crate::shown;
 use misrule_engine::Source;
 use misrule_report::{Campaign, FailureEntry, campaign_page};
 use serde_json::Value;
@@ -168,7 +169,7 @@ impl Pages {
         let command = if json["checker"] == Source::Process.checker() { "minimize" } else { "replay" };
         let entry = FailureEntry {
             property: text("property", &told.property),
-            message: text("message", ""),
+            message: shown::split(&text("checker", ""), &text("message", "")).0.to_owned(),
             link: has_page.then(|| format!("{within}/{page}")),
             facts: facts.into_iter().filter_map(|(is_known, fact)| is_known.then_some(fact)).collect(),
             command: format!("{} {command} {}/{within}", self.program, self.shown),

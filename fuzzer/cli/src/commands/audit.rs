@@ -89,6 +89,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let style = session.style;
     let saver = |setup| Saver {
         target,
+        spec: None,
         setup,
         seed: options.seed,
         corpus: &[],

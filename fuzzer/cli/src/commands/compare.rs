@@ -118,14 +118,16 @@ fn read<'a>(
     check_consent(session, &loaded, trust)?;
     loaded.check_survives(&session.name)?;
     prepare(&mut loaded)?;
-    let checked = loaded.replay(true, &mut |_, _| {});
+    let checked = loaded.replay(true, &mut |_, _| {}).evaluated()?;
     if let Some(drift) = loaded.first_drift(&checked.replay) {
         session.warn(&drift)?;
     }
     let steps = shown::steps(&checked.replay.trace, loaded.run.about().vocabulary);
     let last = steps.len().saturating_sub(1);
     let end = match &checked.replay.violation {
-        Some(violation) => format!("fails in step {last}: {}: {}", violation.property, violation.message),
+        Some(violation) => {
+            format!("fails in step {last}: {}: {}", violation.property, shown::headline(violation))
+        }
         None => format!("passes, {last} steps"),
     };
     Ok(Side { path: loaded.path, target: Some(loaded.target), steps, end, verdict: checked.verdict })

@@ -160,7 +160,8 @@ fn save(
 ) -> Result<Vec<Value>, Error> {
     let (seed, program) = (loaded.file.header.seed, session.name.clone());
     let saver = Saver {
-        target: loaded.target,
+        target: &loaded.attached,
+        spec: loaded.spec.as_ref(),
         setup: &loaded.setup,
         seed,
         corpus: &[],
@@ -168,6 +169,9 @@ fn save(
         program: Some(&program),
         style: session.style,
     };
+    if let Some(spec) = saver.spec {
+        explored.broken.iter().try_for_each(|broken| spec.evaluated(&broken.violation))?;
+    }
     let mut failures = Vec::new();
     for (at, broken) in explored.broken.iter().enumerate() {
         let (run, violation, choices) = (&mut *loaded.run, &broken.violation, &broken.choices);

@@ -1,14 +1,16 @@
 //! `keep`: copies a failure into the corpus.
 
-use super::{word, write_json};
+use super::{SpecFlags, word, write_json};
 use crate::exit::Error;
 use crate::failures::{Record, safe};
 use crate::folder::write;
 use crate::named;
-use crate::schedules;
+use crate::schedules::{self, Loaded};
 use crate::session::Session;
+use crate::shown;
 use clap::Args;
-use misrule_world::text::print;
+use misrule_campaign::spec::Spec;
+use misrule_engine::Fingerprint;
 use misrule_world::{Comment, CommentPlace, Expectation};
 use serde_json::json;
 use std::path::Path;
@@ -30,6 +32,8 @@ pub(super) struct Arguments {
     /// What the schedule shows [default: the failure's message]
     #[arg(long, value_name = "TEXT")]
     comment: Option<String>,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -37,8 +41,10 @@ pub(super) struct Arguments {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let source = named::schedule(session, Path::new(&arguments.failure))?;
-    let mut loaded = schedules::load(session, &source, None)?;
+    let spec = arguments.spec.read(session)?;
+    let mut loaded = schedules::load_with(session, &source, None, spec.as_ref())?;
     misrule_campaign::commands::announce(session, &loaded)?;
+    let shown = follow(session, &mut loaded, spec.is_some())?;
     let Expectation::Fail { property, fingerprint } = &loaded.file.header.expect else {
         let text = format!("{}: no failure: its header has no line `expect fail`", loaded.path);
         return Err(Error::Input(text));
@@ -55,11 +61,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let object =
         json!({ "file": kept.display().to_string(), "property": property, "fingerprint": fingerprint });
-    let comment = arguments.comment.clone().or_else(|| message(session, &source));
+    let comment = arguments.comment.clone().or(shown).or_else(|| message(session, &source));
     let text = comment.unwrap_or_else(|| format!("Breaks {property}."));
     loaded.file.comments.insert(0, Comment { after: 0, place: CommentPlace::OwnLine, text });
     path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
-    write(&path, &print(&loaded.file, loaded.run.about().vocabulary))?;
+    write(&path, &loaded.text())?;
     if arguments.json {
         write_json(session, &object)?;
     } else {
@@ -75,7 +81,34 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(crate::exit::OK)
 }
 
+/// Makes the header name the specification from here. If that is not the recorded one, replays the schedule, records how it fails
+/// now, and returns the message.
+fn follow(
+    session: &mut Session<'_>,
+    loaded: &mut Loaded<'_>,
+    is_given: bool,
+) -> Result<Option<String>, Error> {
+    if let Some(missing) = loaded.spec.as_ref().and_then(Spec::missing) {
+        let text =
+            format!("{missing}. The corpus cannot depend on a run: restore it, or name it with --spec");
+        return Err(Error::Input(format!("{}: {text}", loaded.path)));
+    }
+    loaded.spec = loaded.spec.as_ref().map(Spec::as_found);
+    loaded.spec_note().map_or(Ok(()), |note| session.warn(&note))?;
+    if !(is_given || loaded.has_spec_changed()) || loaded.ends_process() {
+        return Ok(None);
+    }
+    let replay = loaded.replay(false, &mut |_, _| {}).evaluated()?.replay;
+    let Some(violation) = &replay.violation else {
+        return Err(Error::Input(format!("{}: no failure: it passes with this specification", loaded.path)));
+    };
+    loaded.file.header.expect = schedules::expects(&violation.property, Fingerprint::of(violation));
+    loaded.file.header.trace_hash = loaded.target.recorded(&replay.trace_hash);
+    Ok(Some(shown::headline(violation).to_owned()))
+}
+
 /// What `failure.json` beside the schedule says of the failure.
 fn message(session: &Session<'_>, schedule: &Path) -> Option<String> {
-    Some(Record::read(session.at(schedule).parent()?)?.message)
+    let record = Record::read(session.at(schedule).parent()?)?;
+    Some(shown::split(&record.checker, &record.message).0.to_owned())
 }

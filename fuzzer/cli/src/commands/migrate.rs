@@ -109,10 +109,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome, Vec<String>), Error> {
     let (shown, bytes) = (path.display().to_string(), read(session, path)?);
     let (_, body) = utf8(&bytes).and_then(parse_header).map_err(|error| Error::parse(&shown, &error))?;
-    if body.format() == FORMAT {
+    if body.format() >= FORMAT {
         return Ok((Outcome::Current, Vec::new()));
     }
-    let mut loaded = schedules::parse(shown, &bytes, |name| session.target(name))?;
+    let mut loaded = schedules::parse(shown, &bytes, None, |name| session.target(name))?;
     if let Err(why) = record(&mut loaded) {
         return Ok((Outcome::Left, vec![why]));
     }

@@ -1,6 +1,6 @@
 //! `minimize`: makes a failing schedule small.
 
-use super::{word, write_json};
+use super::{SpecFlags, word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, OK};
 use crate::folder;
@@ -35,6 +35,8 @@ pub(super) struct Arguments {
     /// Stop after TIME, e.g. 30s or 5m
     #[arg(long, value_parser = numbers::some_time)]
     time: Option<Duration>,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -44,18 +46,24 @@ pub(super) struct Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let mut loaded = schedules::load(session, &arguments.file, None)?;
+    let spec = arguments.spec.read(session)?;
+    let mut loaded = schedules::load_with(session, &arguments.file, None, spec.as_ref())?;
     commands::announce(session, &loaded)?;
     let out = arguments.out.clone().unwrap_or_else(|| beside(Path::new(&loaded.path)));
     // What a campaign has minimized in part is minimized further. `found.schedule` beside it stays as it was.
     let is_in_place = arguments.out.is_none() && out == Path::new(&loaded.path);
+    if is_in_place && spec.is_some() {
+        return Err(Error::Usage(
+            "--spec would replace the failure's own schedule; name a new file with --out".to_owned(),
+        ));
+    }
     if !is_in_place {
         folder::check_new(session, &out)?;
     }
     if loaded.ends_process() && session.program.is_some() {
         return ends_process(arguments, session, &mut loaded, &out);
     }
-    let checked = loaded.replay(false, &mut |_, _| {});
+    let checked = loaded.replay(false, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
         session.warn(note)?;
     }
@@ -73,10 +81,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     // A failure's own schedule must agree with its report at all times.
     let interim = if is_in_place { path.with_file_name("shorter.schedule") } else { path.clone() };
     // One world minimizes, the other knows the words of schedules.
-    let mut run = target.open(&loaded.setup).map_err(|error| Error::Internal(error.to_string()))?;
+    let mut run = loaded.attached.open(&loaded.setup).map_err(|error| Error::Internal(error.to_string()))?;
     let text = |header: &Header, choices: &[Choice]| {
         let schedule = Schedule { choices: choices.to_vec(), tail: None };
-        schedules::print(&*loaded.run, header.clone(), schedule)
+        schedules::print(&*loaded.run, header.clone(), loaded.spec.as_ref(), schedule)
     };
     let (stopwatch, mut trouble) = (Stopwatch::start(), None);
     let mut minimizing = Minimizing::new(&violation, checked.replay.choices.len(), arguments.quiet);

@@ -6,6 +6,7 @@ mod compare;
 mod crash_states;
 mod explore;
 mod export;
+mod flags;
 pub(crate) mod fuzz;
 mod generate;
 mod history;
@@ -28,6 +29,7 @@ mod status;
 use crate::exit::Error;
 use crate::session::Session;
 use clap::{Parser, Subcommand};
+use flags::SpecFlags;
 use misrule_host::session::{word, write_json};
 #[cfg(feature = "lab")]
 use misrule_lab as lab;

@@ -1,7 +1,7 @@
 //! `regress`: replays the corpus and says what no longer behaves as recorded.
 
 use super::fuzz::WorkerFlags;
-use super::write_json;
+use super::{SpecFlags, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
 use crate::folder::write;
@@ -35,8 +35,10 @@ pub(super) struct Arguments {
     #[command(flatten)]
     workers: WorkerFlags,
     /// Record that schedules pass now: their bugs are fixed, and they become guards
-    #[arg(long)]
+    #[arg(long, conflicts_with = "spec")]
     update: bool,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -44,8 +46,9 @@ pub(super) struct Arguments {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let files = schedules_below(session, std::slice::from_ref(&arguments.folder))?;
+    let spec = arguments.spec.read(session)?;
     let watch = Stopwatch::start();
-    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update)?;
+    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update, spec.as_ref())?;
     let seconds = watch.elapsed().as_secs_f64();
     if arguments.json {
         write_json(session, &as_json(&tested, seconds))?;

@@ -1,6 +1,6 @@
 //! `replay`: executes schedules and says whether they behave as their headers expect.
 
-use super::{word, write_json};
+use super::{SpecFlags, word, write_json};
 use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, OK, UNKNOWN};
 use crate::failures::log_lines;
 use crate::schedules::{self, Checked, Loaded};
@@ -22,12 +22,13 @@ use std::path::PathBuf;
 ///
 /// Verdicts: `fail` (exit 1), `other` (another failure than the header expects, exit 1), `pass` (exit 0), `drift` (it passes,
 /// but choices no longer fit the program, exit 3), `diverged` (same outcome, different trace in the same version, exit 3) and
-/// `unknown` (no progress after faults stopped, but none is promised, exit 2). Of several files, 1 wins over 3, 3 over 2 and
+/// `unknown` (no progress after faults stopped, but none is promised; or a specification gave up; exit 2). Of several files, 1 wins over 3, 3 over 2 and
 /// 2 over 0.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "switches of the command line, each read alone")]
 #[command(after_help = "Examples:\n  misrule replay 63b7d7bb\n  \
                   misrule replay found.schedule --log --until 40\n  \
+                  misrule replay found.schedule --spec Map.tla\n  \
                   gdb --args misrule replay found.schedule --break 17   # then: break misrule_break")]
 pub(super) struct Arguments {
     /// The schedules; the first digits of a failure's fingerprint will do
@@ -48,6 +49,8 @@ pub(super) struct Arguments {
     /// Print every step in full, with messages and disk operations
     #[arg(long)]
     full: bool,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -62,9 +65,9 @@ impl Arguments {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     // All files are read before any is executed: a bad one ends the command before it does anything.
-    let mut all = Vec::new();
+    let (mut all, spec) = (Vec::new(), arguments.spec.read(session)?);
     for path in &arguments.files {
-        all.push(schedules::load(session, path, None)?);
+        all.push(schedules::load_with(session, path, None, spec.as_ref())?);
     }
     let several = all.len() > 1;
     let keep = arguments.json || !arguments.no_trace && (!several || arguments.want_steps());
@@ -89,6 +92,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
                 misrule_break();
             }
         });
+        let checked = checked.evaluated()?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
         let last = checked.replay.steps();
         for (option, step) in [("--until", arguments.until), ("--break", arguments.r#break)] {
@@ -144,7 +148,8 @@ fn replay_ending(
     loaded: &Loaded<'_>,
     session: &mut Session<'_>,
 ) -> Result<Option<(u8, Value)>, Error> {
-    let tested = replay_all(session, &[PathBuf::from(&loaded.path)], Limits::default(), false)?;
+    let tested =
+        replay_all(session, &[PathBuf::from(&loaded.path)], Limits::default(), false, loaded.spec.as_ref())?;
     let Some(Tested { outcome, text, .. }) = tested.first() else { return Ok(None) };
     let (verdict, code) = match outcome {
         Outcome::Fails => ("fail", FOUND),
@@ -193,7 +198,7 @@ fn trace(
     let steps = &all[..all.len().min(until)];
     let violates = replay.violation.as_ref().and(all.last()).map(|step| step.number);
     if let Some(violation) = replay.violation.as_ref().filter(|_| steps.len() == all.len()) {
-        write!(session.out, "{}", terminal::violation(&violation.property, &violation.message))?;
+        write!(session.out, "{}", shown::violation(violation))?;
     }
     let detail = if arguments.full { Detail::Full } else { Detail::Short };
     if arguments.log {

@@ -1,6 +1,6 @@
 //! `show`: a schedule as a table of steps.
 
-use super::{word, write_json};
+use super::{SpecFlags, word, write_json};
 use crate::exit::{Error, OK};
 use crate::numbers;
 use crate::schedules;
@@ -30,16 +30,19 @@ pub(super) struct Arguments {
     /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes
     #[arg(long)]
     trust: bool,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Print one JSON object, with every step in full
     #[arg(long)]
     json: bool,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let mut loaded = schedules::load(session, &arguments.file, None)?;
+    let spec = arguments.spec.read(session)?;
+    let mut loaded = schedules::load_with(session, &arguments.file, None, spec.as_ref())?;
     check_consent(session, &loaded, arguments.trust)?;
     loaded.check_survives(&session.name)?;
-    let checked = loaded.replay(true, &mut |_, _| {});
+    let checked = loaded.replay(true, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
         session.warn(note)?;
     }
@@ -72,7 +75,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         writeln!(session.out, "step {step} follows directly from {} of {last} steps\n", steps.len() - 1)?;
     }
     if let Some(violation) = &replay.violation {
-        write!(session.out, "{}", terminal::violation(&violation.property, &violation.message))?;
+        write!(session.out, "{}", shown::violation(violation))?;
     }
     let detail = if arguments.full { Detail::Full } else { Detail::Short };
     session.out.styled(&terminal::steps(&steps, violates, detail, session.style))?;

@@ -15,6 +15,7 @@ function drawHeader() {
     "details",
     details.map(part => make("li", rich(part))),
   );
+  fill("reasons", failure.reasons.join("\n"));
   fill("meaning", failure.meaning && ["Must hold: ", rich(failure.meaning)]);
 }
 

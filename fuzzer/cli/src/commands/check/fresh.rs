@@ -64,6 +64,7 @@ fn ask(
     command.args(["--faults", &arguments.faults]);
     command.args(arguments.contract.iter().map(|words| format!("--contract={words}")));
     command.args(arguments.set.iter().map(|(name, value)| format!("--set={name}={value}")));
+    command.args(arguments.spec.given().words());
     let output = command.output().map_err(|error| Error::Internal(format!("a fresh process: {error}")))?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -3,15 +3,16 @@
 mod fresh;
 mod sources;
 
-use super::{word, write_json};
+use super::{SpecFlags, word, write_json};
 use crate::exit::{DIVERGED, Error, OK};
 use crate::numbers;
 use crate::resolve;
 use crate::session::Session;
 use clap::Args;
-use misrule_engine::{Difference, Schedules, check};
+use misrule_campaign::spec::{Spec, attached};
+use misrule_engine::{Difference, Schedules, check, replay};
 use misrule_interpose::{Asked, record, recorded};
-use misrule_world::{Run, Setup, Target};
+use misrule_world::{Run, Schedule, Setup, Tail, Target, Watch, mix};
 use serde_json::json;
 
 /// Checks that a target is deterministic, and names the cause if it is not
@@ -46,6 +47,8 @@ pub(super) struct Arguments {
     /// Setting of the target, e.g. `nodes=5`; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
     set: Vec<(String, String)>,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
@@ -64,6 +67,8 @@ struct Differs {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
+    let spec = arguments.spec.read(session)?;
+    let target = &attached(target, spec.as_ref(), &[])?;
     let settings = resolve::settings(target, &arguments.set)?;
     let contract = resolve::contract(target.contract, arguments.contract.as_deref())?;
     let faults = resolve::faults(session, &arguments.faults)?;
@@ -74,6 +79,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let schedules = Schedules { seed, steps, faults };
     if let Some(execution) = arguments.fresh {
         return fresh::answer(execution, executions, &schedules, &mut *one, session);
+    }
+    if let Some(spec) = &spec {
+        evaluate(spec, &mut *open(target, &setup)?, &schedules, executions)?;
     }
     let mut other = open(target, &setup)?;
     record();
@@ -98,6 +106,17 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Differs { between, found, suspects }
     });
     report(arguments, session, target, digest.as_deref(), &asked, differs.as_ref())
+}
+
+/// Refuses a specification that cannot be evaluated. It would end both executions alike, and so pass.
+fn evaluate(spec: &Spec, run: &mut dyn Run, schedules: &Schedules, executions: u64) -> Result<(), Error> {
+    let Schedules { seed, steps, faults } = *schedules;
+    let watch = Watch { keys: true, conformance: true, ..Watch::default() };
+    (1..=executions).try_for_each(|execution| {
+        let tail = Some(Tail { seed: mix(seed ^ execution), steps, faults });
+        let replay = replay(run, seed, &Schedule { choices: Vec::new(), tail }, watch, false, &mut |_, _| {});
+        replay.violation.map_or(Ok(()), |violation| spec.evaluated(&violation))
+    })
 }
 
 fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, Error> {

@@ -5,14 +5,17 @@ use super::{Explored, PICK};
 use crate::exit::Error;
 use crate::schedules::{self, Loaded};
 use crate::shown;
+use misrule_campaign::spec::{Spec, attached};
 use misrule_engine::{Replay, replay_recorded};
 use misrule_host::choices::named;
 use misrule_report::{Failure, Step};
-use misrule_world::{Choice, Expectation, Header, Run, Schedule, Setup, Target};
+use misrule_world::{Choice, Expectation, Header, Run, Schedule, Setup, Target, observe};
 
 /// An execution that grows choice by choice. It is replayed from its start each time.
-pub(super) struct Exploration<'a> {
-    target: &'a Target,
+pub(super) struct Exploration {
+    /// With the specification attached.
+    target: Target,
+    spec: Option<Spec>,
     setup: Setup,
     run: Box<dyn Run>,
     seed: u64,
@@ -20,28 +23,30 @@ pub(super) struct Exploration<'a> {
     offered: Vec<Choice>,
 }
 
-impl<'a> Exploration<'a> {
+impl Exploration {
     /// From the start of a target.
-    pub(super) fn start(target: &'a Target, setup: Setup) -> Result<Self, Error> {
+    pub(super) fn start(target: &Target, spec: Option<Spec>, setup: Setup) -> Result<Self, Error> {
+        let target = attached(target, spec.as_ref(), &[])?;
         let run = target.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
-        Ok(Self::replay(target, setup, run, 1, &Schedule::default()))
+        Ok(Self::replay(target, spec, setup, run, 1, &Schedule::default()))
     }
 
     /// From the end of a schedule.
-    pub(super) fn of(loaded: Loaded<'a>) -> Self {
-        let Loaded { target, setup, run, file, .. } = loaded;
-        Self::replay(target, setup, run, file.header.seed, &file.schedule)
+    pub(super) fn of(loaded: Loaded<'_>) -> Self {
+        let Loaded { attached, spec, setup, run, file, .. } = loaded;
+        Self::replay(attached, spec, setup, run, file.header.seed, &file.schedule)
     }
 
     fn replay(
-        target: &'a Target,
+        target: Target,
+        spec: Option<Spec>,
         setup: Setup,
         mut run: Box<dyn Run>,
         seed: u64,
         schedule: &Schedule,
     ) -> Self {
         let replay = replay_recorded(&mut *run, seed, schedule, None, true, &mut |_, _| {});
-        let mut exploration = Self { target, setup, run, seed, replay, offered: Vec::new() };
+        let mut exploration = Self { target, spec, setup, run, seed, replay, offered: Vec::new() };
         exploration.offer();
         exploration
     }
@@ -76,7 +81,7 @@ impl<'a> Exploration<'a> {
     }
 
     fn report(&self) -> Failure {
-        let shown = shown::replayed(self.target, &self.setup, &*self.run, self.seed, &self.replay);
+        let shown = shown::replayed(&self.target, &self.setup, &*self.run, self.seed, &self.replay);
         match self.replay.violation {
             Some(_) => shown,
             None => Failure { message: PICK.to_owned(), ..shown },
@@ -84,7 +89,7 @@ impl<'a> Exploration<'a> {
     }
 }
 
-impl Explored for Exploration<'_> {
+impl Explored for Exploration {
     fn back(&mut self, step: usize) -> Option<()> {
         if step >= self.replay.trace.steps.len() {
             return None;
@@ -111,12 +116,15 @@ impl Explored for Exploration<'_> {
     fn file(&self) -> String {
         let violation = self.replay.violation.as_ref();
         let expect = violation.zip(self.replay.fingerprint());
-        let expect = expect.map_or(Expectation::Pass, |(violation, fingerprint)| {
-            schedules::expects(&violation.property, fingerprint)
-        });
+        let expect = match expect {
+            None => Expectation::Pass,
+            // That is no failure of the target.
+            Some((violation, _)) if observe::error_of(violation).is_some() => Expectation::None,
+            Some((violation, fingerprint)) => schedules::expects(&violation.property, fingerprint),
+        };
         let trace_hash = self.target.recorded(&self.replay.trace_hash);
-        let header = Header { trace_hash, ..schedules::header(self.target, &self.setup, self.seed, expect) };
+        let header = Header { trace_hash, ..schedules::header(&self.target, &self.setup, self.seed, expect) };
         let schedule = Schedule { choices: self.replay.choices.clone(), tail: None };
-        schedules::print(&*self.run, header, schedule)
+        schedules::print(&*self.run, header, self.spec.as_ref(), schedule)
     }
 }

@@ -5,7 +5,7 @@ mod exploration;
 mod of_model;
 
 use super::model::{Chosen, Instance};
-use super::write_json;
+use super::{SpecFlags, write_json};
 use crate::exit::{Error, OK};
 use crate::resolve;
 use crate::schedules;
@@ -14,6 +14,7 @@ use clap::Args;
 use exploration::Exploration;
 use misrule_campaign::commands::check_consent;
 use misrule_campaign::http::{self, Request, Response};
+use misrule_campaign::spec::Given;
 use misrule_report::{Failure, Step, live_data, live_page};
 use misrule_world::Setup;
 use of_model::OfModel;
@@ -37,6 +38,8 @@ pub(super) struct Arguments {
     start: Option<String>,
     #[command(flatten)]
     instance: Instance,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Explore a model by itself; `misrule model list` shows all
     #[arg(long)]
     model: bool,
@@ -68,6 +71,9 @@ trait Explored {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let mut explored: Box<dyn Explored + '_> = if arguments.model {
+        if arguments.spec.given() != Given::default() {
+            return Err(Error::Usage("--spec follows a target, and --model explores none".to_owned()));
+        }
         Box::new(OfModel::start(Chosen::find(session, arguments.start.as_deref(), &arguments.instance)?)?)
     } else if arguments.instance.size.is_some() {
         return Err(Error::Usage("--size needs --model".to_owned()));
@@ -102,7 +108,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(OK)
 }
 
-fn open<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Exploration<'a>, Error> {
+fn open(arguments: &Arguments, session: &mut Session<'_>) -> Result<Exploration, Error> {
+    let spec = arguments.spec.read(session)?;
     let Instance { set, contract, .. } = &arguments.instance;
     let start = match &arguments.start {
         Some(start) => start.as_str(),
@@ -114,13 +121,13 @@ fn open<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Explorat
     let is_name =
         start.starts_with(|c: char| c.is_ascii_digit()) || start.chars().all(|c| c.is_ascii_hexdigit());
     if !is_target && (is_name || path.extension().is_some() || session.at(path).exists()) {
-        let mut loaded = schedules::load(session, path, None)?;
+        let mut loaded = schedules::load_with(session, path, None, spec.as_ref())?;
         check_consent(session, &loaded, arguments.trust)?;
         loaded.check_survives(&session.name)?;
         if !set.is_empty() || contract.is_some() {
             loaded.reopen(set, contract.as_deref())?;
         }
-        for note in loaded.replay(false, &mut |_, _| {}).notes {
+        for note in loaded.replay(false, &mut |_, _| {}).evaluated()?.notes {
             session.warn(&note)?;
         }
         return Ok(Exploration::of(loaded));
@@ -128,7 +135,7 @@ fn open<'a>(arguments: &Arguments, session: &mut Session<'a>) -> Result<Explorat
     let target = session.target(start)?;
     let settings = resolve::settings(target, set)?;
     let contract = resolve::contract(target.contract, contract.as_deref())?;
-    Exploration::start(target, Setup { settings, contract, lenses: Vec::new() })
+    Exploration::start(target, spec, Setup { settings, contract, lenses: Vec::new() })
 }
 
 /// Admits only requests that have the token and come from this page on this machine.

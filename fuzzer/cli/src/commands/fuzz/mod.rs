@@ -2,7 +2,7 @@
 
 mod summary;
 
-use super::write_json;
+use super::{SpecFlags, write_json};
 use crate::exit::Error;
 use crate::numbers;
 use crate::session::Session;
@@ -25,6 +25,7 @@ use std::time::Duration;
                   misrule fuzz omnipaxos --contract fifo --set trim=off --time 10m --stop-after 0\n  \
                   misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
                   misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
+                  misrule fuzz two-phase-commit --spec Commit.tla --view Phases\n  \
                   misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
                   misrule fuzz nightly --time 1h\n\n\
                   Named campaigns are tables in misrule.toml, beside corpus/. Keys are the flags; the command line wins:\n  \
@@ -38,6 +39,11 @@ pub(super) struct Arguments {
     /// Coverage signals, e.g. `pairs,trace`; `none` for none [default: depends on the strategy]
     #[arg(long, value_name = "NAMES")]
     lens: Option<String>,
+    #[command(flatten)]
+    spec: SpecFlags,
+    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW; can be repeated
+    #[arg(long, value_name = "NAME")]
+    view: Vec<String>,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
     #[arg(long, value_name = "WORDS")]
     contract: Option<String>,
@@ -74,7 +80,7 @@ pub(super) struct Arguments {
     /// Keep failures as found
     #[arg(long)]
     no_minimize: bool,
-    /// When to compare the implementation with the model
+    /// When to compare the implementation with the model and with --spec
     #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
     conformance: Conformance,
     /// When to end an execution without faults and check that the nodes make progress
@@ -165,6 +171,9 @@ impl Arguments {
             until: self.until.clone(),
             goal: self.goal.clone(),
             minimize: !self.no_minimize,
+            spec: self.spec.given(),
+            spec_text: None,
+            views: self.view.clone(),
             stop_after: self.stop_after,
             executions: self.executions,
             steps: self.steps,

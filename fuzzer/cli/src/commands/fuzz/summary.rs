@@ -5,6 +5,7 @@ use crate::commands::word;
 use misrule_campaign::failures::Saved;
 use misrule_campaign::goals::Witness;
 use misrule_campaign::problems::{faults, undecided};
+use misrule_campaign::spec::Followed;
 use misrule_campaign::watch::{self, REPORT};
 use misrule_campaign::{Finished, Plan};
 use misrule_host::files::quoted;
@@ -160,6 +161,7 @@ impl Done<'_> {
             "overflow": summary.overflow,
             "recovery": recovery(plan, summary),
             "events": events,
+            "spec": self.spec(),
             "faults": faults,
             "sometimes": sometimes,
             "unreached": self.0.unreached,
@@ -175,6 +177,17 @@ impl Done<'_> {
             "run": self.0.folder.shown.display().to_string(),
             "verdict": self.0.verdict.word_and_code().0,
         })
+    }
+
+    /// The specification, and how far it followed.
+    fn spec(&self) -> Option<Value> {
+        let (Value::Object(mut object), Value::Object(counts)) =
+            (self.0.plan.spec_json(), self.0.followed.as_ref()?.json())
+        else {
+            return None;
+        };
+        object.extend(counts);
+        Some(object.into())
     }
 
     /// What became of `--goal`.
@@ -262,6 +275,7 @@ impl Done<'_> {
         if !tally.deviations.is_empty() {
             let _ = writeln!(out, "deviations {}", named(&tally.deviations));
         }
+        out.extend(self.0.followed.as_ref().map(Followed::in_words));
         out.push_str(&self.goal_words(program));
         let faults: Vec<String> = faults(summary)
             .filter(|(_, count)| count.applied > 0)

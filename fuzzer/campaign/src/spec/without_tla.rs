@@ -1,0 +1,35 @@
+//! Stands in for `text.rs` in a build without TLA+: no specification can be read.
+
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_world::Target;
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Text {}
+
+impl Text {
+    pub(super) fn read(_: &Session<'_>, module: &Path, _: Option<&Path>) -> Result<Self, Error> {
+        Err(Error::Usage(format!(
+            "{}: this build reads no TLA+; enable the cargo feature `tla` of misrule",
+            module.display()
+        )))
+    }
+
+    pub(super) fn hash(&self) -> u64 {
+        match *self {}
+    }
+
+    pub(super) fn files(&self) -> std::iter::Empty<(&str, &str)> {
+        match *self {}
+    }
+
+    pub(super) fn attach(&self, _: &Target, _: &[String], _: bool) -> Result<Target, String> {
+        match *self {}
+    }
+
+    pub(super) fn notes(&self) -> Vec<String> {
+        match *self {}
+    }
+}
