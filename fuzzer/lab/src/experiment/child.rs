@@ -51,7 +51,10 @@ impl<'a> Running<'a> {
             }
             None => Command::new(program),
         };
-        command.args(words(&planned)).args(["--json", "--quiet", "--out", "run"]);
+        command
+            .args(words(&planned))
+            .args(&planned.cell.spec.run)
+            .args(["--json", "--quiet", "--out", "run"]);
         // Files, because a pipe would need a reader while it runs.
         command.stdin(Stdio::null()).current_dir(&folder);
         command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
@@ -138,7 +141,7 @@ impl<'a> Running<'a> {
     }
 }
 
-/// What `fuzz` is asked, but for the directory.
+/// What `fuzz` is asked, but for the specification and the directory.
 fn words(planned: &Planned<'_>) -> Vec<String> {
     let mut words = planned.cell.cell.words();
     words.extend(["--seed".to_owned(), planned.seed.to_string()]);
@@ -151,7 +154,7 @@ fn command(planned: &Planned<'_>) -> String {
     let own = Path::new("misrule").to_owned();
     let program = planned.cell.cell.program().map_or(own, PathBuf::from);
     let quoted = |word: &String| misrule_host::files::quoted(word);
-    let words: Vec<String> = words(planned).iter().map(quoted).collect();
+    let words: Vec<String> = words(planned).iter().chain(&planned.cell.spec.shown).map(quoted).collect();
     format!("{} {}", misrule_host::files::quoted(&program.display().to_string()), words.join(" "))
 }
 

@@ -6,8 +6,8 @@ use crate::experiment::file::{File, TIERS};
 use crate::experiment::folder::ExperimentFolder;
 use crate::experiment::machine::{self, Record};
 use crate::experiment::pool::{self, Pool};
-use crate::experiment::probe;
 use crate::experiment::row::{End, Row};
+use crate::experiment::{probe, spec};
 use clap::Args;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::{Error, INTERRUPTED, OK, UNKNOWN};
@@ -63,7 +63,8 @@ pub struct Arguments {
 pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let path = session.at(&arguments.file);
     let name = arguments.file.display().to_string();
-    let file = File::read(&name, files::read_text(session, &arguments.file)?)?;
+    let mut file = File::read(&name, files::read_text(session, &arguments.file)?)?;
+    spec::read(session, &mut file, arguments.file.parent().unwrap_or(Path::new("")))?;
     let folder = folder(arguments, session)?;
     let base = path.parent().unwrap_or(Path::new("")).to_owned();
     let cells = cells(arguments, &file, &base, session)?;

@@ -1,6 +1,7 @@
 //! Reads experiment files.
 
 use super::place::{Source, Table};
+use super::spec::Specification;
 use super::{Arm, Budget, Bug, Experiment, Options};
 use misrule_host::exit::Error;
 use misrule_host::numbers;
@@ -16,7 +17,7 @@ const CAMPAIGNS_MIN: u64 = 2;
 const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 8] = ["question", "seed", "campaigns", "budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 13] = [
+const BUG: [&str; 16] = [
     "name",
     "target",
     "version",
@@ -30,9 +31,24 @@ const BUG: [&str; 13] = [
     "faults",
     "conformance",
     "recovery",
+    "spec",
+    "spec-config",
+    "spec-only",
 ];
-const ARM: [&str; 8] =
-    ["name", "program", "guidance", "lens", "contract", "faults", "conformance", "recovery"];
+const ARM: [&str; 12] = [
+    "name",
+    "program",
+    "guidance",
+    "lens",
+    "contract",
+    "faults",
+    "conformance",
+    "recovery",
+    "view",
+    "spec",
+    "spec-config",
+    "spec-only",
+];
 
 /// An experiment with the text that it was read from, to say where something is wrong.
 pub(crate) struct File {
@@ -172,10 +188,11 @@ fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
         Ok(found.map_or((vec![None], false), |(texts, list)| (texts.into_iter().map(Some).collect(), list)))
     };
     let ((lenses, lens_list), (contracts, contract_list)) = (optional("lens")?, optional("contract")?);
+    let (views, view_list) = optional("view")?;
     let options = options(table)?;
     let mut arms = Vec::new();
     for guidance in &guidances {
-        for lens in &lenses {
+        for (lens, view) in lenses.iter().flat_map(|lens| views.iter().map(move |view| (lens, view))) {
             for contract in &contracts {
                 let mut words: Vec<&str> = Vec::new();
                 words.extend(name.as_deref());
@@ -183,12 +200,14 @@ fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
                     words.push(guidance);
                 }
                 words.extend(lens.as_deref().filter(|_| lens_list));
+                words.extend(view.as_deref().filter(|_| view_list));
                 words.extend(contract.as_deref().filter(|_| contract_list));
                 arms.push(Arm {
                     name: words.join(" "),
                     program: program.clone(),
                     guidance: guidance.clone(),
                     lens: lens.clone(),
+                    view: view.clone(),
                     contract: contract.clone(),
                     options: options.clone(),
                     at: table.at.clone(),
@@ -204,6 +223,7 @@ fn options(table: &Table<'_>) -> Result<Options, Error> {
         faults: table.text("faults")?,
         conformance: table.text("conformance")?,
         recovery: table.text("recovery")?,
+        spec: Specification::of(table)?,
     })
 }
 

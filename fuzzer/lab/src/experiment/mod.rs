@@ -1,6 +1,6 @@
 //! Experiments: bugs by search strategies, N campaigns each, all rows in one file.
 //!
-//! `file` reads what a person wrote, `place` says where it is wrong. `probe` resolves each cell by asking the program that
+//! `file` reads what a person wrote, `place` says where it is wrong, `spec` reads its TLA+. `probe` resolves each cell by asking the program that
 //! will run it. `pool` runs campaigns as child processes, `child` is one of them, `row` what is known of it afterwards.
 //! `folder` holds rows and what was registered; `machine` tells where it ran. `command` is `misrule experiment`, `told` what
 //! it prints.
@@ -14,6 +14,7 @@ mod place;
 mod pool;
 mod probe;
 pub(crate) mod row;
+mod spec;
 mod told;
 
 pub use command::{Arguments, run};
@@ -22,6 +23,7 @@ use misrule_models::stable_hash;
 use misrule_world::mix;
 use row::Row;
 use serde::{Deserialize, Serialize};
+use spec::Specification;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -73,6 +75,9 @@ pub(crate) struct Arm {
     pub(crate) program: Option<String>,
     pub(crate) guidance: String,
     pub(crate) lens: Option<String>,
+    /// An operator of the specification that guides the search.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) view: Option<String>,
     /// Instead of the bug's.
     pub(crate) contract: Option<String>,
     /// Instead of the bug's.
@@ -89,6 +94,8 @@ pub(crate) struct Options {
     pub(crate) faults: Option<String>,
     pub(crate) conformance: Option<String>,
     pub(crate) recovery: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) spec: Option<Specification>,
 }
 
 /// When a campaign that has found nothing ends.
@@ -120,7 +127,7 @@ impl Experiment {
         self.arms.iter().position(|known| known.name == arm.name).unwrap_or(0)
     }
 
-    /// What is registered before the first run: a hash of question, seed, campaigns, bugs, budgets and arms.
+    /// What is registered before the first run: a hash of question, seed, campaigns, bugs, budgets, arms and specifications.
     pub(crate) fn registration(&self) -> String {
         let text = serde_json::to_string(self).unwrap_or_default();
         format!("{:016x}", stable_hash(&text))
@@ -131,6 +138,11 @@ impl<'a> Cell<'a> {
     /// The program that runs its campaigns, where it is not the one that runs the experiment.
     pub(crate) fn program(&self) -> Option<&'a String> {
         self.arm.program.as_ref().or(self.bug.program.as_ref())
+    }
+
+    /// The specification that follows its campaigns: the arm's, else the bug's.
+    fn spec(&self) -> Option<&'a Specification> {
+        self.arm.options.spec.as_ref().or(self.bug.options.spec.as_ref())
     }
 
     /// Whether the row is of one of its campaigns.
@@ -145,7 +157,7 @@ impl<'a> Cell<'a> {
         mix(mix(experiment ^ cell).wrapping_add(u64::from(campaign))) >> 32
     }
 
-    /// What `fuzz` is asked, but for seed, budget and directory.
+    /// What `fuzz` is asked, but for specification, seed, budget and directory.
     pub(crate) fn words(&self) -> Vec<String> {
         let Cell { bug, arm } = self;
         let mut words =
@@ -153,6 +165,7 @@ impl<'a> Cell<'a> {
         let (given, own) = (&arm.options, &bug.options);
         for (option, value) in [
             ("--lens", arm.lens.as_ref()),
+            ("--view", arm.view.as_ref()),
             ("--contract", arm.contract.as_ref().or(bug.contract.as_ref())),
             ("--faults", given.faults.as_ref().or(own.faults.as_ref())),
             ("--conformance", given.conformance.as_ref().or(own.conformance.as_ref())),

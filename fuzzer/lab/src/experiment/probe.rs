@@ -3,6 +3,7 @@
 
 use super::Cell;
 use super::file::File;
+use super::spec::Flags;
 use misrule_host::exit::Error;
 use serde_json::Value;
 use std::fs;
@@ -13,6 +14,7 @@ use std::process::{Command, Stdio};
 pub(crate) struct Resolved<'a> {
     pub(crate) cell: Cell<'a>,
     pub(crate) program: PathBuf,
+    pub(crate) spec: Flags,
     pub(crate) target_version: String,
     pub(crate) build: String,
     pub(crate) contract: String,
@@ -45,9 +47,11 @@ fn one<'a>(
     };
     let out = scratch.join("probe");
     let _ = fs::remove_dir_all(&out);
+    let spec = Flags::of(cell, scratch)?;
     let mut probe = Command::new(&program);
     probe
         .args(cell.words())
+        .args(&spec.run)
         .args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"])
         .arg(&out);
     let output = probe.current_dir(scratch).stdin(Stdio::null()).output();
@@ -55,7 +59,7 @@ fn one<'a>(
     let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     if said["target_version"].is_null() {
         let text = said["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
-        let of_arm = ["strategy", "guidance", "lens"].iter().any(|word| text.contains(word));
+        let of_arm = ["strategy", "guidance", "lens", "view"].iter().any(|word| text.contains(word));
         let at = if of_arm { &arm.at } else { &bug.at };
         return Err(file.error(at, &format!("bug `{}`, arm `{}`: {text}", bug.name, arm.name)));
     }
@@ -69,7 +73,7 @@ fn one<'a>(
     let lens =
         said["lens"].as_array().into_iter().flatten().filter_map(|lens| lens.as_str().map(str::to_owned));
     let (lens, build, contract) = (lens.collect(), text("build"), text("contract"));
-    Ok(Resolved { cell, program, target_version, build, contract, lens })
+    Ok(Resolved { cell, program, spec, target_version, build, contract, lens })
 }
 
 /// The last line that a program wrote.
