@@ -28,6 +28,8 @@ pub(crate) struct Node {
     pub picks: bool,
     /// Whether it is known to mention a variable.
     pub varies: bool,
+    /// Whether it is a recursive call or an argument of one, whose value may grow without bound.
+    pub grows: bool,
 }
 
 impl Node {
@@ -158,6 +160,8 @@ pub(crate) struct Definition {
     pub built_in: bool,
     /// Whether it is written `f[x \in S] == e`.
     pub function: bool,
+    /// Whether it is declared `RECURSIVE`.
+    pub recursive: bool,
     /// Its last results, if it has one parameter and builds a value from that alone.
     pub memo: Option<Box<RefCell<Memo>>>,
     /// Its index in [`Spec::labels`](crate::Spec::labels), if it is an action.
@@ -169,6 +173,8 @@ pub(crate) struct Definition {
 pub(crate) struct Program {
     pub definitions: Vec<Definition>,
     pub variables: Vec<String>,
+    /// For each file, whether it is one of misrule's own modules.
+    pub built_in: Vec<bool>,
     pub words: Words,
     pub merges: RefCell<Merges>,
     /// The label of each deviation's name.

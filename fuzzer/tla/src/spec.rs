@@ -4,8 +4,8 @@ use crate::config::Config;
 use crate::error::{Error, ErrorKind, Fallible, Problem, Span};
 use crate::eval::{History, MUCH_WORK, Machine, Path};
 use crate::labels::{self, Label, Survey};
-use crate::program::{Node, Op, Program, Variables};
-use crate::resolve::{Operator, Resolved, resolve};
+use crate::program::{Definition, Node, Op, Program, Variables};
+use crate::resolve::{Operator, Resolved, decompose, resolve};
 use crate::sources::Sources;
 use crate::syntax::Name;
 use crate::value::{Shape, State, Value};
@@ -54,50 +54,45 @@ fn named<'a>(operators: &'a BTreeMap<String, Operator>, name: &Name) -> Fallible
     }
 }
 
-/// Takes `Init /\ [][Next]_vars /\ Fairness` apart.
-fn decompose(program: &Program, survey: &Survey, formula: &Node, at: Span) -> Fallible<(Node, Node)> {
-    let (mut open, mut seen, mut init, mut next) = (vec![formula], BTreeSet::new(), Vec::new(), Vec::new());
-    let body = |node: &Node| match node.op {
-        Op::Call(index) if node.kids.is_empty() => Some(&program.definitions[index].body),
-        _ => None,
-    };
-    while let Some(node) = open.pop() {
-        match node.op {
-            _ if !survey.of(node).temporal => init.push(node.clone()),
-            Op::And | Op::Once(_) => open.extend(node.kids.iter().rev()),
-            Op::Call(index) if node.kids.is_empty() => open.extend(body(node).filter(|_| seen.insert(index))),
-            Op::Always => match body(&node.kids[0]).unwrap_or(&node.kids[0]).bare() {
-                Node { op: Op::MayStep, kids, .. } => next.push(&kids[0]),
-                inner if survey.of(inner).temporal => {}
-                _ => {
-                    return Err(ErrorKind::Unsupported
-                        .at(node.span, "misrule, like TLC, cannot take this conjunct of a specification"));
-                }
-            },
-            _ => {}
-        }
-    }
-    match (init.as_slice(), next.as_slice()) {
-        ([first, ..], [next]) => {
-            Ok((Node { op: Op::And, acts: true, kids: init.as_slice().into(), ..*first }, (*next).clone()))
-        }
-        _ => Err(ErrorKind::Unsupported.at(
-            at,
-            "misrule needs a specification of the form Init /\\ [][Next]_vars; or give INIT and NEXT",
-        )),
-    }
-}
-
-fn behavior(resolved: &Resolved, survey: &Survey, config: &Config) -> Fallible<Option<(Node, Node)>> {
-    let named = |name| named(&resolved.operators, name);
+fn behavior(resolved: &mut Resolved, config: &Config) -> Fallible<Option<(Node, Node)>> {
+    let Resolved { program, operators, .. } = resolved;
+    let named = |name| named(operators, name);
     match (&config.specification, &config.init, &config.next) {
         (None, None, None) => Ok(None),
-        (Some(name), None, None) => decompose(&resolved.program, survey, named(name)?, name.span).map(Some),
+        (Some(name), None, None) => {
+            let (survey, formula) = (Survey::new(program), named(name)?);
+            match decompose(program, &survey, formula, name.span) {
+                // Such a model only evaluates its assumptions.
+                Err(_) if program.variables.is_empty() => Ok(None),
+                parts => parts.map(Some),
+            }
+        }
         (None, Some(init), Some(next)) => Ok(Some((named(init)?.clone(), named(next)?.clone()))),
         (Some(name), ..) | (None, Some(name), None) | (None, None, Some(name)) => {
             Err(ErrorKind::Config.at(name.span, "give either SPECIFICATION, or both INIT and NEXT"))
         }
     }
+}
+
+/// Checks that the constants are constant, and that the assumptions hold.
+fn check_constants(resolved: &Resolved, survey: &Survey) -> Fallible<()> {
+    let Resolved { program, constants, assumptions, .. } = resolved;
+    let nothing = Path::at(Rc::new([]));
+    for Definition { name, body, .. } in constants.iter().map(|index| &program.definitions[*index]) {
+        if survey.of(body).variables != 0
+            && Machine::new(program, MUCH_WORK).before(&nothing).value(body, None).is_err()
+        {
+            return Err(
+                ErrorKind::Config.at(body.span, format!("this reads a variable, but {name} is a constant"))
+            );
+        }
+    }
+    for assumption in assumptions {
+        if !Machine::new(program, MUCH_WORK).before(&nothing).truth(assumption, None)? {
+            return Err(ErrorKind::Config.at(assumption.span, "this assumption is false"));
+        }
+    }
+    Ok(())
 }
 
 impl Spec {
@@ -112,15 +107,10 @@ impl Spec {
     fn resolved(sources: &Sources) -> Fallible<Self> {
         let (files, config) = sources.parse()?;
         let mut resolved = resolve(sources, &files, &config)?;
+        let behavior = behavior(&mut resolved, &config)?;
         let survey = Survey::new(&resolved.program);
-        let behavior = behavior(&resolved, &survey, &config)?;
-        let Resolved { program, operators, assumptions, .. } = &mut resolved;
-        let nothing = Path::at(Rc::new([]));
-        for assumption in assumptions {
-            if !Machine::new(program, MUCH_WORK).before(&nothing).truth(assumption, None)? {
-                return Err(ErrorKind::Config.at(assumption.span, "this assumption is false"));
-            }
-        }
+        check_constants(&resolved, &survey)?;
+        let Resolved { program, operators, .. } = &mut resolved;
         let others =
             [&config.properties, &config.constraints, &config.action_constraints].into_iter().flatten();
         others

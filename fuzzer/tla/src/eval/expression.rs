@@ -81,6 +81,7 @@ impl Context<'_> {
             Op::Const(_) | Op::Variable(_) => self.eval(node, env),
             Op::Case => self.eval(self.branch(node, env)?, env),
             Op::Call(_) | Op::CallLocal(_) | Op::Let => self.called(node, env).map(Cow::Owned),
+            _ if self.machine.counts_values() => self.counted(node, env).map(Cow::Owned),
             Op::Native(native) => self.native(*native, node, env).map(Cow::Owned),
             _ => self.built(node, env).map(Cow::Owned),
         }
@@ -110,7 +111,7 @@ impl Context<'_> {
     }
 
     #[inline(never)]
-    fn built(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+    pub(super) fn built(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let (kids, span) = (&*node.kids, node.span);
         match &node.op {
             Op::Part(slot, item, of) => match &*self.local(*slot, env)? {
@@ -188,7 +189,12 @@ impl Context<'_> {
     /// `f[x]` without the rest of `f`.
     fn pointwise(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let key = self.eval(&node.kids[1], env)?;
-        self.at_key(&node.kids[0], env, &key, node.span, &mut |node, env| self.value(node, env))
+        let value =
+            self.at_key(&node.kids[0], env, &key, node.span, &mut |node, env| self.value(node, env))?;
+        if node.grows {
+            self.machine.bound(&value, node.span)?;
+        }
+        Ok(value)
     }
 
     /// Runs `work` on the expression that defines `function[key]`.

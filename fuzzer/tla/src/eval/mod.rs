@@ -7,6 +7,7 @@ mod blame;
 mod compose;
 mod expression;
 mod membership;
+mod memory;
 mod natives;
 mod once;
 mod path;
@@ -21,7 +22,7 @@ pub(crate) use path::{History, Path, Paths};
 pub(crate) use scope::with_values;
 
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use crate::program::{Node, Program, Variables};
+use crate::program::{Node, Op, Program, Variables};
 use crate::value::Value;
 use scope::Env;
 use std::cell::{Cell, RefCell};
@@ -53,6 +54,9 @@ pub(crate) struct Machine<'a> {
     pub records: bool,
     /// The work that is left.
     pub fuel: Cell<i64>,
+    /// With less fuel than this, values are counted in `held`.
+    count_below: Cell<i64>,
+    held: RefCell<memory::Held>,
     reads: Cell<u8>,
     stamps: Cell<u64>,
     calls: Cell<u32>,
@@ -80,6 +84,8 @@ impl<'a> Machine<'a> {
             table: None,
             records: false,
             fuel: Cell::new(fuel),
+            count_below: Cell::new(fuel - memory::UNCOUNTED),
+            held: RefCell::default(),
             reads: Cell::new(0),
             stamps: Cell::new(0),
             calls: Cell::new(0),
@@ -112,6 +118,21 @@ impl<'a> Machine<'a> {
     fn spend(&self, work: usize, span: Span) -> Fallible<()> {
         self.fuel.set(self.fuel.get() - work.cast_signed() as i64);
         if self.fuel.get() < 0 { Err(exhausted(span)) } else { Ok(()) }
+    }
+
+    /// Moves a problem from a built-in module, which the user cannot open, to the user's call.
+    #[cold]
+    #[inline(never)]
+    fn at_call(&self, call: &Node, mut problem: Box<Problem>) -> Box<Problem> {
+        let built_in = |span: Span| self.program.built_in[span.file as usize];
+        if let Op::Call(index) = call.op
+            && built_in(problem.span)
+            && !built_in(call.span)
+        {
+            problem.message = format!("in {}: {}", self.program.definitions[index].name, problem.message);
+            problem.span = call.span;
+        }
+        problem
     }
 
     #[inline]

@@ -5,7 +5,7 @@ use super::sets::{infinite, within_limit};
 use super::{Context, SHOWN, expected};
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::program::{Node, Op};
-use crate::value::{MAX_DEPTH, Value, all_equal, merge};
+use crate::value::{Value, all_equal, merge};
 use std::iter::once;
 use std::rc::Rc;
 
@@ -33,6 +33,7 @@ natives! {
     Pair ":>" Merge "@@" Assert "Assert" Permutations "Permutations" SortSeq "SortSeq" ToString "ToString"
     SetToSeq "SetToSeq" IsPrefix "IsPrefix" FoldLeft "FoldLeft"
     EmptyBag "EmptyBag" BagPlus "(+)" BagMinus "(-)" SetToBag "SetToBag" BagAdd "BagAdd" FoldBag "FoldBag"
+    IsABag "IsABag" BitAnd "&" Setting "TLCGet"
     Repeat "Repeat" Skip "Skip" Each "Each" Deviation "Deviation"
 }
 
@@ -186,8 +187,20 @@ impl Context<'_> {
                 Err(ErrorKind::Evaluation.at(span, format!("an assertion fails: {text}")))
             }
             Native::ToString => {
-                Ok(self.machine.program.string(&self.eval(&kids[0], env)?.brief(super::sets::MAX_ELEMENTS)))
+                let text = self.eval(&kids[0], env)?.brief(super::sets::MAX_ELEMENTS);
+                within_limit(text.len(), span)?;
+                self.machine.spend(text.len() / 8, span).map(|()| self.machine.program.string(&text))
             }
+            Native::IsABag => {
+                let is_bag = |counts: &[Value]| counts.iter().all(|count| matches!(count, Value::Int(1..)));
+                Ok(Value::Bool(self.eval(&kids[0], env)?.values().is_some_and(is_bag)))
+            }
+            Native::BitAnd => Ok(Value::Int(self.number(&kids[0], env)? & self.number(&kids[1], env)?)),
+            // Specifications ask whether TLC's `\cdot` is switched on.
+            Native::Setting if self.eval(&kids[0], env)?.as_str() == Some("-Dtlc2.tool.impl.Tool.cdot") => {
+                Ok(self.machine.program.string("true"))
+            }
+            Native::Setting => Err(ErrorKind::Unsupported.at(span, "misrule cannot evaluate TLCGet")),
             _ => self.holds_of_step(node, env).map(Value::Bool),
         }
     }
@@ -317,8 +330,8 @@ impl Context<'_> {
             let arguments = if native == Native::FoldSet { [item, &folded] } else { [&folded, item] };
             folded = with_applied(&kids[0], env, arguments, |body, env| self.value(body, env))?;
             count += 1;
-            if count % 256 == 0 && !folded.is_shallow(MAX_DEPTH, &mut (1 << 24)) {
-                return Err(ErrorKind::Limit.at(span, "the value nests too deeply"));
+            if count % 4 == 0 {
+                self.machine.bound(&folded, span)?;
             }
             Ok(())
         };

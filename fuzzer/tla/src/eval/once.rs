@@ -44,7 +44,11 @@ impl Context<'_> {
                     (fuel - self.machine.fuel.get()).unsigned_abs() as usize,
                 ));
             }
-            return result;
+            return result.map_err(|problem| self.machine.at_call(node, problem));
+        }
+        if node.grows {
+            let value = self.machine.enter(node, env, |body, env| self.value(body, env))?;
+            return self.machine.bound(&value, node.span).map(|()| value);
         }
         self.machine.enter(node, env, |body, env| self.value(body, env))
     }
@@ -57,9 +61,12 @@ impl Context<'_> {
         env: Env<'_>,
     ) -> Fallible<Option<&'v Value>> {
         if kept.value.get().is_none() && !kept.varies.get() && !kept.too_large.get() {
+            let uncounted = (self.machine.fuel.get() - self.machine.count_below.get()).max(0);
+            let count_below = self.machine.count_below.replace(MUCH_WORK - uncounted);
             let fuel = self.machine.fuel.replace(MUCH_WORK);
             let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
             let exhausted = self.machine.fuel.replace(fuel) < 0;
+            self.machine.count_below.set(count_below);
             match value {
                 _ if reads != 0 => kept.varies.set(true),
                 Ok(value) => _ = kept.value.set(value),

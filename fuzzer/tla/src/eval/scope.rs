@@ -210,7 +210,7 @@ impl Machine<'_> {
         self.calls.set(calls + 1);
         let result = work(body, if bindings.is_empty() { outer } else { Some(&scope) });
         self.calls.set(calls);
-        result
+        result.map_err(|problem| self.at_call(node, problem))
     }
 }
 
@@ -253,6 +253,9 @@ impl Context<'_> {
             _ => self.stamp,
         };
         let value = value?.into_owned();
+        if thunk.node.grows {
+            self.machine.bound(&value, thunk.node.span)?;
+        }
         if thunk.is_evaluated() {
             thunk.later.set(Some(Box::new((value.clone(), stamp))));
             return Ok(Cow::Owned(value));

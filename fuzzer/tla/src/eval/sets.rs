@@ -162,7 +162,10 @@ impl Context<'_> {
                 other => Err(expected("a function", other, set.kids[0].span)),
             },
             Op::Subset | Op::Product | Op::Functions | Op::Records(_) => {
-                self.stream(set, env)?.any(&mut |element| each(&element))
+                self.stream(set, env)?.any(&mut |element| {
+                    self.machine.spend(element.parts().len() / 8, set.span)?;
+                    each(&element)
+                })
             }
             Op::Once(kept) if self.constant(set, kept, env)?.is_none() => {
                 self.any_unbuilt(&set.kids[0], env, each)
@@ -263,6 +266,9 @@ impl Context<'_> {
             }
             Op::Domain => {
                 let function = self.eval(&kids[0], env)?;
+                if let Value::Seq(items) = &*function {
+                    self.machine.spend(items.len() / 8, span)?;
+                }
                 function.domain().ok_or_else(|| expected("a function", &function, kids[0].span))
             }
             Op::Subset | Op::Product | Op::Functions | Op::Records(_) => {

@@ -3,12 +3,12 @@ EXTENDS TLC
 LOCAL INSTANCE Integers
 LOCAL FoldSet(op(_, _), base, S) == NATIVE
 
+IsABag(B) == NATIVE
 EmptyBag == NATIVE
 SetToBag(S) == NATIVE
 B (+) C == NATIVE
 B (-) C == NATIVE
 
-IsABag(B) == \A e \in DOMAIN B : B[e] \in Int /\ B[e] > 0
 BagToSet(B) == DOMAIN B
 CopiesIn(e, B) == IF e \in DOMAIN B THEN B[e] ELSE 0
 BagIn(e, B) == CopiesIn(e, B) > 0

@@ -3,13 +3,7 @@
 LOCAL INSTANCE Integers
 
 LOCAL Flip(a) == -1 - a
-a & b ==
-    LET RECURSIVE Both(_, _)
-        Both(x, y) ==
-            CASE x = 0 \/ y = -1 -> x
-              [] y = 0 \/ x = -1 -> y
-              [] OTHER -> 2 * Both(x \div 2, y \div 2) + (x % 2) * (y % 2)
-    IN Both(a, b)
+a & b == NATIVE
 a | b == Flip(Flip(a) & Flip(b))
 a ^^ b == (a | b) & Flip(a & b)
 

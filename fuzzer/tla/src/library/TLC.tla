@@ -4,7 +4,7 @@ Print(out, val) == val
 PrintT(out) == TRUE
 Assert(val, out) == NATIVE
 JavaTime == UNSUPPORTED
-TLCGet(i) == UNSUPPORTED
+TLCGet(i) == NATIVE
 TLCSet(i, v) == UNSUPPORTED
 d :> e == NATIVE
 f @@ g == NATIVE

@@ -41,6 +41,10 @@ fn primitive(name: &str) -> Option<(Op, usize, bool)> {
     Some((op, arity, matches!(name, "/=" | "\\notin")))
 }
 
+const PART: &str = "a reference to a part of a definition";
+const MIXED_ENABLED: &str =
+    "ENABLED in an instance whose variables do not each stand for a variable of their own";
+
 fn arguments(count: usize) -> String {
     format!("{count} argument{}", if count == 1 { "" } else { "s" })
 }
@@ -141,7 +145,11 @@ impl<'a> Resolver<'a> {
 
     /// `x`, `F(a)` or `I(a)!F(b)`. The last name takes `more` arguments from the innermost scope.
     pub(super) fn application(&mut self, segments: &'a [Segment], more: usize, span: Span) -> Fallible<Node> {
+        let (segments, selectors) =
+            segments.split_at(segments.iter().take_while(|segment| !segment.selects()).count());
         let primitive = primitive(&segments[0].name.text).filter(|_| segments.len() == 1);
+        // As an operator, `I!F` takes the arguments of `I` and then those of `F`.
+        let (is_bare, mut left) = (segments.iter().all(|segment| segment.arguments.is_empty()), more);
         let (mut path, mut all) = (Vec::new(), Vec::new());
         for (position, Segment { name, arguments: given }) in segments.iter().enumerate() {
             let signature = if let Some((_, arity, _)) = primitive {
@@ -157,17 +165,28 @@ impl<'a> Resolver<'a> {
                         };
                         entry.ok_or_else(|| ErrorKind::Name.at(name.span, missing()))?.entity.clone()
                     }
-                    Some(_) => return Ok(Self::unsupported("a reference to a part of a definition", span)),
+                    Some(_) => return Ok(Self::unsupported(PART, span)),
                 };
                 path.push(entity);
                 self.signature(&path[position])
             };
             let is_last = position + 1 == segments.len();
-            let count = given.len() + if is_last { more } else { 0 };
             if !is_last && !matches!(path[position], Entity::Instance(_)) {
                 continue;
             }
-            if count != signature.len() || (is_last && more > 0 && signature.iter().any(|arity| *arity > 0)) {
+            if is_last && !selectors.is_empty() && (!signature.is_empty() || more > 0) {
+                return Ok(Self::unsupported(PART, span));
+            }
+            let passed = if is_last {
+                left
+            } else if is_bare {
+                left.min(signature.len())
+            } else {
+                0
+            };
+            let count = given.len() + passed;
+            left -= passed;
+            if count != signature.len() || (passed > 0 && signature.iter().any(|arity| *arity > 0)) {
                 let message = format!("{} takes {}, not {count}", name.text, arguments(signature.len()));
                 return Err(ErrorKind::Name.at(name.span, message));
             }
@@ -176,13 +195,42 @@ impl<'a> Resolver<'a> {
             }
         }
         all.extend(self.passed_on(0, more, span));
+        for selector in selectors {
+            let Some(part) = path.pop().and_then(|whole| self.selected(whole, selector)) else {
+                return Ok(Self::unsupported(PART, span));
+            };
+            path.push(part);
+        }
         let Some((op, _, negated)) = primitive else { return self.call(&path, all, span) };
         let op = match op {
             Op::Unchanged(_) => Op::Unchanged(self.variables_of(&all[0]).map(Box::new)),
+            // It binds the primed variables of its own module, before they are substituted.
+            Op::Enabled if self.mixes_variables => return Ok(Self::unsupported(MIXED_ENABLED, span)),
             op => op,
         };
         let node = self.node(op, all, span);
         Ok(if negated { self.node(Op::Not, vec![node], span) } else { node })
+    }
+
+    /// `Op!:`, or `Op!2` for an item of a list of `/\` or `\/`.
+    fn selected(&mut self, whole: Entity, selector: &Segment) -> Option<Entity> {
+        if selector.name.text == ":" {
+            return Some(whole);
+        }
+        let Entity::Definition(index) = whole else { return None };
+        let (list, depth) =
+            (self.program.definitions[index].body.bare(), self.program.definitions[index].depth);
+        let first = list.kids.first().filter(|_| matches!(list.op, Op::And | Op::Or))?;
+        // `a /\ b /\ c` has two operands.
+        let has_bullets = first.span.start > list.span.start
+            && self.sources.text(list.span).starts_with(['/', '\\', '∧', '∨']);
+        let place = selector.name.text.parse::<usize>().ok()?.checked_sub(1)?;
+        let item = list.kids.get(place).filter(|_| has_bullets || list.kids.len() == 2)?.clone();
+        item.walk(|_| self.nodes += 1);
+        let index = self.declare("", item.span, Rc::new([]));
+        let defined = &mut self.program.definitions[index];
+        (defined.body, defined.depth, defined.settled) = (item, depth, true);
+        Some(Entity::Definition(index))
     }
 
     /// What is given for a parameter of this arity: an expression, or a `Lambda`.

@@ -4,12 +4,12 @@ use super::{Entity, Operator, Resolver};
 use crate::config::{Config, Constant, Literal, Meaning};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::Definition;
-use crate::syntax::{Name, Parsed};
+use crate::syntax::Name;
 use crate::value::{Value, Words};
 use std::collections::BTreeMap;
 
 /// TLC reads the configuration first.
-pub(super) fn words(config: &Config, files: &[Parsed]) -> Words {
+pub(super) fn words(config: &Config, of_modules: &[String]) -> Words {
     fn add(words: &mut Words, literal: &Literal) {
         match literal {
             Literal::String(text) | Literal::Model(text) => words.add(text),
@@ -23,7 +23,9 @@ pub(super) fn words(config: &Config, files: &[Parsed]) -> Words {
             add(&mut words, literal);
         }
     }
-    files.iter().flat_map(|file| &file.words).for_each(|word| words.add(word));
+    for word in of_modules {
+        words.add(word);
+    }
     words
 }
 

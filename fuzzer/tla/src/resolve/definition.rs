@@ -5,7 +5,7 @@ use crate::error::{ErrorKind, Fallible, Span};
 use crate::eval::Native;
 use crate::program::{Definition, Op};
 use crate::syntax::{self, Declared, Instance, Kind, Name, Unit};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 fn arities(parameters: &[Declared]) -> Rc<[usize]> {
@@ -26,6 +26,7 @@ impl<'a> Resolver<'a> {
             settled: false,
             built_in,
             function: false,
+            recursive: false,
             memo: None,
             label: None,
         });
@@ -69,6 +70,7 @@ impl<'a> Resolver<'a> {
             Unit::Recursive(operators) => operators.iter().try_for_each(|Declared { name, arity }| {
                 let index = self.declare(&name.text, name.span, vec![0; *arity].into());
                 self.promised.push(index);
+                self.program.definitions[index].recursive = true;
                 self.define(name, Entity::Definition(index), exported(false))
             }),
             Unit::Definition(definition) => self.definition(definition, exported(definition.local)),
@@ -137,9 +139,7 @@ impl<'a> Resolver<'a> {
 
     fn instance(&mut self, instance: &'a Instance, exported: Option<bool>) -> Fallible<()> {
         let names = self.with_parameters(&instance.parameters, |this| {
-            let substitutions = this.substitutions(instance)?;
-            let mut setting =
-                Setting { substitutions: Some((substitutions, instance.module.span)), ..Setting::default() };
+            let mut setting = this.setting(instance)?;
             this.module(&instance.module, &mut setting)
         })?;
         if let Some(name) = &instance.name {
@@ -151,15 +151,17 @@ impl<'a> Resolver<'a> {
         self.import(definitions, exported.unwrap_or(false), instance.module.span)
     }
 
-    fn substitutions(&mut self, instance: &'a Instance) -> Fallible<BTreeMap<String, Entity>> {
+    fn setting(&mut self, instance: &'a Instance) -> Fallible<Setting> {
         let parameters = self.parameters(&instance.module)?;
         let mut substitutions = BTreeMap::new();
-        for Declared { name, arity } in &parameters {
+        for (Declared { name, arity }, _) in &parameters {
             let implicit = self.lookup(&name.text).filter(|entity| self.signature(entity).len() == *arity);
             substitutions.extend(implicit.map(|entity| (name.text.clone(), entity.clone())));
         }
         for (name, expression) in &instance.substitutions {
-            let Some(parameter) = parameters.iter().find(|parameter| parameter.name.text == name.text) else {
+            let Some((parameter, _)) =
+                parameters.iter().find(|(parameter, _)| parameter.name.text == name.text)
+            else {
                 let message = format!("{} has no constant or variable {}", instance.module.text, name.text);
                 return Err(ErrorKind::Name.at(name.span, message));
             };
@@ -181,6 +183,14 @@ impl<'a> Resolver<'a> {
             };
             substitutions.insert(name.text.clone(), entity);
         }
-        Ok(substitutions)
+        let mut taken = BTreeSet::new();
+        let mixes_variables = parameters.iter().filter(|(_, is_variable)| *is_variable).any(|(variable, _)| {
+            !matches!(substitutions.get(&variable.name.text), Some(Entity::Variable(index)) if taken.insert(*index))
+        });
+        Ok(Setting {
+            substitutions: Some((substitutions, instance.module.span)),
+            resolved: BTreeMap::new(),
+            mixes_variables,
+        })
     }
 }

@@ -50,9 +50,11 @@ impl<'a> Resolver<'a> {
             Kind::Functions(parts) => self.all(Op::Functions, &**parts, span),
             Kind::Index(parts) => {
                 let kids = vec![self.expression(&parts[0])?, self.expression(&parts[1])?];
-                let pointwise =
-                    matches!(kids[0].op, Op::Call(index) if self.program.definitions[index].function);
-                Ok(self.node(if pointwise { Op::Pointwise } else { Op::Index(Cell::new(0)) }, kids, span))
+                let pointwise = matches!(kids[0].op, Op::Call(index) if self.program.definitions[index].function)
+                    || self.recurses(&kids[0]);
+                let node =
+                    self.node(if pointwise { Op::Pointwise } else { Op::Index(Cell::new(0)) }, kids, span);
+                Ok(Node { grows: self.recurses(&node), ..node })
             }
             Kind::MayStep(parts) => self.all(Op::MayStep, &**parts, span),
             Kind::MustStep(parts) => self.all(Op::MustStep, &**parts, span),
@@ -83,6 +85,13 @@ impl<'a> Resolver<'a> {
             }
             Kind::Unsupported(what) => Ok(Self::unsupported(what, span)),
         }
+    }
+
+    /// Whether the node is `f[a]` or `f[a][b]` inside the definition of `f`. There `f[a]` may depend on `f[a][b]`.
+    fn recurses(&self, node: &Node) -> bool {
+        let Node { op: Op::Pointwise, kids, .. } = node.bare() else { return false };
+        matches!(kids[0].op, Op::Call(index) if !self.program.definitions[index].settled)
+            || self.recurses(&kids[0])
     }
 
     /// The rest of a `LET`. A plain definition opens a scope, which keeps its value.

@@ -3,10 +3,13 @@
 //! A module with constants or variables is resolved again for each instance, with its parameters standing for the substitutions.
 
 mod apply;
+mod behavior;
 mod configure;
 mod definition;
 mod expression;
 mod node;
+
+pub(crate) use behavior::decompose;
 
 use crate::config::Config;
 use crate::error::{ErrorKind, Fallible, Span};
@@ -69,6 +72,8 @@ struct Setting {
     /// None for the root module, where the configuration says it.
     substitutions: Option<(BTreeMap<String, Entity>, Span)>,
     resolved: BTreeMap<String, Rc<Names>>,
+    /// Whether some variable stands for anything but a variable of its own.
+    mixes_variables: bool,
 }
 
 /// An operator of the root module, applied to the names of one scope.
@@ -84,6 +89,8 @@ pub(crate) struct Resolved {
     pub operators: BTreeMap<String, Operator>,
     /// Those of the root module and the modules that it extends.
     pub assumptions: Vec<Node>,
+    /// The definitions that stand for constants without parameters, which `<-` has replaced.
+    pub constants: Vec<usize>,
     /// The files of these modules.
     pub extended: Vec<u32>,
 }
@@ -99,6 +106,8 @@ struct Resolver<'a> {
     /// Every time that a module was resolved, for `<- [M]`.
     copies: Vec<(&'a str, Rc<Names>)>,
     open_modules: Vec<&'a str>,
+    /// That of the [`Setting`] at hand.
+    mixes_variables: bool,
     /// Those of the module at hand.
     names: Names,
     /// The bound names and `LET` definitions around the expression at hand.
@@ -118,11 +127,16 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
     let mut resolver = Resolver {
         sources,
         config,
-        program: Program { words: configure::words(config, files), ..Program::default() },
+        program: Program {
+            words: configure::words(config, &sources.words(files)),
+            built_in: sources.files().iter().map(|file| file.built_in).collect(),
+            ..Program::default()
+        },
         modules: modules.rev().map(|module| (module.name.text.as_str(), (module, Rc::default()))).collect(),
         shared: BTreeMap::new(),
         copies: Vec::new(),
         open_modules: Vec::new(),
+        mixes_variables: false,
         names: Names::new(),
         locals: Vec::new(),
         depth: 0,
@@ -134,10 +148,12 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
     };
     let root = &files[Sources::ROOT as usize].modules[0].name;
     resolver.names = Names::clone(&*resolver.module(root, &mut Setting::default())?);
+    let mut constants = resolver.open_constants.clone();
+    constants.retain(|index| resolver.program.definitions[*index].parameters.is_empty());
     resolver.replace_definitions()?;
     let operators = resolver.operators()?;
     let Resolver { program, assumptions, extended, .. } = resolver;
-    Ok(Resolved { program, operators, assumptions, extended })
+    Ok(Resolved { program, operators, assumptions, constants, extended })
 }
 
 /// Runs `work` with enough stack for one level of a tree.
@@ -151,8 +167,8 @@ impl<'a> Resolver<'a> {
         found.ok_or_else(|| ErrorKind::Name.at(name.span, format!("there is no module {}", name.text)))
     }
 
-    /// The constants and variables of a module and of those that it extends.
-    fn parameters(&self, name: &Name) -> Fallible<Vec<Declared>> {
+    /// The constants and variables of a module and of those that it extends, each with whether it is a variable.
+    fn parameters(&self, name: &Name) -> Fallible<Vec<(Declared, bool)>> {
         let (mut open, mut seen, mut all) = (vec![name], Vec::new(), Vec::new());
         while let Some(name) = open.pop() {
             if seen.contains(&&name.text) {
@@ -163,9 +179,13 @@ impl<'a> Resolver<'a> {
             open.extend(&module.extends);
             for unit in &module.units {
                 match unit {
-                    Unit::Constants(constants) => all.extend(constants.iter().cloned()),
+                    Unit::Constants(constants) => {
+                        all.extend(constants.iter().map(|constant| (constant.clone(), false)))
+                    }
                     Unit::Variables(names) => {
-                        all.extend(names.iter().map(|name| Declared { name: name.clone(), arity: 0 }));
+                        all.extend(
+                            names.iter().map(|name| (Declared { name: name.clone(), arity: 0 }, true)),
+                        );
                     }
                     _ => {}
                 }
@@ -196,12 +216,16 @@ impl<'a> Resolver<'a> {
             replace(&mut self.names, hidden.collect()),
             take(&mut self.locals),
             replace(&mut self.depth, depth),
+            self.mixes_variables,
         );
+        // A module inside another one also has that one's variables.
+        self.mixes_variables =
+            !is_shared && (setting.mixes_variables || (self.mixes_variables && !around.is_empty()));
         self.open_modules.push(key);
         deeper(|| self.contents(module, setting))?;
         self.open_modules.pop();
         let names = Rc::new(replace(&mut self.names, outer.0));
-        (self.locals, self.depth) = (outer.1, outer.2);
+        (self.locals, self.depth, self.mixes_variables) = (outer.1, outer.2, outer.3);
         self.copies.push((key, Rc::clone(&names)));
         (if is_shared { &mut self.shared } else { &mut setting.resolved })
             .insert(key.to_owned(), Rc::clone(&names));

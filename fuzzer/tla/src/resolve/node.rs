@@ -18,12 +18,17 @@ impl Resolver<'_> {
             symbolic: false,
             picks: false,
             varies: false,
+            grows: false,
         }
     }
 
     /// A node at the present depth. One that builds a constant keeps it.
-    pub(super) fn node(&mut self, op: Op, kids: Vec<Node>, span: Span) -> Node {
+    pub(super) fn node(&mut self, op: Op, mut kids: Vec<Node>, span: Span) -> Node {
         self.nodes += 1;
+        let grows = matches!(op, Op::Call(index) if self.program.definitions[index].recursive);
+        for kid in kids.iter_mut().filter(|_| grows) {
+            kid.grows = true;
+        }
         let (acts, symbolic) = (self.acts(&op, &kids), self.is_symbolic(&op, &kids));
         let (reach, varies) = match &op {
             Op::Local(slot) | Op::Part(slot, ..) | Op::CallLocal(slot) => (self.depth - slot.up, false),
@@ -44,8 +49,18 @@ impl Resolver<'_> {
             Op::Index(_) => kids.iter().all(|kid| kid.picks),
             _ => false,
         };
-        let node =
-            Node { op, kids: kids.into(), span, depth: self.depth, reach, acts, symbolic, picks, varies };
+        let node = Node {
+            op,
+            kids: kids.into(),
+            span,
+            depth: self.depth,
+            reach,
+            acts,
+            symbolic,
+            picks,
+            varies,
+            grows,
+        };
         match node.op {
             Op::Call(_) | Op::Native(_) if node.kids.is_empty() => node,
             Op::Lambda | Op::Once(_) | Op::Strings | Op::Always | Op::Temporal => node,
@@ -72,6 +87,7 @@ impl Resolver<'_> {
             symbolic,
             picks: false,
             varies: false,
+            grows: false,
         }
     }
 

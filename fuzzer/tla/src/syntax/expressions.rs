@@ -187,7 +187,10 @@ impl Parser<'_> {
         let mut positional = false;
         loop {
             match self.peek() {
-                kind if matches!(kind, Tok::Angle | Tok::AngleEnd | Tok::Colon | Tok::Number)
+                Tok::Colon | Tok::Number if self.text().bytes().all(|byte| byte != b'\\') => {
+                    segments.push(Segment { name: self.take(), arguments: Vec::new() })
+                }
+                kind if matches!(kind, Tok::Angle | Tok::AngleEnd | Tok::Number)
                     || (kind == Tok::Name && !segments.is_empty() && self.text() == "@") =>
                 {
                     positional = true;

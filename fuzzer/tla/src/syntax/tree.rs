@@ -133,6 +133,13 @@ pub struct Segment {
     pub arguments: Vec<Expr>,
 }
 
+impl Segment {
+    /// Whether it is the `:` of `Op!:` or the `2` of `Op!2`.
+    pub fn selects(&self) -> bool {
+        self.name.text == ":" || self.name.text.bytes().all(|byte| byte.is_ascii_digit())
+    }
+}
+
 /// One `![a].b = e` of an `EXCEPT`. `.b` is `["b"]`, and `[a, b]` is `[<<a, b>>]`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Update {
@@ -203,6 +210,6 @@ pub enum Kind {
     MustStep(Box<[Expr; 2]>),
     /// `WF_v(A)` or `SF_v(A)`, as `[v, A]`.
     Fairness(Box<[Expr; 2]>),
-    /// Valid TLA+ without a meaning here, such as `Op!2`. The text completes "misrule cannot evaluate ...".
+    /// Valid TLA+ without a meaning here, such as `Op!<<`. The text completes "misrule cannot evaluate ...".
     Unsupported(&'static str),
 }

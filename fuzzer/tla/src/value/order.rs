@@ -1,6 +1,6 @@
 //! Equality, order and digests of values.
 
-use super::Value;
+use super::{Function, Value};
 use std::cmp::Ordering;
 use std::rc::Rc;
 use xxhash_rust::xxh3::xxh3_128;
@@ -56,16 +56,51 @@ impl Value {
         }
     }
 
+    /// The elements of a set, or the domain and the values of a function.
+    pub(crate) fn parts(&self) -> &[Self] {
+        match self {
+            Self::Set(parts) | Self::Seq(parts) | Self::Fun(Function(parts)) => parts,
+            _ => &[],
+        }
+    }
+
+    /// Whether its memory stays in use without it. A number has none of its own.
+    pub(crate) fn is_shared(&self) -> bool {
+        match self {
+            Self::Set(parts) | Self::Seq(parts) | Self::Fun(Function(parts)) => Rc::strong_count(parts) > 1,
+            Self::Str(text) => text.is_shared(),
+            _ => true,
+        }
+    }
+
+    /// The memory that only this value holds, in parts.
+    pub(crate) fn own_parts(&self) -> usize {
+        match self {
+            _ if self.is_shared() => 0,
+            Self::Str(text) => 1 + text.as_str().len() / size_of::<Self>(),
+            _ => {
+                let mut count = 0;
+                for part in self.parts() {
+                    count += if matches!(part, Self::Int(_)) { 1 } else { 1 + part.own_parts() };
+                }
+                count
+            }
+        }
+    }
+
     /// Whether it nests no deeper than `depth`, looking at no more than `budget` parts.
     pub(crate) fn is_shallow(&self, depth: usize, budget: &mut usize) -> bool {
-        let parts: &[Self] = match self {
-            Self::Set(parts) | Self::Seq(parts) => parts,
-            Self::Fun(function) => &function.0,
-            _ => return true,
-        };
+        let parts = self.parts();
         let Some(left) = budget.checked_sub(parts.len()) else { return false };
         *budget = left;
-        depth > 0 && parts.iter().all(|part| part.is_shallow(depth - 1, budget))
+        for part in parts {
+            if matches!(part, Self::Set(_) | Self::Seq(_) | Self::Fun(_))
+                && (depth <= 1 || !part.is_shallow(depth - 1, budget))
+            {
+                return false;
+            }
+        }
+        true
     }
 
     fn compare_parts(&self, other: &Self) -> Ordering {

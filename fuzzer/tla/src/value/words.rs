@@ -23,6 +23,10 @@ impl Text {
         &self.text
     }
 
+    pub(super) fn is_shared(&self) -> bool {
+        Rc::strong_count(&self.text) > 1
+    }
+
     #[inline(never)]
     fn order_of_text(&self, other: &Self) -> Ordering {
         self.text.cmp(&other.text)

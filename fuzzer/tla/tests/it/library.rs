@@ -54,6 +54,6 @@ fn operators_fail_outside_their_domain() {
         ("SelectInSubSeq(<<1>>, 1, 2, LAMBDA n : TRUE)", ErrorKind::Evaluation),
     ] {
         let error = load(&format!("EXTENDS SequencesExt\nASSUME 1 = {call}")).unwrap_err();
-        assert_eq!(error.kind, kind, "{error}");
+        assert_eq!((error.kind, error.place.to_string().as_str()), (kind, "M.tla:3:12"), "{error}");
     }
 }

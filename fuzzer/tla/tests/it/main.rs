@@ -2,6 +2,7 @@
 
 mod config;
 mod corpus;
+mod evaluation;
 mod follow;
 mod library;
 mod mutations;

@@ -51,7 +51,7 @@ fn spellings_become_canonical() {
         (r"a # b \equiv \lnot c =< d", "(<=> (/= a b) (~ (<= c d)))"),
         (r"a \union b \oplus c \circ d", r"(\cup a ((+) b (\o c d)))"),
         ("∀ x ∈ ℕ : ⟨x⟩ ≠ [y ∈ ℤ ↦ y] ∧ ¬ z", "(Forall x:Nat (And (/= (Tuple x) (Function y:Int y)) (~ z)))"),
-        (r"<<\b101, \o17, \hfF, 1a, 1.5, 99999999999999999999, Op!2>>", "(Tuple 5 15 255 1a ? ? ?)"),
+        (r"<<\b101, \o17, \hfF, 1a, 1.5, 99999999999999999999, Op!(x)>>", "(Tuple 5 15 255 1a ? ? ?)"),
         (r#""a\"\\\n (* é""#, r#""a\"\\\n (* é""#),
         ("a (* x (* y *) \\* *) + \\* (*\n b", "(+ a b)"),
     ]);

@@ -1,7 +1,7 @@
 ---- MODULE OfBags ----
 EXTENDS Integers, FiniteSets, Bags, BagsExt
 B == 3 :> 2 @@ 5 :> 1
-ASSUME IsABag(B) /\ IsABag(EmptyBag) /\ ~IsABag(3 :> 0) /\ ~IsABag(3 :> -1)
+ASSUME IsABag(B) /\ IsABag(EmptyBag) /\ ~IsABag(3 :> 0) /\ ~IsABag(3 :> -1) /\ ~IsABag(<<"a">>) /\ ~IsABag(TRUE)
 ASSUME BagToSet(B) = {3, 5} /\ SetToBag({3, 5}) = (3 :> 1 @@ 5 :> 1)
 ASSUME BagIn(3, B) /\ ~BagIn(4, B) /\ ~BagIn(3, 3 :> 0)
 ASSUME CopiesIn(3, B) = 2 /\ CopiesIn(4, B) = 0

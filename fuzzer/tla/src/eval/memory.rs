@@ -1,0 +1,85 @@
+//! Bounds the values of an evaluation. Fuel alone does not: it pays for gigabytes, and a value that doubles by sharing its
+//! parts costs nothing until it is compared.
+
+use super::scope::Env;
+use super::{Context, Machine};
+use crate::error::{ErrorKind, Fallible, Span};
+use crate::program::{Node, Op};
+use crate::value::{MAX_DEPTH, Value};
+
+/// The fuel after which an evaluation starts to count what it holds. Most never get there.
+pub(super) const UNCOUNTED: i64 = 100_000;
+/// How many parts the values of one evaluation may have at a time: a few hundred megabytes.
+const MAX_HELD: usize = 1 << 24;
+/// How many parts a value may have that a recursion or a fold makes. Shared parts count each time.
+const MAX_PARTS: usize = 1 << 23;
+/// A smaller value is counted with the one that it becomes a part of.
+const MIN_PARTS: usize = 8;
+/// Values that nothing uses any more are let go when they may have this many parts.
+const SLACK: usize = 1 << 12;
+
+/// The values that an evaluation has built, each with the parts that were new in it.
+#[derive(Default)]
+pub(super) struct Held {
+    values: Vec<(Value, usize)>,
+    parts: usize,
+    /// `parts` after the last sweep.
+    in_use: usize,
+}
+
+impl Held {
+    /// False if too much is in use.
+    fn add(&mut self, value: &Value) -> bool {
+        let parts = value.own_parts();
+        if parts >= MIN_PARTS {
+            self.values.push((value.clone(), parts));
+            self.parts += parts;
+        }
+        if self.parts > self.in_use + self.in_use / 4 + SLACK {
+            // The last first: a value is younger than its parts.
+            for (value, parts) in self.values.iter_mut().rev().filter(|(value, _)| !value.is_shared()) {
+                *value = Value::Bool(false);
+                self.parts -= std::mem::take(parts);
+            }
+            self.values.retain(|(_, parts)| *parts > 0);
+            self.in_use = self.parts;
+        }
+        self.in_use <= MAX_HELD
+    }
+}
+
+impl Machine<'_> {
+    #[inline]
+    pub(super) fn counts_values(&self) -> bool {
+        self.fuel.get() < self.count_below.get()
+    }
+
+    /// Checks a value that went through a recursion or a fold, where it may have grown.
+    #[inline(never)]
+    pub(super) fn bound(&self, value: &Value, span: Span) -> Fallible<()> {
+        let mut left = MAX_PARTS;
+        if value.is_shallow(MAX_DEPTH, &mut left) {
+            return self.spend((MAX_PARTS - left) / 32, span);
+        }
+        let message = format!("this value has millions of parts, or nests more than {MAX_DEPTH} deep");
+        Err(ErrorKind::Limit.at(span, message))
+    }
+}
+
+impl Context<'_> {
+    /// Builds a value, and counts it.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn counted(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        let value = match node.op {
+            Op::Native(native) => self.native(native, node, env),
+            _ => self.built(node, env),
+        }?;
+        if self.machine.held.borrow_mut().add(&value) {
+            return Ok(value);
+        }
+        let message =
+            format!("the evaluation holds values with more than {} million parts", MAX_HELD / 1_000_000);
+        Err(ErrorKind::Limit.at(node.span, message))
+    }
+}
