@@ -197,6 +197,8 @@ fn boundaries_hold() {
         "fuzzer/search/src/",
         "fuzzer/report/src/",
         "fuzzer/history/src/",
+        "fuzzer/tla/src/",
+        "fuzzer/spec/src/",
         "fuzzer/lab/src/statistics/",
         "models/src/",
     ];
@@ -220,6 +222,7 @@ fn boundaries_hold() {
         ("models", &[][..]),
         ("fuzzer/report", &[]),
         ("fuzzer/history", &[]),
+        ("fuzzer/tla", &[]),
         ("fuzzer/interpose", &[]),
         ("fuzzer/goals", &[]),
         ("fuzzer/world", &["misrule-goals", "misrule-history", "misrule-interpose", "misrule-models"]),
