@@ -6,7 +6,7 @@ mod detect;
 mod tests;
 
 use misrule_search::LIBAFL_VERSION;
-use misrule_world::text::FORMAT;
+use misrule_world::text::FORMAT_WITH_SPEC;
 use std::path::Path;
 use std::sync::{LazyLock, OnceLock};
 
@@ -64,5 +64,9 @@ pub fn version() -> String {
 
 /// What `--version` prints after the name.
 pub static LONG: LazyLock<String> = LazyLock::new(|| {
-    format!("{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT})", env!("CARGO_PKG_VERSION"), commit())
+    format!(
+        "{} ({}, libafl {LIBAFL_VERSION}, schedule format {FORMAT_WITH_SPEC})",
+        env!("CARGO_PKG_VERSION"),
+        commit()
+    )
 });

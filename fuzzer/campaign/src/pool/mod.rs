@@ -6,11 +6,13 @@ mod journal;
 mod pipes;
 mod processes;
 mod protocol;
+mod pulse;
 mod worker;
 
 pub(crate) use journal::read_journal;
 pub(crate) use processes::running;
 pub(crate) use protocol::{Answer, Brief, Order, Progress};
+pub(crate) use pulse::with_pulse;
 pub(crate) use worker::{Supervision, Worker};
 pub use worker::{is_worker, serve};
 

@@ -55,6 +55,7 @@ impl Pipes {
         let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
         let output = File::from(rustix::io::dup(rustix::stdio::stdout())?);
         rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
+        super::pulse::send_to(output.try_clone()?);
         Ok(Self { input, output })
     }
 

@@ -66,7 +66,7 @@ pub(crate) enum Order {
 /// What a worker says while it works. One that says nothing for too long is killed.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Progress {
-    /// A replay still runs.
+    /// A replay or an execution still runs.
     Alive,
     /// How far a task is.
     Task(misrule_search::Progress),

@@ -25,7 +25,7 @@ use std::time::Duration;
 pub(super) const ARGUMENT: &str = "--misrule-worker";
 
 /// How often a job reports its progress.
-const REPORT_EVERY: Duration = Duration::from_millis(200);
+pub(super) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 /// The supervisor, as an order sees it.
 pub(crate) trait Supervision {

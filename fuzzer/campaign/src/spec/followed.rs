@@ -1,7 +1,7 @@
 //! What a campaign counted while its specification followed, for the terminal, programs and the page.
 
 use crate::plan::Plan;
-use crate::watch::Exercised;
+use crate::watch::{Exercised, count};
 use misrule_report::terminal::{clean, grouped};
 use misrule_search::Summary;
 use misrule_world::observe::SpecCounts;
@@ -56,10 +56,10 @@ impl Followed {
     /// Lines of the summary.
     pub fn in_words(&self) -> String {
         let counts = &self.counts;
-        let (followed, steps) = (grouped(counts.executions), grouped(counts.steps));
+        let (followed, steps) = (count(counts.executions, "execution"), count(counts.steps, "step"));
         let refused =
             if counts.refused > 0 { format!("; refused {}", grouped(counts.refused)) } else { String::new() };
-        let mut lines = vec![format!("followed {followed} executions, {steps} steps{refused}")];
+        let mut lines = vec![format!("followed {followed}, {steps}{refused}")];
         match self.never_taken() {
             _ if counts.actions.is_empty() => {}
             never if never.is_empty() => lines.push("took every action".to_owned()),

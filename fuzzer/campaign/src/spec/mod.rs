@@ -12,6 +12,7 @@ pub use files::{Paths, Read, read};
 pub use followed::Followed;
 
 use crate::folder::write;
+use crate::pool::with_pulse;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::text::SpecLines;
@@ -164,7 +165,7 @@ impl Spec {
 
     /// The target, following this specification. `views` are the operators that it gets as lenses.
     pub fn attach(&self, target: &Target, views: &[String]) -> Result<Target, Error> {
-        self.text.attach(target, views, self.only).map_err(|text| self.located(&text))
+        self.text.attach(target, views, self.only).map(with_pulse).map_err(|text| self.located(&text))
     }
 
     /// What the specification has and misrule skips.

@@ -18,6 +18,7 @@ pub use recent::LastMinute;
 pub use records::{Recorder, STATS, STATUS, Sample, Samples, read_samples, read_status};
 pub use redraw::{Redraw, Size};
 pub use server::{ServeError, Server};
+pub(crate) use text::count;
 pub use text::{block, duration, faults, line};
 
 use serde::{Deserialize, Serialize};

@@ -165,7 +165,7 @@ fn name(failure: &FailureStatus) -> String {
 }
 
 /// `1 step`, `2 steps`.
-pub(super) fn count(number: u64, what: &str) -> String {
+pub(crate) fn count(number: u64, what: &str) -> String {
     format!("{} {what}{}", short(number), if number == 1 { "" } else { "s" })
 }
 
