@@ -24,5 +24,6 @@ mod process;
 mod program;
 mod regress;
 mod sessions;
+mod spec_commands;
 mod strategies;
 mod tidy;
