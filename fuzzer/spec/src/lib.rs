@@ -6,6 +6,8 @@
 
 mod attach;
 mod convert;
+pub mod export;
+pub mod falsify;
 mod following;
 mod probe;
 mod records;

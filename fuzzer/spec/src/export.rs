@@ -1,0 +1,252 @@
+//! Writes a followed execution as a TLA+ module and a configuration, so that TLC can confirm misrule's result.
+//!
+//! The module steps through the recorded states by itself. Each claim is an invariant, so TLC names the one that is false.
+//! A step is checked with `ENABLED`, which lets the action assign the `Frozen` variables freely.
+
+mod constants;
+mod formula;
+
+use crate::Recorded;
+use formula::Formula;
+use misrule_tla::{Error, Follower, Following, Refusal, Sources, Spec, Stage, Stop};
+use std::fmt::Write;
+use std::rc::Rc;
+
+/// TLC only parses the mapping. It evaluates none of these.
+const MISRULE: &str = r"---- MODULE Misrule ----
+\* Placeholders that let TLC parse a mapping. In misrule, these operators are built in.
+Skip == TRUE
+Repeat(A) == A
+Each(sequence, A(_)) == A(sequence[1])
+Deviation(name, A) == A
+====
+";
+
+/// What TLC needs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Export {
+    /// The name of the module to check.
+    pub module: String,
+    /// Names and texts.
+    pub files: Vec<(String, String)>,
+    /// The states of the behavior, intermediate ones included.
+    pub states: usize,
+    /// What TLC confirms if it finds no error, a sentence each.
+    pub claims: Vec<String>,
+    /// What TLC does not check, a sentence each.
+    pub assumptions: Vec<String>,
+}
+
+/// Follows the records up to the first objection, and writes the behavior. None if no copy of the specification started.
+///
+/// # Errors
+/// The mapping has an error.
+pub fn export(spec: &Rc<Spec>, records: &[Recorded]) -> Result<Option<Export>, Error> {
+    let mut follower = Follower::new(Rc::clone(spec), &Following { record: true, ..Following::default() })?;
+    let stop = records.iter().try_for_each(|step| follower.step(&step.record));
+    let stop = match stop.and_then(|()| follower.finish()) {
+        Err(Stop::Error(error)) => return Err(error),
+        outcome => outcome.err(),
+    };
+    let behavior = follower.behavior();
+    let sources = spec.sources();
+    let (parsed, config) = sources.parse().map_err(|problem| sources.locate(&problem))?;
+    let formula = Formula::of(sources, &parsed, &config);
+    let writer = Writer {
+        spec,
+        words: sources.words(&parsed),
+        mapping: formula::of_mapping(&parsed),
+        behavior: &behavior,
+        formula,
+        stop: stop.as_ref(),
+    };
+    Ok((!behavior.is_empty()).then(|| writer.export()))
+}
+
+struct Writer<'a> {
+    spec: &'a Spec,
+    /// The identifiers and strings of all modules, in TLC's order.
+    words: Vec<String>,
+    /// The names that the mapping itself defines.
+    mapping: Vec<&'a str>,
+    behavior: &'a [Stage],
+    formula: Formula,
+    stop: Option<&'a Stop>,
+}
+
+/// An invariant of the written module.
+struct Claim {
+    name: &'static str,
+    sentence: String,
+    definition: String,
+}
+
+impl Writer<'_> {
+    fn export(&self) -> Export {
+        let sources = self.spec.sources();
+        let own =
+            sources.files().iter().zip(0..).filter(|(file, at)| !file.built_in && *at != Sources::CONFIG);
+        let mut files: Vec<_> = own.map(|(file, _)| (file.name.clone(), file.text.clone())).collect();
+        let root = files[0].0.rsplit_once('.').map_or(&*files[0].0, |(stem, _)| stem).to_owned();
+        files[0].0 = format!("{root}.tla");
+        let has = |files: &[(String, String)], module: &str| {
+            files.iter().any(|(name, _)| name.eq_ignore_ascii_case(&format!("{module}.tla")))
+        };
+        if !has(&files, "Misrule") {
+            files.push(("Misrule.tla".to_owned(), MISRULE.to_owned()));
+        }
+        let mut module = format!("{root}Behavior");
+        while has(&files, &module) {
+            module.push('_');
+        }
+        let (claims, assumptions) = self.claims();
+        let mut body = self.steps();
+        for Claim { sentence, definition, .. } in &claims {
+            let _ = write!(body, "\n\\* {sentence}\n{definition}\n");
+        }
+        let declared = constants::undeclared(self.spec, &body);
+        let mut text = format!("---- MODULE {module} ----\n");
+        text += "\\* Written by misrule. If TLC finds no error, the claims at the end are true.\n";
+        for assumption in &assumptions {
+            let _ = writeln!(text, "\\* {assumption}");
+        }
+        let _ = writeln!(text, "EXTENDS {root}, Integers, TLC");
+        let _ = writeln!(text, "CONSTANTS {}", [&[constants::ORDER], &declared[..]].concat().join(", "));
+        let _ = write!(text, "VARIABLE MisruleAt\n\n{body}====\n");
+        let mut config =
+            constants::section(self.spec, &declared, &self.words) + "INIT MisruleInit\nNEXT MisruleNext\n";
+        for claim in &claims {
+            let _ = writeln!(config, "INVARIANT {}", claim.name);
+        }
+        files.extend([(format!("{module}.tla"), text), (format!("{module}.cfg"), config)]);
+        let claims = claims.into_iter().map(|claim| claim.sentence).collect();
+        Export { module, files, states: self.behavior.len(), claims, assumptions }
+    }
+
+    /// The states, the rule that leads to each, and the specification that walks through them.
+    fn steps(&self) -> String {
+        let (variables, last) = (self.spec.variables(), self.behavior.len());
+        let mut text = "\\* The variables that change in each state. The first state has all.\n".to_owned();
+        text += "MisruleChanges == <<\n";
+        for (at, stage) in self.behavior.iter().enumerate() {
+            let is_new =
+                |index: &usize| at == 0 || self.behavior[at - 1].state[*index] != stage.state[*index];
+            let field = |index: usize| format!("{} |-> {}", variables[index], stage.state[index]);
+            let fields: Vec<String> = (0..variables.len()).filter(is_new).map(field).collect();
+            let record =
+                if fields.is_empty() { "<<>>".to_owned() } else { format!("[{}]", fields.join(",\n   ")) };
+            let _ = writeln!(text, "  \\* {}\n  {record}{}", at + 1, if at + 1 < last { "," } else { "" });
+        }
+        text += ">>\n\n\\* The action that leads to each state.\nMisruleDeviation(MisruleName) == TRUE\n";
+        let _ = writeln!(text, "MisruleAnyAction ==\n{}", self.formula.next.as_deref().unwrap_or("FALSE"));
+        text += "MisruleRule(MisruleK) ==\n  CASE MisruleK = 1 -> FALSE\n";
+        for at in 1..last {
+            let _ = writeln!(text, "    [] MisruleK = {} -> {}", at + 1, self.rule(at));
+        }
+        text +=
+            "\nMisruleValue(MisruleName, MisruleOld) ==\n  LET MisruleNew == MisruleChanges[MisruleAt + 1]\n";
+        text += "  IN IF MisruleName \\in DOMAIN MisruleNew THEN MisruleNew[MisruleName] ELSE MisruleOld\n";
+        text += "MisruleInit ==\n  /\\ MisruleAt = 1\n";
+        for name in variables {
+            let _ = writeln!(text, "  /\\ {name} = MisruleChanges[1].{name}");
+        }
+        let _ = writeln!(text, "MisruleNext ==\n  IF MisruleAt = {last}");
+        let _ = writeln!(
+            text,
+            "  THEN UNCHANGED <<{}>>",
+            [&["MisruleAt".to_owned()], variables].concat().join(", ")
+        );
+        text += "  ELSE /\\ MisruleAt' = MisruleAt + 1\n";
+        for name in variables {
+            let _ = writeln!(text, "       /\\ {name}' = MisruleValue(\"{name}\", {name})");
+        }
+        text
+    }
+
+    fn deviation(&self, stage: &Stage) -> Option<&str> {
+        let mut labels = stage.labels.iter().map(|at| &self.spec.labels()[*at]);
+        labels.find(|label| label.deviation).map(|label| label.name.as_str())
+    }
+
+    /// The action that leads to a state, on one line.
+    fn rule(&self, at: usize) -> String {
+        let stage = &self.behavior[at];
+        if let Some(name) = self.deviation(stage) {
+            format!("MisruleDeviation({})", self.spec.string(name))
+        } else if !stage.calls.is_empty() {
+            stage.calls.join(" /\\ ")
+        } else if stage.state == self.behavior[at - 1].state {
+            format!("UNCHANGED <<{}>>", self.spec.variables().join(", "))
+        } else {
+            "MisruleAnyAction".to_owned()
+        }
+    }
+
+    fn claims(&self) -> (Vec<Claim>, Vec<String>) {
+        let (mut claims, mut assumptions) = (Vec::new(), Vec::new());
+        match &self.formula.init {
+            Some(init) => claims.push(Claim {
+                name: "MisruleStarts",
+                sentence: "The first state is an initial state.".to_owned(),
+                definition: format!("MisruleStarts == MisruleAt = 1 => (\n{init})"),
+            }),
+            None => assumptions.push(
+                "The first state is not checked: misrule cannot name the initial predicate.".to_owned(),
+            ),
+        }
+        claims.push(self.follows());
+        let deviations = self.behavior.iter().filter(|stage| self.deviation(stage).is_some()).count();
+        if deviations > 0 {
+            assumptions.push(format!("Deviations are taken as given: {deviations} of the steps."));
+        }
+        if self.mapping.contains(&"Copies") {
+            assumptions.push("The behavior is that of one copy of the specification.".to_owned());
+        }
+        match self.stop {
+            Some(Stop::Refused(refusal) | Stop::Invariant(refusal)) => {
+                match self.stops(refusal) {
+                    Some(claim) => claims.push(claim),
+                    None => assumptions.push(format!(
+                        "The conjunct at {} is not checked: it is no predicate of one state.",
+                        refusal.place
+                    )),
+                }
+                assumptions
+                    .push("TLC checks this behavior only, not that every other choice fails too.".to_owned());
+            }
+            Some(_) => {
+                assumptions.push("The behavior ends where the execution became inconclusive.".to_owned())
+            }
+            None => {}
+        }
+        (claims, assumptions)
+    }
+
+    fn follows(&self) -> Claim {
+        let last = self.behavior.len();
+        let mut definition = format!("MisruleFollows == MisruleAt < {last} => ENABLED (\n");
+        for name in self.spec.variables() {
+            let assignment = format!("{name}' = MisruleValue(\"{name}\", {name})");
+            let _ = if self.mapping.contains(&"Frozen") {
+                writeln!(definition, "  /\\ IF \"{name}\" \\in Frozen THEN TRUE ELSE {assignment}")
+            } else {
+                writeln!(definition, "  /\\ {assignment}")
+            };
+        }
+        definition += "  /\\ MisruleRule(MisruleAt + 1))";
+        let sentence = format!("Each of the {} steps is an action, stuttering or a deviation.", last - 1);
+        Claim { name: "MisruleFollows", sentence, definition }
+    }
+
+    fn stops(&self, refusal: &Refusal) -> Option<Claim> {
+        let (sentence, predicate) = match &refusal.invariant {
+            Some(name) => (format!("The last state violates {name}."), name),
+            None => (
+                format!("The conjunct at {} is false in the last state.", refusal.place),
+                refusal.closed.as_ref()?,
+            ),
+        };
+        let definition = format!("MisruleStops == MisruleAt = {} => ~(\n{predicate}\n)", self.behavior.len());
+        Some(Claim { name: "MisruleStops", sentence, definition })
+    }
+}
