@@ -1,6 +1,9 @@
 //! `export`: a schedule's trace in the formats of other tools.
 
-use super::{word, write_json};
+#[cfg(feature = "tla")]
+mod tla;
+
+use super::{SpecFlags, word, write_json};
 use crate::exit::{Error, OK};
 use crate::folder;
 use crate::schedules;
@@ -12,8 +15,6 @@ use misrule_campaign::commands::check_consent;
 use misrule_report::Style;
 use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};
-use misrule_world::Violation;
-use misrule_world::text::print;
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -22,6 +23,7 @@ use std::path::PathBuf;
 #[command(
     after_help = "Examples:\n  misrule export found.schedule --as mermaid   # paste it into an issue\n  \
                   misrule export found.schedule --as perfetto --out found.json\n  \
+                  misrule export found.schedule --as tla --out for-tlc\n  \
                   misrule export found.schedule --as test --function my_crate::target >> tests/found.rs"
 )]
 pub(super) struct Arguments {
@@ -30,12 +32,14 @@ pub(super) struct Arguments {
     /// The format
     #[arg(long = "as", value_name = "FORMAT", ignore_case = true)]
     format: Format,
-    /// New file for the result [default: standard output]
+    /// New file for the result; for `--as tla`, a new directory [default: standard output]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// For `--as test`: the function that returns your target, e.g. `my_crate::target` [default: `target` in crate TARGET]
     #[arg(long, value_name = "PATH")]
     function: Option<String>,
+    #[command(flatten)]
+    spec: SpecFlags,
     /// Run the command of a schedule from outside corpus/ and runs/, if its nodes are processes
     #[arg(long)]
     trust: bool,
@@ -58,6 +62,8 @@ enum Format {
     Text,
     /// Rust test for your own crate; it fails until the bug is fixed
     Test,
+    /// The behavior of the schedule's TLA+ specification, for TLC to confirm
+    Tla,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -65,17 +71,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if let Some(out) = &arguments.out {
         folder::check_new(session, out)?;
     }
-    let mut loaded = schedules::load(session, &arguments.file, None)?;
+    let spec = arguments.spec.read(session)?;
+    let mut loaded = schedules::load_with(session, &arguments.file, None, spec.as_ref())?;
     check_consent(session, &loaded, arguments.trust)?;
     loaded.check_survives(&session.name)?;
-    let checked = loaded.replay(true, &mut |_, _| {});
+    let checked = loaded.replay(true, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
         session.warn(note)?;
     }
     let vocabulary = loaded.run.about().vocabulary;
     let steps = shown::steps(&checked.replay.trace, vocabulary);
     let violation = checked.replay.violation.as_ref();
-    let violation = violation.map(|violation| format!("{}: {}", violation.property, violation.message));
+    let violation =
+        violation.map(|violation| format!("{}: {}", violation.property, shown::headline(violation)));
     let target = format!("{} {}", loaded.target.name, loaded.target.version);
     let trace =
         Trace { target: &target, nodes: vocabulary.nodes, steps: &steps, violation: violation.as_deref() };
@@ -85,16 +93,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Format::Perfetto => export::perfetto(&trace),
         Format::Mermaid => export::mermaid(&trace),
         Format::Text => {
-            let title = |failed: &Violation| terminal::violation(&failed.property, &failed.message);
-            let first = checked.replay.violation.as_ref().map_or_else(String::new, title);
+            let first = checked.replay.violation.as_ref().map_or_else(String::new, shown::violation);
             let violates = violation.as_ref().and(steps.last()).map(|step| step.number);
             first + &terminal::steps(&steps, violates, Detail::Full, Style::Plain)
         }
         Format::Test => {
             let function =
                 function.unwrap_or_else(|| format!("{}::target", loaded.target.name.replace('-', "_")));
-            export::test(&trace, &function, &print(&loaded.file, vocabulary))
+            export::test(&trace, &function, &loaded.text())
         }
+        #[cfg(feature = "tla")]
+        Format::Tla => return tla::run(arguments, &loaded, &checked, session),
+        #[cfg(not(feature = "tla"))]
+        Format::Tla => return Err(super::spec::missing()),
     };
     if let Some(out) = &arguments.out {
         folder::write(&session.at(out), &text)?;

@@ -24,6 +24,7 @@ mod pull;
 mod regress;
 mod replay;
 mod show;
+mod spec;
 mod status;
 
 use crate::exit::Error;
@@ -65,6 +66,7 @@ enum Command {
     CrashStates(crash_states::Arguments),
     Audit(audit::Arguments),
     Model(model::Arguments),
+    Spec(spec::Arguments),
     Experiment(lab::experiment::Arguments),
     Report(lab::report::Arguments),
     History(history::Arguments),
@@ -95,6 +97,7 @@ impl Cli {
             Command::CrashStates(arguments) => crash_states::run(arguments, session),
             Command::Audit(arguments) => audit::run(arguments, session),
             Command::Model(arguments) => model::run(arguments, session),
+            Command::Spec(arguments) => spec::run(arguments, session),
             Command::Experiment(arguments) => lab::experiment::run(arguments, session),
             Command::Report(arguments) => lab::report::run(arguments, session),
             Command::History(arguments) => history::run(arguments, session),

@@ -1,6 +1,8 @@
 //! `model`: the models by themselves.
 
 mod chosen;
+#[cfg(feature = "tla")]
+mod tla;
 
 pub(super) use chosen::{Chosen, Instance};
 
@@ -13,12 +15,13 @@ use clap::{Args, Subcommand};
 use misrule_models::registry::{self, Entry};
 use misrule_models::{Bound, Exploration, Kind, Limits, Verdict};
 use serde_json::{Value, json};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-/// Lists, checks and draws models: those of targets, and the built-in ones
+/// Lists, checks and draws models: those of targets, the built-in ones, and TLA+ specifications
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule model list\n  misrule model check two-phase-commit --size 5\n  \
+                  misrule model check Spec.tla --config Small.cfg\n  \
                   misrule model graph two-phase-commit --size 1 --out states.dot"
 )]
 pub(super) struct Arguments {
@@ -42,10 +45,16 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Check {
-    /// A name from `misrule model list` [default: the model of the only target]
+    /// A name from `misrule model list`, or a TLA+ file [default: the model of the only target]
     name: Option<String>,
     #[command(flatten)]
     instance: Instance,
+    /// For a TLA+ file: its TLC configuration [default: the file's name with `.cfg`]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// For a TLA+ file: a state without a successor is no failure
+    #[arg(long)]
+    no_deadlock: bool,
     /// Stop after N states
     #[arg(long, value_name = "N", value_parser = numbers::steps, default_value = "4000000")]
     states_max: u32,
@@ -118,7 +127,23 @@ fn list(json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
     Ok(OK)
 }
 
+fn is_tla(name: &str) -> bool {
+    Path::new(name).extension().is_some_and(|extension| extension.eq_ignore_ascii_case("tla"))
+}
+
 fn run_check(check: &Check, session: &mut Session<'_>) -> Result<u8, Error> {
+    match check.name.as_deref() {
+        #[cfg(feature = "tla")]
+        Some(name) if is_tla(name) => return tla::run(check, name, session),
+        #[cfg(not(feature = "tla"))]
+        Some(name) if is_tla(name) => return Err(super::spec::missing()),
+        _ if check.config.is_some() || check.no_deadlock => {
+            return Err(Error::Usage(
+                "--config and --no-deadlock are for a file that ends in .tla".to_owned(),
+            ));
+        }
+        _ => {}
+    }
     let model = Chosen::find(session, check.name.as_deref(), &check.instance)?;
     let found = model.check(Limits { stop_after_states: check.states_max, ..Limits::default() })?;
     if check.json {
@@ -196,6 +221,11 @@ fn last_line(model: &Chosen) -> String {
 }
 
 fn run_graph(graph: &Graph, session: &mut Session<'_>) -> Result<u8, Error> {
+    if graph.name.as_deref().is_some_and(is_tla) {
+        return Err(Error::Usage(
+            "`model graph` draws Rust models only; `model check` reads TLA+".to_owned(),
+        ));
+    }
     let model = Chosen::find(session, graph.name.as_deref(), &graph.instance)?;
     if let Some(path) = &graph.out {
         folder::check_new(session, path)?;

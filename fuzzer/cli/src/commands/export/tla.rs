@@ -1,0 +1,87 @@
+//! `export --as tla`: a directory in which TLC can confirm what the schedule's specification said.
+
+use super::Arguments;
+use crate::commands::{word, write_json};
+use crate::exit::{Error, OK};
+use crate::folder;
+use crate::schedules::{Checked, Loaded};
+use crate::session::Session;
+use misrule_host::files::quoted;
+use misrule_report::terminal::clean;
+use misrule_spec::Probe;
+use misrule_spec::export::{Export, export};
+use misrule_tla::Spec;
+use misrule_world::Schedule;
+use serde_json::json;
+use std::fs;
+use std::path::Path;
+use std::rc::Rc;
+
+pub(super) fn run(
+    arguments: &Arguments,
+    loaded: &Loaded<'_>,
+    checked: &Checked,
+    session: &mut Session<'_>,
+) -> Result<u8, Error> {
+    let Some(out) = &arguments.out else {
+        return Err(Error::Usage(
+            "--as tla writes several files: name a new directory with --out".to_owned(),
+        ));
+    };
+    let export = behavior(loaded, &Schedule { choices: checked.replay.choices.clone(), tail: None })?;
+    write(&session.at(out), &export)?;
+    let (out, steps) = (out.display().to_string(), checked.replay.steps());
+    let command = format!("java -cp {CLASSES} tlc2.TLC {}", quoted(&format!("{out}/{}.tla", export.module)));
+    if arguments.json {
+        let object = json!({
+            "file": loaded.path,
+            "format": "tla",
+            "out": out,
+            "steps": steps,
+            "verdict": checked.verdict,
+            "text": null,
+            "module": export.module,
+            "files": export.files.iter().map(|(name, _)| name).collect::<Vec<_>>(),
+            "states": export.states,
+            "claims": export.claims,
+            "assumptions": export.assumptions,
+        });
+        write_json(session, &object)?;
+        return Ok(OK);
+    }
+    writeln!(session.out, "{command}\n\nIf TLC finds no error, it confirms:")?;
+    for claim in &export.claims {
+        writeln!(session.out, "  {}", clean(claim))?;
+    }
+    for assumption in &export.assumptions {
+        writeln!(session.out, "{}", clean(assumption))?;
+    }
+    let (file, out, states) = (word(&loaded.path), word(&out), export.states);
+    writeln!(
+        session.out,
+        "\nfile={file} out={out} steps={steps} states={states} verdict={}",
+        checked.verdict
+    )?;
+    Ok(OK)
+}
+
+/// The second is needed only for the community modules. Java skips an entry that does not exist.
+const CLASSES: &str = "tla2tools.jar:CommunityModules-deps.jar";
+
+fn behavior(loaded: &Loaded<'_>, schedule: &Schedule) -> Result<Export, Error> {
+    let Some(attached) = &loaded.spec else {
+        return Err(Error::Usage(format!("{} has no specification: name one with --spec", loaded.path)));
+    };
+    let spec = Rc::new(Spec::load(attached.sources()).map_err(|error| attached.error(&error))?);
+    let mut probe = Probe::open(&loaded.attached, &loaded.setup, Rc::clone(&spec))
+        .map_err(|error| Error::Usage(error.to_string()))?;
+    let recording = probe.record(loaded.file.header.seed, schedule);
+    let export = export(&spec, &recording.steps).map_err(|error| attached.error(&error))?;
+    export.ok_or_else(|| Error::Input(format!("{}: no step of it reaches the specification", loaded.path)))
+}
+
+fn write(directory: &Path, export: &Export) -> Result<(), Error> {
+    fs::create_dir(directory)
+        .map_err(|error| Error::Write(format!("cannot create {}: {error}", directory.display())))?;
+    export.files.iter().try_for_each(|(name, text)| folder::write(&directory.join(name), text))
+}

@@ -1,0 +1,88 @@
+//! `spec`: tests the mapping from a target to a TLA+ specification.
+
+#[cfg(feature = "tla")]
+mod check;
+
+use crate::exit::Error;
+use crate::numbers;
+use crate::session::Session;
+use clap::{Args, Subcommand};
+use std::path::PathBuf;
+
+/// Tests the mapping from a target to a TLA+ specification
+#[derive(Debug, Args)]
+pub(super) struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Prints sample steps, and lists the false steps that a mapping accepts
+    ///
+    /// Follows random executions with the mapping. Then it falsifies one step at a time: it adds or drops a message or an
+    /// event, or changes a field. A false step that goes unnoticed shows a kind of bug that the mapping may miss.
+    ///
+    /// Exits with 1 if the specification objects to a true step, and with 2 if an execution is inconclusive.
+    #[command(after_help = "Examples:\n  misrule spec check two-phase-commit --spec Map.tla\n  \
+                            misrule spec check mine --spec Map.tla --faults none --tries 100 --json")]
+    Check(Check),
+}
+
+#[derive(Debug, Args)]
+struct Check {
+    /// The target; optional if only one is registered
+    target: Option<String>,
+    /// The TLA+ module with the mapping
+    #[arg(long, value_name = "FILE")]
+    spec: PathBuf,
+    /// Its TLC configuration [default: the module's name with `.cfg`]
+    #[arg(long, value_name = "FILE")]
+    spec_config: Option<PathBuf>,
+    /// Number of executions
+    #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "10")]
+    executions: u32,
+    /// Steps per execution
+    #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "300")]
+    steps: u32,
+    /// False steps of each kind
+    #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "20")]
+    tries: u32,
+    /// Random seed: a number or a commit hash
+    #[arg(long, value_parser = numbers::seed, default_value = "1")]
+    seed: u64,
+    /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
+    #[arg(long, value_name = "WORDS")]
+    contract: Option<String>,
+    /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
+    #[arg(long, value_name = "PROFILE", default_value = "default")]
+    faults: String,
+    /// Setting of the target, e.g. `nodes=5`; can be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    set: Vec<(String, String)>,
+    /// Print no sample steps
+    #[arg(long)]
+    no_samples: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+#[cfg(feature = "tla")]
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let Command::Check(arguments) = &arguments.command;
+    check::run(arguments, session)
+}
+
+#[cfg(not(feature = "tla"))]
+pub(super) fn run(_: &Arguments, _: &mut Session<'_>) -> Result<u8, Error> {
+    Err(missing())
+}
+
+/// What a command says that needs the feature.
+#[cfg(not(feature = "tla"))]
+pub(super) fn missing() -> Error {
+    Error::Usage(
+        "this program cannot read TLA+: enable the feature `tla` of its dependency `misrule`".to_owned(),
+    )
+}
