@@ -7,6 +7,9 @@ use crate::program::{Node, Op, Variables, indexes};
 use crate::value::{State, Value};
 use std::rc::Rc;
 
+/// From this size on, `\A` in an action avoids the stack where it can.
+const MANY: usize = 1000;
+
 /// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
 pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
 
@@ -137,6 +140,19 @@ impl Context<'_> {
 
     fn for_all(&self, elements: &[Value], body: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
         let [first, rest @ ..] = elements else { return then(self) };
+        // Each element takes stack, unless there is nothing left to assign.
+        if rest.len() >= MANY
+            && !self.composed
+            && (self.changed | self.kept) == self.machine.program.all_variables()
+        {
+            self.machine.spend(elements.len(), body.span)?;
+            for element in elements {
+                if !with_value(element, env, |env| self.truth(body, env))? {
+                    return with_value(element, env, |env| self.missed(body, env, 0, None));
+                }
+            }
+            return then(self);
+        }
         self.machine.spend(1, body.span)?;
         with_value(first, env, |inner| self.act(body, inner, &mut |next| next.for_all(rest, body, env, then)))
     }

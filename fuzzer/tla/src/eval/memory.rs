@@ -48,21 +48,43 @@ impl Held {
     }
 }
 
+/// The number of parts.
+fn measure(value: &Value, limit: usize, span: Span) -> Fallible<usize> {
+    let mut left = limit;
+    if value.is_shallow(MAX_DEPTH, &mut left) {
+        return Ok(limit - left);
+    }
+    let message = format!("this value has millions of parts, or nests more than {MAX_DEPTH} deep");
+    Err(ErrorKind::Limit.at(span, message))
+}
+
+/// Checks a constant, which a chain of definitions may have made. It may be a set of a million records.
+pub(super) fn bound_constant(value: &Value, span: Span) -> Fallible<()> {
+    measure(value, 8 * MAX_PARTS, span).map(drop)
+}
+
 impl Machine<'_> {
     #[inline]
     pub(super) fn counts_values(&self) -> bool {
         self.fuel.get() < self.count_below.get()
     }
 
+    /// Counts what is new in a value.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn hold(&self, value: &Value, span: Span) -> Fallible<()> {
+        if self.held.borrow_mut().add(value) {
+            return Ok(());
+        }
+        let message =
+            format!("the evaluation holds values with more than {} million parts", MAX_HELD / 1_000_000);
+        Err(ErrorKind::Limit.at(span, message))
+    }
+
     /// Checks a value that went through a recursion or a fold, where it may have grown.
     #[inline(never)]
     pub(super) fn bound(&self, value: &Value, span: Span) -> Fallible<()> {
-        let mut left = MAX_PARTS;
-        if value.is_shallow(MAX_DEPTH, &mut left) {
-            return self.spend((MAX_PARTS - left) / 32, span);
-        }
-        let message = format!("this value has millions of parts, or nests more than {MAX_DEPTH} deep");
-        Err(ErrorKind::Limit.at(span, message))
+        self.spend(measure(value, MAX_PARTS, span)? / 32, span)
     }
 }
 
@@ -75,11 +97,6 @@ impl Context<'_> {
             Op::Native(native) => self.native(native, node, env),
             _ => self.built(node, env),
         }?;
-        if self.machine.held.borrow_mut().add(&value) {
-            return Ok(value);
-        }
-        let message =
-            format!("the evaluation holds values with more than {} million parts", MAX_HELD / 1_000_000);
-        Err(ErrorKind::Limit.at(node.span, message))
+        self.machine.hold(&value, node.span).map(|()| value)
     }
 }

@@ -1,6 +1,7 @@
 //! Results that outlive an evaluation. The fuel that a step takes never depends on them, or a verdict would depend on
 //! earlier executions.
 
+use super::memory::bound_constant;
 use super::scope::{Env, peek, with_value};
 use super::{Context, MUCH_WORK};
 use crate::error::{ErrorKind, Fallible};
@@ -65,15 +66,23 @@ impl Context<'_> {
             let count_below = self.machine.count_below.replace(MUCH_WORK - uncounted);
             let fuel = self.machine.fuel.replace(MUCH_WORK);
             let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
-            let exhausted = self.machine.fuel.replace(fuel) < 0;
+            let checked = value
+                .as_ref()
+                .map_or(Ok(()), |value| if reads == 0 { bound_constant(value, node.span) } else { Ok(()) });
+            let exhausted = self.machine.fuel.replace(fuel) < 0 || checked.is_err();
             self.machine.count_below.set(count_below);
-            match value {
+            match checked.and(value) {
                 _ if reads != 0 => kept.varies.set(true),
                 Ok(value) => _ = kept.value.set(value),
                 Err(problem)
                     if !exhausted && matches!(problem.kind, ErrorKind::Limit | ErrorKind::Unsupported) =>
                 {
                     kept.too_large.set(true);
+                }
+                // Without fuel, the constants around this one do not try again in another way.
+                Err(problem) if exhausted => {
+                    self.machine.fuel.set(-1);
+                    return Err(problem);
                 }
                 Err(problem) => return Err(problem),
             }

@@ -253,6 +253,10 @@ impl Context<'_> {
             _ => self.stamp,
         };
         let value = value?.into_owned();
+        // A chain of arguments is entered while values are not counted yet, and built on the way back.
+        if self.machine.counts_values() {
+            self.machine.hold(&value, thunk.node.span)?;
+        }
         if thunk.node.grows {
             self.machine.bound(&value, thunk.node.span)?;
         }

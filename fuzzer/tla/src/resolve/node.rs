@@ -27,6 +27,10 @@ impl Resolver<'_> {
         self.nodes += 1;
         let grows = matches!(op, Op::Call(index) if self.program.definitions[index].recursive);
         for kid in kids.iter_mut().filter(|_| grows) {
+            // A bound name would be passed on without being evaluated, and so without a check.
+            if matches!(kid.op, Op::Local(_) | Op::Part(..)) && !kid.acts {
+                *kid = Node { op: Op::Case, kids: Box::new([kid.clone()]), picks: false, ..*kid };
+            }
             kid.grows = true;
         }
         let (acts, symbolic) = (self.acts(&op, &kids), self.is_symbolic(&op, &kids));

@@ -116,6 +116,12 @@ fn a_value_that_nests_is_an_error() {
                 message,
             ),
             (r"f[n \in Nat] == IF n = 0 THEN {} ELSE {f[n - 1]} ASSUME f[9000] # {}", "f[n - 1]", message),
+            (r"RECURSIVE F(_) F(a) == Len(a) = 2 \/ \E b \in {<<a>>} : F(b) ASSUME F(<<>>)", "b)", message),
+            (
+                &format!("A == {0}1{1} B == {0}A{1} ASSUME B = B", "{".repeat(150), "}".repeat(150)),
+                "{",
+                message,
+            ),
             ("ASSUME {} # FoldSet(LAMBDA n, a : {a}, {}, 1..1000000)", "FoldSet", message),
         ],
     );
@@ -152,6 +158,13 @@ fn a_value_that_doubles_is_an_error() {
 fn the_memory_of_an_evaluation_is_bounded() {
     let body = r"ASSUME <<>> # [i \in 1..1000000 |-> i..(i + 999999)]";
     check_errors(ErrorKind::Limit, "", &[(body, "i..", "more than 16 million parts")]);
+}
+
+#[test]
+fn an_action_may_quantify_over_many() {
+    let body =
+        r"EXTENDS Naturals VARIABLE x  I == x = 0  N == \A i \in 1..20000 : x' = x + 1 /\ i + x < 20002";
+    assert_eq!(states(&[("M", body)], "INIT I NEXT N"), 3);
 }
 
 #[test]
