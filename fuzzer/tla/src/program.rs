@@ -144,6 +144,7 @@ pub(crate) struct Kept {
 
 /// A definition of a module, or one with parameters of a `LET`.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Definition {
     /// Empty if it stands for a substitution.
     pub name: String,

@@ -341,7 +341,9 @@ impl Context<'_> {
             _ => {
                 let bag = self.eval(&kids[2], env)?;
                 for (element, count) in bag.pairs().ok_or_else(|| expected("a bag", &bag, kids[2].span))? {
-                    let count = copies(Some(count)).ok_or_else(|| expected("a bag", &bag, kids[2].span))?;
+                    let count = copies(Some(count))
+                        .filter(|count| *count > 0)
+                        .ok_or_else(|| expected("a bag", &bag, kids[2].span))?;
                     (0..count).try_for_each(|_| fold(&element))?;
                 }
             }

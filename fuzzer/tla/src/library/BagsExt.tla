@@ -9,7 +9,7 @@ FoldBag(op(_, _), base, B) == NATIVE
 BagRemoveAll(B, e) == [d \in DOMAIN B \ {e} |-> B[d]]
 BagRemove(B, e) ==
     IF e \notin DOMAIN B THEN B ELSE IF B[e] = 1 THEN BagRemoveAll(B, e) ELSE [B EXCEPT ![e] = @ - 1]
-SumBag(B) == FoldSet(LAMBDA n, sum : sum + n * B[n], 0, DOMAIN B)
+SumBag(B) == FoldBag(+, 0, B)
 ProductBag(B) == FoldBag(LAMBDA product, n : product * n, 1, B)
 
 \* As in TLC, `choose` has no effect, and the copies of each element are folded from `base` on their own.

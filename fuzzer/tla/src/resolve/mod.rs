@@ -180,7 +180,7 @@ impl<'a> Resolver<'a> {
             for unit in &module.units {
                 match unit {
                     Unit::Constants(constants) => {
-                        all.extend(constants.iter().map(|constant| (constant.clone(), false)))
+                        all.extend(constants.iter().map(|constant| (constant.clone(), false)));
                     }
                     Unit::Variables(names) => {
                         all.extend(

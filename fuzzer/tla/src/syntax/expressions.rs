@@ -188,7 +188,7 @@ impl Parser<'_> {
         loop {
             match self.peek() {
                 Tok::Colon | Tok::Number if self.text().bytes().all(|byte| byte != b'\\') => {
-                    segments.push(Segment { name: self.take(), arguments: Vec::new() })
+                    segments.push(Segment { name: self.take(), arguments: Vec::new() });
                 }
                 kind if matches!(kind, Tok::Angle | Tok::AngleEnd | Tok::Number)
                     || (kind == Tok::Name && !segments.is_empty() && self.text() == "@") =>

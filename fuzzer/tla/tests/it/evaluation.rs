@@ -50,6 +50,7 @@ fn what_tlc_cannot_evaluate_is_an_error() {
             ("ASSUME 0 = [a |-> 1].b", "[a", "not in the domain"),
             (r"ASSUME 0 = CHOOSE x \in {1} : x > 1", "CHOOSE", "no element"),
             ("ASSUME CASE FALSE -> TRUE", "CASE", "no OTHER"),
+            ("INSTANCE BagsExt ASSUME 0 = SumBag(1 :> -1)", "SumBag", "a bag is needed"),
             ("ASSUME 0 = Last(<<>>)", "Last", "in Last: 0 is not in the domain"),
         ],
     );
