@@ -31,7 +31,8 @@ Msg(m) ==
 
 (* Receiving *)
 Network(bag) == Deviation("misrule is the network", messages' = bag)
-Drain == Repeat(\E m \in DOMAIN messages : Receive(m)) \cdot (messages = EmptyBag /\ Skip)
+Handle == \E m \in DOMAIN messages : Receive(m)
+Drain == Handle \cdot (IF messages = EmptyBag THEN Skip ELSE Repeat(Handle) \cdot (messages = EmptyBag /\ Skip))
 \* etcdraft ignores a snapshot once anything is committed.
 Install(i, m) == LET c == Min({commitIndex[i], m.index}) IN
     /\ TermAt(m.from, m.index) = m.log_term
@@ -53,21 +54,26 @@ Learn(i, m) ==
     ELSE Deviation("votes and read replies carry the commit index", TermAt(i, Hint(m)[1]) = Hint(m)[2] /\ CommitTo(i, Hint(m)[1]))
 
 (* Sending and syncing *)
+\* Next allows AppendEntries only above the match index. A late rejection takes the crate below it.
+Rewind(m) == IF m.index >= matchIndex[m.from][m.to] THEN Skip ELSE Deviation("a leader resends acknowledged entries", UNCHANGED log)
 Offer(m) ==
     /\ Hint(m)[1] <= commitIndex[m.from]
     /\ CASE m.tag = "Heartbeat" -> Heartbeat(m.from, m.to)
-         [] m.tag = "Append" -> m.index >= matchIndex[m.from][m.to] /\ AppendEntries(m.from, m.to, <<m.index + 1, m.index + 1 + Len(m.entries)>>)
+         [] m.tag = "Append" -> Rewind(m) \cdot AppendEntries(m.from, m.to, <<m.index + 1, m.index + 1 + Len(m.entries)>>)
          [] m.tag = "Snapshot" -> m.index <= commitIndex[m.from] /\ TermAt(m.from, m.index) = m.log_term /\ SendSnapshot(m.from, m.to, m.index)
          [] OTHER -> Skip
-Leave(m) == \E x \in {Msg(m)} : x \in DOMAIN messages /\ DropMessage(x)
-Hurry(m) == \E x \in {Msg(m)} :
+Leave(m) == LET x == Msg(m) IN x \in DOMAIN messages /\ DropMessage(x)
+Hurry(m) == LET x == Msg(m) IN
     /\ state[m.from] = Leader
     /\ x \in DOMAIN pendingMessages
     /\ Deviation("a leader sends before its sync", pendingMessages' = WithoutMessage(x, pendingMessages))
+Durable(i) == LET d == durableState[i] IN
+    d.currentTerm = currentTerm[i] /\ d.votedFor = votedFor[i] /\ d.log = Len(log[i]) /\ d.commitIndex = commitIndex[i]
 Persist(i) == Ready(i) \cdot Each(SetToSeq({m \in DOMAIN messages : m.mdest = i}), Receive)
 Flush(i, now, sent) ==
     IF now.dirty THEN Each(sent, Hurry)
-    ELSE Persist(i) \cdot Each(sent, Leave) \cdot (IF messages = EmptyBag THEN Skip ELSE Network(EmptyBag))
+    ELSE (IF pendingMessages = EmptyBag /\ Durable(i) THEN Skip ELSE Persist(i))
+         \cdot Each(sent, Leave) \cdot (IF messages = EmptyBag THEN Skip ELSE Network(EmptyBag))
 Lag(i, synced) ==
     IF durableState[i].log <= synced.last /\ durableState[i].commitIndex <= synced.commit THEN Skip
     ELSE Deviation("commit indexes and truncations are written without a sync",
@@ -75,8 +81,6 @@ Lag(i, synced) ==
 
 (* Crashes *)
 Stop(i) == Deviation("a node stops in the middle of a step", state' = [state EXCEPT ![i] = "Stopped"])
-Durable(i) == LET d == durableState[i] IN
-    state[i] # "Stopped" /\ <<d.currentTerm, d.votedFor, d.log, d.commitIndex>> = <<currentTerm[i], votedFor[i], Len(log[i]), commitIndex[i]>>
 Recover(i, now) == LET d == durableState[i]  last == now.base + Len(now.log) IN
     /\ now.term >= d.currentTerm
     /\ now.term = d.currentTerm => d.votedFor \in {Nil, now.vote}
@@ -104,7 +108,7 @@ Step(s) == LET i == s.node  now == s.now IN
     /\ Assert(now.voters = Server /\ ~now.joint, "RaftMap.tla needs membership=off, and Server in RaftMap.cfg must list the target's nodes")
     /\ CASE s.kind = "died" \/ now.halted -> Stop(i)
          [] s.kind = "crash" -> Skip
-         [] s.kind = "restart" -> (IF Durable(i) THEN Skip ELSE Recover(i, now)) \cdot Restart(i)
+         [] s.kind = "restart" -> (IF state[i] # "Stopped" /\ Durable(i) THEN Skip ELSE Recover(i, now)) \cdot Restart(i)
          [] OTHER -> Run(s, i, now)
 Agrees(s) == LET i == s.node  now == s.now IN state[i] # "Stopped" =>
     /\ state[i] = Role(now)
