@@ -17,16 +17,23 @@ pub(crate) struct Table {
     known: FxHashMap<(usize, u128), (Paths, usize)>,
     digester: Digester,
     paths: usize,
-    hits: usize,
-    misses: usize,
+    /// The fuel that hits have saved, and the bytes that lookups have digested.
+    saved: usize,
+    digested: usize,
 }
 
 impl Table {
     const MAX_PATHS: usize = 200_000;
 
-    /// Where states rarely come again, looking them up costs more than it saves.
+    fn digest(&mut self, paths: &Paths) -> Option<u128> {
+        let digest = self.digester.digest(paths.all.iter().flat_map(|path| path.state.iter()));
+        self.digested += self.digester.bytes();
+        digest.ok()
+    }
+
+    /// Where states are large or rarely come again, looking them up costs more than it saves.
     fn pays(&self) -> bool {
-        self.misses < 1000 + 4 * self.hits
+        self.digested < (1 << 20) + 8 * self.saved
     }
 }
 
@@ -107,21 +114,18 @@ impl Machine<'_> {
         let table = self.table.filter(|table| {
             table.borrow().pays() && self.probe.is_none() && !self.records && action.is_closed() && is_start()
         });
-        let digest = table.and_then(|table| {
-            table.borrow_mut().digester.digest(paths.all.iter().flat_map(|path| path.state.iter())).ok()
-        });
+        let digest = table.and_then(|table| table.borrow_mut().digest(paths));
         let Some((table, digest)) = table.zip(digest) else { return self.close(paths, action, env) };
         let (key, fuel) = ((std::ptr::from_ref(action).addr(), digest), self.fuel.get());
         let known =
             table.borrow().known.get(&key).filter(|(_, work)| work.cast_signed() as i64 <= fuel).cloned();
         if let Some((known, work)) = known {
-            table.borrow_mut().hits += 1;
+            table.borrow_mut().saved += work;
             *paths = known;
             return self.spend(work, action.span);
         }
         self.close(paths, action, env)?;
         let mut table = table.borrow_mut();
-        table.misses += 1;
         if table.paths + paths.all.len() <= Table::MAX_PATHS {
             table.paths += paths.all.len();
             table.known.insert(

@@ -74,7 +74,6 @@ fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
     let (mut open, mut seen) = (vec![step], BTreeSet::new());
     while let Some(node) = open.pop() {
         match (&node.op, &*node.kids) {
-            (Op::Native(Native::Deviation), _) => {}
             (Op::Equal | Op::In, [Node { op: Op::Prime, kids, .. }, _]) => {
                 let Op::Variable(index) = kids[0].op else { continue };
                 let name = &spec.variables()[index];
@@ -90,7 +89,7 @@ fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
                 open.extend((is_mapping(definition.span) && seen.insert(*index)).then_some(&definition.body));
             }
             (Op::Let | Op::Exists | Op::Forall | Op::Implies | Op::Native(Native::Each), [_, body]) => {
-                open.push(body)
+                open.push(body);
             }
             (Op::Or | Op::Compose | Op::Lambda | Op::Native(Native::Repeat), kids) => open.extend(kids),
             _ => {}

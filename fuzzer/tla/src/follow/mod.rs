@@ -7,7 +7,7 @@ pub use refusal::Refusal;
 
 use crate::error::{Error, ErrorKind, Fallible, Problem};
 use crate::eval::{History, Machine, Miss, Path, SHOWN, with_values};
-use crate::program::{Variables, indexes};
+use crate::program::Variables;
 use crate::spec::{Spec, Stage};
 use crate::value::{Digester, MAX_DEPTH, Value};
 use mapping::{Input, Mapping};
@@ -19,9 +19,13 @@ use std::rc::Rc;
 const MAX_CANDIDATES: usize = 256;
 /// How many initial states there may be. The first step must rule out most.
 const MAX_INITIAL: usize = 4096;
+/// How many parts a state may have. Shared ones count each time.
+const MAX_PARTS: usize = 1 << 24;
 /// The work for one step, and for one evaluation of the invariants or of a view. A unit is one call or one element.
 const STEP_FUEL: i64 = 2_000_000;
 const CHECK_FUEL: i64 = 50_000_000;
+/// What a step costs besides its evaluation.
+const STEP_OVERHEAD: i64 = 10;
 /// Invariants are evaluated after each of the first steps. Later they get a share of the work, since their cost grows with the state.
 const STEPS_ALWAYS_CHECKED: u64 = 100;
 const WORK_PER_CHECK: i64 = 9;
@@ -74,6 +78,7 @@ pub struct Follower {
     touched: SmallVec<[Option<Value>; 1]>,
     taken: SmallVec<[usize; 16]>,
     steps: u64,
+    work: u64,
     /// The work that the invariants may take. It is negative after they took more.
     credit: i64,
     /// The behavior that led to a refusal.
@@ -96,6 +101,7 @@ impl Follower {
             touched: SmallVec::new(),
             taken: SmallVec::new(),
             steps: 0,
+            work: 0,
             credit: 0,
             stopped_at: None,
         }
@@ -124,7 +130,9 @@ impl Follower {
         for key in &keys {
             self.advance(&machine, Input { record, key: key.as_ref() })?;
         }
-        self.credit += (STEP_FUEL - machine.fuel.get() + 10) / WORK_PER_CHECK;
+        let work = STEP_FUEL - machine.fuel.get() + STEP_OVERHEAD;
+        self.work += work.unsigned_abs();
+        self.credit += work / WORK_PER_CHECK;
         if self.steps <= STEPS_ALWAYS_CHECKED || self.credit >= 0 {
             self.credit = 0;
             keys.iter().try_for_each(|key| self.check(key.as_ref()))?;
@@ -143,6 +151,11 @@ impl Follower {
         let due: Vec<_> =
             self.copies.iter().filter(|(_, copy)| copy.unchecked != 0).map(|(key, _)| key.clone()).collect();
         due.iter().try_for_each(|key| self.check(key.as_ref()))
+    }
+
+    /// The units of work since the start, for steps that were allowed and for invariants. It depends only on the steps.
+    pub fn work(&self) -> u64 {
+        self.work
     }
 
     /// Indexes of [`Spec::labels`]: the actions on any path that survived the last step, and the deviations on the path with the fewest.
@@ -256,7 +269,7 @@ impl Follower {
         }
         unchecked |= match (&*candidates, &*survivors) {
             ([before], [after]) => (0..after.state.len())
-                .filter(|index| !before.state[*index].is(&after.state[*index]))
+                .filter(|index| before.state[*index] != after.state[*index])
                 .map(|index| 1 << index)
                 .sum(),
             _ => Variables::MAX,
@@ -286,18 +299,17 @@ impl Follower {
                 })));
             }
         }
-        self.credit -= CHECK_FUEL - machine.fuel.get();
+        let mut work = CHECK_FUEL - machine.fuel.get();
         // A value that grows a level with each step would overflow the stack in the end.
         if self.steps.is_multiple_of(64) || self.steps > STEPS_ALWAYS_CHECKED {
-            let mut parts = usize::MAX >> 40;
-            let state = &candidates[0].state;
-            let is_shallow = indexes(mapping.spec.program.all_variables())
-                .all(|index| state[index].is_shallow(MAX_DEPTH, &mut parts));
-            self.credit -= ((usize::MAX >> 40) - parts).cast_signed() as i64;
-            if !is_shallow {
+            let mut left = MAX_PARTS;
+            if !candidates[0].state.iter().all(|value| value.is_shallow(MAX_DEPTH, &mut left)) {
                 return Err(Stop::Inconclusive("a state is too large, or nests too deeply".into()));
             }
+            work += (MAX_PARTS - left).cast_signed() as i64 / 4;
         }
+        self.credit -= work;
+        self.work += work.unsigned_abs();
         Ok(())
     }
 }

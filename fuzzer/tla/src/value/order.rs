@@ -189,6 +189,11 @@ impl Digester {
         Ok(xxh3_128(&self.0))
     }
 
+    /// How long the last encoding was.
+    pub(crate) fn bytes(&self) -> usize {
+        self.0.len()
+    }
+
     /// A tag of three bits and a number. Most take one byte.
     #[inline]
     fn head(&mut self, tag: u8, number: u64) {

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use std::rc::Rc;
 
 /// A lock that counts its uses. `coin` is for variables that nothing shows.
-const LOCK: &str = r#"EXTENDS Naturals
+const LOCK: &str = r"EXTENDS Naturals
 VARIABLES holder, uses, coin
 Init == holder = 0 /\ uses = 0 /\ coin = 0
 Acquire(n) == /\ holder = 0
@@ -17,7 +17,7 @@ Release(n) == holder = n /\ holder' = 0 /\ UNCHANGED <<uses, coin>>
 Toss == coin' \in 0..1 /\ UNCHANGED <<holder, uses>>
 Next == Toss \/ \E n \in 1..2 : (uses < 5 /\ Acquire(n)) \/ Release(n)
 Few == uses < 2
-Heads == coin = 0"#;
+Heads == coin = 0";
 
 struct Followed(Rc<Spec>, Follower);
 
@@ -197,7 +197,7 @@ fn the_table_and_snapshots_change_nothing() {
                     lock.1 = start.clone();
                 }
                 lock.step(&json!({ "n": n })).unwrap();
-                (lock.1.view_key(0).unwrap(), lock.1.taken().to_vec(), lock.1.candidates())
+                (lock.1.view_key(0).unwrap(), lock.1.taken().to_vec(), lock.1.candidates(), lock.1.work())
             })
             .collect::<Vec<_>>()
     };

@@ -1,5 +1,7 @@
 //! The integration tests of `misrule-tla`.
 
+#![allow(clippy::unwrap_used, reason = "a helper of tests that panics fails the test")]
+
 mod config;
 mod corpus;
 mod evaluation;
