@@ -264,6 +264,7 @@ impl Context<'_> {
         }
         let kids = &*node.kids;
         match &node.op {
+            Op::Equal if matches!(kids[0].op, Op::Native(Native::SubSeq)) => self.equal_parts(node, env),
             Op::Equal => equal(&*self.eval(&kids[0], env)?, &*self.eval(&kids[1], env)?, node.span),
             Op::And | Op::Or => {
                 let decisive = matches!(node.op, Op::Or);

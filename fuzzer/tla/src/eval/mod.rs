@@ -57,6 +57,7 @@ pub(crate) struct Machine<'a> {
     /// With less fuel than this, values are counted in `held`.
     count_below: Cell<i64>,
     held: RefCell<memory::Held>,
+    prefix: Cell<Option<Box<once::Prefix>>>,
     reads: Cell<u8>,
     stamps: Cell<u64>,
     calls: Cell<u32>,
@@ -86,6 +87,7 @@ impl<'a> Machine<'a> {
             fuel: Cell::new(fuel),
             count_below: Cell::new(fuel - memory::UNCOUNTED),
             held: RefCell::default(),
+            prefix: Cell::new(None),
             reads: Cell::new(0),
             stamps: Cell::new(0),
             calls: Cell::new(0),

@@ -231,7 +231,7 @@ impl Context<'_> {
     }
 
     /// The places that `Tail` or `SubSeq` keep of a sequence.
-    fn part(
+    pub(super) fn part(
         &self,
         native: Native,
         length: usize,

@@ -3,11 +3,12 @@
 
 use super::memory::bound_constant;
 use super::scope::{Env, peek, with_value};
-use super::{Context, MUCH_WORK};
+use super::{Context, MUCH_WORK, Native, equal};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Kept, Node, Op};
 use crate::value::Value;
 use std::collections::VecDeque;
+use std::rc::Rc;
 
 /// The last arguments of an operator, with the result and the fuel for each. A mapping converts a node's log at every step,
 /// though it has rarely changed, and a message several times in one step.
@@ -20,7 +21,41 @@ impl Memo {
     const MIN_ITEMS: usize = 3;
 }
 
+/// The two sequences whose starts were last compared, and how many items were found equal.
+#[derive(Default)]
+pub(super) struct Prefix([Rc<[Value]>; 2], usize);
+
 impl Context<'_> {
+    /// `SubSeq(a, ...) = e`. Invariants of logs compare all prefixes of two logs, which this makes linear.
+    #[inline(never)]
+    pub(super) fn equal_parts(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
+        let whole = |kid: &Node| match (&kid.op, kid.kids.first()) {
+            (Op::Native(Native::SubSeq), Some(first)) if first.picks => match self.value(first, env) {
+                Ok(Value::Seq(items)) => Some(items),
+                _ => None,
+            },
+            _ => None,
+        };
+        if let (Some(a), Some(b)) = (whole(&node.kids[0]), whole(&node.kids[1]))
+            && let part = self.part(Native::SubSeq, a.len(), &node.kids[0], env)?
+            && part.start == 0
+            && part == self.part(Native::SubSeq, b.len(), &node.kids[1], env)?
+        {
+            self.machine.spend(1 + part.end / 256, node.span)?;
+            let mut known = self.machine.prefix.take().unwrap_or_default();
+            if !Rc::ptr_eq(&known.0[0], &a) || !Rc::ptr_eq(&known.0[1], &b) {
+                *known = Prefix([a, b], 0);
+            }
+            let Prefix([a, b], length) = &mut *known;
+            *length += (*length..part.end).take_while(|place| a[*place] == b[*place]).count();
+            let holds = *length >= part.end;
+            let result = if holds { Ok(true) } else { equal(&a[*length], &b[*length], node.span) };
+            self.machine.prefix.set(Some(known));
+            return result;
+        }
+        equal(&*self.eval(&node.kids[0], env)?, &*self.eval(&node.kids[1], env)?, node.span)
+    }
+
     /// The value of a `Call`, a `CallLocal` or a `Let`.
     #[inline(never)]
     pub(super) fn called(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {

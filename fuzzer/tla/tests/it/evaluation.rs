@@ -232,3 +232,12 @@ fn enabled_in_an_instance_is_never_wrong() {
         assert_eq!((error.kind, error.place.to_string().as_str()), (ErrorKind::Unsupported, "Pair.tla:2:24"));
     }
 }
+
+#[test]
+fn prefixes_compare_as_the_sequences_that_they_are() {
+    let body = r"Logs == UNION {[1..n -> 0..1] : n \in 0..3}
+        Part(s, m, n) == SubSeq(s, m, n)
+        ASSUME \A a, b \in Logs, m \in 1..2 : \A k \in 0..Len(a), n \in 0..Len(b) :
+            (SubSeq(a, m, Len(a) - k) = SubSeq(b, 1, n)) <=> (Part(a, m, Len(a) - k) = Part(b, 1, n))";
+    assert_eq!(states(&[("M", &format!("{HEAD}{body}"))], ""), 0);
+}
