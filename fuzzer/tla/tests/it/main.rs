@@ -5,6 +5,7 @@
 mod config;
 mod corpus;
 mod evaluation;
+mod examples;
 mod follow;
 mod library;
 mod mutations;
