@@ -131,10 +131,10 @@ impl Writer<'_> {
         for (at, stage) in self.behavior.iter().enumerate() {
             let is_new =
                 |index: &usize| at == 0 || self.behavior[at - 1].state[*index] != stage.state[*index];
-            let field = |index: usize| format!("{} |-> {}", variables[index], stage.state[index]);
+            // SANY warns of a record's field that is named like a variable.
+            let field = |index: usize| format!("\"{}\" :> {}", variables[index], stage.state[index]);
             let fields: Vec<String> = (0..variables.len()).filter(is_new).map(field).collect();
-            let record =
-                if fields.is_empty() { "<<>>".to_owned() } else { format!("[{}]", fields.join(",\n   ")) };
+            let record = if fields.is_empty() { "<<>>".to_owned() } else { fields.join(" @@\n  ") };
             let _ = writeln!(text, "  \\* {}\n  {record}{}", at + 1, if at + 1 < last { "," } else { "" });
         }
         text += ">>\n\n\\* The action that leads to each state.\nMisruleDeviation(MisruleName) == TRUE\n";
@@ -234,7 +234,7 @@ impl Writer<'_> {
             };
         }
         definition += "  /\\ MisruleRule(MisruleAt + 1))";
-        let sentence = format!("Each of the {} steps is an action, stuttering or a deviation.", last - 1);
+        let sentence = "Each step is an action, stuttering or a deviation.".to_owned();
         Claim { name: "MisruleFollows", sentence, definition }
     }
 

@@ -19,6 +19,10 @@ mod recovery;
 mod regress;
 mod replay;
 mod resolve;
+#[cfg(feature = "tla")]
+mod tla_check;
+#[cfg(feature = "tla")]
+mod tla_export;
 mod watching;
 
 use crate::session::{Screen, Session};

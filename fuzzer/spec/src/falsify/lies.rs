@@ -253,7 +253,8 @@ fn neighbor(value: &Value, others: &BTreeSet<Value>, rng: &mut Rng) -> Option<Va
     match (pick(&near, rng), value) {
         (Some(other), _) => Some((*other).clone()),
         (None, Value::Bool(truth)) => Some(Value::Bool(!truth)),
-        (None, Value::Int(number)) => number.checked_add(1).map(Value::Int),
+        // Down if possible: one more than a node or an index is often none.
+        (None, Value::Int(number)) => Some(Value::Int(if *number > 1 { number - 1 } else { number + 1 })),
         (None, _) => None,
     }
 }

@@ -31,7 +31,6 @@ pub(super) fn run(
     let export = behavior(loaded, &Schedule { choices: checked.replay.choices.clone(), tail: None })?;
     write(&session.at(out), &export)?;
     let (out, steps) = (out.display().to_string(), checked.replay.steps());
-    let command = format!("java -cp {CLASSES} tlc2.TLC {}", quoted(&format!("{out}/{}.tla", export.module)));
     if arguments.json {
         let object = json!({
             "file": loaded.path,
@@ -49,7 +48,13 @@ pub(super) fn run(
         write_json(session, &object)?;
         return Ok(OK);
     }
-    writeln!(session.out, "{command}\n\nIf TLC finds no error, it confirms:")?;
+    // TLC prefers the modules in its working directory to those beside the one that it checks.
+    writeln!(
+        session.out,
+        "With tla2tools.jar in CLASSPATH, and the CommunityModules if you extend one, run:"
+    )?;
+    writeln!(session.out, "  cd {} && java -XX:+UseParallelGC tlc2.TLC {}", quoted(&out), export.module)?;
+    writeln!(session.out, "\nIf TLC finds no error, it confirms:")?;
     for claim in &export.claims {
         writeln!(session.out, "  {}", clean(claim))?;
     }
@@ -64,9 +69,6 @@ pub(super) fn run(
     )?;
     Ok(OK)
 }
-
-/// The second is needed only for the community modules. Java skips an entry that does not exist.
-const CLASSES: &str = "tla2tools.jar:CommunityModules-deps.jar";
 
 fn behavior(loaded: &Loaded<'_>, schedule: &Schedule) -> Result<Export, Error> {
     let Some(attached) = &loaded.spec else {
