@@ -39,11 +39,6 @@ pub(super) struct Arguments {
     /// Coverage signals, e.g. `pairs,trace`; `none` for none [default: depends on the strategy]
     #[arg(long, value_name = "NAMES")]
     lens: Option<String>,
-    #[command(flatten)]
-    spec: SpecFlags,
-    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW; can be repeated
-    #[arg(long, value_name = "NAME")]
-    view: Vec<String>,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
     #[arg(long, value_name = "WORDS")]
     contract: Option<String>,
@@ -77,6 +72,11 @@ pub(super) struct Arguments {
     /// Concentrate on this goal, and save a minimized schedule that reaches it. Exits with 2 if none does
     #[arg(long, value_name = "NAME")]
     goal: Option<String>,
+    #[command(flatten)]
+    spec: SpecFlags,
+    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW; can be repeated
+    #[arg(long, value_name = "NAME")]
+    view: Vec<String>,
     /// Keep failures as found
     #[arg(long)]
     no_minimize: bool,
