@@ -1,16 +1,15 @@
 import json
 import sys
-from typing import Any
 
 me = 0
 known: dict[int, int] = {}  # how much each node has added, as far as this one knows
 
 
-def send(dest: str, **body: Any) -> None:
+def send(dest: str, **body: object) -> None:
     print(json.dumps({"src": f"n{me}", "dest": dest, "body": body}), flush=True)
 
 
-def tell(**fields: Any) -> None:
+def tell(**fields: object) -> None:
     print("misrule:", json.dumps(fields), file=sys.stderr, flush=True)
 
 
