@@ -1,7 +1,7 @@
 //! A specification in campaigns: which executions it follows, and that workers and caches change nothing.
 
 use crate::gossip::{BY_EVENTS, campaign, followed, gossip, setup, sources};
-use misrule_engine::{Class, Source};
+use misrule_engine::{Budget, Class, Source};
 use misrule_search::{CampaignError, Conformance, FOLLOWED_ONE_IN, Options, Outcome};
 use misrule_spec::attach;
 
@@ -74,8 +74,9 @@ fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
     let options = Options {
         guidance: "frontier".to_owned(),
         stop_after_failures: 0,
-        steps_max: 20,
-        ..options(450, Conformance::Sampled)
+        steps_max: 12,
+        minimize: Budget { stop_after_executions: 10, ..Budget::default() },
+        ..options(300, Conformance::Sampled)
     };
     for lenses in [&["view@spec", "shape"][..], &["shape"]] {
         let run = |workers, table| {

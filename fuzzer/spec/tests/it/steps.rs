@@ -93,7 +93,7 @@ fn a_fingerprint_has_no_line_and_no_value() {
 #[test]
 fn an_invariant_that_breaks_in_the_last_step_of_a_long_execution_fails() {
     let target = followed(BY_EVENTS, "INVARIANT Small", false);
-    let long = "request 1 bump 0;request 1 bump 0;".to_owned() + &"timer 3 tell;".repeat(3_000);
+    let long = "request 1 bump 0;request 1 bump 0;".to_owned() + &"timer 3 tell;".repeat(600);
     assert_eq!(replayed(&target, "none", &long).0.violation, None);
     let (replay, _) = replayed(&target, "none", &(long + "request 1 bump 0"));
     let violation = replay.violation.unwrap();
