@@ -1,14 +1,25 @@
-//! Which executions a specification follows. That costs some twenty times as much as the step itself, so the search runs
-//! without it, and a second world executes a sample again, each from its start.
+//! Which executions a specification follows. That costs twenty to a thousand times as much as the step itself, so the search
+//! runs without it, and a second world executes a sample again, each from its start. Counts decide, never the clock.
 
 use crate::campaign::{Campaign, Conformance};
 use crate::observed::Observed;
-use misrule_engine::{Execution, Misfit, Mode, SPEC, execute_explicit};
+use crate::summary::Summary;
+use misrule_engine::{Chooser, Execution, Misfit, Mode, SPEC, Unwatched, apart, execute, recover};
 use misrule_world::observe::{SpecCounts, has_spec_lens};
-use misrule_world::{Choice, Rng, Run, Setup, SetupError, Violation, mix};
+use misrule_world::{Choice, Report, Rng, Run, Setup, SetupError, Violation, mix};
+use serde::{Deserialize, Serialize};
 
-/// A specification follows one step for this many of a campaign, and up to as many again in executions that are kept.
+/// A specification follows at most one step for this many of a campaign, and as many again in executions that are kept.
 pub const FOLLOWED_ONE_IN: u64 = 32;
+
+/// The [work](SpecCounts::work) that a specification may do for each step of a campaign. It takes about as long as a step of a
+/// fast target. A specification that needs more follows fewer executions.
+pub const WORK_PER_STEP: u64 = 3;
+
+/// An execution is cut short after this much work, or a quarter of all that the campaign has earned if that is more.
+const WORK_ALWAYS_ALLOWED: u64 = 100_000;
+/// Steps between two looks at the work.
+const LOOK_EVERY: usize = 64;
 
 /// Tells the generator of this sample from others with the same seed.
 const SALT: u64 = 31;
@@ -39,99 +50,183 @@ impl Following {
     }
 }
 
-/// Steps of the campaign that nothing was followed for yet.
+/// What following has cost in a campaign, as far as a task knows.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Ledger {
+    /// Steps of the search.
+    searched: u64,
+    followed: u64,
+    work: u64,
+}
+
+impl Ledger {
+    pub(crate) fn of<'a>(summaries: impl Iterator<Item = &'a Summary>) -> Self {
+        let mut ledger = Self::default();
+        for summary in summaries {
+            ledger.searched += summary.steps + summary.recovery.steps;
+            ledger.charge(&summary.tally.of_spec().unwrap_or_default());
+        }
+        ledger
+    }
+
+    fn charge(&mut self, counts: &SpecCounts) {
+        self.followed += counts.steps;
+        self.work += counts.work;
+    }
+
+    fn earned(self) -> u64 {
+        self.searched * WORK_PER_STEP
+    }
+
+    /// Steps of the search that pay for one followed step, in each of the two credits. It rises further while the campaign is in
+    /// debt, since long executions cost more than the mean.
+    fn price(self) -> u64 {
+        let fair = 2 * self.work / self.followed.max(1) / WORK_PER_STEP;
+        let debt = self.work.div_ceil(self.earned().max(WORK_ALWAYS_ALLOWED));
+        fair.saturating_mul(debt * debt).max(FOLLOWED_ONE_IN)
+    }
+}
+
+/// Steps of the search that have not paid for anything yet.
 #[derive(Default)]
 struct Credit(u64);
 
 impl Credit {
-    /// Whether to follow so many steps. If the credit is too small, it is all staked on a draw with fair odds: so short tasks
-    /// follow their share of long executions too, and no more.
-    fn buys(&mut self, steps: u64, rng: &mut Rng) -> bool {
-        let price = steps.max(1) * FOLLOWED_ONE_IN;
-        let buys = rng.next() % price < self.0;
+    /// If the credit is too small, it is all staked on a draw with fair odds: so short tasks follow their share of long
+    /// executions too, and no more.
+    fn buys(&mut self, price: u64, rng: &mut Rng) -> bool {
+        let buys = rng.next() % price.max(1) < self.0;
         self.0 = self.0.saturating_sub(price);
         buys
     }
 }
 
-/// Picks executions of one task by counts alone, and follows them.
+fn counts(run: &dyn Run) -> SpecCounts {
+    run.about().tally.of_spec().unwrap_or_default()
+}
+
+/// Gives choices until the world's specification has done so much work.
+struct Rationed<'a> {
+    choices: &'a [Choice],
+    given: usize,
+    work_max: u64,
+}
+
+impl Chooser for Rationed<'_> {
+    fn next(&mut self, run: &dyn Run) -> Option<Choice> {
+        if self.given.is_multiple_of(LOOK_EVERY) && counts(run).work > self.work_max {
+            return None;
+        }
+        let choice = *self.choices.get(self.given)?;
+        self.given += 1;
+        Some(choice)
+    }
+}
+
+/// Picks executions of one task, and follows them.
 pub(crate) struct Sample {
     world: Box<dyn Run>,
     mode: Mode,
     /// What the world had counted in earlier tasks.
     before: SpecCounts,
+    ledger: Ledger,
     rng: Rng,
-    /// Whether the next execution is followed whatever it costs.
+    /// Whether the next execution is followed whatever its price.
     is_due: bool,
     for_any: Credit,
     for_kept: Credit,
-    execution: Execution,
 }
 
 impl Sample {
     /// `world` is that of an earlier task's sample, if there was one: to load a specification takes longer than a short task.
-    /// The first tasks follow their first execution, so that even the shortest campaign meets the specification.
+    /// Until some step has been followed, a task follows its first execution: even the shortest campaign meets the specification.
     pub(crate) fn new(
         campaign: &Campaign<'_>,
         world: Option<Box<dyn Run>>,
         seed: u64,
-        generation: u32,
+        ledger: Ledger,
     ) -> Result<Self, SetupError> {
         let open = || campaign.target.open(&Setup { lenses: Vec::new(), ..campaign.setup.clone() });
         let world = world.map_or_else(open, Ok)?;
         Ok(Self {
-            before: world.about().tally.of_spec().unwrap_or_default(),
+            before: counts(&*world),
             world,
             mode: Mode { seed: mix(campaign.options.seed), watch: SPEC, misfit: Misfit::Skip },
+            ledger,
             rng: Rng::new(mix(seed ^ SALT)),
-            is_due: generation == 1,
+            is_due: ledger.followed == 0,
             for_any: Credit::default(),
             for_kept: Credit::default(),
-            execution: Execution::default(),
         })
     }
 
     /// Follows the execution if it is picked, and returns the objection with the choices that lead to it. A failing execution
-    /// is followed when it is minimized.
+    /// is followed when it is blamed.
     pub(crate) fn follow(&mut self, observed: &Observed) -> Option<(Violation, Vec<Choice>)> {
         let execution = &observed.execution;
         let run = u64::from(execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
+        self.ledger.searched += run;
         self.for_any.0 += run;
         self.for_kept.0 += run;
         if execution.violation.is_some() {
             return None;
         }
-        let whole = u64::from(execution.resumed) + run;
+        let price = (u64::from(execution.resumed) + run).saturating_mul(self.ledger.price());
         let is_picked = std::mem::take(&mut self.is_due)
-            || !observed.exemplars.is_empty() && self.for_kept.buys(whole, &mut self.rng)
-            || self.for_any.buys(whole, &mut self.rng);
-        if !is_picked {
-            return None;
-        }
-        execute_explicit(&mut *self.world, self.mode, &observed.choices(), &mut self.execution);
-        Some((self.execution.violation.take()?, self.execution.choices.clone()))
+            || !observed.exemplars.is_empty() && self.for_kept.buys(price, &mut self.rng)
+            || self.for_any.buys(price, &mut self.rng);
+        let Execution { violation, choices, .. } = is_picked.then(|| self.execute(&observed.choices()))?;
+        Some((violation?, choices))
+    }
+
+    fn execute(&mut self, choices: &[Choice]) -> Execution {
+        let (choices, core) = match choices.split_last() {
+            Some((Choice::Recover { core }, before)) => (before, Some(*core)),
+            _ => (choices, None),
+        };
+        let (before, mode) = (counts(&*self.world), self.mode);
+        let work_max = before.work + WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
+        let (mut execution, mut report) = (Execution::default(), Report::default());
+        apart(&mut *self.world, |run| {
+            let mut rationed = Rationed { choices, given: 0, work_max };
+            execute(run, mode, &[], Some(&mut rationed), &mut Unwatched, &mut report, &mut execution);
+            let goes_on =
+                rationed.given == choices.len() && execution.violation.is_none() && !execution.disk_full;
+            if let Some(core) = core.filter(|_| goes_on && counts(run).work <= work_max) {
+                recover(run, core, &mut Unwatched, &mut report, &mut execution);
+            }
+        });
+        self.ledger.charge(&counts(&*self.world).since(&before));
+        execution
     }
 
     /// What was counted in this task, and the world for the next one.
     pub(crate) fn close(self) -> (SpecCounts, Box<dyn Run>) {
-        (self.world.about().tally.of_spec().unwrap_or_default().since(&self.before), self.world)
+        (counts(&*self.world).since(&self.before), self.world)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Credit, FOLLOWED_ONE_IN};
+    use super::{Credit, FOLLOWED_ONE_IN, Ledger, WORK_PER_STEP};
     use misrule_world::Rng;
 
     #[test]
     fn short_tasks_follow_their_share_of_long_executions() {
         let mut rng = Rng::new(1);
-        let (tasks, earned, whole) = (20_000, 12_500, 5_000);
-        let followed = (0..tasks).filter(|_| Credit(earned).buys(whole, &mut rng)).count() as u64 * whole;
-        let share = tasks * earned / FOLLOWED_ONE_IN;
-        assert!(followed.abs_diff(share) < share / 10, "{followed} steps, not {share}");
-        let mut rich = Credit(whole * FOLLOWED_ONE_IN + 7);
-        assert!(rich.buys(whole, &mut rng));
+        let (tasks, earned, price) = (20_000, 12_500, 160_000);
+        let spent = (0..tasks).filter(|_| Credit(earned).buys(price, &mut rng)).count() as u64 * price;
+        assert!(spent.abs_diff(tasks * earned) < tasks * earned / 10, "{spent}");
+        let mut rich = Credit(price + 7);
+        assert!(rich.buys(price, &mut rng));
         assert_eq!(rich.0, 7);
+    }
+
+    #[test]
+    fn the_price_follows_the_work_and_the_debt() {
+        let price = |searched, followed, each| Ledger { searched, followed, work: followed * each }.price();
+        assert_eq!([price(0, 0, 0), price(1 << 20, 100, WORK_PER_STEP)], [FOLLOWED_ONE_IN; 2]);
+        assert_eq!(price(1 << 20, 100, 500 * WORK_PER_STEP), 1_000);
+        assert!(price(1 << 20, 5_000, 500 * WORK_PER_STEP) > 2_000);
     }
 }

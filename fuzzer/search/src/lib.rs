@@ -26,7 +26,7 @@ pub use afl::LIBAFL_VERSION;
 pub use archive::{Archive, Cell, Met};
 pub use campaign::{Campaign, CampaignError, Conformance, Entry, Observer, Options, Outcome, Progress};
 pub use coverage::{FacetKeys, Sample};
-pub use following::FOLLOWED_ONE_IN;
+pub use following::{FOLLOWED_ONE_IN, WORK_PER_STEP};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use sample::{RecoverySummary, RecoveryWhen};
 pub use signal::{GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};

@@ -42,7 +42,7 @@ impl Running<'_> {
         snapshots: &mut Snapshots,
         observer: &mut dyn Observer,
     ) -> Result<TaskResult, CampaignError> {
-        let Task { place: Place { generation, shard }, archive: before, seen, .. } = task;
+        let Task { place: Place { generation, shard }, archive: before, seen, ledger, .. } = task;
         let options = campaign.options;
         let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
         let entry = StrategyEntry::named(&options.guidance)
@@ -50,7 +50,7 @@ impl Running<'_> {
         let strategy = entry.make(options.faults, options.steps_max, generation);
         let following = Following::of(campaign);
         let sample = (following == Following::Sampled && generation > 0)
-            .then(|| Sample::new(campaign, snapshots.followed.take(), seed, generation))
+            .then(|| Sample::new(campaign, snapshots.followed.take(), seed, ledger))
             .transpose()?;
         let unobserved =
             matches!(following, Following::Never | Following::Sampled).then(|| campaign.target.unobserved());

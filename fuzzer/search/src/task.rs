@@ -2,6 +2,7 @@
 
 use crate::archive::{Archive, Learned};
 use crate::campaign::{Campaign, CampaignError, Entry, Observer};
+use crate::following::Ledger;
 use crate::running::Running;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
@@ -63,6 +64,8 @@ pub struct Task {
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     /// How many new failures end it; 0 for none.
     pub(crate) stop_after_failures: usize,
+    /// What a specification has cost so far.
+    pub(crate) ledger: Ledger,
 }
 
 /// What a task gives.

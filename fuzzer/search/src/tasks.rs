@@ -7,6 +7,7 @@
 use crate::archive::Archive;
 use crate::campaign::{Campaign, Outcome};
 use crate::fold::Fold;
+use crate::following::Ledger;
 use crate::strategy::{Division, StrategyEntry};
 use crate::task::{Done, Found, Job, Place, Task, TaskResult, Work};
 use misrule_engine::{Failure, Fingerprint};
@@ -362,7 +363,9 @@ impl<'a> Tasks<'a> {
             }
         }
         let stop_after_failures = options.stop_after_failures.saturating_sub(counted);
-        Task { place, executions, steps, archive, seen, stop_after_failures }
+        let own = own.filter(|_| generation > 1).map(|own| &own.summary);
+        let ledger = Ledger::of(fold.map(|fold| &fold.summary).into_iter().chain(own));
+        Task { place, executions, steps, archive, seen, stop_after_failures, ledger }
     }
 
     /// Takes the result of a job, so long after the campaign began. Returns the last generation that it finished, if it did.

@@ -8,6 +8,9 @@ use misrule_world::{Key, Violation};
 use std::any::Any;
 use std::rc::Rc;
 
+/// The work for one execution: a few seconds. A worker that spends much longer on one is taken to hang.
+const WORK_MAX: u64 = 20_000_000;
+
 /// What is remembered of an execution.
 #[derive(Clone)]
 struct Position {
@@ -84,10 +87,15 @@ impl Observer for SpecObserver {
         if self.position.has_stopped {
             return Ok(());
         }
-        let record = self.records.of(Head::of(step), step.events, step.values);
-        let Err(stop) = self.position.follower.step(&record).and_then(|()| self.allowed(keys)) else {
-            return Ok(());
+        let (record, before) =
+            (self.records.of(Head::of(step), step.events, step.values), self.position.follower.work());
+        let result = if before > WORK_MAX {
+            Err(Stop::Inconclusive("following the execution takes too much work".to_owned()))
+        } else {
+            self.position.follower.step(&record)
         };
+        self.counts.work += self.position.follower.work() - before;
+        let Err(stop) = result.and_then(|()| self.allowed(keys)) else { return Ok(()) };
         self.position.has_stopped = true;
         self.count(&stop);
         verdict::in_step(&stop, step, &record).map_or(Ok(()), Err)
@@ -104,7 +112,10 @@ impl Observer for SpecObserver {
             return Ok(());
         }
         // On a copy: when invariants are due must not depend on where snapshots were made.
-        let Err(stop) = self.position.follower.clone().finish() else { return Ok(()) };
+        let mut copy = self.position.follower.clone();
+        let result = copy.finish();
+        self.counts.work += copy.work() - self.position.follower.work();
+        let Err(stop) = result else { return Ok(()) };
         self.count(&stop);
         verdict::violation(&stop).map_or(Ok(()), Err)
     }

@@ -6,7 +6,7 @@ use crate::checker::Tally;
 type Counts = Vec<(&'static str, u64)>;
 
 /// Entries among the transitions that are no actions. No identifier has a space.
-const TOTALS: [&str; 3] = ["followed executions", "followed steps", "refused executions"];
+const TOTALS: [&str; 4] = ["followed executions", "followed steps", "refused executions", "work done"];
 
 /// What was counted while a specification followed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,6 +18,8 @@ pub struct SpecCounts {
     pub steps: u64,
     /// Executions in which it refused a step or an invariant broke.
     pub refused: u64,
+    /// Units of work that it did, about one for each operator applied and each element visited.
+    pub work: u64,
     /// Each action, and in how many steps it was taken.
     pub actions: Counts,
     /// Each deviation, and in how many steps it was taken.
@@ -42,6 +44,7 @@ impl SpecCounts {
             executions: self.executions - before.executions,
             steps: self.steps - before.steps,
             refused: self.refused - before.refused,
+            work: self.work - before.work,
             actions: less(&self.actions, &before.actions),
             deviations: less(&self.deviations, &before.deviations),
             out_of_bounds,
@@ -57,12 +60,13 @@ impl Tally {
         };
         let (totals, actions): (Counts, Counts) =
             own(&self.transitions).into_iter().partition(|(name, _)| TOTALS.contains(name));
-        let [executions, steps, refused] =
+        let [executions, steps, refused, work] =
             TOTALS.map(|name| totals.iter().find(|(known, _)| *known == name).map(|(_, count)| *count));
         Some(SpecCounts {
             executions: executions?,
             steps: steps?,
             refused: refused?,
+            work: work?,
             actions,
             deviations: own(&self.deviations),
             out_of_bounds: own(&self.undecided),
@@ -84,7 +88,7 @@ impl Tally {
         let marked = |counts: &[(&str, u64)]| -> Counts {
             counts.iter().map(|(name, count)| (kept(&at_spec(name)), *count)).collect()
         };
-        let totals = TOTALS.into_iter().zip([counts.executions, counts.steps, counts.refused]);
+        let totals = TOTALS.into_iter().zip([counts.executions, counts.steps, counts.refused, counts.work]);
         let transitions: Counts = totals.chain(counts.actions.iter().copied()).collect();
         self.add(&Self {
             transitions: marked(&transitions),

@@ -150,6 +150,7 @@ fn counts_travel_in_a_tally_beside_those_of_a_model() {
         executions: 3,
         steps: 40,
         refused: 1,
+        work: 900,
         actions: vec![("Vote", 5), ("Abort", 0)],
         deviations: vec![("network", 6)],
         out_of_bounds: vec![("too many candidates", 1)],
