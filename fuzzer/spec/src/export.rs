@@ -215,7 +215,7 @@ impl Writer<'_> {
                     .push("TLC checks this behavior only, not that every other choice fails too.".to_owned());
             }
             Some(_) => {
-                assumptions.push("The behavior ends where the execution became inconclusive.".to_owned())
+                assumptions.push("The behavior ends where the execution became inconclusive.".to_owned());
             }
             None => {}
         }
