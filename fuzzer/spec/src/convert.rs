@@ -95,7 +95,7 @@ impl Converter {
     fn shape(&mut self, fields: &[(Name, Datum)]) -> Option<Rc<Shape>> {
         let fits = |names: &[Name]| {
             let is_named = |(name, (field, _)): (&Name, &(Name, Datum))| {
-                std::ptr::eq::<str>(&**name, &**field) || name == field
+                std::ptr::eq::<str>(name.as_ref(), field.as_ref()) || name == field
             };
             names.len() == fields.len() && names.iter().zip(fields).all(is_named)
         };

@@ -30,6 +30,21 @@ fn a_sample_is_followed_and_the_search_goes_as_without_it() {
 }
 
 #[test]
+fn a_costly_specification_follows_less() {
+    let target = followed(r"Agrees(s) == \A i \in 1..2000 : i + s.node > 0", "", false);
+    let setup = setup(&target, "none", &[]);
+    let options = Options { guidance: "random".to_owned(), ..options(500, Conformance::Sampled) };
+    let summary = campaign(&target, &setup, &options, 1).unwrap().summary;
+    let counts = summary.tally.of_spec().unwrap();
+    assert!(counts.work > 2_000 * counts.steps, "{counts:?}");
+    assert!(
+        (1..summary.steps / FOLLOWED_ONE_IN / 3).contains(&counts.steps),
+        "{counts:?} of {}",
+        summary.steps
+    );
+}
+
+#[test]
 fn always_processes_and_a_lens_follow_every_execution() {
     let target = followed(BY_EVENTS, "VIEW Order", false);
     for (target, lens, conformance) in [

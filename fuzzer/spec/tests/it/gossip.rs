@@ -92,7 +92,9 @@ impl System for Gossip {
             Input::Request { call, .. } => {
                 node.value += 1;
                 event("Bump", || vec![me.into()]);
-                call.into_iter().for_each(|call| cx.answer(call, Answer::Number(node.value)));
+                if let Some(call) = call {
+                    cx.answer(call, Answer::Number(node.value));
+                }
             }
             Input::Message { from, message: Message::Told { value } } => {
                 node.heard = Some(from + 1);
