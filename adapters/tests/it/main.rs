@@ -27,3 +27,4 @@ mod sessions;
 mod spec_commands;
 mod strategies;
 mod tidy;
+mod tla;

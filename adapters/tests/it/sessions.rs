@@ -5,19 +5,20 @@
 //! and hashes on a page are real, but the next build may show others. White space is not compared, since columns
 //! move with the figures.
 //!
-//! A `toml` block with the name `misrule.toml` is a file that the sessions of its page find.
+//! A block with a name, such as `toml misrule.toml`, is a file that the sessions of its page find. So is `adapters/`.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 6] = [
+const PAGES: [&str; 7] = [
     "README.md",
     "docs/campaigns.md",
     "docs/goals.md",
     "docs/models.md",
     "docs/targets.md",
+    "docs/tla.md",
     "docs/tutorial.md",
 ];
 
@@ -118,6 +119,7 @@ fn sessions_print_what_the_pages_show() {
         let name = format!("misrule-sessions-{}-{}", std::process::id(), page.replace('/', "-"));
         let folder = std::env::temp_dir().join(name);
         std::fs::create_dir_all(&folder).unwrap();
+        std::os::unix::fs::symlink(root.join("adapters"), folder.join("adapters")).unwrap();
         let text = std::fs::read_to_string(root.join(page)).unwrap();
         let sessions = sessions(&text);
         assert!(!sessions.is_empty(), "{page} has no session");
@@ -156,6 +158,16 @@ fn the_tutorial_shows_all_of_its_code() {
         assert_eq!(Some(line), code.next());
     }
     assert_eq!(code.next(), None, "not on the page");
+}
+
+#[test]
+fn the_page_about_tla_shows_the_files_of_its_example() {
+    let shown: Vec<_> = files(include_str!("../../../docs/tla.md")).skip(1).collect();
+    assert_eq!(shown.len(), 4);
+    for (name, text) in shown {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("process/tla").join(name);
+        assert_eq!(std::fs::read_to_string(file).unwrap().trim_end(), text);
+    }
 }
 
 fn my_target() -> misrule::Target {

@@ -1,0 +1,274 @@
+//! The specifications and mappings in `adapters/*/tla`: they accept correct executions, and refuse planted bugs on their own.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text};
+use misrule_spec::{Options, attach};
+use misrule_testing::{Also, Drive, Driver, open};
+use misrule_tla::Sources;
+use misrule_world::{Choice, DiskOutcome, Keep, Target, Watch};
+use serde_json::Value;
+use std::fs;
+use std::path::Path;
+use std::process::{Command, Output};
+
+const ADAPTERS: &str = env!("CARGO_MANIFEST_DIR");
+
+/// A folder with all our TLA+ files.
+fn ours(name: &str) -> Folder {
+    let folder = Folder::new(&format!("tla-{name}"));
+    for adapter in ["process", "raft", "small-raft", "two-phase-commit"] {
+        for file in fs::read_dir(Path::new(ADAPTERS).join(adapter).join("tla")).unwrap() {
+            let file = file.unwrap();
+            fs::copy(file.path(), folder.path().join(file.file_name())).unwrap();
+        }
+    }
+    folder
+}
+
+/// The same with other people's specifications, and the recorded failures in `bug/`. `None` without `../shared`.
+#[expect(clippy::print_stderr, reason = "a skipped test says so")]
+fn with_shared(name: &str) -> Option<Folder> {
+    let shared = Path::new(ADAPTERS).join("../../shared/data/tla");
+    if !shared.is_dir() {
+        eprintln!("skipped: {} is missing", shared.display());
+        return None;
+    }
+    let folder = ours(name);
+    let commit = "examples/transaction_commit";
+    for (place, file) in [("raft", "etcdraft.tla"), (commit, "TwoPhase.tla"), (commit, "TCommit.tla")] {
+        fs::write(folder.path().join(file), fs::read(shared.join(place).join(file)).unwrap()).unwrap();
+    }
+    let mut tar = Command::new("tar");
+    tar.arg("-xzf").arg(shared.join("traces.tar.gz")).arg("bug").current_dir(folder.path());
+    assert!(tar.status().unwrap().success());
+    Some(folder)
+}
+
+fn edit(folder: &Folder, file: &str, old: &str, new: &str) {
+    let path = folder.path().join(file);
+    let text = fs::read_to_string(&path).unwrap();
+    assert!(text.contains(old), "{file} has no {old}");
+    fs::write(path, text.replace(old, new)).unwrap();
+}
+
+/// A random campaign that only the specification checks, in every step.
+fn fuzz(folder: &Folder, target: &str, module: &str, steps: u32, more: &[&str]) -> Output {
+    let flags = "--spec-only --conformance always --strategy random --steps-max 300 --seed 1 --workers 0 --no-minimize --json";
+    let line = format!("fuzz {target} --spec {module}.tla --steps {steps} {flags}");
+    folder.command(&line).args(more).output().unwrap()
+}
+
+/// The campaign passes, and the specification has followed it.
+fn accepts(folder: &Folder, target: &str, module: &str, steps: u32, more: &[&str]) -> Value {
+    let told = json(&fuzz(folder, target, module, steps, more));
+    assert_eq!(told["verdict"], "pass", "{module} {more:?}: {told:#}");
+    assert!(told["spec"]["steps"].as_u64() > Some(u64::from(steps) / 2), "{module} {more:?}: {told:#}");
+    told
+}
+
+/// The specification refuses a step because of this conjunct.
+fn refuses(output: &Output, conjunct: &str) {
+    let told = json(output);
+    assert_eq!(told["failures"][0]["property"], "specification", "{conjunct}: {told:#}");
+    assert!(told["failures"][0]["message"].as_str().unwrap().contains(conjunct), "{conjunct}: {told:#}");
+}
+
+/// The input is wrong, and standard error says so in these words.
+fn is_an_error(output: &Output, words: &str) {
+    assert_eq!(output.status.code(), Some(65), "{output:?}");
+    assert!(text(&output.stderr).contains(words), "{output:?}");
+}
+
+/// Replays a target's recorded failures. Returns how many there are, and the bugs that the specification accepts.
+fn accepted(folder: &Folder, target: &str, module: &str) -> (usize, Vec<String>) {
+    let names = fs::read_dir(folder.path().join("bug")).unwrap().map(|file| file.unwrap().file_name());
+    let bug = |name: &str| Some(name.strip_prefix(target)?.strip_suffix(".schedule")?[1..].to_owned());
+    let mut bugs: Vec<String> = names.filter_map(|name| bug(name.to_str()?)).collect();
+    bugs.sort();
+    let mut replay = folder.command(&format!("replay --spec {module}.tla --spec-only --json"));
+    let told =
+        json(&replay.args(bugs.iter().map(|bug| format!("bug/{target}-{bug}.schedule"))).output().unwrap());
+    let files = told["files"].as_array().unwrap();
+    assert_eq!(files.len(), bugs.len());
+    let is_refused = |file: &Value| file["checker"] == "spec" || file["checker"] == "spec-invariant";
+    let missed = bugs.into_iter().zip(files).filter(|(_, file)| !is_refused(file));
+    (files.len(), missed.map(|(bug, _)| bug).collect())
+}
+
+/// Follows executions in which nodes crash or meet disk errors in the middle of calls. Campaigns draw few of those.
+fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: &[(&str, &str)]) {
+    let read = |name: &str| fs::read(folder.path().join(name)).ok();
+    let [module, config] = ["tla", "cfg"].map(|ending| format!("{module}.{ending}"));
+    let (root, config) = ((&*module, &*read(&module).unwrap()), (&*config, &*read(&config).unwrap()));
+    let sources = Sources::gather(root, config, |name| Ok(read(name))).unwrap();
+    let target = attach(target, &sources, &Options { alone: true, ..Options::default() }).unwrap();
+    let mut run = open(&target, settings, "fsync-keeps", &[]);
+    let cut: Also = |node, rng| match rng.below(8) {
+        0 => Choice::Disk { node, outcome: DiskOutcome::SyncFails, at: 1 },
+        _ => Choice::CrashAt { node, keep: Keep::prefix(rng.below(3) as u16), at: rng.below(4) as u16 },
+    };
+    let watch = Watch { conformance: true, ..Watch::default() };
+    let drive = Drive { steps: 2_000, watch, also: Some(cut), ..Drive::default() };
+    assert_eq!(Driver::default().drive(&mut *run, drive).violation, None, "{module}");
+    assert_eq!(run.about().tally.of_spec().unwrap().out_of_bounds, [], "{module}");
+}
+
+/// The counts are TLC's.
+#[test]
+fn our_specifications_hold_on_small_instances() {
+    let folder = ours("model");
+    edit(
+        &folder,
+        "SmallRaft.tla",
+        "term[n] <= 1 /\\",
+        "term[n] <= 1 /\\ vote[n] # 2 /\\ role[n] # \"Down\" /\\",
+    );
+    for (module, states) in [("Counter", 125), ("TwoPhaseCommit", 288), ("SmallRaft", 3_277)] {
+        let output = folder.run(&format!("model check {module}.tla --json"));
+        assert!(output.status.success(), "{output:?}");
+        assert_eq!(json(&output)["states"], states, "{module}");
+    }
+}
+
+#[test]
+fn our_specifications_accept_correct_executions() {
+    let folder = ours("correct");
+    accepts(&folder, "two-phase-commit", "TwoPhaseCommitMap", 2_000, &["--faults", "heavy"]);
+    accepts(&folder, "small-raft", "SmallRaftMap", 3_000, &[]);
+    accepts(&folder, "small-raft", "SmallRaftMap", 3_000, &["--contract", "reorder+loss+dup,fsync-keeps"]);
+}
+
+#[test]
+fn our_specifications_accept_steps_that_are_cut_short() {
+    let folder = ours("cut");
+    survives_cut_steps(&folder, &misrule_small_raft::small_raft(), "SmallRaftMap", &[]);
+    survives_cut_steps(&folder, &misrule_two_phase_commit::two_phase_commit(), "TwoPhaseCommitMap", &[]);
+}
+
+#[test]
+fn our_specifications_refuse_planted_bugs() {
+    let folder = ours("bugs");
+    for (target, module, bug, conjunct) in [
+        ("two-phase-commit", "TwoPhaseCommitMap", "commit-on-first-yes", "counted = Manager"),
+        ("two-phase-commit", "TwoPhaseCommitMap", "vote-before-sync", "phase["),
+        ("small-raft", "SmallRaftMap", "vote-before-sync", "\\in net"),
+        ("small-raft", "SmallRaftMap", "vote-twice-after-term-bump", "vote[s.node] = s.now.vote"),
+    ] {
+        refuses(&fuzz(&folder, target, module, 20_000, &["--set", &format!("bug={bug}")]), conjunct);
+    }
+}
+
+#[test]
+fn a_mapping_names_the_settings_that_it_does_not_cover() {
+    let folder = ours("settings");
+    for (target, module, setting, words) in [
+        ("small-raft", "SmallRaftMap", "membership=on", "does not cover membership=on"),
+        ("small-raft", "SmallRaftMap", "nodes=5", "must list the target's nodes"),
+        ("two-phase-commit", "TwoPhaseCommitMap", "managers=2", "must list the nodes"),
+    ] {
+        is_an_error(&fuzz(&folder, target, module, 5_000, &["--set", setting]), words);
+    }
+}
+
+#[test]
+fn recorded_failures_are_refused_without_the_targets_checkers() {
+    let Some(folder) = with_shared("recorded") else { return };
+    let cases: [(&str, &str, usize, &[&str]); 5] = [
+        ("two-phase-commit", "Commit", 14, &["stale-ack-counted"]),
+        (
+            "two-phase-commit",
+            "TwoPhaseWire",
+            14,
+            &["group-commit-mixes-outcomes", "heuristic-abort-in-doubt", "stale-ack-counted"],
+        ),
+        ("two-phase-commit", "TwoPhaseCommitMap", 14, &[]),
+        ("small-raft", "EtcdMap", 16, &["stale-read", "vote-not-durable"]),
+        ("small-raft", "SmallRaftMap", 16, &["stale-read"]),
+    ];
+    for (target, module, all, missed) in cases {
+        let (count, bugs) = accepted(&folder, target, module);
+        assert_eq!(
+            (count, bugs.iter().map(String::as_str).collect::<Vec<_>>()),
+            (all, missed.to_vec()),
+            "{module}"
+        );
+    }
+    edit(&folder, "TwoPhase.tla", "/\\ tmPrepared = RM", "");
+    let replay =
+        "replay bug/two-phase-commit-commit-on-first-yes.schedule --spec Commit.tla --spec-only --json";
+    assert_eq!(json(&folder.run(replay))["verdict"], "pass");
+}
+
+#[test]
+fn other_peoples_specifications_accept_correct_executions() {
+    let Some(folder) = with_shared("foreign") else { return };
+    accepts(&folder, "two-phase-commit", "Commit", 500, &[]);
+    accepts(&folder, "two-phase-commit", "TwoPhaseWire", 1_000, &[]);
+    accepts(&folder, "small-raft", "EtcdMap", 2_000, &[]);
+}
+
+#[test]
+fn the_crate_raft_follows_etcdraft() {
+    let Some(folder) = with_shared("raft") else { return };
+    accepts(&folder, "raft", "RaftMap", 2_000, &[]);
+    let unusual = ["--set=flush=later", "--set=pre-vote=on", "--set=check-quorum=on", "--contract=ordered"];
+    accepts(&folder, "raft", "RaftMap", 2_000, &unusual);
+    for flush in ["at-once", "later"] {
+        survives_cut_steps(&folder, &misrule_raft::raft(), "RaftMap", &[("flush", flush)]);
+    }
+    refuses(
+        &fuzz(&folder, "raft", "RaftMap", 5_000, &["--set=bug=vote-not-synced"]),
+        "state[m.from] = Leader",
+    );
+    is_an_error(
+        &fuzz(&folder, "raft", "RaftMap", 20_000, &["--set=membership=single"]),
+        "needs membership=off",
+    );
+}
+
+#[test]
+fn a_python_node_follows_its_specification() {
+    let folder = ours("python");
+    fs::copy(folder.path().join("Counter.cfg"), folder.path().join("CounterMap.cfg")).unwrap();
+    accepts(&folder, "g-counter", "CounterMap", 100, &["--faults=none", "--set=node=python3 counter.py"]);
+    // A newer count overtakes an old one. The tutorial's session finds that by fuzzing.
+    for (bug, module, verdict) in
+        [("", "Counter", "pass"), ("--bug", "Counter", "fail"), ("--bug", "CounterMap", "fail")]
+    {
+        let schedule = format!(
+            "misrule schedule 2\ntarget g-counter 0.1.0\nset node=python3 counter.py {bug}\n\
+             contract reorder,explicit-sync,capacity=1000,no-crash\nseed 1\n\n\
+             request 2 add 1 client=1\nrequest 2 add 1 client=1\ndeliver 2->3 count 2\ndeliver 2->3 count 1\n"
+        );
+        fs::write(folder.path().join("late.schedule"), schedule).unwrap();
+        let told = json(&folder.run(&format!("replay late.schedule --spec {module}.tla --json")));
+        assert_eq!(told["verdict"], verdict, "{told:#}");
+        let is_explained = told["message"].as_str().is_some_and(|text| text.contains("count >= known[n][m]"));
+        assert_eq!(is_explained, verdict == "fail", "{told:#}");
+    }
+}
+
+/// The node ticks every millisecond, so many ticks race with the end of a step.
+#[test]
+fn a_step_has_all_or_nothing_of_what_a_timer_did() {
+    let folder = Folder::new("tla-timer");
+    let module = r"---- MODULE Ticks ----
+EXTENDS Naturals, Sequences
+VARIABLE count
+Init == count = <<0, 0>>
+Tick(n) == count' = [count EXCEPT ![n] = @ + 1]
+Next == \E n \in 1..2 : Tick(n)
+Agrees(s) == /\ count[s.node] = s.now.count
+             /\ Len(s.sent) = Len(s.events)
+====";
+    fs::write(folder.path().join("Ticks.tla"), module).unwrap();
+    fs::write(folder.path().join("Ticks.cfg"), "INIT Init NEXT Next").unwrap();
+    let node = |how| format!("--set=node=python3 {ADAPTERS}/tests/shows.py {how}");
+    accepts(&folder, "echo", "Ticks", 100, &["--set=nodes=2", "--faults=none", &node("timer")]);
+
+    let output = fuzz(&folder, "echo", "Ticks", 100, &["--set=nodes=2", &node("repr")]);
+    is_an_error(&output, "wrote a line to standard error that is not JSON");
+    let without = folder.command("fuzz echo --steps 20 --steps-max 20").arg(node("repr")).output().unwrap();
+    assert!(without.status.success(), "{without:?}");
+}
