@@ -11,6 +11,8 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
+const TOO_MANY_ACTIONS: &str = "a step without events broke Agrees, and Repeat(Next) has too many states to search: emit an event, or define Step";
+
 /// What all executions share.
 pub(super) struct Mapping {
     pub spec: Rc<Spec>,
@@ -187,7 +189,12 @@ impl Mapping {
         for path in paths.all {
             if self.agrees(machine, &path, input)? { staying.push(path) } else { moving.all.push(path) }
         }
-        machine.repeat(&mut moving, &self.spec.behavior()?.1, None)?;
+        machine.repeat(&mut moving, &self.spec.behavior()?.1, None).map_err(|problem| {
+            match problem.kind {
+                ErrorKind::Limit => ErrorKind::Limit.at(problem.span, TOO_MANY_ACTIONS),
+                _ => problem,
+            }
+        })?;
         let mut all = Paths::from_iter(staying);
         moving.all.into_iter().try_for_each(|path| all.add(path, machine, self.spec.title))?;
         Ok(all)
