@@ -73,8 +73,8 @@ impl Records {
     /// Unless `every_field` is asked for, records lack the fields whose names are nowhere in the user's files.
     pub(crate) fn new(spec: Rc<Spec>, every_field: bool) -> Self {
         let is_read = |(field, name): &(Field, &str)| match field {
-            Field::Kind | Field::Node => true,
-            Field::Events if !spec.defines("Step") => true,
+            // The follower reads these itself.
+            Field::Kind | Field::Node | Field::Events => true,
             _ => every_field || spec.mentions(name),
         };
         let (fields, names): (Vec<_>, Vec<_>) = FIELDS.into_iter().filter(is_read).unzip();

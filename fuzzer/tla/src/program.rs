@@ -20,13 +20,13 @@ pub(crate) struct Node {
     pub depth: u16,
     /// The outermost scope that it uses, from 1.
     pub reach: u16,
-    /// Whether it may give a primed variable its value. If not, it is a guard, and is evaluated like any formula.
+    /// Whether it may give a primed variable its value. Any parameter may. If not, it is a guard.
     pub acts: bool,
     /// Whether it may be a set that is cheaper to test for an element than to build, or an infinite one.
     pub symbolic: bool,
     /// Whether it only picks a part of a variable, a constant or a bound name, such as `log[i][k].term`.
     pub picks: bool,
-    /// Whether it is known to mention a variable.
+    /// Whether it is known to mention a variable. False proves nothing: a parameter or a recursive call may stand for one.
     pub varies: bool,
     /// Whether it is a recursive call or an argument of one, whose value may grow without bound.
     pub grows: bool,

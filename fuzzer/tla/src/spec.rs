@@ -109,6 +109,10 @@ impl Spec {
         let mut resolved = resolve(sources, &files, &config)?;
         let behavior = behavior(&mut resolved, &config)?;
         let survey = Survey::new(&resolved.program);
+        for definition in &mut resolved.program.definitions {
+            // A memo evaluates the argument first, and a prime on the parameter would then mean nothing.
+            definition.memo.take_if(|_| survey.of(&definition.body).primes);
+        }
         check_constants(&resolved, &survey)?;
         let Resolved { program, operators, .. } = &mut resolved;
         let others =

@@ -7,9 +7,6 @@ use crate::program::{Node, Op, Variables, indexes};
 use crate::value::{State, Value};
 use std::rc::Rc;
 
-/// From this size on, `\A` in an action avoids the stack where it can.
-const MANY: usize = 1000;
-
 /// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
 pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
 
@@ -18,6 +15,12 @@ impl Context<'_> {
     #[inline]
     fn is_guard(&self, node: &Node) -> bool {
         !node.acts && (!self.primed || matches!(node.op, Op::Not | Op::Native(_) | Op::Const(_)))
+    }
+
+    /// Whether every variable has its next value. From then on conjuncts are plain formulas, as in TLC, so `\/` stops early.
+    #[inline]
+    fn is_complete(&self) -> bool {
+        (self.changed | self.kept) == self.machine.program.all_variables()
     }
 
     pub(crate) fn act(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
@@ -101,6 +104,9 @@ impl Context<'_> {
             Op::MustStep => {
                 self.act(&kids[0], env, &mut |next| Ok(!next.stays(&kids[1], env)? && then(next)?))
             }
+            Op::Native(Native::Skip | Native::Deviation) if self.primed => {
+                Err(ErrorKind::Evaluation.at(node.span, "this is an action, but there is no next state here"))
+            }
             Op::Native(Native::Skip) => self.keep(self.machine.program.all_variables(), node, then),
             Op::Native(Native::Deviation) => self.deviate(node, env, then),
             Op::Compose | Op::Native(Native::Repeat | Native::Each) => self.composite(node, env, then),
@@ -113,7 +119,10 @@ impl Context<'_> {
     }
 
     fn conjoin(&self, conjuncts: &[Node], env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
-        let guards = conjuncts.iter().take_while(|conjunct| self.is_guard(conjunct)).count();
+        let is_complete = self.is_complete();
+        let is_test =
+            |node: &Node| self.is_guard(node) || is_complete && !matches!(node.op, Op::Unchanged(_));
+        let guards = conjuncts.iter().take_while(|conjunct| is_test(conjunct)).count();
         for (held, guard) in conjuncts[..guards].iter().enumerate() {
             if !self.truth(guard, env)? {
                 return self.missed(
@@ -140,11 +149,7 @@ impl Context<'_> {
 
     fn for_all(&self, elements: &[Value], body: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
         let [first, rest @ ..] = elements else { return then(self) };
-        // Each element takes stack, unless there is nothing left to assign.
-        if rest.len() >= MANY
-            && !self.composed
-            && (self.changed | self.kept) == self.machine.program.all_variables()
-        {
+        if self.is_complete() {
             self.machine.spend(elements.len(), body.span)?;
             for element in elements {
                 if !with_value(element, env, |env| self.truth(body, env))? {
@@ -165,6 +170,7 @@ impl Context<'_> {
                 Op::Variable(index) => {
                     return Some(index).filter(|_| primed && (self.changed | self.kept) & 1 << index == 0);
                 }
+                Op::Once(_) => node = &node.kids[0],
                 Op::Prime if !primed => (node, primed) = (&node.kids[0], true),
                 Op::Local(_) => (node, env) = thunk(node, env).map(|thunk| (thunk.node, thunk.env))?,
                 Op::Call(index) if node.kids.is_empty() => {
@@ -275,7 +281,7 @@ impl Context<'_> {
     /// An action as a formula over two known states.
     pub(super) fn holds_of_step(&self, action: &Node, env: Env<'_>) -> Fallible<bool> {
         self.prime(action.span)?;
-        if (self.changed | self.kept) != self.machine.program.all_variables() {
+        if !self.is_complete() {
             return Err(ErrorKind::Evaluation.at(action.span, "an action stands where a value is needed"));
         }
         self.machine.note(READS_STATE | READS_NEXT);

@@ -93,9 +93,17 @@ impl Machine<'_> {
 
     fn each(&self, paths: &mut Paths, items: &[crate::Value], operator: &Node, env: Env<'_>) -> Fallible<()> {
         self.spend(items.len(), operator.span)?;
-        items.iter().try_for_each(|item| {
-            with_applied(operator, env, [item], |action, env| self.stage(paths, action, env))
-        })
+        for (item, count) in items.iter().zip(1_usize..) {
+            with_applied(operator, env, [item], |action, env| self.stage(paths, action, env))?;
+            if count.is_multiple_of(64) {
+                paths
+                    .all
+                    .iter()
+                    .flat_map(|path| path.state.iter())
+                    .try_for_each(|value| self.bound(value, operator.span))?;
+            }
+        }
+        Ok(())
     }
 
     fn close(&self, paths: &mut Paths, action: &Node, env: Env<'_>) -> Fallible<()> {

@@ -3,6 +3,7 @@
 use super::Following;
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::eval::{History, MUCH_WORK, Machine, Native, Path, Paths, SHOWN, Table, with_values};
+use crate::labels::Survey;
 use crate::program::{Node, Op, Variables};
 use crate::resolve::Operator;
 use crate::spec::Spec;
@@ -42,19 +43,51 @@ impl<'a> Input<'a> {
     }
 }
 
-/// An operator of the mapping. A specification may have one of the same name, so only the root module's own count.
-fn own(spec: &Spec, name: &str, arity: usize, parameters: &str) -> Fallible<Option<Node>> {
-    let Some(operator) = spec.operators.get(name) else { return Ok(None) };
-    let is_own = operator.call.span.file == spec.title.file;
-    match operator {
-        Operator { call, arity: given } if *given == arity && (is_own || spec.is_mapping(call.span)) => {
-            Ok(Some(call.clone()))
-        }
-        Operator { call, .. } if is_own => {
-            Err(ErrorKind::Name.at(call.span, format!("a mapping defines {name}{parameters}")))
-        }
-        _ => Ok(None),
+/// Whether a span stands in the root module, or in one that extends `Misrule`, as the shared part of two mappings may.
+fn is_mapping(spec: &Spec, span: Span) -> bool {
+    span.file == spec.title.file || spec.mappings.contains(&span.file)
+}
+
+/// Whether the initial predicate or the next-state relation calls the same definition as `call`.
+fn is_of_specification(spec: &Spec, call: &Node) -> Fallible<bool> {
+    let (init, next) = spec.behavior()?;
+    let (mut open, mut seen) = (vec![init, next], BTreeSet::new());
+    while let Some(node) = open.pop() {
+        node.walk(|node| match node.op {
+            Op::Call(index) if seen.insert(index) => open.push(&spec.program.definitions[index].body),
+            _ => {}
+        });
     }
+    Ok(matches!(call.op, Op::Call(index) if seen.contains(&index)))
+}
+
+/// An operator of the mapping. A specification may have one of the same name: `Step(p)` is a common action.
+fn own(spec: &Spec, name: &str, arity: usize, parameters: &str) -> Fallible<Option<Node>> {
+    let Some(Operator { call, arity: given }) = spec.operators.get(name) else { return Ok(None) };
+    if !is_mapping(spec, call.span) || is_of_specification(spec, call)? {
+        return Ok(None);
+    }
+    let is_beside_variables =
+        spec.variables().iter().any(|name| spec.operators[name].call.span.file == call.span.file);
+    if name == "Step" && is_beside_variables && !spec.mappings.contains(&call.span.file) {
+        let message = "if this Step is the mapping, add Misrule to EXTENDS; if not, pass a module that extends this one";
+        return Err(ErrorKind::Name.at(call.span, message));
+    }
+    if *given != arity {
+        return Err(ErrorKind::Name.at(call.span, format!("a mapping defines {name}{parameters}")));
+    }
+    Ok(Some(call.clone()))
+}
+
+/// Whether the mapping has the string `"died"`, and so can tell a step that a crash cut short from others.
+fn names_died(spec: &Spec) -> bool {
+    let mut found = false;
+    for definition in spec.program.definitions.iter().filter(|definition| is_mapping(spec, definition.span)) {
+        definition
+            .body
+            .walk(|node| found |= matches!(&node.op, Op::Const(text) if text.as_str() == Some("died")));
+    }
+    found
 }
 
 fn frozen(spec: &Spec) -> Fallible<Variables> {
@@ -72,23 +105,25 @@ fn frozen(spec: &Spec) -> Fallible<Variables> {
 /// A mapping that gives the specification's variables their values would check nothing, and no report would say so.
 /// After an action, `x' = e` only narrows it.
 fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
-    let is_mapping = |span: Span| span.file == spec.title.file || spec.is_mapping(span);
+    let survey = Survey::new(&spec.program);
     let (mut open, mut seen) = (vec![step], BTreeSet::new());
     while let Some(node) = open.pop() {
         match (&node.op, &*node.kids) {
-            (Op::Equal | Op::In, [Node { op: Op::Prime, kids, .. }, _]) => {
+            (Op::Equal | Op::In | Op::Subseteq, [Node { op: Op::Prime, kids, .. }, _]) => {
                 let Op::Variable(index) = kids[0].op else { continue };
                 let name = &spec.variables()[index];
-                if spec.operators.get(name).is_some_and(|variable| !is_mapping(variable.call.span)) {
+                if spec.operators.get(name).is_some_and(|variable| !is_mapping(spec, variable.call.span)) {
                     let message = format!("a mapping may change {name} only inside Deviation(\"name\", ...)");
                     return Err(ErrorKind::Name.at(node.span, message));
                 }
             }
-            (Op::And, kids) => open.extend(kids.iter().find(|kid| kid.acts)),
+            (Op::And, kids) => open.extend(kids.iter().find(|kid| kid.acts && survey.of(kid).primes)),
             (Op::Case, kids) => open.extend(kids.chunks(2).filter_map(<[_]>::last)),
             (Op::Call(index), _) => {
                 let definition = &spec.program.definitions[*index];
-                open.extend((is_mapping(definition.span) && seen.insert(*index)).then_some(&definition.body));
+                open.extend(
+                    (is_mapping(spec, definition.span) && seen.insert(*index)).then_some(&definition.body),
+                );
             }
             (Op::Let | Op::Exists | Op::Forall | Op::Implies | Op::Native(Native::Each), [_, body]) => {
                 open.push(body);
@@ -137,12 +172,12 @@ impl Mapping {
         let step = own(&spec, "Step", arity, parameters)?;
         step.iter().try_for_each(|step| refuse_own_rules(&spec, step))?;
         Ok(Self {
+            handles_died: step.is_some() && names_died(&spec),
             step,
             agrees: own(&spec, "Agrees", arity, parameters)?,
             copies,
             views: following.views.iter().map(|name| view(&spec, name)).collect::<Fallible<_>>()?,
             initial: (initial.all.len() <= super::MAX_INITIAL).then(|| initial.all.as_slice().into()),
-            handles_died: spec.mentions("died"),
             frozen: frozen(&spec)?,
             table: following.table.then(RefCell::default),
             records: following.record,
@@ -184,6 +219,7 @@ impl Mapping {
     }
 
     /// `Repeat(Next)`, put off for a candidate that still agrees: the next `Repeat` reaches all that this one would have.
+    /// An event gets no such help: who emits events must emit all that a later one depends on.
     fn any_actions(&self, machine: &Machine<'_>, paths: Paths, input: Input<'_>) -> Fallible<Paths> {
         let (mut staying, mut moving) = (Vec::new(), Paths::default());
         for path in paths.all {

@@ -70,11 +70,6 @@ fn one_line(text: &str) -> String {
 }
 
 impl Spec {
-    /// Whether a span stands in a module that extends `Misrule`, as the shared part of two mappings may.
-    pub(super) fn is_mapping(&self, span: Span) -> bool {
-        self.mappings.contains(&span.file)
-    }
-
     fn closed(&self, miss: &Miss, names: &[(&str, &Value)]) -> Option<String> {
         let is_visible = miss.is_closed
             && self.extended.contains(&miss.span.file)

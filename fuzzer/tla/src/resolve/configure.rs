@@ -76,7 +76,16 @@ impl Resolver<'_> {
             }
             for entity in entries.into_iter().map(|entry| entry.entity.clone()).collect::<Vec<_>>() {
                 match entity {
-                    Entity::Definition(index) => self.replace(index, constant)?,
+                    Entity::Definition(index) if module.is_some() => self.replace(index, constant)?,
+                    // As in TLC, an instance of a module that the root extends sees the replacement too.
+                    Entity::Definition(index) => {
+                        let span = self.program.definitions[index].span;
+                        let is_copy = |copy: &Definition| copy.span == span && copy.name == name.text;
+                        let copies: Vec<_> = self.program.definitions.iter().map(is_copy).collect();
+                        (0..copies.len())
+                            .filter(|copy| copies[*copy])
+                            .try_for_each(|copy| self.replace(copy, constant))?;
+                    }
                     Entity::Const(_) => {}
                     _ => {
                         return Err(ErrorKind::Config

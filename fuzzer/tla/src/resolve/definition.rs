@@ -1,6 +1,6 @@
 //! Definitions and instances, in a module or a `LET`.
 
-use super::{Entity, Instantiated, Resolver, Setting, deeper};
+use super::{Entity, Entry, Instantiated, Names, Resolver, Setting, deeper};
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::eval::Native;
 use crate::program::{Definition, Op};
@@ -147,8 +147,26 @@ impl<'a> Resolver<'a> {
                 Instantiated { parameters: arities(&instance.parameters), depth: self.depth, names };
             return self.define(name, Entity::Instance(Rc::new(instantiated)), exported);
         }
-        let definitions = names.iter().filter(|(_, entry)| entry.exported && !entry.parameter);
-        self.import(definitions, exported.unwrap_or(false), instance.module.span)
+        let mut names = Names::clone(&names);
+        names.retain(|_, entry| entry.exported && !entry.parameter);
+        // As in TLC, `name <- other` replaces what a module with parameters gives this one, and not that module's own uses.
+        if !self.shared.contains_key(&instance.module.text) {
+            for constant in self.config.constants.iter().filter(|constant| constant.module.is_none()) {
+                let name = &constant.name.text;
+                if let Some(Entry { entity: entity @ Entity::Definition(_), span, .. }) = names.get_mut(name)
+                    && !self.is_built_in(*span)
+                {
+                    let index = self.declare(name, instance.module.span, self.signature(entity));
+                    let scopes = u16::from(!self.signature(entity).is_empty());
+                    self.depth += scopes;
+                    let body = self.forward(entity, *span);
+                    self.depth -= scopes;
+                    self.program.definitions[index].body = body?;
+                    *entity = Entity::Definition(index);
+                }
+            }
+        }
+        self.import(names.iter(), exported.unwrap_or(false), instance.module.span)
     }
 
     fn setting(&mut self, instance: &'a Instance) -> Fallible<Setting> {

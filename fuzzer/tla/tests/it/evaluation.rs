@@ -241,3 +241,50 @@ fn prefixes_compare_as_the_sequences_that_they_are() {
             (SubSeq(a, m, Len(a) - k) = SubSeq(b, 1, n)) <=> (Part(a, m, Len(a) - k) = Part(b, 1, n))";
     assert_eq!(states(&[("M", &format!("{HEAD}{body}"))], ""), 0);
 }
+
+const STEPS: &str = "INIT Init NEXT Next";
+
+#[test]
+fn a_prime_on_a_parameter_reaches_the_argument() {
+    let body = r"EXTENDS Naturals VARIABLES x, d
+        Delta(f) == [i \in DOMAIN f |-> f'[i] - f[i]]
+        Init == x = <<0, 0, 0>> /\ d = x
+        Next == \E i \in 1..3 : x[i] = 0 /\ x' = [x EXCEPT ![i] = 1] /\ d' = Delta(x)";
+    assert_eq!(states(&[("M", body)], STEPS), 13);
+}
+
+#[test]
+fn a_disjunction_stops_early_once_all_variables_have_values() {
+    let body = r"EXTENDS Naturals VARIABLE x
+        Ok(n) == n = 0 \/ <<1, 2>>[n] > 0
+        Init == x \in 0..2 /\ Ok(x)
+        Next == x' = (x + 1) % 3 /\ Ok(x') /\ \A j \in 1..60 : Ok(x) \/ j > 0";
+    assert_eq!(states(&[("M", body)], STEPS), 3);
+}
+
+/// The counts are TLC's.
+#[test]
+fn a_replacement_reaches_the_instances_that_it_does_in_tlc() {
+    let sub =
+        ("Sub", r"EXTENDS Naturals VARIABLE x Limit == 5 Init == x = 0 Next == x < Limit /\ x' = x + 1");
+    let both = ("M", "EXTENDS Sub I == INSTANCE Sub Two == 2 Again == I!Next");
+    assert_eq!(states(&[both, sub], "INIT Init NEXT Again CONSTANT Limit <- Two"), 3);
+    let unnamed = ("M", "VARIABLE y INSTANCE Sub WITH x <- y Two == 2 ASSUME Limit = 2");
+    assert_eq!(states(&[unnamed, sub], "INIT Init NEXT Next CONSTANT Limit <- Two"), 6);
+}
+
+#[test]
+fn the_operators_of_a_mapping_have_limits_too() {
+    for (rest, message) in [
+        (r"Init == x = 0 /\ y = 0 /\ Skip Next == Skip", "no next state"),
+        (r#"Init == Deviation("a", x = 0) Next == Skip"#, "no next state"),
+        (
+            r"Init == x = 0 /\ y = 0 Next == Each([i \in 1..99999 |-> i], LAMBDA i : x' = <<x>> /\ y' = y)",
+            "nests",
+        ),
+    ] {
+        let error = explore(&[("M", &format!("EXTENDS Naturals, Misrule VARIABLES x, y {rest}"))], STEPS)
+            .unwrap_err();
+        assert!(error.message.contains(message), "{rest}: {error}");
+    }
+}

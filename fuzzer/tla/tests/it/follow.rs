@@ -117,6 +117,11 @@ fn a_mapping_primes_variables_only_in_a_deviation_or_after_an_action() {
         open("Step(s) == s.n > 0 /\\ holder' = s.n /\\ UNCHANGED <<uses, coin>>").unwrap(),
         "Map.tla:3:23: a mapping may change holder only inside Deviation(\"name\", ...)"
     );
+    assert!(
+        open("Set(n) == n \\in 1..2 /\\ holder' = n\nStep(s) == Set(s.n)")
+            .unwrap()
+            .contains("only inside Deviation")
+    );
     assert_eq!(open("Step(s) == Next /\\ holder' = s.n"), None);
     assert_eq!(
         open("Copies(s) == {1}\nStep(s) == Skip").unwrap(),
@@ -218,4 +223,21 @@ fn a_recorded_behavior_ends_where_the_conjunct_is_false() {
         refused.closed.unwrap().split_whitespace().collect::<Vec<_>>().join(" "),
         "LET n == 2 IN holder = n"
     );
+}
+
+#[test]
+fn a_specifications_own_step_is_no_mapping() {
+    let open = |more: &str| {
+        let sources = gather(
+            &[("Lock", &format!("{LOCK}\nStep(n) == Acquire(n) \\/ holder = \"died\"\n{more}"))],
+            "INIT Init NEXT Any",
+        );
+        let spec = Rc::new(Spec::load(&sources.unwrap()).unwrap());
+        Follower::new(Rc::clone(&spec), &Following::default()).map(|follower| Followed(spec, follower))
+    };
+    let mut lock = open("Any == Next \\/ Step(1)").unwrap();
+    assert_eq!(refusal(lock.events(&[("Release", 1)])).conjunct, "holder = n");
+    lock.1.reset();
+    assert!(matches!(lock.step(&json!({"kind": "died"})), Err(Stop::Inconclusive(_))));
+    assert!(open("Any == Next").err().unwrap().message.contains("if this Step is the mapping"));
 }

@@ -38,8 +38,10 @@ fn follow(mapping: &str, prefix: &str, views: &[&str], edit: impl Fn(String) -> 
     };
     let [module, config] = ["tla", "cfg"].map(|extension| format!("{mapping}.{extension}"));
     let sources =
-        Sources::gather((&module, &read(&module)?), (&config, &read(&config)?), |name| Ok(read(name)))
-            .unwrap();
+        Sources::gather((&module, &read(&module).unwrap()), (&config, &read(&config).unwrap()), |name| {
+            Ok(read(name))
+        })
+        .unwrap();
     let spec = Rc::new(Spec::load(&sources).unwrap());
     let following =
         Following { views: views.iter().map(ToString::to_string).collect(), ..Following::default() };
