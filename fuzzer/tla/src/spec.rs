@@ -95,6 +95,20 @@ fn check_constants(resolved: &Resolved, survey: &Survey) -> Fallible<()> {
     Ok(())
 }
 
+/// A mapping whose operator has almost the right name checks less than it seems to.
+fn misspelled(operators: &BTreeMap<String, Operator>) -> impl Iterator<Item = String> {
+    let own = operators.iter().filter(|(_, operator)| {
+        operator.call.span.file == Sources::ROOT && (1..=2).contains(&operator.arity)
+    });
+    own.filter_map(|(name, _)| {
+        let stem = |name: &str| name.to_lowercase().trim_end_matches('s').to_owned();
+        let meant = ["Step", "Agrees", "Copies"]
+            .into_iter()
+            .find(|meant| stem(meant) == stem(name) && !operators.contains_key(*meant))?;
+        Some(format!("{name} is no part of a mapping; that operator is called {meant}"))
+    })
+}
+
 impl Spec {
     /// Resolves all names and checks the assumptions.
     ///
@@ -133,12 +147,17 @@ impl Spec {
             behavior.iter().map(|(_, next)| next).chain(call("Next")),
             call("Step"),
         );
+        // A module with variables of its own is a specification, and may name its operators as it likes.
+        let is_mapping =
+            !program.variables.iter().any(|name| operators[name].call.span.file == Sources::ROOT);
         let properties = config
             .properties
             .iter()
             .map(|name| format!("the property {} is not checked: misrule checks only invariants", name.text));
-        let notes =
-            properties.chain(config.ignored.iter().map(|name| format!("{} is ignored", name.text))).collect();
+        let notes = properties
+            .chain(config.ignored.iter().map(|name| format!("{} is ignored", name.text)))
+            .chain(misspelled(operators).filter(|_| is_mapping))
+            .collect();
         let users = files.iter().zip(sources.files()).filter(|(_, file)| !file.built_in);
         let root = &files[Sources::ROOT as usize].modules[0];
         Ok(Self {

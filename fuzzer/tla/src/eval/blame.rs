@@ -20,6 +20,28 @@ pub(crate) struct Miss {
     pub is_closed: bool,
     /// The path to the state in which it is false. Its `progress` counts the conjuncts that held before.
     pub path: Path,
+    /// The other disjuncts, which are false too.
+    pub disjuncts: Vec<Self>,
+    /// The conjunct of the action, if this is only a part of it.
+    pub guard: Option<Box<Self>>,
+}
+
+/// How many other disjuncts an explanation shows.
+const MAX_DISJUNCTS: usize = 3;
+
+impl Miss {
+    /// One that shows no values.
+    pub(crate) fn bare(span: Span, path: Path) -> Self {
+        Self {
+            span,
+            sides: Vec::new(),
+            bindings: Vec::new(),
+            is_closed: false,
+            path,
+            disjuncts: Vec::new(),
+            guard: None,
+        }
+    }
 }
 
 /// Collects the miss that got furthest.
@@ -86,7 +108,12 @@ impl Context<'_> {
     ) -> Fallible<bool> {
         self.machine.spend(1, guard.span)?;
         let here = Context { progress: self.progress + held as u32, ..*self };
-        let miss = Rc::new(here.blame(guard, env));
+        let mut miss = here.blame(guard, env);
+        if miss.span != guard.span && self.trail.is_some() {
+            let _silence = probe.silence();
+            miss.guard = Some(Box::new(here.miss(guard, env)));
+        }
+        let miss = Rc::new(miss);
         probe.offer(&miss);
         match beyond {
             Some(beyond) if probe.waives && self.trail.is_some() => {
@@ -103,13 +130,7 @@ impl Context<'_> {
                 .map(|value| (node.span, value.clone()))
                 .into();
             let path = self.path_to(self.state.into());
-            probe.offer(&Rc::new(Miss {
-                span: node.span,
-                sides,
-                bindings: Vec::new(),
-                is_closed: false,
-                path,
-            }));
+            probe.offer(&Rc::new(Miss { sides, ..Miss::bare(node.span, path) }));
         }
         Ok(false)
     }
@@ -154,7 +175,14 @@ impl Context<'_> {
                     })
                 })?;
             }
-            Op::Or => kids.iter().for_each(|kid| offer(self.blame(kid, env))),
+            Op::Or => {
+                let mut all: Vec<_> = kids.iter().map(|kid| self.blame(kid, env)).collect();
+                let best = (0..all.len()).rev().max_by_key(|place| all[*place].path.progress).unwrap_or(0);
+                let mut miss = all.remove(best);
+                miss.disjuncts.extend(all);
+                miss.disjuncts.truncate(MAX_DISJUNCTS);
+                offer(miss);
+            }
             Op::Exists => {
                 self.any(&kids[0], env, |value| {
                     offer(with_value(value, env, |env| self.blame(&kids[1], env)));
@@ -209,6 +237,6 @@ impl Context<'_> {
             _ => {}
         });
         is_closed &= self.machine.watching(|| self.truth(formula, env)).1 & super::READS_NEXT == 0;
-        Miss { span: formula.span, sides, bindings, is_closed, path: self.path_to(self.state.into()) }
+        Miss { sides, bindings, is_closed, ..Miss::bare(formula.span, self.path_to(self.state.into())) }
     }
 }

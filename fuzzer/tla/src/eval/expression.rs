@@ -15,9 +15,17 @@ pub(super) type AtKey<'w, T> = &'w mut dyn FnMut(&Node, Env<'_>) -> Fallible<T>;
 
 #[cold]
 fn outside_domain(function: &Value, key: &Value, span: Span) -> Box<Problem> {
+    let names_model_value =
+        |(own, _): (Value, _)| matches!(own, Value::Model(name) if Some(name.as_str()) == key.as_str());
+    let is_mistaken = function.pairs().into_iter().flatten().any(names_model_value);
+    let hint = if is_mistaken {
+        "; a string is no model value, so put the names in the configuration in quotes"
+    } else {
+        ""
+    };
     let (key, text) = (key.brief(SHOWN), function.brief(SHOWN));
     match function.values() {
-        Some(_) => ErrorKind::Evaluation.at(span, format!("{key} is not in the domain of {text}")),
+        Some(_) => ErrorKind::Evaluation.at(span, format!("{key} is not in the domain of {text}{hint}")),
         None => ErrorKind::Evaluation
             .at(span, format!("{text} is not a function or record, so it has no value for {key}")),
     }

@@ -239,10 +239,34 @@ impl Mapping {
     fn event(&self, machine: &Machine<'_>, paths: &mut Paths, event: &Value) -> Fallible<()> {
         let name = event.field("name").and_then(Value::as_str).unwrap_or_default();
         let arguments = event.field("args").and_then(Value::as_sequence).unwrap_or_default();
-        let operator = self.spec.operators.get(name).filter(|operator| operator.arity == arguments.len());
-        let Some(Operator { call: call @ Node { op: Op::Call(_), .. }, .. }) = operator else {
-            let message = format!("no action of this module fits the event {}", event.brief(SHOWN));
-            return Err(ErrorKind::Name.at(self.spec.title, message));
+        let call = match self.spec.operators.get(name) {
+            Some(Operator { call: call @ Node { op: Op::Call(_), .. }, arity })
+                if *arity == arguments.len() =>
+            {
+                call
+            }
+            Some(Operator { call: call @ Node { op: Op::Call(_), .. }, arity }) => {
+                let message = format!(
+                    "the event {} does not have the {arity} arguments of this action",
+                    event.brief(SHOWN)
+                );
+                return Err(ErrorKind::Name.at(call.span, message));
+            }
+            _ => {
+                let actions: Vec<_> = self
+                    .spec
+                    .labels()
+                    .iter()
+                    .filter(|label| !label.deviation)
+                    .map(|label| &*label.name)
+                    .collect();
+                let message = format!(
+                    "the event {} names no action; there are {}",
+                    event.brief(SHOWN),
+                    actions.join(", ")
+                );
+                return Err(ErrorKind::Name.at(self.spec.title, message));
+            }
         };
         with_values(arguments, |env| machine.stage(paths, call, env))
     }

@@ -291,12 +291,14 @@ impl Follower {
                 .iter()
                 .map(|path| machine.at(path).truth(invariant, None))
                 .find(|holds| *holds != Ok(false));
-            if holds.transpose().map_err(|problem| self.stop(&problem))?.is_none() {
+            let inside = |problem: Box<Problem>| Problem {
+                message: format!("in the invariant {name}: {}", problem.message),
+                ..*problem
+            };
+            if holds.transpose().map_err(|problem| self.stop(&inside(problem)))?.is_none() {
                 let miss = machine.at(&candidates[0]).blame(invariant, None);
-                return Err(Stop::Invariant(Box::new(Refusal {
-                    invariant: Some(name.clone()),
-                    ..*self.refuse(&miss, key)
-                })));
+                let refusal = Refusal { invariant: Some(name.clone()), ..*self.refuse(&miss, key) };
+                return Err(mapping.unless_beyond_bounds(refusal, &machine.at(&candidates[0])));
             }
         }
         let mut work = CHECK_FUEL - machine.fuel.get();

@@ -1,9 +1,11 @@
 //! Why the specification does not allow a step or a state.
 
+use super::Stop;
 use super::mapping::{Input, Mapping};
 use crate::error::{Place, Span};
-use crate::eval::{Miss, Path, Probe, SHOWN, with_values};
+use crate::eval::{Context, Miss, Path, Probe, SHOWN, with_values};
 use crate::spec::Spec;
+use crate::syntax::Name;
 use crate::value::{State, Value};
 use std::cmp::Reverse;
 use std::fmt::{self, Write};
@@ -31,8 +33,10 @@ pub struct Refusal {
     pub sides: Vec<(String, String)>,
     /// The parameters and bound names in it, with their values.
     pub bindings: Vec<(String, String)>,
-    /// The conjunct with those values, as a formula of the root module, unless it needs more than `state`.
+    /// The conjunct, or the whole guard, with its values as a formula of the root module, unless it needs more than `state`.
     pub closed: Option<String>,
+    /// More lines: the other disjuncts, the guard that they are parts of, or what may be to blame instead.
+    pub context: Vec<String>,
     /// The state in which it is false.
     pub state: State,
 }
@@ -48,9 +52,32 @@ impl fmt::Display for Refusal {
         }
         self.copy.iter().try_for_each(|key| write!(f, " (copy {key})"))?;
         write!(f, "\n{}, in {}, is false: {}", self.place, self.definition, self.conjunct)?;
+        self.values().try_for_each(|value| write!(f, "\n  {value}"))?;
+        self.context.iter().try_for_each(|line| write!(f, "\n{line}"))
+    }
+}
+
+impl Refusal {
+    /// Each as `x is 1`.
+    fn values(&self) -> impl Iterator<Item = String> {
         let others = self.bindings.iter().filter(|(name, _)| self.sides.iter().all(|(side, _)| side != name));
-        let mut values = self.sides.iter().chain(others).filter(|(text, value)| text != value);
-        values.try_for_each(|(text, value)| write!(f, "\n  {text} is {value}"))
+        self.sides
+            .iter()
+            .chain(others)
+            .filter(|(text, value)| text != value)
+            .map(|(text, value)| format!("{text} is {value}"))
+    }
+
+    /// On one line, as the context of another.
+    fn as_context(&self, what: &str) -> String {
+        let sides = self
+            .sides
+            .iter()
+            .filter(|(text, value)| text != value)
+            .map(|(text, value)| format!("{text} is {value}"));
+        let parts: Vec<_> =
+            std::iter::once(format!("{what} at {}: {}", self.place, self.conjunct)).chain(sides).collect();
+        parts.join("; ")
     }
 }
 
@@ -103,7 +130,15 @@ impl Spec {
             .definitions
             .iter()
             .filter(|definition| !definition.name.is_empty() && encloses(definition.span));
+        let guard = miss.guard.as_ref().map(|guard| self.refusal(guard, None));
+        let disjuncts = miss
+            .disjuncts
+            .iter()
+            .map(|other| self.refusal(other, None).as_context("also false: the disjunct"));
         Refusal {
+            context: disjuncts
+                .chain(guard.iter().map(|guard| guard.as_context("also false: the guard")))
+                .collect(),
             action: miss.path.last.map(|label| self.labels()[usize::from(label)].name.clone()),
             definition: around
                 .min_by_key(|definition| definition.span.start)
@@ -119,13 +154,37 @@ impl Spec {
                 .map(|(span, value)| (one_line(sources.text(*span)), value.brief(SHOWN)))
                 .collect(),
             bindings: names.iter().map(|(name, value)| ((*name).to_owned(), value.brief(SHOWN))).collect(),
-            closed: self.closed(miss, &names),
+            closed: guard.and_then(|guard| guard.closed).or_else(|| self.closed(miss, &names)),
             state: Rc::clone(&miss.path.state),
         }
     }
 }
 
 impl Mapping {
+    /// A configuration for TLC bounds the states, and its invariants may rely on that. An execution keeps to no such bounds.
+    pub(super) fn unless_beyond_bounds(&self, mut refusal: Refusal, state: &Context<'_>) -> Stop {
+        let config = self.spec.config();
+        let is_broken = |name: &&Name| {
+            self.spec.named(name).and_then(|constraint| state.truth(constraint, None)) == Ok(false)
+        };
+        if let Some(Name { text, .. }) = config.constraints.iter().find(is_broken) {
+            if let Some(set) = config
+                .constants
+                .iter()
+                .map(|constant| &*constant.name.text)
+                .find(|name| ["Nat", "Int", "Seq"].contains(name))
+            {
+                return Stop::Inconclusive(format!(
+                    "an invariant is false beyond CONSTRAINT {text}; remove the replacement of {set} from the configuration"
+                ));
+            }
+            refusal.context.push(format!(
+                "this state is beyond CONSTRAINT {text}: check that the invariant does not assume that bound"
+            ));
+        }
+        Stop::Invariant(Box::new(refusal))
+    }
+
     /// The one false guard without which the step would be allowed.
     fn only_obstacle(&self, candidates: &[Path], input: Input<'_>) -> Option<Rc<Miss>> {
         let probe = Probe::waiving();
@@ -154,13 +213,7 @@ impl Mapping {
             Some((_, miss)) => self.only_obstacle(candidates, input).unwrap_or_else(|| Rc::new(miss)),
             None => furthest.unwrap_or_else(|| {
                 let span = self.spec.operators.get("Step").map_or(self.spec.title, |step| step.call.span);
-                Rc::new(Miss {
-                    span,
-                    sides: Vec::new(),
-                    bindings: Vec::new(),
-                    is_closed: false,
-                    path: candidates[0].clone(),
-                })
+                Rc::new(Miss::bare(span, candidates[0].clone()))
             }),
         }
     }

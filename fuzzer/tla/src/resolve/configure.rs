@@ -4,6 +4,7 @@ use super::{Entity, Operator, Resolver};
 use crate::config::{Config, Constant, Literal, Meaning};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::Definition;
+use crate::sources::Sources;
 use crate::syntax::Name;
 use crate::value::{Value, Words};
 use std::collections::BTreeMap;
@@ -96,7 +97,10 @@ impl Resolver<'_> {
         }
         let Some(&index) = self.open_constants.first() else { return Ok(()) };
         let Definition { name, span, .. } = &self.program.definitions[index];
-        Err(ErrorKind::Config.at(*span, format!("the configuration gives the constant {name} no value")))
+        let file = &self.sources.files()[Sources::CONFIG as usize];
+        let lack = if file.text.is_empty() { "; that file is missing or empty" } else { "" };
+        Err(ErrorKind::Config
+            .at(*span, format!("the configuration {} gives the constant {name} no value{lack}", file.name)))
     }
 
     fn replace(&mut self, index: usize, Constant { name, meaning, .. }: &Constant) -> Fallible<()> {

@@ -133,7 +133,10 @@ impl<'a> Resolver<'a> {
         match &bound.set {
             Some(set) => self.expression(set),
             None => Ok(Self::unsupported(
-                &format!("{} without a set: write `{0} \\in S`", bound.names[0].text),
+                &format!(
+                    "{} without a set: write `{0} \\in S`, or give the definition a model value in the configuration",
+                    bound.names[0].text
+                ),
                 span,
             )),
         }

@@ -241,3 +241,39 @@ fn a_specifications_own_step_is_no_mapping() {
     assert!(matches!(lock.step(&json!({"kind": "died"})), Err(Stop::Inconclusive(_))));
     assert!(open("Any == Next").err().unwrap().message.contains("if this Step is the mapping"));
 }
+
+#[test]
+fn a_refusal_shows_the_other_disjuncts_and_their_guard() {
+    let body = "VARIABLE x Init == x = 0\nOk(n) == x = n \\/ x = 2\nGo(n) == Ok(n + 0) /\\ x' = n\nNext == \\E n \\in {0} : Go(n)";
+    let sources = gather(&[("M", &format!("EXTENDS Naturals {body}"))], "INIT Init NEXT Next").unwrap();
+    let spec = Rc::new(Spec::load(&sources).unwrap());
+    let mut followed = Followed(Rc::clone(&spec), Follower::new(spec, &Following::default()).unwrap());
+    let refused = refusal(followed.events(&[("Go", 1)]));
+    assert_eq!(refused.conjunct, "x = n");
+    assert_eq!(
+        refused.context,
+        [
+            "also false: the disjunct at M.tla:3:19: x = 2; x is 0",
+            "also false: the guard at M.tla:4:10: Ok(n + 0); n + 0 is 1"
+        ]
+    );
+    assert!(refused.closed.unwrap().ends_with("Ok(n + 0)"));
+}
+
+#[test]
+fn the_bounds_of_a_configuration_for_tlc_do_not_blame_the_target() {
+    let twice = [("Acquire", 1), ("Release", 1), ("Acquire", 1)];
+    let (mapping, config) =
+        ("Two == 0..1\nTyped == uses \\in Nat", "CONSTANT Nat <- Two CONSTRAINT Few INVARIANT Typed");
+    assert!(matches!(Followed::new(mapping, config).events(&twice), Err(Stop::Inconclusive(_))));
+    let refused = refusal(Followed::new("", "CONSTRAINT Few INVARIANT Few").events(&twice));
+    assert!(refused.context[0].contains("beyond CONSTRAINT Few"));
+}
+
+#[test]
+fn a_misspelled_operator_of_a_mapping_gets_a_note() {
+    assert_eq!(
+        Followed::new("Agree(s) == TRUE", "").0.notes(),
+        ["Agree is no part of a mapping; that operator is called Agrees"]
+    );
+}
