@@ -232,7 +232,7 @@ impl System for Nodes {
     }
 
     fn message_datum(&self, message: &Body) -> Datum {
-        shown::datum(&message.0)
+        shown::message(&message.0)
     }
 
     fn view_datum(&self, view: &View) -> Datum {

@@ -64,12 +64,28 @@ pub(crate) fn datum(value: &Value) -> Datum {
     }
 }
 
+/// A message's body, with its `type` as `tag`. The world knows only a hash of the type, which two types may share.
+pub(crate) fn message(body: &Value) -> Datum {
+    let Datum::Record(mut fields) = datum(body) else { return datum(body) };
+    for (name, _) in fields.iter_mut().filter(|(name, _)| name == "tag") {
+        *name = "tag_".into();
+    }
+    fields.push(("tag".into(), body["type"].as_str().unwrap_or_default().to_owned().into()));
+    Datum::Record(fields)
+}
+
 #[cfg(test)]
 mod tests {
     use super::{Datum, Shown};
 
     fn parse(line: &str) -> Option<Result<Shown, String>> {
         Shown::parse(format!("{line}\n").as_bytes())
+    }
+
+    #[test]
+    fn the_tag_of_a_message_is_its_type() {
+        let fields = [("tag_", 7.into()), ("type", "a|b c".into()), ("tag", "a|b c".into())];
+        assert_eq!(super::message(&serde_json::json!({"tag": 7, "type": "a|b c"})), Datum::record(fields));
     }
 
     #[test]

@@ -91,6 +91,13 @@ impl Datum {
         Self::Record(fields)
     }
 
+    /// The text in a record's field `tag`.
+    pub(crate) fn tag(&self) -> Option<&str> {
+        let Self::Record(fields) = self else { return None };
+        let (_, Self::Text(tag)) = fields.iter().find(|(name, _)| name == "tag")? else { return None };
+        Some(tag)
+    }
+
     /// A message as a specification sees it: always a record with `tag`, `from` and `to`. Its own `from` and `to` become `from_`
     /// and `to_`.
     pub(crate) fn into_message(self, kind: &'static str, from: NodeId, to: NodeId) -> Self {

@@ -5,7 +5,7 @@ use super::finish::checker_failed;
 use crate::checker::Checker;
 use crate::choice::Choice;
 use crate::clients::{Answer, Call, ClientEvent};
-use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, events};
+use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, events, kept};
 use crate::panics::guard;
 use crate::report::{Report, Watch};
 use crate::system::{Input, System};
@@ -172,6 +172,10 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn kind_and_name(&self, choice: Choice) -> (StepKind, &'static str) {
         let Vocabulary { timers, locals, operations, .. } = &self.vocabulary;
         let (kind, name) = match (&self.input, choice) {
+            // Two open kinds may share a number, and their name then depends on what this process has seen.
+            (Some(Input::Message { message, .. }), _) if self.vocabulary.open_kinds => {
+                (StepKind::Deliver, self.system.message_datum(message).tag().map(kept))
+            }
             (Some(Input::Message { message, .. }), _) => {
                 (StepKind::Deliver, self.vocabulary.kind_name(self.system.kind(message)))
             }
