@@ -26,7 +26,8 @@ pub enum Verdict {
     Pass,
     /// Something was found.
     Fail,
-    /// Nothing was found, but a strict campaign missed something, the goal was not reached, or results are missing.
+    /// Nothing was found, but a strict campaign missed something, the goal was not reached, the specification took no action,
+    /// or results are missing.
     Unknown,
     /// A signal ended it.
     Interrupted,
@@ -225,6 +226,7 @@ fn conclude<'a>(
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
     problems.extend(followed.iter().flat_map(Followed::problems));
     let is_in_doubt = matches!(goal(&plan, &outcome), Some((_, 0)))
+        || followed.as_ref().is_some_and(Followed::was_idle)
         || (plan.options.strict && !problems.is_empty())
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {

@@ -123,7 +123,7 @@ pub struct Entry {
 }
 
 impl std::fmt::Debug for Entry {
-    /// A campaign's identity hashes this text, so it leaves the target out.
+    /// A target has no `Debug`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let Self { name, setup, seed, schedule, expect, target: _ } = self;
         let mut entry = f.debug_struct("Entry");

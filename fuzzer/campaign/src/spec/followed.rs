@@ -37,6 +37,13 @@ impl Followed {
         self.counts.out_of_bounds.iter().copied().filter(|(_, count)| *count > 0)
     }
 
+    /// Whether the specification took no action and no deviation. It has then checked nothing.
+    pub(crate) fn was_idle(&self) -> bool {
+        let mut counts = self.counts.actions.iter().chain(&self.counts.deviations).peekable();
+        self.executions > 0
+            && (self.counts.steps == 0 || counts.peek().is_some() && counts.all(|(_, count)| *count == 0))
+    }
+
     /// What keeps a campaign without a failure from meaning much.
     pub(crate) fn problems(&self) -> Vec<String> {
         let all = self.counts.executions;
@@ -50,7 +57,10 @@ impl Followed {
                 grouped(all)
             )
         };
-        self.inconclusive().map(problem).collect()
+        let idle =
+            "the specification took no action: no node emitted an event, and no Step or Agrees needed one";
+        let is_idle = self.was_idle() && self.counts.refused == 0 && self.inconclusive().next().is_none();
+        self.inconclusive().map(problem).chain(is_idle.then(|| idle.to_owned())).collect()
     }
 
     /// Lines of the summary.

@@ -25,7 +25,7 @@ use std::time::Duration;
                   misrule fuzz omnipaxos --contract fifo --set trim=off --time 10m --stop-after 0\n  \
                   misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
                   misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
-                  misrule fuzz two-phase-commit --spec Commit.tla --view Phases\n  \
+                  misrule fuzz two-phase-commit --spec TwoPhaseCommitMap.tla --view Progress\n  \
                   misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
                   misrule fuzz nightly --time 1h\n\n\
                   Named campaigns are tables in misrule.toml, beside corpus/. Keys are the flags; the command line wins:\n  \

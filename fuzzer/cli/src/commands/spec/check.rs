@@ -118,7 +118,10 @@ impl Told<'_> {
             ("error", error.code())
         } else if self.tested.stopped.iter().any(is_objection) {
             ("fail", FOUND)
-        } else if !self.tested.stopped.is_empty() || self.tested.followed == 0 {
+        } else if !self.tested.stopped.is_empty()
+            || self.tested.followed == 0
+            || self.total(|row| row.noticed) == 0
+        {
             ("unknown", UNKNOWN)
         } else {
             ("pass", OK)
