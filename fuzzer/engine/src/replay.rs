@@ -5,7 +5,7 @@ use crate::failure::{FULL, watches};
 use crate::fingerprint::Fingerprint;
 use crate::recover::{Recovered, RecoveryEnd};
 use misrule_world::{
-    Choice, Effect, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Watch,
+    Choice, Effect, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Vocabulary, Watch,
 };
 
 /// A recorded step.
@@ -77,6 +77,8 @@ impl Replay {
 }
 
 struct Recording<'a> {
+    /// A copy: `Run::about` also gathers all counts, which is too slow for each step.
+    vocabulary: Vocabulary,
     hash: TraceHash,
     keep: bool,
     trace: Trace,
@@ -84,10 +86,9 @@ struct Recording<'a> {
 }
 
 impl Recording<'_> {
-    fn record(&mut self, step: u32, run: &dyn Run, report: &Report, recovery: bool) {
+    fn record(&mut self, step: u32, report: &Report, recovery: bool) {
         let Some(told) = report.trace.clone() else { return };
-        let vocabulary = run.about().vocabulary;
-        self.hash.update(vocabulary, report.choice, &told);
+        self.hash.update(&self.vocabulary, report.choice, &told);
         let choice = (step > 0).then_some(report.choice);
         let recorded = Step { choice, sent: report.sent.clone(), sent_at: report.sent_at, told, recovery };
         (self.each)(step, &recorded);
@@ -98,12 +99,12 @@ impl Recording<'_> {
 }
 
 impl Watcher for Recording<'_> {
-    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
-        self.record(step, run, report, false);
+    fn saw(&mut self, step: u32, _: &dyn Run, report: &Report) {
+        self.record(step, report, false);
     }
 
-    fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
-        self.record(step, run, report, !matches!(report.choice, Choice::Recover { .. }));
+    fn saw_recovery(&mut self, step: u32, _: &dyn Run, report: &Report) {
+        self.record(step, report, !matches!(report.choice, Choice::Recover { .. }));
     }
 }
 
@@ -120,7 +121,9 @@ pub fn replay(
     each: &mut dyn FnMut(u32, &Step),
 ) -> Replay {
     let mut execution = Execution::default();
-    let mut recording = Recording { hash: TraceHash::default(), keep, trace: Trace::default(), each };
+    let vocabulary = run.about().vocabulary.clone();
+    let mut recording =
+        Recording { vocabulary, hash: TraceHash::default(), keep, trace: Trace::default(), each };
     let mut report = Report::default();
     let mut tail = TailChooser::of(schedule);
     let watch = Watch { trace: true, ..watch };
