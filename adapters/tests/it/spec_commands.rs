@@ -205,7 +205,8 @@ fn too_many_candidates_are_inconclusive() {
     );
     write(&folder, "tla/Wide.cfg", &read(&folder, "tla/Map.cfg"));
     let fuzz = format!("{FUZZ} --spec tla/Wide.tla --conformance always");
-    says(&folder.run(&fuzz), 0, &["the specification was inconclusive in"]);
+    // No step was followed, so the campaign does not pass, even without --strict.
+    says(&folder.run(&fuzz), 2, &["the specification was inconclusive in"]);
     let said = folder.run(&format!("{fuzz} --strict --json"));
     assert_eq!(
         (said.status.code(), json(&said)["spec"]["inconclusive"].as_object().unwrap().len()),

@@ -272,7 +272,8 @@ fn commands(page: &str) -> Vec<Vec<&str>> {
         let behind_dashes = || text.strip_prefix("cargo run").and_then(|text| text.split_once(" -- "));
         text.strip_prefix("misrule ").or_else(|| behind_dashes().map(|(_, text)| text))
     });
-    all.map(|text| text.split_whitespace().collect()).collect()
+    // What stands in quotes is a value, such as a node's own command.
+    all.map(|text| text.split('"').step_by(2).flat_map(str::split_whitespace).collect()).collect()
 }
 
 #[test]
