@@ -67,7 +67,7 @@ impl Row {
     }
 }
 
-/// The result of [`test`].
+/// The result of [`test()`].
 #[derive(Debug, Default)]
 pub struct Tested {
     /// The true records that the specification accepted.

@@ -62,7 +62,10 @@ fn each_kind_of_step_has_its_record() {
 fn a_record_has_only_the_fields_that_are_mentioned() {
     let last = |mapping| text(&recorded(mapping, false, "request 1 bump 0").steps[1].record);
     assert_eq!(last(""), "[events=<[args=<1> name='Bump']> kind='request' node=1]");
-    assert_eq!(last("Step(s) == s.sent = <<>> /\\ Skip"), "[kind='request' node=1 sent=<>]");
+    assert_eq!(
+        last("Step(s) == s.sent = <<>> /\\ Skip"),
+        "[events=<[args=<1> name='Bump']> kind='request' node=1 sent=<>]"
+    );
 }
 
 #[test]

@@ -177,7 +177,7 @@ fn a_constant_takes_a_value_or_a_definition() {
     let config = "CONSTANTS Ids = {1, 3} Step <- Double Nat <- Few Top = 7 None = None INIT I NEXT N";
     assert_eq!(states(&[("M", body)], config), 6);
     for (old, new, message) in [
-        ("Ids = {1, 3}", "", "M.tla:2:28: the configuration gives the constant Ids no value"),
+        ("Ids = {1, 3}", "", "M.tla:2:28: the configuration M.cfg gives the constant Ids no value"),
         ("Ids = {1, 3}", "Ids <- Now", "M.cfg:1:18: this reads a variable, but Ids is a constant"),
         ("Double", "Few", "M.cfg:1:32: this does not have the parameters of Step"),
         ("Top = 7", "Gone <- Few", "M.cfg:1:50: the module has no Gone to replace"),
