@@ -16,6 +16,7 @@ mod lines;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 mod linux;
 mod log;
+mod names;
 mod node;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 mod portable;
@@ -23,6 +24,7 @@ mod process;
 mod program;
 mod repeats;
 mod services;
+mod settings;
 mod shown;
 mod starter;
 mod threads;
@@ -33,7 +35,7 @@ use checker::{LENS, PROPERTIES, Promises};
 use linux as platform;
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
-use misrule_world::{Control, Setting, Setup, SetupError, Target, target};
+use misrule_world::{Control, Setup, SetupError, Target, target};
 use node::{Nodes, Play};
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 use portable as platform;
@@ -56,22 +58,13 @@ fn target_of(entry: &'static Entry) -> Target {
         .processes()
         // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.
         .contract("reorder,no-crash,capacity=1000")
-        .setting(Setting::text("node", "command that starts a node, e.g. \"python3 node.py\""))
-        .setting(Setting::integer("nodes", 1, 25, 3, "how many nodes"))
-        .setting(Setting::integer("clients", 1, 16, 3, "how many clients"))
-        .setting(Setting::integer(
-            "wait",
-            1,
-            60_000,
-            100,
-            "milliseconds that a node may wait for its own timers in one step",
-        ))
         .lenses(&[LENS])
         .properties(&PROPERTIES)
         .properties(entry.properties)
         // Starting processes takes long, and so does real time, in which nodes come to agree.
         .steps_max(if entry.converges.is_some() { 300 } else { 1_000 });
     target.controls = vec![Control::Delivery, Control::Drop, Control::Duplicate, Control::Crash];
+    target.settings.extend(settings::common());
     target.settings.extend(entry.setting.map(|setting| setting()));
     if entry.linearizable { target.specification(Named::KeyValue) } else { target }
 }

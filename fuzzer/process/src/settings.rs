@@ -1,0 +1,54 @@
+//! The settings that all workloads have.
+
+use misrule_world::{Setting, Settings};
+
+pub(crate) fn common() -> Vec<Setting> {
+    vec![
+        Setting::text("node", "command that starts a node, e.g. \"python3 node.py\""),
+        Setting::integer("nodes", 1, 32, 3, "how many nodes"),
+        Setting::integer("clients", 1, 64, 3, "how many clients"),
+        Setting::words("names", vec!["n1", "n0"], "n1", "name of the first node; Maelstrom's is n0"),
+        Setting::words(
+            "time",
+            vec!["simulated", "real"],
+            "simulated",
+            "the clock that nodes read and sleep on",
+        ),
+        Setting::integer(
+            "wait",
+            1,
+            60_000,
+            100,
+            "milliseconds that pass in one step while messages are in flight",
+        ),
+        Setting::integer(
+            "delay",
+            0,
+            600_000,
+            0,
+            "longest delay of a message in milliseconds; 0 for no limit",
+        ),
+        Setting::words("availability", vec!["any", "total"], "any", "with total, every request must succeed"),
+        Setting::integer("load", 0, 86_400, 0, "seconds of steady requests at the start of a recovery"),
+        Setting::integer("interval", 1, 3_600_000_000, 200_000, "mean microseconds between those requests"),
+        Setting::integer("latency", 0, 60_000, 0, "mean delay of a message in a recovery, in milliseconds"),
+        Setting::words(
+            "latency-dist",
+            vec!["constant", "uniform", "exponential"],
+            "constant",
+            "distribution of that delay",
+        ),
+        Setting::integer(
+            "rules",
+            1,
+            2,
+            2,
+            "1 gives requests and draws the meaning that they have in old schedules",
+        ),
+    ]
+}
+
+/// Whether requests and draws mean what they meant in schedules of version 0.1.0 of the targets.
+pub(crate) fn has_former_rules(settings: &Settings) -> bool {
+    settings.integer("rules") == 1
+}
