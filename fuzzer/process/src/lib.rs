@@ -10,6 +10,8 @@
 //! Real time is not controlled: a node that sleeps for 50 ms does so. The step `wait` lets time pass for such a node.
 
 mod checker;
+#[expect(dead_code, reason = "nodes do not count yet")]
+mod counts;
 mod goals;
 mod guard;
 mod lines;

@@ -30,7 +30,7 @@ pub fn violation(stop: &Stop) -> Option<Violation> {
 /// The same, and says which step it was. An invariant may have been false for some steps, so it gets none.
 pub(crate) fn in_step(stop: &Stop, step: &Step<'_>, record: &Value) -> Option<Violation> {
     let violation = violation(stop)?;
-    let what = format!("n{}, {} {}", step.node + 1, step.kind.word(), step.name);
+    let what = format!("{}, {} {}", step.numbering.name(step.node), step.kind.word(), step.name);
     let (what, text) = (what.trim_end(), &violation.message);
     let message = match stop {
         Stop::Refused(_) => format!("{what}: {text}"),

@@ -24,6 +24,7 @@ mod last_step;
 mod links;
 pub mod log;
 mod names;
+mod numbering;
 pub mod observe;
 mod panics;
 mod predicates;
@@ -43,6 +44,7 @@ mod system;
 mod target;
 pub mod text;
 mod trace;
+mod traffic;
 mod vocabulary;
 mod world;
 
@@ -64,6 +66,8 @@ pub use last_step::LastStep;
 pub use links::{Blocked, Link, Links, Messages};
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
+#[doc(hidden)]
+pub use numbering::Numbering;
 pub use panics::caught_panic;
 pub use profile::{FaultKind, FaultProfile, FaultWeights};
 pub use recovery::{CORE_NODES_MAX, Core, Recovering, Recovers, Recovery, Standing, whole_core};
@@ -79,5 +83,7 @@ pub use storage::{
 pub use system::{BootError, Context, Input, SENDS_MAX, System};
 pub use target::{Control, MakeModel, Setup, SetupError, Target, target};
 pub use trace::TraceHash;
+#[doc(hidden)]
+pub use traffic::{Requests, Traffic};
 pub use vocabulary::{Argument, DrawName, Keyed, KeyedValues, Operation, TIMERS_MAX, Vocabulary, nearest};
 pub use world::World;

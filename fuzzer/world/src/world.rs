@@ -213,7 +213,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         if let Err(unwound) = result
             && crash.is_none()
         {
-            report.violation = Some(violation(*unwound, node));
+            report.violation = Some(violation(*unwound, &self.vocabulary.numbering().name(node)));
         }
         self.take_timers(node);
         self.enabled.set_timers(node, self.cx.timers, self.cx.locals);

@@ -3,6 +3,7 @@
 use super::step::{self, Hit, Origin};
 use super::{Kind, id};
 use crate::names;
+use crate::numbering::Numbering;
 use misrule_goals::internal::is_name;
 use misrule_models::NodeId;
 
@@ -45,12 +46,17 @@ impl<'a> Line<'a> {
 
     /// Does what the macro does, for the node that runs. A goal whose condition is false is declared.
     pub fn tell(self, node: NodeId) {
+        self.tell_at(&Numbering::FromOne.name(node));
+    }
+
+    /// The same, for the node of that name.
+    pub fn tell_at(self, node: &str) {
         match (self.kind, self.holds) {
             (Kind::Sometimes, holds) => {
                 let origin = if holds { Origin::Code } else { Origin::Declaration };
                 step::note(Hit { name: names::kept(self.name), id: id(self.name), origin });
             }
-            (Kind::Always, false) => step::fail(self.name, &format!("at n{}", u16::from(node) + 1)),
+            (Kind::Always, false) => step::fail(self.name, &format!("at {node}")),
             (Kind::Always, true) => {}
         }
     }

@@ -145,6 +145,8 @@ pub struct Step<'a> {
     pub name: &'static str,
     /// How many nodes there are.
     pub nodes: NodeId,
+    /// How reports number them.
+    pub numbering: crate::Numbering,
     /// Bit set of the nodes that run.
     pub up: u64,
     /// What the node emitted, in order.

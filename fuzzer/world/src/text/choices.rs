@@ -7,7 +7,7 @@ use crate::choice::{Choice, ChoiceKind, MessageId};
 use crate::clients::NO_CLIENT;
 use crate::disk::DiskOutcome;
 use crate::keep::Keep;
-use crate::recovery::{CORE_NODES_MAX, Core};
+use crate::recovery::CORE_NODES_MAX;
 use crate::spelling::{ARROWS, plain};
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_models::NodeId;
@@ -15,7 +15,8 @@ use misrule_models::NodeId;
 /// One choice as a line of a schedule, without the line end. A number that the vocabulary has no word for is
 /// written as `?7`, which does not read back.
 pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
-    let word = choice.kind().word();
+    let (word, numbering) = (choice.kind().word(), vocabulary.numbering());
+    let number = |node| numbering.number(node);
     match choice {
         Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
             let count = match id.count().checked_sub(MessageId::COPY) {
@@ -24,7 +25,7 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             };
             let unknown = || format!("?{}", id.kind);
             let kind = vocabulary.kind_name(id.kind).map_or_else(unknown, str::to_owned);
-            format!("{word} {} {kind} {count}", arrow(id.from, id.to))
+            format!("{word} {} {kind} {count}", numbering.link(id.from, id.to))
         }
         Choice::Timer { node, timer } => {
             format!("{word} {} {}", number(node), name(&vocabulary.timers, timer))
@@ -38,7 +39,7 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
             let argument = match known.argument {
                 Argument::None => String::new(),
                 Argument::Fresh | Argument::Below(_) => format!(" {argument}"),
-                Argument::Peer => format!(" {}", u64::from(argument) + 1),
+                Argument::Peer => format!(" {}", u64::from(argument) + u64::from(number(0))),
                 Argument::Keyed { values, .. } => format!(" {}", keyed(values, Keyed::of(argument))),
             };
             format!("{word} {} {}{argument}{asks}", number(node), known.name)
@@ -53,11 +54,11 @@ pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
         }
         Choice::Restart { node } => format!("{word} {}", number(node)),
         Choice::Jump { node, ticks } => format!("{word} {} {ticks:+}", number(node)),
-        Choice::Recover { core } => format!("{word} {}", Core(core)),
+        Choice::Recover { core } => format!("{word} {}", numbering.set(core)),
         Choice::Cut { from, to }
         | Choice::Heal { from, to }
         | Choice::Clog { from, to }
-        | Choice::Unclog { from, to } => format!("{word} {}", arrow(from, to)),
+        | Choice::Unclog { from, to } => format!("{word} {}", numbering.link(from, to)),
         Choice::Draw { node, name: draw, value } => {
             let unknown = format!("?{draw}");
             let draw = vocabulary.draws.get(usize::from(draw)).map_or(unknown.as_str(), |draw| draw.name);
@@ -83,15 +84,6 @@ fn keyed(values: KeyedValues, Keyed { key, from, value }: Keyed) -> String {
 /// What a crash keeps; nothing is not written.
 fn kept(keep: Keep) -> String {
     if keep == Keep::NONE { String::new() } else { format!(" keep={keep}") }
-}
-
-/// A node as it is written, counted from 1.
-fn number(node: NodeId) -> u16 {
-    u16::from(node) + 1
-}
-
-fn arrow(from: NodeId, to: NodeId) -> String {
-    format!("{}->{}", number(from), number(to))
 }
 
 fn name(names: &[&'static str], at: u8) -> String {
@@ -186,11 +178,23 @@ impl<'a> Reader<'_, 'a> {
     }
 
     fn node_range(&self) -> String {
-        format!("a node from 1 to {}", self.vocabulary.nodes)
+        let (first, last) = self.numbers(self.vocabulary.nodes);
+        format!("a node from {first} to {last}")
+    }
+
+    /// The numbers of the first and the last of so many nodes.
+    fn numbers(&self, nodes: NodeId) -> (u64, u64) {
+        let first = u64::from(self.vocabulary.numbering().number(0));
+        (first, (first + u64::from(nodes)).saturating_sub(1))
     }
 
     fn node_in(&self, word: Word<'a>) -> Result<NodeId, ParseError> {
-        Ok(numbered(word, "n").number(1, u64::from(self.vocabulary.nodes), "a node")? as NodeId - 1)
+        self.node_among(word, self.vocabulary.nodes)
+    }
+
+    fn node_among(&self, word: Word<'a>, nodes: NodeId) -> Result<NodeId, ParseError> {
+        let (first, last) = self.numbers(nodes);
+        Ok((numbered(word, "n").number(first, last, "a node")? - first) as NodeId)
     }
 
     /// `1->2`
@@ -273,7 +277,8 @@ impl<'a> Reader<'_, 'a> {
             Argument::Fresh => self.number("a value", u64::from(u32::MAX))?,
             Argument::Below(bound) => self.below("a value", bound)?,
             Argument::Peer => {
-                let expected = format!("{} other than {}", self.node_range(), node + 1);
+                let expected =
+                    format!("{} other than {}", self.node_range(), self.vocabulary.numbering().number(node));
                 let word = self.words.need(&expected)?;
                 let peer = self.node_in(word)?;
                 if peer == node {
@@ -358,9 +363,11 @@ impl<'a> Reader<'_, 'a> {
     /// `1,2,3`
     fn recover(&mut self) -> Result<Choice, ParseError> {
         let max = self.vocabulary.nodes.min(CORE_NODES_MAX);
-        let mut core = 0;
-        for part in self.words.need_joined(&format!("nodes from 1 to {max} like `1,2`"), &[","])?.parts() {
-            let bit = 1_u32 << (numbered(part, "n").number(1, u64::from(max), "a node")? - 1);
+        let ((first, last), mut core) = (self.numbers(max), 0);
+        for part in
+            self.words.need_joined(&format!("nodes from {first} to {last} like `1,2`"), &[","])?.parts()
+        {
+            let bit = 1_u32 << self.node_among(part, max)?;
             if core & bit != 0 {
                 return Err(part.error("each node once"));
             }

@@ -70,7 +70,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn sent_to_nobody(&mut self, from: NodeId, kind: u8, number: u32, report: &mut Report) {
         let message = self.cx.contents.take(number);
         let name = self.vocabulary.kind_name(kind).unwrap_or("message");
-        let text = format!("n{} sent {name} to a node that does not exist: {message:?}", from + 1);
+        let sender = self.vocabulary.numbering().name(from);
+        let text = format!("{sender} sent {name} to a node that does not exist: {message:?}");
         let mut violation = Violation::new("unknown-receiver", "receiver-exists", text);
         name.clone_into(&mut violation.detail);
         report.violation.get_or_insert(violation);
@@ -88,7 +89,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
             ""
         };
         let message = self.cx.contents.get(number);
-        self.recorder.effect(format!("sent {}->{} {message:?}{lost}", from + 1, to + 1));
+        self.recorder
+            .effect(format!("sent {} {message:?}{lost}", self.vocabulary.numbering().link(from, to)));
     }
 
     /// Takes a message off its link for its receiver; the input has its number.
@@ -126,7 +128,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
     #[cold]
     fn tell_taken(&mut self, verb: &str, id: MessageId, number: u32) {
         let message = self.cx.contents.get(number);
-        self.recorder.effect(format!("{verb} {}->{} {message:?}", id.from + 1, id.to + 1));
+        self.recorder
+            .effect(format!("{verb} {} {message:?}", self.vocabulary.numbering().link(id.from, id.to)));
     }
 
     pub(super) fn lose(&mut self, id: MessageId, report: &mut Report) -> Result<Option<NodeId>, Effect> {

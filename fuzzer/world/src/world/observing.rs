@@ -150,6 +150,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
                 node,
                 name,
                 nodes: self.vocabulary.nodes,
+                numbering: self.vocabulary.numbering(),
                 up: self.enabled.up,
                 events,
                 values: &Shown { world: self, node, sends: &self.sends[sends] },

@@ -33,6 +33,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
         report.effect = Effect::Applied;
         let (faults, overflow) = (self.faults, self.overflow);
         self.recovery = Some(Box::new(Ongoing { core, fresh: self.enabled.fresh, faults, overflow }));
+        let numbering = self.vocabulary.numbering();
         let inside = |node| core & 1_u32.checked_shl(u32::from(node)).unwrap_or(0) != 0;
         for from in 0..self.vocabulary.nodes {
             for to in 0..self.vocabulary.nodes {
@@ -41,7 +42,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
                 if is_clogged {
                     self.block(ChoiceKind::Unclog, from, to);
                     if self.watch.trace {
-                        self.recorder.effect(format!("unclogged {}->{}", from + 1, to + 1));
+                        self.recorder.effect(format!("unclogged {}", numbering.link(from, to)));
                     }
                 }
                 let open = inside(from) && inside(to);
@@ -49,7 +50,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
                     self.block(if open { ChoiceKind::Heal } else { ChoiceKind::Cut }, from, to);
                     if self.watch.trace {
                         let verb = if open { "healed" } else { "cut" };
-                        self.recorder.effect(format!("{verb} {}->{}", from + 1, to + 1));
+                        self.recorder.effect(format!("{verb} {}", numbering.link(from, to)));
                     }
                 }
             }
@@ -128,11 +129,12 @@ impl<S: System, J: Checker<S>> World<S, J> {
         };
         let (mut out, mut timers) = (String::new(), String::new());
         for (node, told) in Core(ongoing.core).nodes().zip(self.recovery_waits()) {
+            let waiter = self.vocabulary.numbering().name(node);
             // Writing to a string cannot fail.
-            let _ = write!(out, "n{} waits for {told}; ", node + 1);
+            let _ = write!(out, "{waiter} waits for {told}; ");
             for timer in bits(self.enabled.timers[usize::from(node)]) {
                 let name = self.vocabulary.timers.get(usize::from(timer)).copied().unwrap_or("a timer");
-                let _ = write!(timers, ", {name} of n{}", node + 1);
+                let _ = write!(timers, ", {name} of {waiter}");
             }
         }
         let timers = timers.strip_prefix(", ").unwrap_or("none");

@@ -4,11 +4,10 @@ use crate::budget::Budget;
 use crate::panics::{self, Unwound};
 use crate::report::Violation;
 use crate::system::BootError;
-use misrule_models::NodeId;
 
-/// What is wrong with a call into a node that did not return well.
+/// What is wrong with a call into the node of that name that did not return well.
 #[cold]
-pub(super) fn violation(unwound: Unwound, node: NodeId) -> Violation {
+pub(super) fn violation(unwound: Unwound, node: &str) -> Violation {
     match unwound {
         Unwound::Panicked(place) => panic_violation(place),
         Unwound::Thrown(payload) => thrown_violation(&*payload, node),
@@ -24,14 +23,14 @@ pub(super) fn panic_violation(place: panics::Place) -> Violation {
     }
 }
 
-fn thrown_violation(payload: &(dyn std::any::Any + Send), node: NodeId) -> Violation {
+fn thrown_violation(payload: &(dyn std::any::Any + Send), node: &str) -> Violation {
     if let Some(BootError(why)) = payload.downcast_ref() {
-        let text = format!("n{} did not start: {why}", node + 1);
+        let text = format!("{node} did not start: {why}");
         return Violation::new("boot", "node-starts", text);
     }
     match payload.downcast_ref::<Budget>() {
         Some(budget) => {
-            let text = format!("n{} exceeded its budget in one step", node + 1);
+            let text = format!("{node} exceeded its budget in one step");
             Violation::new("step-budget", budget.property(), text)
         }
         None => Violation::new("panic", "no-panic", "the target unwound without a panic"),

@@ -1,0 +1,67 @@
+//! Counts requests and messages over all executions, for the summary of a campaign.
+
+mod stable;
+
+use crate::workloads::Entry;
+use misrule_world::{Requests, Tally, Traffic};
+use serde_json::Value;
+use stable::Stable;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+#[derive(Debug, Default)]
+pub(crate) struct Counts {
+    /// By operation: how many requests were sent, and how many succeeded.
+    requests: BTreeMap<u8, (u64, u64)>,
+    messages: u64,
+    between_nodes: u64,
+    real_time: bool,
+    stable: Stable,
+}
+
+impl Counts {
+    /// A new execution begins.
+    pub(crate) fn reset(&mut self) {
+        self.stable = Stable::default();
+    }
+
+    /// A client has sent a request.
+    pub(crate) fn asked(&mut self, operation: u8) {
+        self.requests.entry(operation).or_default().0 += 1;
+    }
+
+    /// A request got a reply that is no error.
+    pub(crate) fn succeeded(&mut self, operation: u8) {
+        self.requests.entry(operation).or_default().1 += 1;
+    }
+
+    /// A request of the steady load, sent at `asked`, got this reply at `now`.
+    pub(crate) fn timed(&mut self, request: &Value, reply: &Value, asked: Duration, now: Duration) {
+        self.stable.hear(request, reply, asked, now);
+    }
+
+    /// Somebody has sent a message. As in Maelstrom, a service counts as a node.
+    pub(crate) fn sent(&mut self, between_nodes: bool) {
+        self.messages += 1;
+        self.between_nodes += u64::from(between_nodes);
+    }
+
+    /// Nodes run in real time, because simulated time is not available.
+    pub(crate) fn real_time(&mut self) {
+        self.real_time = true;
+    }
+
+    pub(crate) fn add_to(&self, entry: &Entry, tally: &mut Tally) {
+        let requests = self.requests.iter().filter_map(|(operation, &(asked, succeeded))| {
+            Some(Requests { name: entry.operations.get(usize::from(*operation))?.name, asked, succeeded })
+        });
+        let traffic = Traffic {
+            requests: requests.collect(),
+            messages: self.messages,
+            between_nodes: self.between_nodes,
+            real_time: self.real_time,
+            stable_after: self.stable.latencies(),
+        };
+        traffic.add_to(tally);
+    }
+}
