@@ -33,6 +33,7 @@ mod search;
 mod specification;
 pub mod specifications;
 pub mod survival;
+pub mod transactions;
 mod value;
 mod whole;
 

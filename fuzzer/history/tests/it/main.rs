@@ -8,3 +8,4 @@ mod online;
 mod online_cost;
 mod operations;
 mod published;
+mod transactions;

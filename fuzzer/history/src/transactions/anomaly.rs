@@ -1,0 +1,222 @@
+//! Anomalies, and how they are told.
+
+use super::cycles::{Step, has_adjacent};
+use super::model::Precedence;
+use super::parts::{Parts, Txn};
+use super::{Kind, Model};
+use crate::{History, Operation, Outcome};
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// Why one transaction must precede another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Dependency {
+    /// The second wrote a later version than the first.
+    WriteWrite,
+    /// The second read what the first wrote.
+    WriteRead,
+    /// The second wrote a later version than the first read: an anti-dependency.
+    ReadWrite,
+    /// One process ran the first and then the second.
+    Process,
+    /// The first ended before the second began.
+    RealTime,
+}
+
+impl Dependency {
+    /// `ww`, `wr`, `rw`, `process` or `realtime`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::WriteWrite => "ww",
+            Self::WriteRead => "wr",
+            Self::ReadWrite => "rw",
+            Self::Process => "process",
+            Self::RealTime => "realtime",
+        }
+    }
+}
+
+/// An edge of a cycle.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Edge {
+    /// The transaction that must come first, as a position in [`History::operations`].
+    pub from: usize,
+    /// The one that must follow it.
+    pub to: usize,
+    /// The kind of reason.
+    pub dependency: Dependency,
+    /// The reason, for people.
+    pub reason: String,
+}
+
+/// Something that a model forbids. Its texts call the transactions T1, T2, ... in the order of `operations`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Anomaly {
+    /// Elle's name. A cycle is `G0`, `G1c`, `G-single`, `G-nonadjacent` or `G2-item`, with `-process` or `-realtime`
+    /// where it rests on that order. The others are `garbage-read`, `duplicate-elements`, `G1a`, `G1b`,
+    /// `future-read`, `internal`, `incompatible-order` and `lost-update`.
+    pub name: String,
+    /// What is wrong, in one line.
+    pub summary: String,
+    /// The transactions, as positions in [`History::operations`].
+    pub operations: Vec<usize>,
+    /// The cycle through them, if it is one.
+    pub edges: Vec<Edge>,
+    /// The transactions as they are displayed.
+    shown: Vec<String>,
+}
+
+impl Anomaly {
+    fn new(history: &History, name: String, summary: String, txns: &[Txn], edges: Vec<Edge>) -> Self {
+        let operations: Vec<usize> = txns.iter().map(|txn| *txn as usize).collect();
+        let shown = operations.iter().map(|at| show(&history.operations()[*at])).collect();
+        Self { name, summary, operations, edges, shown }
+    }
+
+    pub(super) fn of_cycle(parts: &Parts<'_>, cycle: &[Step]) -> Self {
+        let kind = match cycle.iter().filter(|step| step.is_anti()).count() {
+            0 if cycle.iter().any(|step| step.why.dependency == Dependency::WriteRead) => "G1c",
+            0 => "G0",
+            1 => "G-single",
+            _ if has_adjacent(cycle) => "G2-item",
+            _ => "G-nonadjacent",
+        };
+        let order = match cycle.iter().map(|step| step.why.given).max() {
+            Some(Precedence::RealTime) => "-realtime",
+            Some(Precedence::Process) => "-process",
+            _ => "",
+        };
+        let edge = |(at, step): (usize, &Step)| Edge {
+            from: step.from.node as usize,
+            to: step.to.node as usize,
+            dependency: step.why.dependency,
+            reason: reason(parts, step, at + 1, (at + 1) % cycle.len() + 1),
+        };
+        let edges = cycle.iter().enumerate().map(edge).collect();
+        let txns: Vec<Txn> = cycle.iter().map(|step| step.from.node).collect();
+        let summary = format!("each of {} transactions must precede the next, in a cycle", cycle.len());
+        Self::new(parts.history, format!("{kind}{order}"), summary, &txns, edges)
+    }
+
+    /// As it is displayed, with the caller's text for the transaction at each position of the history.
+    pub fn describe(&self, transaction: impl Fn(usize) -> String) -> String {
+        self.lines(self.operations.iter().map(|at| transaction(*at)))
+    }
+
+    fn lines(&self, transactions: impl Iterator<Item = String>) -> String {
+        let mut lines = vec![format!("{}: {}", self.name, self.summary)];
+        lines.extend((1..).zip(transactions).map(|(number, text)| format!("  T{number} = {text}")));
+        for (number, edge) in (1..).zip(&self.edges) {
+            let (kind, next) = (edge.dependency.name(), number % self.edges.len() + 1);
+            lines.push(format!("  T{number} -{kind}-> T{next}: {}", edge.reason));
+        }
+        lines.join("\n")
+    }
+}
+
+impl fmt::Display for Anomaly {
+    /// The name and the summary, a line for each transaction, and one for each edge.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.lines(self.shown.iter().cloned()))
+    }
+}
+
+fn show(operation: &Operation) -> String {
+    let Operation { process, argument, invoked, .. } = operation;
+    let transaction = match &operation.outcome {
+        Outcome::Ok(result @ crate::Value::List(_)) => result.to_string(),
+        Outcome::Ok(_) => argument.to_string(),
+        Outcome::Failed { .. } => format!("{argument} -> fail"),
+        Outcome::Unknown => format!("{argument} -> unknown"),
+    };
+    format!("process {process}, event {invoked}: {transaction}")
+}
+
+/// Why the transaction with number `one` precedes the `other`.
+fn reason(parts: &Parts<'_>, step: &Step, one: usize, other: usize) -> String {
+    let dependency = step.why.dependency;
+    match dependency {
+        Dependency::Process => return format!("one process ran T{one} and then T{other}"),
+        Dependency::RealTime => return format!("T{one} ended before T{other} began"),
+        _ => {}
+    }
+    let (from, to) = (parts.get(step.from.part), parts.get(step.to.part));
+    let (key, first, second) = (from.key, from.value, to.value);
+    let later = match step.why.given {
+        Precedence::None => "a later version",
+        Precedence::Process => "which one process saw or wrote later",
+        Precedence::RealTime => "which was seen or written later",
+    };
+    match (parts.kind, dependency) {
+        (Kind::ListAppend, Dependency::WriteWrite) => {
+            format!("T{one} appended {first} to key {key} before T{other} appended {second}")
+        }
+        (Kind::ListAppend, Dependency::WriteRead) => {
+            format!("T{one} appended {first} to key {key}, and T{other} read it")
+        }
+        (Kind::ListAppend, _) => {
+            format!("T{one} read {first} at key {key}, without the {second} that T{other} appended")
+        }
+        (Kind::RwRegister, Dependency::WriteWrite) => {
+            format!("T{one} wrote {first} at key {key}, and T{other} wrote {second}, {later}")
+        }
+        (Kind::RwRegister, Dependency::WriteRead) => {
+            format!("T{one} wrote {first} at key {key}, and T{other} read it")
+        }
+        (Kind::RwRegister, _) => {
+            format!("T{one} read {first} at key {key}, and T{other} wrote {second}, {later}")
+        }
+    }
+}
+
+/// An anomaly that needs no cycle, the gravest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Flaw {
+    Garbage,
+    Duplicate,
+    Aborted,
+    Intermediate,
+    Future,
+    Internal,
+    Incompatible,
+    LostUpdate,
+}
+
+impl Flaw {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Garbage => "garbage-read",
+            Self::Duplicate => "duplicate-elements",
+            Self::Aborted => "G1a",
+            Self::Intermediate => "G1b",
+            Self::Future => "future-read",
+            Self::Internal => "internal",
+            Self::Incompatible => "incompatible-order",
+            Self::LostUpdate => "lost-update",
+        }
+    }
+}
+
+/// The first example of each flaw.
+#[derive(Default)]
+pub(super) struct Flaws(BTreeMap<Flaw, (Vec<Txn>, String)>);
+
+impl Flaws {
+    pub(super) fn add(&mut self, flaw: Flaw, txns: &[Txn], text: impl FnOnce() -> String) {
+        self.0.entry(flaw).or_insert_with(|| {
+            let mut txns = txns.to_vec();
+            txns.dedup();
+            (txns, text())
+        });
+    }
+
+    pub(super) fn forbidden(self, history: &History, models: &[Model]) -> Vec<Anomaly> {
+        let flaws = self.0.into_iter().filter(|(flaw, _)| models.iter().any(|model| model.forbids(*flaw)));
+        flaws
+            .map(|(flaw, (txns, text))| Anomaly::new(history, flaw.name().into(), text, &txns, vec![]))
+            .collect()
+    }
+}

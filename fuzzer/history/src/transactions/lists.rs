@@ -1,0 +1,143 @@
+//! What the reads of one list tell. The longest gives the order of the appends; all others must be its prefixes.
+
+use super::Dependency;
+use super::anomaly::{Flaw, Flaws};
+use super::graph::{End, Graph};
+use super::model::Precedence;
+use super::parts::{Part, PartId, Parts};
+use crate::Value;
+use rustc_hash::FxHashMap;
+
+/// The appends that one read shows.
+#[derive(Default)]
+struct Order {
+    /// None for an element that no transaction can have committed.
+    appends: Vec<Option<PartId>>,
+    positions: FxHashMap<PartId, usize>,
+}
+
+impl Order {
+    fn of<'a>(parts: &Parts<'a>, read: Part<'a>, flaws: &mut Flaws) -> Self {
+        let mut order = Self::default();
+        for (at, element) in read.list().iter().enumerate() {
+            let mut append = parts.source(read, element, flaws);
+            if append.is_some_and(|append| *order.positions.entry(append).or_insert(at) != at) {
+                let text =
+                    || format!("T1 read {element} twice at key {}, where it was appended once", read.key);
+                flaws.add(Flaw::Duplicate, &[read.txn], text);
+                append = None;
+            }
+            order.appends.push(append);
+        }
+        order
+    }
+}
+
+/// Adds the dependencies and the flaws of one key.
+pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws: &mut Flaws) {
+    let end = |part: PartId| End { node: parts.get(part).txn, part };
+    let reads = || key.iter().map(|id| (*id, parts.get(*id))).filter(|(_, part)| !part.is_write);
+    let Some((_, longest)) = reads().rev().max_by_key(|(_, read)| read.list().len()) else { return };
+    let order = Order::of(parts, longest, flaws);
+    for own in parts.by_txn(key) {
+        check_internal(parts, own, flaws);
+        check_own_appends(parts, own, (longest, &order), flaws);
+    }
+    let (mut is_one_order, mut up_to_date) = (true, Vec::new());
+    for (id, read) in reads() {
+        let length = read.list().len();
+        let is_prefix = longest.list().starts_with(read.list());
+        let last = if is_prefix {
+            order.appends[..length].last().copied()
+        } else {
+            is_one_order = false;
+            flaws.add(Flaw::Incompatible, &[read.txn, longest.txn], || {
+                let (one, other, key) = (read.value, longest.value, read.key);
+                let second = if read.txn == longest.txn { "T1" } else { "T2" };
+                format!("T1 read {one} and {second} read {other} at key {key}; neither begins with the other")
+            });
+            Order::of(parts, read, flaws).appends.pop()
+        };
+        match last {
+            Some(Some(last)) if parts.is_installed(read, last, flaws) => {
+                graph.link(end(last), end(id), Dependency::WriteRead);
+            }
+            Some(_) => continue,
+            None => {}
+        }
+        match order.appends.get(length) {
+            Some(Some(next)) if is_prefix => graph.link(end(id), end(*next), Dependency::ReadWrite),
+            None if is_prefix => up_to_date.push(end(id)),
+            _ => {}
+        }
+    }
+    let seen: Vec<End> = order.appends.iter().flatten().copied().map(end).collect();
+    for pair in seen.windows(2) {
+        graph.link(pair[0], pair[1], Dependency::WriteWrite);
+    }
+    if is_one_order {
+        // What no read shows was appended after all that they show, if at all.
+        let is_unseen = |id: &PartId| parts.get(*id).is_write && !order.positions.contains_key(id);
+        let unseen: Vec<End> = key.iter().copied().filter(is_unseen).map(end).collect();
+        if let Some(last) = seen.last() {
+            for append in &unseen {
+                graph.link(*last, *append, Dependency::WriteWrite);
+            }
+        }
+        graph.link_readers(&up_to_date, &unseen, Precedence::None);
+    }
+}
+
+/// A read gives the transaction's last read of the list, if any, and then what it has appended since.
+fn check_internal(parts: &Parts<'_>, own: &[PartId], flaws: &mut Flaws) {
+    let (mut before, mut appended): (Option<&[Value]>, Vec<&Value>) = (None, Vec::new());
+    for part in own.iter().map(|id| parts.get(*id)) {
+        if part.is_write {
+            appended.push(part.value);
+            continue;
+        }
+        let (head, tail) = part.list().split_at(part.list().len().saturating_sub(appended.len()));
+        if !tail.iter().eq(appended.iter().copied()) || before.is_some_and(|before| before != head) {
+            flaws.add(Flaw::Internal, &[part.txn], || {
+                let known = before.into_iter().flatten().chain(appended.iter().copied());
+                let known = Value::List(known.cloned().collect());
+                let verb = if before.is_some() { "be" } else { "end with" };
+                format!("T1 read {} at key {}; by its own steps it must {verb} {known}", part.value, part.key)
+            });
+        }
+        before = Some(part.list());
+        appended.clear();
+    }
+}
+
+/// A transaction's appends stand in its order, and it reads none of them before it makes it.
+fn check_own_appends(
+    parts: &Parts<'_>,
+    own: &[PartId],
+    (longest, order): (Part<'_>, &Order),
+    flaws: &mut Flaws,
+) {
+    let (mut seen, mut previous): (&[Value], Option<(&Value, usize)>) = (&[], None);
+    for (id, part) in own.iter().map(|id| (id, parts.get(*id))) {
+        let (key, element) = (part.key, part.value);
+        if !part.is_write {
+            seen = if part.list().len() > seen.len() { part.list() } else { seen };
+            continue;
+        }
+        let at = order.positions.get(id).copied().unwrap_or(usize::MAX);
+        if seen.get(at) == Some(element) {
+            flaws.add(Flaw::Future, &[part.txn], || {
+                format!("T1 read {element} at key {key} before it appended it")
+            });
+        }
+        if let Some((first, _)) = previous.replace((element, at)).filter(|(_, first)| *first > at) {
+            flaws.add(Flaw::Incompatible, &[part.txn, longest.txn], || {
+                let reader = if part.txn == longest.txn { "T1" } else { "T2" };
+                format!(
+                    "T1 appended {first} and then {element} to key {key}, but {reader} read {}",
+                    longest.value
+                )
+            });
+        }
+    }
+}

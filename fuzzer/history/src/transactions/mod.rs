@@ -1,0 +1,124 @@
+//! Checks histories of transactions by cycles in their dependency graph.
+//!
+//! After Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", 2020, with the
+//! anomalies of Adya, "Weak Consistency", 1999. An operation's argument and result are lists of micro-operations
+//! `[f, key, value]`. No value is written twice to one key, so a read names its writer.
+//!
+//! Every anomaly that is reported is one. A pass says that none was found: the order of writes that nobody read is
+//! not known, and that of a register's values only in part. As in Maelstrom, a transaction that reads a register and
+//! then writes it is taken to write a later version.
+//!
+//! ```
+//! use misrule_history::transactions::{Kind, Model, check};
+//! use misrule_history::{Limits, Verdict, read};
+//!
+//! // A read begins after an append has ended, and misses it.
+//! let text = r#"{"process":0,"type":"invoke","f":"txn","value":[["append","x",1]]}
+//! {"process":0,"type":"ok","f":"txn","value":[["append","x",1]]}
+//! {"process":1,"type":"invoke","f":"txn","value":[["r","x",null]]}
+//! {"process":1,"type":"ok","f":"txn","value":[["r","x",[]]]}
+//! "#;
+//! let history = read(text).unwrap();
+//! let under = |model| {
+//!     let limits = Limits { stop_after_steps: u64::MAX, expired: &mut || false };
+//!     check(&history, Kind::ListAppend, &[model], limits).unwrap()
+//! };
+//! assert_eq!(under(Model::SERIALIZABLE).verdict, Verdict::Pass);
+//! assert_eq!(under(Model::STRICT_SERIALIZABLE).anomalies[0].name, "G-single-realtime");
+//! ```
+
+mod anomaly;
+mod cycles;
+mod graph;
+mod lists;
+mod model;
+mod parts;
+mod registers;
+
+pub use anomaly::{Anomaly, Dependency, Edge};
+pub use model::Model;
+
+use crate::{History, Limits, Misfit, Verdict};
+use anomaly::Flaws;
+use graph::Graph;
+use model::Precedence;
+use parts::Parts;
+
+/// What the keys of a database hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// Lists: `["append", key, element]` and `["r", key, list]`. A list that is null is empty.
+    ListAppend,
+    /// Registers: `["w", key, value]` and `["r", key, value]`. A register holds null at first.
+    RwRegister,
+}
+
+/// What a check found.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Checked {
+    /// The verdict.
+    pub verdict: Verdict,
+    /// What the models forbid: one example of each anomaly that needs no cycle, then a cycle of the gravest kind.
+    pub anomalies: Vec<Anomaly>,
+    /// How many steps were taken.
+    pub steps: u64,
+}
+
+/// Counts steps against the limits.
+struct Meter<'a> {
+    limits: Limits<'a>,
+    steps: u64,
+    is_over: bool,
+}
+
+impl Meter<'_> {
+    /// Counts steps; false when they are too many, or the time is over.
+    fn spend(&mut self, steps: usize) -> bool {
+        let before = self.steps;
+        self.steps = before.saturating_add(steps as u64);
+        self.is_over = self.is_over
+            || self.steps > self.limits.stop_after_steps
+            || (before / 1024 != self.steps / 1024 && (self.limits.expired)());
+        !self.is_over
+    }
+}
+
+/// Checks that a history has no anomaly that one of the models forbids. Without a model, it is strict
+/// serializability.
+///
+/// Time and memory grow linearly with the history, but for sorting. Only the models that forbid `G-single` and allow
+/// `G-nonadjacent` may need more time.
+///
+/// # Errors
+/// When an operation is no transaction of this kind, or a value is written twice to one key.
+pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>) -> Result<Checked, Misfit> {
+    let models = if models.is_empty() { &[Model::STRICT_SERIALIZABLE] } else { models };
+    let precedence = models.iter().map(|model| model.precedence).max().unwrap_or(Precedence::None);
+    let mut meter = Meter { limits, steps: 0, is_over: false };
+    let parts = Parts::of(history, kind)?;
+    let (mut graph, mut flaws) = (Graph::new(history, precedence), Flaws::default());
+    for key in &parts.by_key {
+        if !meter.spend(key.len()) {
+            break;
+        }
+        parts.find_lost_update(key, &mut flaws);
+        match kind {
+            Kind::ListAppend => lists::infer(&parts, key, &mut graph, &mut flaws),
+            Kind::RwRegister => registers::infer(&parts, key, precedence, &mut graph, &mut flaws),
+        }
+    }
+    let mut anomalies = flaws.forbidden(history, models);
+    for model in models {
+        if let Some(cycle) = cycles::find(&graph, *model, &mut meter) {
+            anomalies.push(Anomaly::of_cycle(&parts, &cycle));
+            break;
+        }
+    }
+    let verdict = match (anomalies.is_empty(), meter.is_over) {
+        (false, _) => Verdict::Fail,
+        (true, true) => Verdict::Unknown,
+        (true, false) => Verdict::Pass,
+    };
+    Ok(Checked { verdict, anomalies, steps: meter.steps })
+}

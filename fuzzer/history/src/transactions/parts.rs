@@ -1,0 +1,180 @@
+//! The micro-operations of a history, by key.
+
+use super::Kind;
+use super::anomaly::{Flaw, Flaws};
+use crate::{History, Misfit, Operation, Outcome, Value};
+use rustc_hash::FxHashMap;
+
+/// The position of a transaction in the history.
+pub(super) type Txn = u32;
+/// The position of a micro-operation among all.
+pub(super) type PartId = u32;
+
+/// A write, or a read whose result is known.
+#[derive(Clone, Copy)]
+pub(super) struct Part<'a> {
+    pub(super) txn: Txn,
+    pub(super) key: &'a Value,
+    /// The key's position in [`Parts::by_key`].
+    slot: u32,
+    pub(super) value: &'a Value,
+    pub(super) is_write: bool,
+    /// Whether its transaction writes the key again.
+    pub(super) is_intermediate: bool,
+}
+
+impl<'a> Part<'a> {
+    /// The list that was read.
+    pub(super) fn list(&self) -> &'a [Value] {
+        if let Value::List(elements) = self.value { elements } else { &[] }
+    }
+}
+
+pub(super) struct Parts<'a> {
+    pub(super) history: &'a History,
+    pub(super) kind: Kind,
+    all: Vec<Part<'a>>,
+    /// For each key its parts in the order of the history, but those of failed transactions.
+    pub(super) by_key: Vec<Vec<PartId>>,
+    slots: FxHashMap<(Option<&'a Value>, &'a Value), u32>,
+    writes: FxHashMap<(u32, &'a Value), PartId>,
+}
+
+impl<'a> Parts<'a> {
+    pub(super) fn of(history: &'a History, kind: Kind) -> Result<Self, Misfit> {
+        let (slots, writes) = Default::default();
+        let mut parts = Self { history, kind, all: Vec::new(), by_key: Vec::new(), slots, writes };
+        for (txn, operation) in (0..).zip(history.operations()) {
+            let (list, event, has_results) = match &operation.outcome {
+                Outcome::Ok(result) if *result != Value::Nil => (result, operation.returned, true),
+                _ => (&operation.argument, None, false),
+            };
+            let misfit = |text| Misfit { event: event.unwrap_or(operation.invoked), field: "value", text };
+            let Value::List(list) = list else {
+                return Err(misfit(format!("expected a list of micro-operations, found {list}")));
+            };
+            for part in list {
+                parts.add(txn, part, has_results).map_err(misfit)?;
+            }
+        }
+        for key in &parts.by_key {
+            let mut later = None;
+            for id in key.iter().rev() {
+                let part = &mut parts.all[*id as usize];
+                if part.is_write {
+                    part.is_intermediate = later.replace(part.txn) == Some(part.txn);
+                }
+            }
+        }
+        Ok(parts)
+    }
+
+    fn add(&mut self, txn: Txn, part: &'a Value, has_results: bool) -> Result<(), String> {
+        let write = if self.kind == Kind::ListAppend { "append" } else { "w" };
+        let wrong = || format!(r#"expected ["r",key,value] or ["{write}",key,value], found {part}"#);
+        let Value::List(fields) = part else { return Err(wrong()) };
+        let [Value::Text(function), key, value] = &fields[..] else { return Err(wrong()) };
+        let is_write = function == write;
+        match (self.kind, value) {
+            _ if !is_write && function != "r" => return Err(wrong()),
+            _ if !is_write && !has_results => return Ok(()),
+            (Kind::RwRegister, Value::Nil) if is_write => {
+                return Err(format!("{part} writes null, which stands for a key that was never written"));
+            }
+            (Kind::ListAppend, Value::Bool(_) | Value::Integer(_) | Value::Text(_)) if !is_write => {
+                return Err(format!("expected a read of a list or null, found {part}"));
+            }
+            _ => {}
+        }
+        let object = self.operation(txn).key.as_ref();
+        let slot = *self.slots.entry((object, key)).or_insert_with(|| {
+            self.by_key.push(Vec::new());
+            self.by_key.len() as u32 - 1
+        });
+        let (id, has_failed) = (self.all.len() as PartId, self.has_failed(txn));
+        if is_write {
+            // A write that failed may be tried again.
+            match self.writes.get(&(slot, value)).map(|first| self.get(*first).txn) {
+                Some(_) if has_failed => {}
+                Some(first) if !self.has_failed(first) => {
+                    let first = self.operation(first).invoked;
+                    return Err(format!(
+                        "{part} repeats a write of event {first}; a key's values must differ"
+                    ));
+                }
+                _ => drop(self.writes.insert((slot, value), id)),
+            }
+        }
+        self.all.push(Part { txn, key, slot, value, is_write, is_intermediate: false });
+        if !has_failed {
+            self.by_key[slot as usize].push(id);
+        }
+        Ok(())
+    }
+
+    pub(super) fn get(&self, id: PartId) -> Part<'a> {
+        self.all[id as usize]
+    }
+
+    pub(super) fn operation(&self, txn: Txn) -> &'a Operation {
+        &self.history.operations()[txn as usize]
+    }
+
+    pub(super) fn has_failed(&self, txn: Txn) -> bool {
+        matches!(self.operation(txn).outcome, Outcome::Failed { .. })
+    }
+
+    /// The parts of one key, transaction by transaction.
+    pub(super) fn by_txn<'k>(&self, key: &'k [PartId]) -> impl Iterator<Item = &'k [PartId]> {
+        key.chunk_by(|one, other| self.get(*one).txn == self.get(*other).txn)
+    }
+
+    /// The write of a value that was read, unless nobody wrote it or its transaction failed, which are flaws.
+    pub(super) fn source(&self, read: Part<'a>, value: &'a Value, flaws: &mut Flaws) -> Option<PartId> {
+        let key = read.key;
+        let Some(write) = self.writes.get(&(read.slot, value)).copied() else {
+            flaws.add(Flaw::Garbage, &[read.txn], || {
+                format!("T1 read {value} at key {key}, which nobody wrote")
+            });
+            return None;
+        };
+        let writer = self.get(write).txn;
+        if self.has_failed(writer) {
+            let text = || format!("T1 read {value} at key {key} from T2, which failed");
+            flaws.add(Flaw::Aborted, &[read.txn, writer], text);
+            return None;
+        }
+        Some(write)
+    }
+
+    /// Whether a read saw the state that another transaction left. To see a state on the way there is a flaw.
+    pub(super) fn is_installed(&self, read: Part<'a>, write: PartId, flaws: &mut Flaws) -> bool {
+        let write = self.get(write);
+        if write.txn != read.txn && write.is_intermediate {
+            flaws.add(Flaw::Intermediate, &[read.txn, write.txn], || {
+                format!(
+                    "T1 read {} at key {}, but {} is not T2's last write there",
+                    read.value, read.key, write.value
+                )
+            });
+        }
+        write.txn != read.txn && !write.is_intermediate
+    }
+
+    /// Looks for two transactions that read the same state of a key and then write it.
+    pub(super) fn find_lost_update(&self, key: &[PartId], flaws: &mut Flaws) {
+        let mut updaters = FxHashMap::default();
+        for own in self.by_txn(key) {
+            let read = self.get(own[0]);
+            if read.is_write || !own.iter().any(|id| self.get(*id).is_write) {
+                continue;
+            }
+            let is_empty = self.kind == Kind::ListAppend && read.list().is_empty();
+            if let Some(first) = updaters.insert((!is_empty).then_some(read.value), read.txn) {
+                let text =
+                    || format!("T1 and T2 both read {} at key {} and then wrote it", read.value, read.key);
+                return flaws.add(Flaw::LostUpdate, &[first, read.txn], text);
+            }
+        }
+    }
+}
