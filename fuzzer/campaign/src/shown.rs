@@ -6,7 +6,9 @@ use misrule_engine::{Replay, Trace, classify};
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Fate, Field, Message, Step, words};
 use misrule_world::text::choice_line;
-use misrule_world::{Change, Choice, MessageId, NodeId, Run, Setup, Target, Violation, Vocabulary, observe};
+use misrule_world::{
+    Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary, observe,
+};
 use serde_json::{Value, json};
 
 /// The steps of a trace, the start first.
@@ -16,10 +18,10 @@ pub fn steps(trace: &Trace, vocabulary: &Vocabulary) -> Vec<Step> {
 
 /// One step.
 pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) -> Step {
-    let told = &step.told;
+    let (told, numbering) = (&step.told, vocabulary.numbering());
     let changes = match told.node {
-        Some(node) => told.changes.iter().map(|change| field(Some(node), change)).collect(),
-        None => start(&told.changes),
+        Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
+        None => start(&told.changes, numbering),
     };
     Step {
         number,
@@ -33,19 +35,20 @@ pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) 
         sent: step.sent.iter().copied().map(message).collect(),
         taken: step.choice.and_then(taken),
         recovery: step.recovery,
+        from_n0: numbering == Numbering::FromZero,
     }
 }
 
-fn field(node: Option<NodeId>, change: &Change) -> Field {
+fn field(node: Option<String>, change: &Change) -> Field {
     let name = match node {
-        Some(node) => of_node(node, &change.field),
+        Some(node) => of_node(&node, &change.field),
         None => change.field.clone(),
     };
     Field::new(name, change.before.clone(), change.after.clone())
 }
 
 /// The start tells the views of all nodes one after another: each begins with the same field.
-fn start(changes: &[Change]) -> Vec<Field> {
+fn start(changes: &[Change], numbering: Numbering) -> Vec<Field> {
     let first = changes.first().map(|change| change.field.as_str());
     let mut node = 0;
     let mut fields = Vec::with_capacity(changes.len());
@@ -53,7 +56,7 @@ fn start(changes: &[Change]) -> Vec<Field> {
         if at > 0 && Some(change.field.as_str()) == first {
             node += 1;
         }
-        fields.push(field(Some(node), change));
+        fields.push(field(Some(numbering.name(node)), change));
     }
     fields
 }
@@ -167,7 +170,11 @@ pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]
     });
     report::Explanation {
         steps: found.steps,
-        fields: found.fields.iter().map(|(node, field)| of_node(*node, field)).collect(),
+        fields: found
+            .fields
+            .iter()
+            .map(|(node, field)| of_node(&vocabulary.numbering().name(*node), field))
+            .collect(),
         late,
         passing,
         needs: found.needs,
@@ -194,6 +201,6 @@ fn differs(change: Differs, shown: &[Step]) -> String {
     }
 }
 
-fn of_node(node: NodeId, field: &str) -> String {
-    format!("n{}.{field}", u32::from(node) + 1)
+fn of_node(node: &str, field: &str) -> String {
+    format!("{node}.{field}")
 }

@@ -4,7 +4,7 @@
 use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{change, event, node, value, within, wrap};
+use crate::words::{change, event, value, within, wrap};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -132,7 +132,7 @@ fn sends(step: &Step, failure: &Failure) -> Vec<String> {
         let mut takers = failure.steps.iter().filter(matters);
         if let Some(taker) = takers.find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent)) {
             let kind = taker.message().map_or("a message", |sent| &sent.kind);
-            told.entry(kind).or_default().push(node(sent.to));
+            told.entry(kind).or_default().push(step.name_of(sent.to));
         }
     }
     told.into_iter().map(|(kind, to)| format!("sends {kind} to {}", to.join(", "))).collect()

@@ -80,6 +80,8 @@ struct Data<'a> {
     steps: Vec<Entry<'a>>,
     /// The steps of the nearest schedule that passes.
     passing: Vec<PageStep<'a>>,
+    /// The number in the name of the first node.
+    first: u32,
     /// How many steps the trace has; the page may have fewer.
     total: usize,
     /// The numbers of the steps that the page opens with.
@@ -185,6 +187,7 @@ fn data(failure: &Failure, choices: Option<&[Step]>) -> String {
         passing: passing.map(PageStep::of).collect(),
         seed: failure.seed.to_string(),
         steps: excerpt(&failure.steps, &matter),
+        first: failure.steps.first().map_or(1, |start| start.number_of(0)),
         total: failure.steps.len(),
         matter,
         choices: choices.map(|steps| steps.iter().map(|step| step.choice.as_str()).collect()),

@@ -125,12 +125,25 @@ pub struct Step {
     pub taken: Option<(Message, Fate)>,
     /// Whether it is a step of a recovery: computed, no line of the schedule.
     pub recovery: bool,
+    /// Whether the first node is called `n0`, and not `n1`.
+    #[serde(skip)]
+    pub from_n0: bool,
 }
 
 impl Step {
+    /// The number in the name of a node.
+    pub(crate) fn number_of(&self, node: u8) -> u32 {
+        u32::from(node) + u32::from(!self.from_n0)
+    }
+
+    /// The name of a node: `n1`.
+    pub(crate) fn name_of(&self, node: u8) -> String {
+        format!("n{}", self.number_of(node))
+    }
+
     /// The node that it was about, for people: `n1`, or `-` where it was about none.
     pub fn place(&self) -> String {
-        self.node.map_or_else(|| "-".to_owned(), crate::words::node)
+        self.node.map_or_else(|| "-".to_owned(), |node| self.name_of(node))
     }
 
     /// The choice as tables show it: a step of a recovery is marked with `~`.
@@ -138,7 +151,7 @@ impl Step {
         if self.recovery { format!("~ {}", self.choice) } else { self.choice.clone() }
     }
 
-    /// The step as a line of `trace.jsonl` and in the output of `--json`. Nodes count from 1 there.
+    /// The step as a line of `trace.jsonl` and in the output of `--json`. A node has the number of its name there.
     pub fn json(&self) -> Value {
         let fields = |fields: &[Field]| -> Value {
             let one =
@@ -147,7 +160,7 @@ impl Step {
         };
         json!({
             "step": self.number,
-            "node": self.node.map(|node| u32::from(node) + 1),
+            "node": self.node.map(|node| self.number_of(node)),
             "choice": self.choice,
             "recovery": self.recovery,
             "effects": self.effects,

@@ -11,11 +11,12 @@ pub fn event(step: &Step) -> String {
     let Some(choice) = &step.typed else {
         return if step.is_start() { "all nodes start".to_owned() } else { step.choice.clone() };
     };
+    let node = |node| step.name_of(node);
     let arrow = |link: &Link| format!("link {}->{}", node(link.from), node(link.to));
     match choice {
         Choice::Deliver(sent) => format!("gets {} from {}", sent.name(), node(sent.link.from)),
-        Choice::Drop(sent) => format!("{} is lost", route(sent)),
-        Choice::Duplicate(sent) => format!("{} is copied", route(sent)),
+        Choice::Drop(sent) => format!("{} is lost", route(step, sent)),
+        Choice::Duplicate(sent) => format!("{} is copied", route(step, sent)),
         Choice::Timer { name, .. } => format!("{name} (timer)"),
         Choice::Local { name, .. } => name.clone(),
         Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
@@ -34,7 +35,7 @@ pub fn event(step: &Step) -> String {
         Choice::Disk { outcome, at, .. } => format!("disk: {}", disk(outcome, *at)),
         Choice::Draw { name, value, .. } => format!("will draw {name} {value}"),
         Choice::Jump { ticks, .. } => format!("clock jumps by {ticks:+}"),
-        Choice::Recover { core } => format!("faults stop, {} must make progress", nodes(core)),
+        Choice::Recover { core } => format!("faults stop, {} must make progress", nodes(step, core)),
     }
 }
 
@@ -43,6 +44,7 @@ pub fn sentence(step: &Step) -> String {
     let Some(choice) = &step.typed else {
         return if step.is_start() { "All nodes start".to_owned() } else { step.choice.clone() };
     };
+    let node = |node| step.name_of(node);
     let the = |link: &Link| format!("The link from {} to {}", node(link.from), node(link.to));
     match choice {
         Choice::Deliver(sent) => format!("{} {}", node(sent.link.to), event(step)),
@@ -68,12 +70,13 @@ pub fn sentence(step: &Step) -> String {
         }
         Choice::Draw { node: at, name, value } => format!("{} will draw `{name} = {value}`", node(*at)),
         Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),
-        Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(core)),
+        Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(step, core)),
     }
 }
 
 /// `Vote@8 from n1 to n2`.
-fn route(sent: &Sent) -> String {
+fn route(step: &Step, sent: &Sent) -> String {
+    let node = |node| step.name_of(node);
     format!("{} from {} to {}", sent.name(), node(sent.link.from), node(sent.link.to))
 }
 
@@ -81,13 +84,8 @@ fn disk(outcome: &str, at: u16) -> String {
     if at == 1 { outcome.to_owned() } else { format!("{outcome} at={at}") }
 }
 
-/// The name of a node that is counted from 0: `n1`.
-pub(crate) fn node(node: u8) -> String {
-    format!("n{}", u32::from(node) + 1)
-}
-
-fn nodes(nodes: &[u8]) -> String {
-    nodes.iter().copied().map(node).collect::<Vec<_>>().join(", ")
+fn nodes(step: &Step, nodes: &[u8]) -> String {
+    nodes.iter().map(|node| step.name_of(*node)).collect::<Vec<_>>().join(", ")
 }
 
 fn client(client: u8) -> String {

@@ -163,7 +163,9 @@ fn recorded(file: &str, text: &str) -> Result<Vec<Step>, Error> {
             .map_err(|error| Error::Input(format!("{file}:{}: not a step of a trace: {error}", at + 1)))?;
         Ok(Step {
             number: line.step,
-            node: line.node.and_then(|node| node.checked_sub(1)),
+            // The file has the number in the node's name, wherever names begin.
+            node: line.node,
+            from_n0: true,
             choice: line.choice,
             recovery: line.recovery,
             effects: line.effects,

@@ -14,7 +14,7 @@ use misrule_engine::Recovered;
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
 use misrule_world::text::choice_line;
-use misrule_world::{Core, Expectation};
+use misrule_world::{Core, Expectation, Numbering};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -256,8 +256,8 @@ fn last_line(loaded: &Loaded<'_>, checked: &Checked) -> String {
     )
 }
 
-fn recovery_json(recovered: Recovered) -> Value {
-    let core: Vec<u32> = Core(recovered.core).nodes().map(|node| u32::from(node) + 1).collect();
+fn recovery_json(recovered: Recovered, numbering: Numbering) -> Value {
+    let core: Vec<u16> = Core(recovered.core).nodes().map(|node| numbering.number(node)).collect();
     let (end, rounds, steps) = (recovered.end.word(), recovered.rounds, recovered.steps);
     json!({ "core": core, "end": end, "rounds": rounds, "steps": steps })
 }
@@ -294,7 +294,7 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value 
         "trace_hash": replay.trace_hash,
         "steps": replay.steps(),
         "skipped": replay.skipped,
-        "recovery": replay.recovery.map(recovery_json),
+        "recovery": replay.recovery.map(|recovered| recovery_json(recovered, vocabulary.numbering())),
         "drift": drift,
         "reached": goals,
         "notes": checked.notes,

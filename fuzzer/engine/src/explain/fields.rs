@@ -2,7 +2,7 @@
 
 use super::FieldOf;
 use crate::replay::{Step, Trace};
-use misrule_world::{NodeId, Violation};
+use misrule_world::{NodeId, Numbering, Violation};
 use std::collections::BTreeSet;
 
 /// Words for the same thing in protocols and in sentences about them, by their first letters.
@@ -34,12 +34,12 @@ pub(super) fn roles(trace: &Trace) -> BTreeSet<FieldOf> {
 }
 
 /// The fields that the violation names. Where it names no node, those of the node that violated.
-pub(super) fn named(trace: &Trace, violation: &Violation) -> Vec<FieldOf> {
+pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) -> Vec<FieldOf> {
     let text = format!("{} {}", violation.property, violation.message).to_lowercase();
     let words: Vec<&str> =
         text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
     let last = trace.steps.last().and_then(|step| step.told.node);
-    let node = |word: &&str| word.strip_prefix('n')?.parse::<NodeId>().ok()?.checked_sub(1);
+    let node = |word: &&str| numbering.node(word.strip_prefix('n')?.parse().ok()?);
     let mut nodes: BTreeSet<NodeId> = words.iter().filter_map(node).collect();
     if nodes.is_empty() {
         nodes.extend(last);

@@ -43,7 +43,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
         return Explanation::default();
     };
     let trace = &replay.trace;
-    let fields = fields::named(trace, violation);
+    let fields = fields::named(trace, violation, run.about().vocabulary.numbering());
     let late = (0..=last).rev().filter(|at| trace.steps[*at].told.node == trace.steps[last].told.node);
     let late = late.take(RECENT).find_map(|at| late::overtaken(trace, at));
     let passing = passing::nearest(run, seed, replay, late.as_ref());

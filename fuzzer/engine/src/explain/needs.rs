@@ -4,20 +4,21 @@
 use super::showing;
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
 use crate::replay::Replay;
-use misrule_world::{Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Role, Run, Watch, bits};
+use misrule_world::{Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Link = (NodeId, NodeId);
 
 /// The faults, the nodes that a recovery leaves out, and the links out of order that the failure needs, a phrase each.
 pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String> {
+    let numbering = run.about().vocabulary.numbering();
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for choice in replay.choices.iter().filter(|choice| choice.kind().row().role == Role::Fault) {
-        places.entry(phrase(choice.kind())).or_default().insert(place(*choice));
+        places.entry(phrase(choice.kind())).or_default().insert(place(*choice, numbering));
     }
     if let Some(Choice::Recover { core }) = replay.choices.last() {
         for node in bits(run.enabled().all_nodes() & !u64::from(*core)) {
-            places.entry("a node that stays away").or_default().insert(format!("n{}", node + 1));
+            places.entry("a node that stays away").or_default().insert(numbering.name(node));
         }
     }
     if run.enabled().contract.order == LinkOrder::Reorder {
@@ -27,7 +28,10 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         let watch = showing(run, seed, replay);
         links.retain(|link| !fails_in_order(run, seed, watch, replay, *link));
         if !links.is_empty() {
-            places.insert("a link that reorders", links.into_iter().map(arrow).collect());
+            places.insert(
+                "a link that reorders",
+                links.into_iter().map(|link| arrow(link, numbering)).collect(),
+            );
         }
     }
     let told = |(phrase, places): (&str, BTreeSet<String>)| {
@@ -81,11 +85,11 @@ fn phrase(kind: ChoiceKind) -> &'static str {
     }
 }
 
-fn place(choice: Choice) -> String {
+fn place(choice: Choice, numbering: Numbering) -> String {
     match (choice.message(), choice.about()) {
-        (Some(id), _) => arrow(link(id)),
-        (None, link) if matches!(choice, Choice::Cut { .. } | Choice::Clog { .. }) => arrow(link),
-        (None, (node, _)) => format!("n{}", node + 1),
+        (Some(id), _) => arrow(link(id), numbering),
+        (None, link) if matches!(choice, Choice::Cut { .. } | Choice::Clog { .. }) => arrow(link, numbering),
+        (None, (node, _)) => numbering.name(node),
     }
 }
 
@@ -93,6 +97,6 @@ fn link(id: MessageId) -> Link {
     (id.from, id.to)
 }
 
-fn arrow((from, to): Link) -> String {
-    format!("n{}->n{}", from + 1, to + 1)
+fn arrow((from, to): Link, numbering: Numbering) -> String {
+    format!("{}->{}", numbering.name(from), numbering.name(to))
 }

@@ -1,6 +1,6 @@
 //! [Mermaid](https://mermaid.js.org) sequence diagrams, which GitHub draws in issues and comments.
 
-use super::{Trace, changed, place};
+use super::{Trace, changed};
 use crate::Fate;
 use crate::values::Step;
 use crate::words;
@@ -20,12 +20,8 @@ pub fn mermaid(trace: &Trace<'_>) -> String {
     for (at, step) in trace.steps.iter().enumerate().skip(1).rev() {
         let mut lines = lines(step, trace.nodes);
         if let Some(violation) = trace.violation.filter(|_| at == last) {
-            let _ = writeln!(
-                lines,
-                "    Note over {}: violates {}",
-                over(step.node, trace.nodes),
-                text(violation)
-            );
+            let _ =
+                writeln!(lines, "    Note over {}: violates {}", over(step, trace.nodes), text(violation));
         }
         bytes += lines.len();
         if bytes > BYTES_MAX {
@@ -42,7 +38,7 @@ pub fn mermaid(trace: &Trace<'_>) -> String {
         );
     }
     for node in 0..trace.nodes {
-        let _ = writeln!(out, "    participant {}", place(Some(node)));
+        let _ = writeln!(out, "    participant {}", trace.place(Some(node)));
     }
     out.extend(shown.into_iter().rev());
     out.push_str("```\n");
@@ -50,11 +46,11 @@ pub fn mermaid(trace: &Trace<'_>) -> String {
 }
 
 fn lines(step: &Step, nodes: u8) -> String {
-    let (place, number) = (over(step.node, nodes), step.number);
+    let (place, number) = (over(step, nodes), step.number);
     let mut out = match step.taken {
         Some((message, fate @ (Fate::Delivered | Fate::Dropped))) => {
             let arrow = if fate == Fate::Dropped { "-x" } else { "->>" };
-            let [from, to] = [message.from, message.to].map(|node| super::place(Some(node)));
+            let [from, to] = [message.from, message.to].map(|node| step.name_of(node));
             format!("    {from}{arrow}{to}: {number} {}\n", text(&words::message(step)))
         }
         _ => format!("    Note over {place}: {number} {}\n", text(&words::event(step))),
@@ -66,11 +62,11 @@ fn lines(step: &Step, nodes: u8) -> String {
     out
 }
 
-/// A node, or all of them.
-fn over(node: Option<u8>, nodes: u8) -> String {
-    match node {
-        None if nodes > 1 => format!("n1,n{nodes}"),
-        node => place(Some(node.unwrap_or(0))),
+/// The node of a step, or all of them.
+fn over(step: &Step, nodes: u8) -> String {
+    match step.node {
+        None if nodes > 1 => format!("{},{}", step.name_of(0), step.name_of(nodes - 1)),
+        node => step.name_of(node.unwrap_or(0)),
     }
 }
 

@@ -30,9 +30,16 @@ pub struct Trace<'a> {
     pub violation: Option<&'a str>,
 }
 
+impl Trace<'_> {
+    /// The name of a node, or of the world.
+    fn place(&self, node: Option<u8>) -> String {
+        place(self.steps.first().unwrap_or(&Step::default()), node)
+    }
+}
+
 /// Where a step is shown: at its node, or at the *world*, which cuts links and drops messages.
-fn place(node: Option<u8>) -> String {
-    node.map_or_else(|| "world".to_owned(), crate::words::node)
+fn place(step: &Step, node: Option<u8>) -> String {
+    node.map_or_else(|| "world".to_owned(), |node| step.name_of(node))
 }
 
 /// What changed at the step's node, on one line. Only the steps after the start tell of changes.

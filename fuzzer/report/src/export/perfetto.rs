@@ -1,7 +1,7 @@
 //! Chrome trace events, which [Perfetto](https://ui.perfetto.dev) opens: a process for each node, a slice for each step
 //! and an arrow for each message.
 
-use super::{Trace, array, place};
+use super::{Trace, array};
 use crate::terminal::clean;
 use crate::values::{Fate, Field, Message, Step};
 use serde_json::{Map, Value, json};
@@ -20,7 +20,7 @@ pub fn perfetto(trace: &Trace<'_>) -> String {
     let has_world = trace.steps.iter().any(|step| step.number > 0 && step.node.is_none());
     let names = (0..trace.nodes).map(Some).chain(has_world.then_some(None)).map(|node| {
         let id = process(node);
-        json!({ "ph": "M", "name": "process_name", "pid": id, "tid": id, "args": { "name": place(node) } })
+        json!({ "ph": "M", "name": "process_name", "pid": id, "tid": id, "args": { "name": trace.place(node) } })
     });
     let slices = trace.steps.iter().flat_map(|step| {
         let nodes = if step.number == 0 { (0..trace.nodes).map(Some).collect() } else { vec![step.node] };

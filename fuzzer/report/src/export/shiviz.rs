@@ -68,7 +68,7 @@ impl Log {
         if let Some(violation) = violation {
             let _ = write!(self.out, "  violates {}", clean(violation));
         }
-        let name = |at: usize| place((at < world).then_some(at as u8));
+        let name = |at: usize| place(step, (at < world).then_some(at as u8));
         let times: Vec<String> = clock
             .iter()
             .enumerate()

@@ -113,7 +113,7 @@ function fillFilters() {
   fill(
     "by-node",
     option("", "all nodes"),
-    Array.from({ length: nodeCount() }, (_, at) => option(at + 1, `n${at + 1}`)),
+    Array.from({ length: nodeCount() }, (_, at) => option(at + 1, `n${numberOf(at + 1)}`)),
   );
   fill(
     "by-kind",

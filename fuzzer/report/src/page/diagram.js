@@ -260,11 +260,11 @@ function drawHeads(fields) {
       make(
         "span.head",
         { style: `width:${laneWidth}px` },
-        isNarrow ? make(`b.${color(node)}`, node) : nodeName(node),
+        isNarrow ? make(`b.${color(node)}`, String(numberOf(node))) : nodeName(node),
         isNarrow
           ? ""
           : names.map((name, at) => {
-              const value = fields.changes.get(`n${node}.${name}`);
+              const value = fields.changes.get(`n${numberOf(node)}.${name}`);
               return value == null
                 ? ""
                 : make(

@@ -188,7 +188,7 @@ function underWaySection(step) {
       "Messages under way",
       list(
         waiting.map(({ from, to, kind, sent, taken }) => [
-          rich(`${kind}@${sent.number} n${from}`),
+          rich(`${kind}@${sent.number} n${numberOf(from)}`),
           "\u2192",
           nodeName(to),
           taken ? [", taken in ", stepLink(taken.number)] : ", never taken",

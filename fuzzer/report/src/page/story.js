@@ -69,10 +69,10 @@ function lateCards({ sent, newer_taken: newer, taken, names: [old, better] }) {
   return [
     card(
       byNumber.get(sent),
-      rich(`n${end.from} sends ${old} to n${end.to}. It arrives ${many(taken - sent, "step")} later.`),
+      rich(`n${numberOf(end.from)} sends ${old} to n${numberOf(end.to)}. It arrives ${many(taken - sent, "step")} later.`),
       "",
     ),
-    card(byNumber.get(newer), rich(`n${end.to} gets the newer ${better} first.`)),
+    card(byNumber.get(newer), rich(`n${numberOf(end.to)} gets the newer ${better} first.`)),
     turningPoints(byNumber.get(newer), end, 2),
     isViolation(end) ? [] : card(end, rich(oldArrives(end, old))),
   ];
@@ -87,7 +87,7 @@ function endCard(end, late) {
   return card(end, rich(isLate ? oldArrives(end, late.names[0]) : `${end.phrase}.`));
 }
 
-const oldArrives = (step, name) => `The old ${name} arrives at n${step.to}.`;
+const oldArrives = (step, name) => `The old ${name} arrives at n${numberOf(step.to)}.`;
 
 function card(step, words, detail = summary(step, 2)) {
   return make(

@@ -22,6 +22,8 @@ function readStep(step, at) {
 
 const isViolation = step => !step.passes && step.number === data.failure.violates;
 const nodeOf = step => (step.node == null ? null : step.node + 1);
+/** The number in the name of a node. The script itself counts nodes from 1. */
+const numberOf = node => node - 1 + data.first;
 const nodeCount = () => data.failure.nodes;
 const keyOf = message => `${message.from} ${message.to} ${message.number}`;
 
@@ -86,7 +88,7 @@ function nameAt(node, name) {
   const parts = name.split(".");
   const at = parts.findIndex((part, at) => /^n\d+$/.test(part) || (at === 0 && /^\d+$/.test(part)));
   if (at < 0) return node == null ? name : null;
-  return parts[at].replace("n", "") === String(node) ? parts.toSpliced(at, 1).join(".") : null;
+  return parts[at].replace("n", "") === String(numberOf(node)) ? parts.toSpliced(at, 1).join(".") : null;
 }
 
 /** Fields that say nothing to people. */

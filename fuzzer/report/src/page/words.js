@@ -43,7 +43,7 @@ function setAll(element, attributes) {
 
 const byId = id => document.getElementById(id);
 const color = node => `n${((node - 1) % 6) + 1}`;
-const nodeName = node => make(`b.${color(node)}`, `n${node}`);
+const nodeName = node => make(`b.${color(node)}`, `n${numberOf(node)}`);
 const many = (count, word) => `${count.toLocaleString("en")} ${word}${count === 1 ? "" : "s"}`;
 
 /** Text in which nodes have their color, `code` is code, and `Vote@12` leads to the step that sent it. */
@@ -56,7 +56,7 @@ function rich(text) {
       const [kind, sent] = part.split("@");
       return sent
         ? make("span.message", make("b", kind), stepLink(Number(sent), `@${sent}`))
-        : nodeName(Number(part.slice(1)));
+        : nodeName(Number(part.slice(1)) + 1 - data.first);
     });
 }
 
