@@ -4,7 +4,7 @@ use crate::folder;
 use crate::named;
 use crate::resolve;
 use crate::spec::{self, Spec};
-use crate::upgrade::{Origin, Upgraded, upgrade};
+use crate::upgrade::{Origin, Upgraded, add_former_settings, former_settings, upgrade};
 use misrule_engine::{Fingerprint, RecoveryEnd, Replay, Source, Step, replay_recorded};
 use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
 use misrule_host::files::quoted;
@@ -109,11 +109,12 @@ pub fn parse<'a>(
 ) -> Result<Loaded<'a>, Error> {
     let bad = |error: &ParseError| Error::parse(&shown, error);
     let text = text::utf8(bytes).map_err(|error| bad(&error))?;
-    let (header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
+    let (mut header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
     let lines = body.header_lines().clone();
     let at =
         |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
     let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    add_former_settings(target, &mut header);
     let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
     let recorded = body.spec().map(|(lines, _)| lines.clone());
     let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
@@ -251,7 +252,8 @@ impl Loaded<'_> {
         let header = &self.file.header;
         let mut notes = self.origin.notes(&replay.trace_hash);
         notes.extend(self.spec_note());
-        let other_version = header.version != self.target.version;
+        let other_version =
+            header.version != self.target.version && former_settings(self.target, header).is_none();
         if other_version {
             notes.push(format!(
                 "written for {} {}, replayed on {}",

@@ -9,14 +9,34 @@ use crate::resolve;
 use misrule_engine::{Fingerprint, replay};
 use misrule_world::text::{Dialect, Written};
 use misrule_world::{
-    Comment, CommentPlace, Expectation, Run, ScheduleFile, SettingKind, Settings, Setup, Target, Violation,
-    Watch, renamed,
+    Comment, CommentPlace, Expectation, Header, Run, ScheduleFile, SettingKind, Settings, Setup, Target,
+    Violation, Watch, renamed,
 };
 
 /// The checker of the replica kit.
 const KIT: &str = "replication";
 /// The setting of the replica kit that switches properties off.
 const WITHOUT: &str = "without";
+
+/// The first version of the targets whose nodes are processes, and the settings with which later ones behave like it.
+const FIRST_OF_PROCESSES: (&str, [(&str, &str); 2]) = ("0.1.0", [("rules", "1"), ("time", "real")]);
+
+/// The settings with which the target behaves like the earlier version that a header names. `None` if it has none.
+pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static str, &'static str); 2]> {
+    let (version, settings) = FIRST_OF_PROCESSES;
+    let is_known = |(name, _): &(&str, &str)| target.settings.iter().any(|known| known.name == *name);
+    let is_former = target.processes && header.version == version && target.version != version;
+    (is_former && settings.iter().all(is_known)).then_some(settings)
+}
+
+/// Adds the [`former_settings`] that a header does not give itself.
+pub(crate) fn add_former_settings(target: &Target, header: &mut Header) {
+    for (name, value) in former_settings(target, header).into_iter().flatten() {
+        if !header.settings.iter().any(|(given, _)| given.eq_ignore_ascii_case(name)) {
+            header.settings.push((name.to_owned(), value.to_owned()));
+        }
+    }
+}
 
 /// A schedule in the terms of the newest format, with its target opened.
 pub struct Upgraded {

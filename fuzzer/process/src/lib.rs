@@ -55,7 +55,7 @@ pub fn targets() -> Vec<Target> {
 
 fn target_of(entry: &'static Entry) -> Target {
     let mut target = target(entry.name, move |setup| open(entry, setup))
-        .version(env!("CARGO_PKG_VERSION"))
+        .version("0.2.0")
         .description(entry.promise)
         .processes()
         // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.

@@ -6,6 +6,7 @@ use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use clap::Args;
 use misrule_campaign::regress::schedules_below;
+use misrule_campaign::upgrade::former_settings;
 use misrule_host::files::{read, write};
 use misrule_world::Expectation;
 use misrule_world::text::{Dialect, FORMAT, parse_header, print, utf8};
@@ -113,6 +114,9 @@ fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome
         return Ok((Outcome::Current, Vec::new()));
     }
     let mut loaded = schedules::parse(shown, &bytes, None, |name| session.target(name))?;
+    if former_settings(loaded.target, &loaded.file.header).is_some() {
+        loaded.target.version.clone_into(&mut loaded.file.header.version);
+    }
     if let Err(why) = record(&mut loaded) {
         return Ok((Outcome::Left, vec![why]));
     }
