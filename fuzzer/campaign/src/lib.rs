@@ -32,6 +32,7 @@ mod run;
 pub mod schedules;
 pub mod shown;
 pub mod spec;
+pub mod steady;
 mod store;
 mod supervisor;
 pub mod upgrade;

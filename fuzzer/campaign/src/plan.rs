@@ -4,6 +4,7 @@ use crate::failures::pretty;
 use crate::folder::{Folder, write};
 use crate::options::{Options, Start};
 use crate::spec::{self, Spec};
+use crate::steady::Steady;
 use crate::{goals, resolve, store};
 use misrule_engine::Budget;
 use misrule_host::exit::Error;
@@ -35,6 +36,8 @@ pub struct Plan<'a> {
     pub search: misrule_search::Options,
     /// How many processes work for it; 0 if this one does.
     pub workers: usize,
+    /// The steady execution that ran before it.
+    pub steady: Option<Steady>,
     /// The fault profile as it was asked for, perhaps by its file.
     faults: String,
     started: String,
@@ -101,6 +104,7 @@ impl<'a> Plan<'a> {
             options,
             search,
             workers,
+            steady: None,
             faults,
             started: clock::utc(now),
         })

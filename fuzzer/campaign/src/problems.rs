@@ -4,13 +4,17 @@ use crate::goals::{self, Unreached};
 use crate::watch::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Summary};
-use misrule_world::{ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights};
+use misrule_world::{ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Target, Traffic};
+use std::collections::BTreeMap;
 
 /// Campaigns of fewer steps are too short to say that something was never seen.
 const STEPS_TO_TELL: u64 = 1_000_000;
 
 /// Fewer requests are too few to say that none succeeds.
 const CALLS_TO_TELL: u64 = 100;
+
+/// The same for one kind of request.
+const REQUESTS_TO_TELL: u64 = 30;
 
 /// What a long campaign should have seen and has not.
 pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &Unreached) -> Vec<String> {
@@ -61,6 +65,32 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         }
     }
     problems
+}
+
+/// The kinds of requests that were asked often, and never succeeded.
+pub(crate) fn never_succeeded<'a>(traffic: impl Iterator<Item = &'a Traffic>) -> Vec<String> {
+    let mut sums: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
+    for requests in traffic.flat_map(|traffic| &traffic.requests) {
+        let (asked, succeeded) = sums.entry(requests.name).or_default();
+        *asked += requests.asked;
+        *succeeded += requests.succeeded;
+    }
+    sums.retain(|_, (asked, succeeded)| *asked >= REQUESTS_TO_TELL && *succeeded == 0);
+    let told = |(name, (asked, _))| format!("no `{name}` request ever succeeded ({} asked)", grouped(asked));
+    sums.into_iter().map(told).collect()
+}
+
+/// Why a campaign without a failure is no pass either. For nodes that are processes, the progress check is the main one.
+pub(crate) fn decided_nothing(summary: &Summary, target: &Target) -> Option<String> {
+    let recovery = summary.recovery;
+    let why = if summary.executions == 0 {
+        "no execution finished; give the campaign more time"
+    } else if target.processes && recovery.inconclusive > 0 && recovery.progressed == 0 {
+        "no progress check came to an end"
+    } else {
+        return None;
+    };
+    Some(format!("inconclusive: {why}"))
 }
 
 /// Lenses that have no room for new states: they guide nothing any more.
@@ -126,7 +156,7 @@ mod tests {
     use crate::goals::Unreached;
     use crate::run::Verdict;
     use misrule_search::Outcome;
-    use misrule_world::{ChoiceKind, FaultKind, FaultProfile, FaultWeights};
+    use misrule_world::{ChoiceKind, FaultKind, FaultProfile, FaultWeights, Requests, Traffic};
 
     fn inspect(outcome: &Outcome, strict: bool) -> (Vec<String>, &'static str, u8) {
         inspect_with(outcome, FaultProfile::Default, strict)
@@ -179,6 +209,21 @@ mod tests {
         assert_eq!((problems.len(), verdict, code), (1, "unknown", 2));
         outcome.summary.calls.answered = 8;
         assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0));
+    }
+
+    #[test]
+    fn a_kind_of_request_that_never_succeeds_is_named_once_there_are_enough() {
+        let traffic = |asked, succeeded| {
+            let requests = [("send", 0), ("poll", succeeded)].map(|(name, succeeded)| Requests {
+                name,
+                asked,
+                succeeded,
+            });
+            Traffic { requests: requests.into(), ..Traffic::default() }
+        };
+        let told = |all: &[Traffic]| super::never_succeeded(all.iter());
+        assert_eq!(told(&[traffic(29, 0)]), [""; 0]);
+        assert_eq!(told(&[traffic(29, 0), traffic(1, 1)]), ["no `send` request ever succeeded (30 asked)"]);
     }
 
     #[test]

@@ -10,6 +10,7 @@ use crate::plan::Plan;
 use crate::pool::{Brief, Pool};
 use crate::problems;
 use crate::spec::{COPY, Followed};
+use crate::steady::Steady;
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
 use crate::watch::Server;
@@ -17,7 +18,7 @@ use misrule_host::exit::{self, Error};
 use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_search::{Campaign, Outcome};
-use misrule_world::Target;
+use misrule_world::{Target, Traffic};
 
 /// What a campaign says of its target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +28,7 @@ pub enum Verdict {
     /// Something was found.
     Fail,
     /// Nothing was found, but a strict campaign missed something, the goal was not reached, the specification took no action,
-    /// or results are missing.
+    /// nothing was decided, or results are missing.
     Unknown,
     /// A signal ended it.
     Interrupted,
@@ -73,6 +74,8 @@ pub struct Finished<'a> {
     pub witness: Option<Witness>,
     /// How far the specification followed, if there is one. The outcome has only the other counts.
     pub followed: Option<Followed>,
+    /// What nodes that are processes have counted.
+    pub traffic: Traffic,
     /// The verdict.
     pub verdict: Verdict,
     /// What it missed, and what could not be written.
@@ -207,6 +210,10 @@ pub(crate) fn run_plan<'a>(
         let _ = folder.write_report(session);
         return Err(error);
     }
+    if let Some(steady) = &plan.steady {
+        ended.error =
+            ended.error.or(steady.report(session, &saver, options.audience, &mut ended.saved).err());
+    }
     Ok(conclude(session, plan, folder, ended, purpose))
 }
 
@@ -219,22 +226,32 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, can_resume, error, missing } = ended;
+    let traffic = Traffic::take(&mut outcome.summary.tally);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
     let summary = &outcome.summary;
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
     problems.extend(followed.iter().flat_map(Followed::problems));
-    let is_in_doubt = matches!(goal(&plan, &outcome), Some((_, 0)))
+    let steady = plan.steady.as_ref();
+    problems.extend(problems::never_succeeded([&traffic].into_iter().chain(steady.map(|it| &it.traffic))));
+    problems.extend(steady.into_iter().flat_map(Steady::problems));
+    let has_ended_early = outcome.interrupted || !outcome.failures.is_empty() || !saved.is_empty();
+    let idle = problems::decided_nothing(summary, plan.target)
+        .filter(|_| purpose == Purpose::Search && !has_ended_early);
+    let steady = steady.map_or(Verdict::Pass, Steady::verdict);
+    let is_in_doubt = idle.is_some()
+        || steady == Verdict::Unknown
+        || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
         || (plan.options.strict && !problems.is_empty())
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {
-        Verdict::Pass | Verdict::Unknown if !saved.is_empty() => Verdict::Fail,
+        Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady == Verdict::Fail => Verdict::Fail,
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
-    problems.extend(missing);
+    problems.extend(idle.into_iter().chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));
@@ -255,6 +272,7 @@ fn conclude<'a>(
         unreached,
         witness,
         followed,
+        traffic,
         verdict,
         problems,
         error,

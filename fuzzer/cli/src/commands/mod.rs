@@ -15,6 +15,7 @@ mod keep;
 #[path = "without_lab.rs"]
 mod lab;
 mod list;
+mod maelstrom;
 mod migrate;
 mod minimize;
 mod model;
@@ -49,6 +50,7 @@ enum Command {
     New(new::Arguments),
     List(list::Arguments),
     Fuzz(Box<fuzz::Arguments>),
+    Maelstrom(maelstrom::Arguments),
     Status(status::Arguments),
     Plot(plot::Arguments),
     Pull(pull::Arguments),
@@ -81,6 +83,7 @@ impl Cli {
             Command::New(arguments) => new::run(arguments, session),
             Command::List(arguments) => list::run(arguments, session),
             Command::Fuzz(arguments) => fuzz::run(arguments, session),
+            Command::Maelstrom(arguments) => maelstrom::run(arguments, session),
             Command::Status(arguments) => status::run(arguments, session),
             Command::Plot(arguments) => plot::run(arguments, session),
             Command::Pull(arguments) => pull::run(arguments, session),

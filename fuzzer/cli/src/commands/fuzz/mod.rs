@@ -11,6 +11,7 @@ use clap::{ArgGroup, Args};
 use misrule_campaign::pool::Limits;
 use misrule_campaign::{Audience, Finished, Options, Start};
 use misrule_search::{Conformance, RecoveryWhen};
+use serde_json::Value;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -156,7 +157,7 @@ fn one_of<T: Copy + Default + Send + Sync>(
 }
 
 impl Arguments {
-    fn options(&self) -> Options {
+    pub(super) fn options(&self) -> Options {
         Options {
             seed: self.seed,
             shards: self.shards,
@@ -207,12 +208,25 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 
 /// Prints the summary of a campaign, and returns its exit code.
 pub(super) fn print(session: &mut Session<'_>, finished: &Finished<'_>) -> Result<u8, Error> {
+    print_with(session, finished, [])
+}
+
+/// The same, with more fields in the object of `--json`.
+pub(super) fn print_with<const N: usize>(
+    session: &mut Session<'_>,
+    finished: &Finished<'_>,
+    more: [(&str, Value); N],
+) -> Result<u8, Error> {
     for problem in &finished.problems {
         session.warn(problem)?;
     }
     let summary = summary::Done(finished);
     if finished.plan.options.audience == Audience::Json {
-        write_json(session, &summary.as_json())?;
+        let mut object = summary.as_json();
+        for (name, value) in more {
+            object[name] = value;
+        }
+        write_json(session, &object)?;
     } else {
         write!(session.out, "{}", summary.in_words(&session.name))?;
     }

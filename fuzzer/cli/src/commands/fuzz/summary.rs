@@ -12,6 +12,7 @@ use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{clean, grouped};
 use misrule_search::{Sample, Summary};
+use misrule_world::{Requests, Traffic};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 
@@ -69,8 +70,12 @@ fn recovery_words(summary: &Summary) -> String {
     if recovery.executions == 0 {
         return String::new();
     }
+    let inconclusive = match recovery.inconclusive {
+        0 => String::new(),
+        count => format!(", {} inconclusive", grouped(count)),
+    };
     format!(
-        "recovery   {} executions ended in one: {} progressed, {} stalled; {} steps besides\n",
+        "recovery   {} executions ended in one: {} progressed, {} stalled{inconclusive}; {} steps besides\n",
         grouped(recovery.executions),
         grouped(recovery.progressed),
         grouped(recovery.stalled),
@@ -106,6 +111,22 @@ fn call_words(summary: &Summary) -> String {
     )
 }
 
+/// What nodes that are processes have counted, in lines for people.
+fn traffic_words(traffic: &Traffic) -> String {
+    let one = |it: &Requests| format!("{} {} of {}", it.name, grouped(it.succeeded), grouped(it.asked));
+    let requests: Vec<String> = traffic.requests.iter().map(one).collect();
+    let mut out = String::new();
+    if !requests.is_empty() {
+        let _ = writeln!(out, "succeeded  {}", requests.join(", "));
+    }
+    if traffic.real_time {
+        out.push_str(
+            "time       nodes ran in real time, which is slower: simulated time is not available for them\n",
+        );
+    }
+    out
+}
+
 impl Done<'_> {
     /// The object of `--json`.
     pub(super) fn as_json(&self) -> Value {
@@ -135,7 +156,7 @@ impl Done<'_> {
             })
             .collect();
         let failures: Vec<Value> = self.0.saved.iter().map(|saved| saved.record.json()).collect();
-        json!({
+        let mut object = json!({
             "command": "fuzz",
             "target": plan.target.name,
             "target_version": plan.target.version,
@@ -176,7 +197,17 @@ impl Done<'_> {
             "corpus_digest": self.digest(),
             "run": self.0.folder.shown.display().to_string(),
             "verdict": self.0.verdict.word_and_code().0,
-        })
+        });
+        // The macro takes no more fields.
+        object["requests"] = self.requests();
+        object["real_time"] = self.0.traffic.real_time.into();
+        object
+    }
+
+    /// Each kind of request to nodes that are processes.
+    fn requests(&self) -> Value {
+        let one = |it: &Requests| json!({ "name": it.name, "asked": it.asked, "succeeded": it.succeeded });
+        self.0.traffic.requests.iter().map(one).collect()
     }
 
     /// The specification, and how far it followed.
@@ -285,7 +316,7 @@ impl Done<'_> {
             let _ = writeln!(out, "faults     {}", faults.join(", "));
         }
         out.push_str(&recovery_words(summary));
-        out.push_str(&(call_words(summary) + &repeats_words(summary)));
+        out.push_str(&(call_words(summary) + &traffic_words(&self.0.traffic) + &repeats_words(summary)));
         // A single one has just been shown, unless the campaign was resumed.
         if self.0.saved.len() > 1 || self.0.saved.iter().any(|saved| saved.text.is_empty()) {
             out.extend(self.0.saved.iter().map(failure_words));
@@ -301,9 +332,13 @@ impl Done<'_> {
     fn last_line(&self) -> String {
         let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
         let failures = self.0.outcome.failures.len().max(self.0.saved.len());
+        let inconclusive = match summary.recovery.inconclusive {
+            0 => String::new(),
+            count => format!(" inconclusive={count}"),
+        };
         format!(
             "\ntarget={} verdict={} failures={failures} executions={} steps={} seconds={:.3} seed={} corpus_digest={} run={} \
-             findings={failures}\n",
+             findings={failures}{inconclusive}\n",
             word(plan.target.name),
             self.0.verdict.word_and_code().0,
             summary.executions,

@@ -1,0 +1,112 @@
+//! What a steady execution measured, in words and as JSON.
+
+use super::Steady;
+use crate::shown::headline;
+use misrule_report::terminal::{clean, grouped};
+use serde_json::{Map, Value, json};
+use std::fmt::Write;
+
+/// The quantiles of stable latencies, in percent.
+const QUANTILES: [(&str, u64); 5] = [("min", 0), ("median", 50), ("p95", 95), ("p99", 99), ("max", 100)];
+
+#[expect(clippy::cast_precision_loss, reason = "counts of one execution are small")]
+fn ratio(part: u64, whole: u64) -> Option<f64> {
+    (whole > 0).then(|| part as f64 / whole as f64)
+}
+
+/// The value below which so many percent lie, of values in order with their counts.
+fn quantile(counted: &[(u64, u64)], percent: u64) -> Option<u64> {
+    let all: u64 = counted.iter().map(|(_, count)| count).sum();
+    let (rank, mut seen) = ((all * percent / 100).min(all.checked_sub(1)?), 0);
+    counted.iter().find_map(|(value, count)| {
+        seen += count;
+        (seen > rank).then_some(*value)
+    })
+}
+
+impl Steady {
+    fn operations(&self) -> u64 {
+        self.traffic.requests.iter().map(|requests| requests.asked).sum()
+    }
+
+    fn succeeded(&self) -> u64 {
+        self.traffic.requests.iter().map(|requests| requests.succeeded).sum()
+    }
+
+    /// The share of requests that succeeded; 1 without any.
+    pub(super) fn share(&self) -> f64 {
+        ratio(self.succeeded(), self.operations()).unwrap_or(1.0)
+    }
+
+    fn per_operation(&self, messages: u64) -> Option<f64> {
+        ratio(messages, self.operations())
+    }
+
+    fn latencies(&self) -> Option<Vec<(&'static str, u64)>> {
+        let one = |(name, percent)| Some((name, quantile(&self.traffic.stable_after, percent)?));
+        QUANTILES.into_iter().map(one).collect()
+    }
+
+    /// Lines for people.
+    pub(super) fn in_words(&self) -> String {
+        let (pace, traffic, took) = (&self.pace, &self.traffic, self.took.as_secs_f64());
+        let (seconds, rate, operations) = (pace.seconds, pace.rate, grouped(self.operations()));
+        let mut out =
+            format!("steady      {seconds} s at {rate} requests/s without faults, in {took:.1} s\n");
+        if self.is_stopped {
+            let all = rate * f64::from(seconds as u32);
+            let _ = writeln!(
+                out,
+                "stopped     after {operations} of about {all:.0} operations; the figures are of that part"
+            );
+        }
+        let _ = writeln!(out, "operations  {operations}, of which {:.2} % succeeded", self.share() * 100.0);
+        if let [Some(all), Some(servers)] =
+            [traffic.messages, traffic.between_nodes].map(|n| self.per_operation(n))
+        {
+            let _ = writeln!(out, "msgs-per-op {all:.2} in all, {servers:.2} between servers");
+        }
+        if let Some(latencies) = self.latencies() {
+            let each: Vec<String> =
+                latencies.iter().map(|(name, millis)| format!("{name} {millis}")).collect();
+            let _ = writeln!(out, "stable      {} (latency in ms)", each.join(", "));
+        }
+        if let Some(violation) = &self.violation {
+            let _ = writeln!(out, "failed      {}: {}", violation.property, clean(headline(violation)));
+            out.push_str("            the campaign looks for a short schedule that fails too\n");
+        }
+        out
+    }
+
+    /// The same for programs.
+    pub fn json(&self) -> Value {
+        let messages = |count| json!({ "count": count, "per_operation": self.per_operation(count) });
+        let latencies = self.latencies().map(|all| {
+            all.into_iter().map(|(name, millis)| (name.to_owned(), millis.into())).collect::<Map<_, _>>()
+        });
+        json!({
+            "verdict": self.verdict().word_and_code().0,
+            "property": self.violation.as_ref().map(|violation| &violation.property),
+            "stopped": self.is_stopped,
+            "load_seconds": self.pace.seconds,
+            "rate": self.pace.rate,
+            "seconds": self.took.as_secs_f64(),
+            "operations": self.operations(),
+            "succeeded": self.succeeded(),
+            "ok_fraction": self.share(),
+            "messages": { "all": messages(self.traffic.messages), "servers": messages(self.traffic.between_nodes) },
+            "stable_latencies_ms": latencies,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn quantiles_are_values_that_occurred() {
+        let counted = [(0, 2), (40, 7), (900, 1)];
+        let found = [0, 19, 20, 50, 89, 90, 100].map(|percent| super::quantile(&counted, percent));
+        assert_eq!(found, [0, 0, 40, 40, 40, 900, 900].map(Some));
+        assert_eq!(super::quantile(&[], 50), None);
+    }
+}

@@ -1,0 +1,94 @@
+//! `maelstrom`: Maelstrom's command line, run as a campaign.
+
+mod flags;
+#[cfg(test)]
+mod tests;
+mod translate;
+
+use super::fuzz;
+use crate::exit::Error;
+use crate::session::Session;
+use clap::{Args, Parser, Subcommand};
+use flags::Test;
+use misrule_campaign::{Audience, steady};
+use misrule_host::files::quoted;
+use serde_json::json;
+use translate::Translation;
+
+/// Takes Maelstrom's command line: put `misrule` in front of `maelstrom test ...`
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+                  misrule maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10 --nemesis partition")]
+pub(super) struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    Test(Box<Test>),
+    #[command(hide = true)]
+    Serve(Unread),
+    #[command(hide = true)]
+    Analyze(Unread),
+    #[command(hide = true)]
+    Demo(Unread),
+    #[command(hide = true)]
+    Doc(Unread),
+}
+
+/// The arguments of a command that misrule does not have.
+#[derive(Debug, Args)]
+struct Unread {
+    #[arg(allow_hyphen_values = true, trailing_var_arg = true)]
+    words: Vec<String>,
+}
+
+/// The command line of `fuzz`, without named campaigns.
+#[derive(Debug, Parser)]
+struct Fuzz {
+    #[command(flatten)]
+    arguments: fuzz::Arguments,
+}
+
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let (name, instead) = match &arguments.command {
+        Command::Test(flags) => return test(flags, session),
+        Command::Serve(_) => ("serve", "open runs/WORKLOAD/latest/report.html in a browser"),
+        Command::Analyze(_) => {
+            ("analyze", "`replay` runs a saved failure again, and `history` checks a history")
+        }
+        Command::Demo(_) => ("demo", "`new NAME --kind process` writes a node to try"),
+        Command::Doc(_) => ("doc", "`list WORKLOAD` describes a workload"),
+    };
+    Err(Error::Usage(format!("there is no `maelstrom {name}` here; {instead}")))
+}
+
+fn test(flags: &Test, session: &mut Session<'_>) -> Result<u8, Error> {
+    let workloads = || session.targets.iter().filter(|target| translate::is_workload(target));
+    let target = workloads()
+        .find(|target| target.name == flags.workload)
+        .ok_or_else(|| Error::unknown("workload", &flags.workload, workloads().map(|target| target.name)))?;
+    let Translation { words, pace, notes } = Translation::of(flags, target, &flags.names(session)?)?;
+    for note in &notes {
+        writeln!(session.err, "note: {note}")?;
+    }
+    let parsed = Fuzz::try_parse_from(&words).map_err(|error| Error::Usage(error.to_string()))?;
+    let options = parsed.arguments.options();
+    let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+    let line = format!("{} {}", session.name, words.join(" "));
+    if options.audience == Audience::Terminal {
+        writeln!(session.out, "campaign    {line}")?;
+        session.out.flush()?;
+    }
+    let finished = match pace {
+        Some(pace) => steady::run(session, target, &options, pace)?,
+        None => misrule_campaign::run(session, target, &options)?,
+    };
+    let steady = finished.plan.steady.as_ref().map(steady::Steady::json);
+    fuzz::print_with(
+        session,
+        &finished,
+        [("fuzz", json!(line)), ("notes", json!(notes)), ("steady", json!(steady))],
+    )
+}
