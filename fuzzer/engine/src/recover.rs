@@ -3,6 +3,7 @@
 //! Faults have stopped, and a core of nodes can talk. Everything is computed from the world, so that nothing of it
 //! stands in the schedule: a minimizer that could delete a delivery of a recovery would make up its stalls.
 
+mod directed;
 mod limit;
 
 use crate::execute::{Execution, Watcher};
@@ -180,6 +181,12 @@ struct Driver<'a> {
 
 impl Driver<'_> {
     fn drive(&mut self) -> Over {
+        if let Err(over) = self.begin() {
+            return over;
+        }
+        if let Some(first) = self.run.direct() {
+            return self.follow(first);
+        }
         let result = self.rounds_until_progress();
         let Some(overtime) = self.overtime.take() else {
             return result.and_then(|()| self.quiet()).err().unwrap_or(Over::Progressed);
@@ -191,7 +198,6 @@ impl Driver<'_> {
     }
 
     fn rounds_until_progress(&mut self) -> Result<(), Over> {
-        self.begin()?;
         while self.rounds < self.rounds_max() {
             self.round()?;
             self.request()?;
@@ -416,19 +422,21 @@ impl Driver<'_> {
     }
 
     fn stall(&self) -> Violation {
+        self.stall_for(&format!("{} rounds", self.rounds))
+    }
+
+    /// The failure of a core that has made no progress for so long.
+    fn stall_for(&self, time: &str) -> Violation {
         let away = !self.core & whole_core(self.run.enabled().nodes);
-        let away = if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names(away)) };
+        let numbering = self.run.about().vocabulary.numbering();
+        let names: Vec<_> = Core(away).nodes().map(|node| numbering.name(node)).collect();
+        let away =
+            if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names.join(", ")) };
         let text = format!(
-            "no progress in {} rounds of fair delivery ({} steps), {away}: {}",
-            self.rounds,
+            "no progress in {time} of fair delivery ({} steps), {away}: {}",
             self.steps,
             if self.promised { self.run.stall() } else { String::new() }
         );
         Violation::new("progress", "recovers-after-heal", text)
     }
-}
-
-/// A set of nodes in words: `n1, n3`.
-fn names(nodes: u32) -> String {
-    Core(nodes).nodes().map(|node| format!("n{}", node + 1)).collect::<Vec<_>>().join(", ")
 }

@@ -70,7 +70,7 @@ pub use misrule_models::{FacetId, Fields, Key, NodeId};
 pub use numbering::Numbering;
 pub use panics::caught_panic;
 pub use profile::{FaultKind, FaultProfile, FaultWeights};
-pub use recovery::{CORE_NODES_MAX, Core, Recovering, Recovers, Recovery, Standing, whole_core};
+pub use recovery::{CORE_NODES_MAX, Core, Direction, Recovering, Recovers, Recovery, Standing, whole_core};
 pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use rng::{Rng, mix};
 pub use run::{About, FaultCount, Run, Snapshot};

@@ -1,11 +1,14 @@
 //! Recovery: what a target promises once faults have stopped.
 //!
-//! A schedule may end in [`Choice::Recover`](crate::Choice::Recover): a set of nodes, the *core*, comes back and
+//! A schedule may end in [`Choice::Recover`]: a set of nodes, the *core*, comes back and
 //! can talk again, all others are frozen, and nothing goes wrong any more. The engine then drives the core fairly
 //! until it has made progress. After the liveness mode of `TigerBeetle`'s simulator (`src/vopr.zig`: heal a core,
 //! freeze the rest, everything in the core must converge).
 
+use crate::choice::Choice;
+use crate::enabled::Enabled;
 use crate::links::Messages;
+use crate::report::Violation;
 use crate::system::System;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
@@ -150,7 +153,7 @@ impl<'a, S: System> Recovering<'a, S> {
 }
 
 /// What a checker says of recoveries: the promises of the protocol. The step with
-/// [`Choice::Recover`](crate::Choice::Recover) goes through [`Checker::after`](crate::Checker::after) like any other, for
+/// [`Choice::Recover`] goes through [`Checker::after`](crate::Checker::after) like any other, for
 /// checks that take note of where it began.
 pub trait Recovers<S: System> {
     /// What is promised, and within which bounds.
@@ -177,6 +180,37 @@ pub trait Recovers<S: System> {
     fn stopped(&self, _now: &Recovering<'_, S>, _node: NodeId) -> bool {
         false
     }
+
+    /// The next step, for a system that keeps its own time and so does not recover in rounds. It is asked after each step,
+    /// and decides by itself when the recovery is over. With `None`, misrule runs rounds.
+    fn direct(&self, _now: &Recovering<'_, S>, _enabled: &Enabled) -> Option<Direction> {
+        None
+    }
+}
+
+/// What comes next in a recovery that a checker [directs](Recovers::direct).
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Direction {
+    /// This choice, which must be enabled.
+    Step(Choice),
+    /// A request of a client that is free. misrule draws the argument.
+    Request {
+        /// The node to ask.
+        node: NodeId,
+        /// Position in the vocabulary's operations.
+        operation: u8,
+        /// The client.
+        client: u8,
+    },
+    /// The end: the core has done what is promised.
+    Progressed,
+    /// The end: the core has stalled. The text says for how long, as in `12 s`.
+    Stalled(String),
+    /// The end: another property is broken.
+    Failed(Violation),
+    /// The end: neither a pass nor a failure.
+    Inconclusive,
 }
 
 /// How a recovery stands after a round.
@@ -208,7 +242,7 @@ pub(crate) fn waiting_text<M>(links: Messages<'_, M>, vocabulary: &Vocabulary, c
                 let name = vocabulary.kind_name(*kind).unwrap_or("message");
                 // Writing to a string cannot fail.
                 let _ = match at {
-                    0 => write!(out, "; {}->{}: {count} {name}", from + 1, to + 1),
+                    0 => write!(out, "; {}: {count} {name}", vocabulary.numbering().link(from, to)),
                     _ => write!(out, ", {count} {name}"),
                 };
             }

@@ -5,7 +5,7 @@ use crate::choice::{Choice, ChoiceKind};
 use crate::clients::CallCounts;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
-use crate::recovery::{Recovery, Standing};
+use crate::recovery::{Direction, Recovery, Standing};
 use crate::report::{Report, Violation, Watch};
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
@@ -65,6 +65,11 @@ pub trait Run {
         None
     }
 
+    /// What comes next in a recovery that the checker [directs](crate::Recovers::direct).
+    fn direct(&self) -> Option<Direction> {
+        None
+    }
+
     /// What each node of the recovery's core [waits for](crate::Recovers::waits_for).
     fn waits(&self) -> Vec<String> {
         Vec::new()
@@ -113,6 +118,10 @@ macro_rules! forward_run {
 
         fn remaining(&self) -> Option<u64> {
             self.$field.remaining()
+        }
+
+        fn direct(&self) -> Option<$crate::Direction> {
+            self.$field.direct()
         }
 
         fn waits(&self) -> Vec<String> {

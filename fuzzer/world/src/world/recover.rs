@@ -6,7 +6,7 @@ use crate::checker::Checker;
 use crate::choice::{Choice, ChoiceKind};
 use crate::enabled::bits;
 use crate::panics::{Unwound, guard};
-use crate::recovery::{Core, Recovering, Standing, waiting_text, whole_core};
+use crate::recovery::{Core, Direction, Recovering, Standing, waiting_text, whole_core};
 use crate::report::{Effect, Report, Violation};
 use crate::run::FaultCount;
 use crate::system::System;
@@ -91,19 +91,15 @@ impl<S: System, J: Checker<S>> World<S, J> {
             // Of no node at all, each has made progress.
             (ongoing.core != 0 && recovers.progressed(&now), stopped)
         });
-        match checked.map_err(|unwound| *unwound) {
-            Ok((progressed, stopped)) => {
-                Ok(Standing { progressed, stopped, overflow: self.overflow - ongoing.overflow, disk_bytes })
-            }
-            Err(Unwound::Panicked(place)) => {
-                let mut violation = panic_violation(place);
-                violation.checker = "checker";
-                Err(violation)
-            }
-            Err(Unwound::Thrown(_)) => {
-                Err(Violation::new("checker", "no-panic", "the checker unwound without a panic"))
-            }
-        }
+        let (progressed, stopped) = checked.map_err(|unwound| checker_violation(*unwound))?;
+        Ok(Standing { progressed, stopped, overflow: self.overflow - ongoing.overflow, disk_bytes })
+    }
+
+    /// What the checker wants next, if it directs the recovery.
+    pub(super) fn recovery_direction(&self) -> Option<Direction> {
+        let (now, recovers) = (self.recovering(self.recovery.as_ref()?), self.checker.recovers()?);
+        guard(CHECKER, || recovers.direct(&now, &self.enabled))
+            .unwrap_or_else(|unwound| Some(Direction::Failed(checker_violation(*unwound))))
     }
 
     /// The checker's measure of the work that is left; `None` if it has none, or panics.
@@ -140,5 +136,13 @@ impl<S: System, J: Checker<S>> World<S, J> {
         let timers = timers.strip_prefix(", ").unwrap_or("none");
         let waiting = waiting_text(self.messages(), &self.vocabulary, ongoing.core);
         format!("{out}{waiting}; timers set: {timers}")
+    }
+}
+
+/// The violation that stands for a panic of the checker.
+fn checker_violation(unwound: Unwound) -> Violation {
+    match unwound {
+        Unwound::Panicked(place) => Violation { checker: "checker", ..panic_violation(place) },
+        Unwound::Thrown(_) => Violation::new("checker", "no-panic", "the checker unwound without a panic"),
     }
 }

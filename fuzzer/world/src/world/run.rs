@@ -5,7 +5,7 @@ use crate::checker::Checker;
 use crate::choice::{Choice, When};
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
-use crate::recovery::{Recovers, Recovery, Standing};
+use crate::recovery::{Direction, Recovers, Recovery, Standing};
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::run::{About, Run, Snapshot};
 use crate::system::System;
@@ -106,6 +106,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
 
     fn remaining(&self) -> Option<u64> {
         self.recovery_remaining()
+    }
+
+    fn direct(&self) -> Option<Direction> {
+        self.recovery_direction()
     }
 
     fn waits(&self) -> Vec<String> {

@@ -1,0 +1,49 @@
+//! A recovery that the target's checker directs step by step.
+
+use super::{Driver, Over};
+use crate::draw_clients::draw_argument;
+use misrule_world::{Choice, Direction, Rng};
+
+impl Driver<'_> {
+    /// Does what the checker says until it ends the recovery.
+    pub(super) fn follow(&mut self, first: Direction) -> Over {
+        // A fixed seed: nothing of a recovery stands in the schedule.
+        let mut rng = Rng::new(0);
+        let mut direction = first;
+        loop {
+            let choice = match direction {
+                Direction::Step(choice) => choice,
+                Direction::Request { node, operation, client } => {
+                    let enabled = self.run.enabled();
+                    let Some((_, kind)) = enabled.operations.get(usize::from(operation)) else {
+                        return Over::Inconclusive;
+                    };
+                    let argument = draw_argument(*kind, node, enabled, &mut rng);
+                    Choice::Request { node, operation, argument, client }
+                }
+                Direction::Progressed => return Over::Progressed,
+                Direction::Stalled(time) => return self.stalled(&time),
+                Direction::Failed(violation) => return Over::Failed(violation),
+                _ => return Over::Inconclusive,
+            };
+            let before = self.steps;
+            if let Err(over) = self.step(choice) {
+                return over;
+            }
+            // After a choice without an effect the checker would ask for it again.
+            let Some(next) = self.run.direct().filter(|_| self.steps > before) else {
+                return Over::Inconclusive;
+            };
+            direction = next;
+        }
+    }
+
+    fn stalled(&self, time: &str) -> Over {
+        match self.standing() {
+            // The simulator has lost messages that the core may have needed.
+            Ok(standing) if standing.overflow > 0 => Over::Inconclusive,
+            Ok(_) => Over::Stalled(self.stall_for(time)),
+            Err(over) => over,
+        }
+    }
+}
