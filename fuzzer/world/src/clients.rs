@@ -59,7 +59,7 @@ impl fmt::Debug for Call {
 }
 
 /// What a node answers a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Answer {
     /// Done, or: there is no such value.
     Nothing,
@@ -84,7 +84,7 @@ impl fmt::Display for Answer {
 }
 
 /// Something that a client did or saw.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClientEvent {
     /// It asked.
     Asked {

@@ -5,6 +5,8 @@
 //! and packs both with [`target`]. The engine drives the result through the erased trait [`Run`].
 
 mod budget;
+#[doc(hidden)]
+pub mod cancel;
 mod checker;
 mod choice;
 mod clients;

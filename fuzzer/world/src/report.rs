@@ -81,7 +81,7 @@ impl Violation {
 }
 
 /// What is recorded of a step for people, pages and the trace hash.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceStep {
     /// The node that the step was about.
     pub node: Option<NodeId>,
@@ -98,7 +98,7 @@ pub struct TraceStep {
 }
 
 /// A field that changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     /// The field.
     pub field: String,
