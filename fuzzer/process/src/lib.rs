@@ -67,7 +67,7 @@ fn target_of(entry: &'static Entry) -> Target {
         .steps_max(if entry.converges.is_some() { 300 } else { 1_000 });
     target.controls = vec![Control::Delivery, Control::Drop, Control::Duplicate, Control::Crash];
     target.settings.extend(settings::common());
-    target.settings.extend(entry.setting.map(|setting| setting()));
+    target.settings.extend((entry.settings)());
     if entry.linearizable { target.specification(Named::KeyValue) } else { target }
 }
 

@@ -5,7 +5,7 @@ use crate::process::{Fault, Process};
 use crate::repeats::{Repeated, Situation};
 use crate::services::{SERVICES, STATES, Services};
 use crate::starter::Starter;
-use crate::workloads::{Asked, Entry, Workload, malformed};
+use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
 use crate::{goals, shown};
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
@@ -58,7 +58,7 @@ impl Play {
     pub(crate) fn new(entry: &Entry, settings: &Settings) -> Self {
         Self {
             workload: (entry.make)(settings),
-            services: Services::default(),
+            services: Services::new(settings),
             asked: BTreeMap::new(),
             violation: None,
             repeated: Repeated::default(),
@@ -305,7 +305,8 @@ impl Node {
             Input::Request { operation, argument, call, .. } => {
                 let Some(call) = call else { return Ok(()) };
                 let (number, client) = (call.number(), call.client());
-                let asked = Asked { call: number, client, node: cx.me(), operation, argument };
+                let names = crate::names::Names::of(&nodes.settings);
+                let asked = Asked { call: number, client, node: cx.me(), operation, argument, names };
                 let mut play = nodes.play.borrow_mut();
                 let Some(mut body) = play.workload.ask(asked) else {
                     cx.answer(call, Answer::Failed);
@@ -381,17 +382,13 @@ impl Node {
         // Nobody waits for a second reply.
         let Some((call, (asked, request))) = call.zip(asked) else { return };
         self.replied = shown(body);
-        let answer = if body["type"] == "error" {
-            let code = body["code"].as_u64().unwrap_or_default();
-            if !is_definite(code) {
-                // The client does not know more than before, and will give up.
-                return;
-            }
-            Ok(play.workload.refuse(asked, code))
-        } else if body["type"].as_str().and_then(|reply| reply.strip_suffix("_ok")) == request.as_str() {
-            play.workload.hear(asked, body)
-        } else {
-            Err(malformed(asked, body, &format!("the type {}_ok", request.as_str().unwrap_or_default())))
+        let request = request.as_str().unwrap_or_default();
+        let answer = match Reply::of(request, body) {
+            Reply::Ok => play.workload.hear(asked, body),
+            Reply::Definite(code) => Ok(play.workload.refuse(asked, code)),
+            // The client does not know more than before, and will give up.
+            Reply::Indefinite => return,
+            Reply::Malformed => Err(wrong_type(asked, request, body)),
         };
         match answer {
             Ok(answer) => cx.answer(call, answer),
@@ -423,11 +420,6 @@ impl Node {
             cx.cancel_timer(WAIT);
         }
     }
-}
-
-/// Whether an error says that the request did not happen and never will. Maelstrom calls these errors definite.
-fn is_definite(code: u64) -> bool {
-    matches!(code, 1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30)
 }
 
 /// A message as people read it: `read_ok value=3`.

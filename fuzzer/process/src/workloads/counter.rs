@@ -1,8 +1,10 @@
 //! `g-counter` and `pn-counter`: nodes add, and agree on the sum in the end.
 
 use super::{Asked, Entry, WELL_FORMED, Workload, broken, field};
+use crate::settings::has_former_rules;
 use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 const READ: u8 = 0;
@@ -22,8 +24,8 @@ pub(super) const ENTRY: Entry = Entry {
         ("sum-is-possible", "No node shows a sum that cannot come from what clients have asked for."),
         WELL_FORMED,
     ],
-    make: |_| Box::new(Counter::default()),
-    setting: None,
+    make: |settings| Box::new(Counter { is_former: has_former_rules(settings), ..Counter::default() }),
+    settings: Vec::new,
     linearizable: false,
     converges: Some(READ),
 };
@@ -35,45 +37,68 @@ pub(super) const GROWING: Entry = Entry {
     ..ENTRY
 };
 
-/// The sums that are possible, from the least to the greatest.
-#[derive(Clone, Copy, Debug, Default)]
+/// The sums that some of a number of deltas have.
 struct Sums {
     least: i64,
-    greatest: i64,
+    /// For each number from the least on, whether it is one.
+    is_sum: Vec<bool>,
 }
 
 impl Sums {
-    fn may_add(&mut self, delta: i64) {
-        self.least += delta.min(0);
-        self.greatest += delta.max(0);
+    /// Of deltas, each with how often it is there.
+    fn of(deltas: &BTreeMap<i64, usize>) -> Self {
+        let mut sums = Self { least: 0, is_sum: vec![true] };
+        for (delta, count) in deltas {
+            // Bundles of 1, 2, 4, ... and the rest make up every count.
+            let (mut left, mut bundle) = (*count, 1);
+            while left > 0 {
+                let taken = bundle.min(left);
+                sums.may_add(delta * taken.cast_signed() as i64);
+                (left, bundle) = (left - taken, 2 * bundle);
+            }
+        }
+        sums
     }
 
-    fn has(self, sum: i64) -> bool {
-        (self.least..=self.greatest).contains(&sum)
+    fn may_add(&mut self, delta: i64) {
+        let shift = delta.unsigned_abs() as usize;
+        self.least += delta.min(0);
+        self.is_sum.resize(self.is_sum.len() + shift, false);
+        for at in (shift..self.is_sum.len()).rev() {
+            self.is_sum[at] |= self.is_sum[at - shift];
+        }
+    }
+
+    fn has(&self, sum: i64) -> bool {
+        usize::try_from(sum - self.least).is_ok_and(|at| self.is_sum.get(at) == Some(&true))
     }
 }
 
 #[derive(Default)]
 struct Counter {
-    /// What nodes may show now: they need not know all yet.
-    possible: Sums,
-    /// What is known to be added, and what may be besides: requests without an answer.
+    is_former: bool,
+    /// What nodes may show at any time, since they need not know all yet: from the least sum to the greatest.
+    least: i64,
+    greatest: i64,
     acknowledged: i64,
-    open: Sums,
+    /// What may be added besides: how many requests with each delta have no definite answer.
+    open: BTreeMap<i64, usize>,
+    open_sums: OnceCell<Sums>,
     /// What each node has shown last since faults stopped.
     shown: BTreeMap<NodeId, i64>,
 }
 
-fn delta(asked: Asked) -> i64 {
-    let delta = i64::from(asked.argument);
-    if asked.operation == ADD { delta } else { -delta }
-}
-
 impl Counter {
-    /// The request is open no more.
-    fn close(&mut self, asked: Asked) {
-        self.open.least -= delta(asked).min(0);
-        self.open.greatest -= delta(asked).max(0);
+    /// From -5 to 4, as in Maelstrom.
+    fn delta(&self, asked: Asked) -> i64 {
+        let argument = i64::from(asked.argument);
+        if asked.operation == ADD { argument } else { -argument - i64::from(!self.is_former) }
+    }
+
+    /// How many requests like this one are open.
+    fn open(&mut self, asked: Asked) -> &mut usize {
+        self.open_sums.take();
+        self.open.entry(self.delta(asked)).or_default()
     }
 }
 
@@ -82,21 +107,24 @@ impl Workload for Counter {
         if asked.operation == READ {
             return Some(json!({ "type": "read" }));
         }
-        self.possible.may_add(delta(asked));
-        self.open.may_add(delta(asked));
-        Some(json!({ "type": "add", "delta": delta(asked) }))
+        let delta = self.delta(asked);
+        self.least += delta.min(0);
+        self.greatest += delta.max(0);
+        *self.open(asked) += 1;
+        Some(json!({ "type": "add", "delta": delta }))
     }
 
     fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
         if asked.operation != READ {
-            self.close(asked);
-            self.acknowledged += delta(asked);
+            *self.open(asked) -= 1;
+            self.acknowledged += self.delta(asked);
             return Ok(Answer::Nothing);
         }
         let sum = field(asked, reply, "value", Value::as_i64)?;
-        if !self.possible.has(sum) {
-            let Sums { least, greatest } = self.possible;
-            let text = format!("n{} shows {sum}, but the sum is from {least} to {greatest}", asked.node + 1);
+        let Self { least, greatest, .. } = *self;
+        if !(least..=greatest).contains(&sum) {
+            let text =
+                format!("{} shows {sum}, but the sum is from {least} to {greatest}", asked.node_name());
             return Err(broken("sum-is-possible", text));
         }
         self.shown.insert(asked.node, sum);
@@ -105,7 +133,7 @@ impl Workload for Counter {
 
     fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
         if asked.operation != READ {
-            self.close(asked);
+            *self.open(asked) -= 1;
         }
         Answer::Failed
     }
@@ -116,8 +144,10 @@ impl Workload for Counter {
 
     fn lacks(&self, node: NodeId) -> Option<String> {
         let Some(shown) = self.shown.get(&node) else { return Some("an answer to `read`".to_owned()) };
-        let (least, greatest) = (self.acknowledged + self.open.least, self.acknowledged + self.open.greatest);
-        let sum = if least == greatest { least.to_string() } else { format!("{least} to {greatest}") };
-        (!(least..=greatest).contains(shown)).then(|| format!("the sum {sum}: it shows {shown}"))
+        let sums = self.open_sums.get_or_init(|| Sums::of(&self.open));
+        (!sums.has(shown - self.acknowledged)).then(|| {
+            let open = if sums.is_sum.len() > 1 { ", plus any deltas that got no answer" } else { "" };
+            format!("the sum {}{open}: it shows {shown}", self.acknowledged)
+        })
     }
 }

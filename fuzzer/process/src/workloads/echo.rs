@@ -13,7 +13,7 @@ pub(super) const ENTRY: Entry = Entry {
         WELL_FORMED,
     ],
     make: |_| Box::new(Echo),
-    setting: None,
+    settings: Vec::new,
     linearizable: false,
     converges: None,
 };
@@ -34,7 +34,7 @@ impl Workload for Echo {
         if sent == *heard {
             return Ok(Answer::Nothing);
         }
-        let text = format!("c{} sent {sent} to n{} and got {heard}", asked.client + 1, asked.node + 1);
+        let text = format!("{} sent {sent} to {} and got {heard}", asked.client_name(), asked.node_name());
         Err(broken("echo-is-exact", text))
     }
 }

@@ -1,6 +1,7 @@
 //! `lin-kv`: a key-value store that behaves like one copy. Histories are checked by `misrule-history`.
 
-use super::{Asked, Entry, WELL_FORMED, Workload, malformed};
+use super::{Asked, Entry, WELL_FORMED, Workload, broken, malformed};
+use crate::settings::has_former_rules;
 use misrule_world::{Answer, Argument, Keyed, KeyedValues, Operation, Violation};
 use serde_json::{Value, json};
 
@@ -10,6 +11,9 @@ const CAS: u8 = 2;
 /// The errors that tell something of the value: there is none, or it is another.
 const NO_KEY: u64 = 20;
 const OTHER_VALUE: u64 = 22;
+
+const COMPARES: (&str, &str) =
+    ("cas-compares", "A compare-and-set from a value that nobody has written fails.");
 
 const fn operation(name: &'static str, values: KeyedValues) -> Operation {
     Operation { name, argument: Argument::Keyed { keys: 2, values }, weight: 1 }
@@ -23,22 +27,29 @@ pub(super) const ENTRY: Entry = Entry {
         operation("put", KeyedValues::Fresh),
         operation("cas", KeyedValues::FromTo),
     ],
-    properties: &[WELL_FORMED],
-    make: |_| Box::new(LinKv),
-    setting: None,
+    properties: &[COMPARES, WELL_FORMED],
+    make: |settings| Box::new(LinKv { is_former: has_former_rules(settings) }),
+    settings: Vec::new,
     linearizable: true,
     converges: None,
 };
 
-struct LinKv;
+struct LinKv {
+    is_former: bool,
+}
+
+/// Whether it compares with 0, which nobody writes. To the history that is a key without a value, with which the
+/// protocol cannot compare.
+fn must_fail(asked: Asked) -> bool {
+    asked.operation == CAS && Keyed::of(asked.argument).from == 0
+}
 
 impl Workload for LinKv {
     fn ask(&mut self, asked: Asked) -> Option<Value> {
         let Keyed { key, from, value } = Keyed::of(asked.argument);
         match asked.operation {
             GET => Some(json!({ "type": "read", "key": key })),
-            // A key without a value has nothing that the protocol could compare.
-            CAS if from == 0 => None,
+            CAS if from == 0 && self.is_former => None,
             CAS => Some(json!({ "type": "cas", "key": key, "from": from, "to": value })),
             _ => Some(json!({ "type": "write", "key": key, "value": value })),
         }
@@ -51,6 +62,13 @@ impl Workload for LinKv {
                 let number = value.as_u64().and_then(|value| u32::try_from(value).ok());
                 number.map(Answer::Number).ok_or_else(|| malformed(asked, reply, "a number that was written"))
             }
+            (CAS, _) if must_fail(asked) => {
+                let (node, key) = (asked.node_name(), Keyed::of(asked.argument).key);
+                Err(broken(
+                    COMPARES.0,
+                    format!("{node} replied cas_ok to a cas of key {key} from 0, which nobody wrote"),
+                ))
+            }
             (CAS, _) => Ok(Answer::Bool(true)),
             _ => Ok(Answer::Nothing),
         }
@@ -59,8 +77,12 @@ impl Workload for LinKv {
     fn refuse(&mut self, asked: Asked, code: u64) -> Answer {
         match (asked.operation, code) {
             (GET, NO_KEY) => Answer::Nothing,
-            (CAS, NO_KEY | OTHER_VALUE) => Answer::Bool(false),
+            (CAS, NO_KEY | OTHER_VALUE) if !must_fail(asked) => Answer::Bool(false),
             _ => Answer::Failed,
         }
+    }
+
+    fn is_success(&self, asked: Asked, code: u64) -> bool {
+        matches!((asked.operation, code), (GET, NO_KEY) | (CAS, NO_KEY | OTHER_VALUE))
     }
 }

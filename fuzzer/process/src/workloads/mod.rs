@@ -1,14 +1,16 @@
 //! Maelstrom's workloads: what clients ask, what they may be answered, and what must hold in the end.
 
-mod broadcast;
-mod committed;
 mod counter;
 mod echo;
 mod kafka;
+mod keys;
 mod lin_kv;
+mod set;
+mod topology;
 mod txn;
 mod unique_ids;
 
+use crate::names::Names;
 use misrule_world::{Answer, NodeId, Operation, Setting, Settings, Violation};
 use serde_json::Value;
 
@@ -23,8 +25,8 @@ pub(crate) struct Entry {
     /// The properties that it checks, each with what it promises.
     pub(crate) properties: &'static [(&'static str, &'static str)],
     pub(crate) make: fn(&Settings) -> Box<dyn Workload>,
-    /// A setting that only this workload has.
-    pub(crate) setting: Option<fn() -> Setting>,
+    /// The settings that not all workloads have.
+    pub(crate) settings: fn() -> Vec<Setting>,
     /// Whether histories of `get`, `put` and `cas` must be linearizable.
     pub(crate) linearizable: bool,
     /// The operation that shows whether all nodes agree, where they must do so in the end.
@@ -32,14 +34,16 @@ pub(crate) struct Entry {
 }
 
 /// The workloads in the order of their names.
-pub(crate) const WORKLOADS: [Entry; 8] = [
-    broadcast::ENTRY,
+pub(crate) const WORKLOADS: [Entry; 10] = [
+    set::BROADCAST,
     echo::ENTRY,
     counter::GROWING,
+    set::GROWING,
     kafka::ENTRY,
     lin_kv::ENTRY,
     counter::ENTRY,
-    txn::ENTRY,
+    txn::LISTS,
+    txn::REGISTERS,
     unique_ids::ENTRY,
 ];
 
@@ -53,6 +57,53 @@ pub(crate) struct Asked {
     /// Position in the operations of the workload.
     pub(crate) operation: u8,
     pub(crate) argument: u32,
+    pub(crate) names: Names,
+}
+
+/// A client of Maelstrom talks to one node only. What is promised to it holds here for each pair of client and node.
+type Session = (u8, NodeId);
+
+impl Asked {
+    fn node_name(self) -> String {
+        self.names.name(self.node)
+    }
+
+    fn client_name(self) -> String {
+        format!("c{}", u16::from(self.client) + 1)
+    }
+
+    fn session(self) -> Session {
+        (self.client, self.node)
+    }
+}
+
+/// What a reply says of its request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reply {
+    Ok,
+    /// An error with this code: the request did not happen, and never will.
+    Definite(u64),
+    /// An error that leaves it open: a timeout, a crash, or any code that Maelstrom does not define.
+    Indefinite,
+    /// Neither an error nor of the type that answers the request.
+    Malformed,
+}
+
+impl Reply {
+    /// Classifies the body of a reply to a request of this type.
+    pub(crate) fn of(request: &str, body: &Value) -> Self {
+        match (body["type"].as_str(), body["code"].as_u64()) {
+            (Some("error"), Some(code @ (1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30))) => Self::Definite(code),
+            (Some("error"), _) => Self::Indefinite,
+            (Some(reply), _) if reply.strip_suffix("_ok") == Some(request) => Self::Ok,
+            _ => Self::Malformed,
+        }
+    }
+}
+
+/// The violation that a [`Reply::Malformed`] is.
+pub(crate) fn wrong_type(asked: Asked, request: &str, body: &Value) -> Violation {
+    malformed(asked, body, &format!("the type {request}_ok"))
 }
 
 /// One execution of a workload: makes requests, and checks replies.
@@ -72,7 +123,13 @@ pub(crate) trait Workload {
         Answer::Failed
     }
 
-    /// Whether the checker had to give up, since there were too many orders.
+    /// Whether an error with this code is a proper answer, such as that a key does not exist. Maelstrom's total
+    /// availability counts no error as a success.
+    fn is_success(&self, _asked: Asked, _code: u64) -> bool {
+        false
+    }
+
+    /// Whether the checker had to give up.
     fn is_undecided(&self) -> bool {
         false
     }
@@ -82,11 +139,16 @@ pub(crate) trait Workload {
         None
     }
 
-    /// Faults have stopped: from now on nodes must come to agree.
+    /// Faults have stopped: from now on nodes must come to agree, and [`Entry::converges`] asks for final reads.
     fn recovers(&mut self) {}
 
     /// What the node has not shown yet of what all nodes must know in the end.
     fn lacks(&self, _node: NodeId) -> Option<String> {
+        None
+    }
+
+    /// The recovery is over: checks what was not checked at each reply.
+    fn conclude(&mut self) -> Option<Violation> {
         None
     }
 }
@@ -110,9 +172,14 @@ fn field<'a, T>(
     reply.get(name).and_then(as_it).ok_or_else(|| malformed(asked, reply, &format!("`{name}`")))
 }
 
+/// The elements of a list. As in Maelstrom's schemas, null is an empty one.
+fn list(value: &Value) -> Option<&[Value]> {
+    if value.is_null() { Some(&[]) } else { value.as_array().map(Vec::as_slice) }
+}
+
 /// A reply that is not what the workload defines.
-pub(crate) fn malformed(asked: Asked, reply: &Value, expected: &str) -> Violation {
-    let text = format!("n{} replied {reply}, but {expected} is expected there", asked.node + 1);
+fn malformed(asked: Asked, reply: &Value, expected: &str) -> Violation {
+    let text = format!("{} replied {reply}, but {expected} is expected there", asked.node_name());
     broken(WELL_FORMED.0, text)
 }
 

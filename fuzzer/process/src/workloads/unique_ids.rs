@@ -1,7 +1,7 @@
 //! `unique-ids`: nodes make identifiers.
 
 use super::{Asked, Entry, WELL_FORMED, Workload, broken, field};
-use misrule_world::{Answer, Argument, Operation, Violation};
+use misrule_world::{Answer, Argument, NodeId, Operation, Violation};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -13,14 +13,26 @@ pub(super) const ENTRY: Entry = Entry {
     operations: &[Operation { name: "generate", argument: Argument::None, weight: 1 }],
     properties: &[("ids-are-unique", PROMISE), WELL_FORMED],
     make: |_| Box::new(UniqueIds::default()),
-    setting: None,
+    settings: Vec::new,
     linearizable: false,
     converges: None,
 };
 
-/// Identifiers as JSON, and the node that made each.
 #[derive(Default)]
-struct UniqueIds(BTreeMap<String, u8>);
+struct UniqueIds {
+    /// Identifiers as JSON, and the node that made each.
+    makers: BTreeMap<String, NodeId>,
+    is_undecided: bool,
+}
+
+/// Whether it has a number beyond 64 bits. Those were rounded when the reply was read.
+fn is_rounded(id: &Value) -> bool {
+    match id {
+        Value::Array(parts) => parts.iter().any(is_rounded),
+        Value::Object(parts) => parts.values().any(is_rounded),
+        _ => id.is_f64() && id.as_f64().is_some_and(|number| number.abs() >= 2_f64.powi(63)),
+    }
+}
 
 impl Workload for UniqueIds {
     fn ask(&mut self, _asked: Asked) -> Option<Value> {
@@ -28,13 +40,23 @@ impl Workload for UniqueIds {
     }
 
     fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        let id = field(asked, reply, "id", Some)?;
-        match self.0.insert(id.to_string(), asked.node) {
-            None => Ok(id.as_i64().map_or(Answer::Nothing, super::number)),
+        let mut id = field(asked, reply, "id", Some)?.clone();
+        id.sort_all_objects();
+        match self.makers.insert(id.to_string(), asked.node) {
+            Some(_) if is_rounded(&id) => self.is_undecided = true,
             Some(first) => {
-                let text = format!("n{} and then n{} made the identifier {id}", first + 1, asked.node + 1);
-                Err(broken("ids-are-unique", text))
+                let (first, second) = (asked.names.name(first), asked.node_name());
+                return Err(broken(
+                    "ids-are-unique",
+                    format!("{first} and then {second} made the identifier {id}"),
+                ));
             }
+            None => {}
         }
+        Ok(id.as_i64().map_or(Answer::Nothing, super::number))
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.is_undecided
     }
 }

@@ -1,0 +1,146 @@
+//! `broadcast` and `g-set`: what one node is told, all know in the end.
+
+use super::topology::{self, Topology};
+use super::{Asked, Entry, WELL_FORMED, Workload, broken, field, list, malformed};
+use crate::settings::has_former_rules;
+use misrule_world::{Answer, Argument, NodeId, Operation, Settings, Violation};
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+const READ: u8 = 1;
+
+/// How many of the elements that a node lacks are named.
+const NAMED_MAX: usize = 8;
+
+/// The words in which the two workloads differ.
+struct Words {
+    /// The type of the request that adds, and its field.
+    add: &'static str,
+    element: &'static str,
+    /// The field of the reply to `read`.
+    elements: &'static str,
+    added: &'static str,
+    property: &'static str,
+}
+
+const MESSAGES: Words = Words {
+    add: "broadcast",
+    element: "message",
+    elements: "messages",
+    added: "broadcast",
+    property: "messages-were-broadcast",
+};
+
+const ELEMENTS: Words = Words {
+    add: "add",
+    element: "element",
+    elements: "value",
+    added: "added",
+    property: "elements-were-added",
+};
+
+const fn operations(words: &Words) -> [Operation; 2] {
+    [
+        Operation { name: words.add, argument: Argument::Fresh, weight: 1 },
+        Operation { name: "read", argument: Argument::None, weight: 1 },
+    ]
+}
+
+pub(super) const BROADCAST: Entry = Entry {
+    name: "broadcast",
+    promise: "Once faults have stopped, every node gets to know every message that a client was told is broadcast.",
+    operations: &operations(&MESSAGES),
+    properties: &[
+        (MESSAGES.property, "A node shows only messages that a client has broadcast."),
+        WELL_FORMED,
+    ],
+    make: |settings| Box::new(Set::new(&MESSAGES, Some(Topology::of(settings)), settings)),
+    settings: || vec![topology::setting()],
+    linearizable: false,
+    converges: Some(READ),
+};
+
+pub(super) const GROWING: Entry = Entry {
+    name: "g-set",
+    promise: "Once faults have stopped, every node gets to know every element that a client was told is added.",
+    operations: &operations(&ELEMENTS),
+    properties: &[(ELEMENTS.property, "A node shows only elements that a client has added."), WELL_FORMED],
+    make: |settings| Box::new(Set::new(&ELEMENTS, None, settings)),
+    settings: Vec::new,
+    linearizable: false,
+    converges: Some(READ),
+};
+
+struct Set {
+    words: &'static Words,
+    topology: Option<Topology>,
+    /// Maelstrom lets a node show an element twice; the former rules do not.
+    allows_repeats: bool,
+    asked: BTreeSet<u32>,
+    /// What all nodes must know in the end: it was acknowledged, or some node has shown it.
+    known: BTreeSet<u32>,
+    /// What each node has shown last since faults stopped.
+    shown: BTreeMap<NodeId, BTreeSet<u32>>,
+}
+
+impl Set {
+    fn new(words: &'static Words, topology: Option<Topology>, settings: &Settings) -> Self {
+        let (asked, known, shown) = Default::default();
+        Self { words, topology, allows_repeats: !has_former_rules(settings), asked, known, shown }
+    }
+}
+
+impl Workload for Set {
+    fn ask(&mut self, asked: Asked) -> Option<Value> {
+        if asked.operation == READ {
+            return Some(json!({ "type": "read" }));
+        }
+        self.asked.insert(asked.argument);
+        Some(json!({ "type": self.words.add, self.words.element: asked.argument }))
+    }
+
+    fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
+        if asked.operation != READ {
+            self.known.insert(asked.argument);
+            return Ok(Answer::Nothing);
+        }
+        let Words { elements, added, property, .. } = *self.words;
+        let mut shown = BTreeSet::new();
+        for element in field(asked, reply, elements, list)? {
+            let number = element.as_u64().and_then(|number| u32::try_from(number).ok());
+            let number = number.ok_or_else(|| malformed(asked, reply, "a list of numbers"))?;
+            if !self.asked.contains(&number) {
+                let text = format!("{} shows {number}, which nobody has {added}", asked.node_name());
+                return Err(broken(property, text));
+            }
+            if !shown.insert(number) && !self.allows_repeats {
+                return Err(broken(property, format!("{} shows {number} twice", asked.node_name())));
+            }
+        }
+        let count = shown.len() as u32;
+        self.known.extend(&shown);
+        self.shown.insert(asked.node, shown);
+        Ok(Answer::Number(count))
+    }
+
+    fn greeting(&self, nodes: NodeId) -> Option<Value> {
+        Some(json!({ "type": "topology", "topology": self.topology?.to_json(nodes) }))
+    }
+
+    fn recovers(&mut self) {
+        self.shown.clear();
+    }
+
+    fn lacks(&self, node: NodeId) -> Option<String> {
+        let Some(shown) = self.shown.get(&node) else { return Some("an answer to `read`".to_owned()) };
+        let count = self.known.len() - shown.len();
+        (count > 0).then(|| {
+            let named = self.known.difference(shown).take(count.min(NAMED_MAX));
+            let named: Vec<String> = named.map(ToString::to_string).collect();
+            let plural = if count > 1 { "s" } else { "" };
+            let more =
+                if count > NAMED_MAX { format!(" and {} more", count - NAMED_MAX) } else { String::new() };
+            format!("{}{plural} {}{more}", self.words.element, named.join(", "))
+        })
+    }
+}

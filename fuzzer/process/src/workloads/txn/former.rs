@@ -1,0 +1,119 @@
+//! Strict serializability of two registers under the former rules: a search for an order, which fails old schedules at
+//! the step at which they failed. A transaction is one operation on the whole database, so this is linearizability.
+
+use super::STRICT;
+use super::requests::{Part, Requests, trace};
+use crate::workloads::{Asked, Workload, broken};
+use misrule_history::{Misfit, Online, OnlineVerdict, Operation, Outcome, Specification, Value};
+use misrule_world::histories::CONFIGURATIONS_MAX;
+use misrule_world::{Answer, Violation};
+use std::collections::BTreeMap;
+
+struct Database;
+
+fn items(value: &Value) -> &[Value] {
+    if let Value::List(items) = value { items } else { &[] }
+}
+
+/// The state after a transaction, and the transaction with what it reads.
+fn run(state: &[Value; 2], txn: &Value) -> ([Value; 2], Value) {
+    let mut state = state.clone();
+    let step = |part: &Value| {
+        let [function, key, value] = items(part) else { return part.clone() };
+        let register = &mut state[usize::from(*key == Value::Integer(1))];
+        if *function == "w".into() {
+            register.clone_from(value);
+        }
+        Value::List(vec![function.clone(), key.clone(), register.clone()])
+    };
+    let txn = Value::List(items(txn).iter().map(step).collect());
+    (state, txn)
+}
+
+impl Specification for Database {
+    type State = [Value; 2];
+    /// The transaction, and whether its reads are known.
+    type Call = (Value, bool);
+
+    fn call(&self, operation: &Operation) -> Result<Option<Self::Call>, Misfit> {
+        Ok(match &operation.outcome {
+            Outcome::Ok(result) => Some((result.clone(), true)),
+            Outcome::Unknown => Some((operation.argument.clone(), false)),
+            Outcome::Failed { .. } => None,
+        })
+    }
+
+    fn init(&self) -> Self::State {
+        Self::State::default()
+    }
+
+    fn step(&self, state: &Self::State, (txn, is_known): &Self::Call) -> Option<Self::State> {
+        let (state, result) = run(state, txn);
+        (!is_known || result == *txn).then_some(state)
+    }
+
+    fn allowed(&self, state: &Self::State, (txn, _): &Self::Call) -> String {
+        run(state, txn).1.to_string()
+    }
+
+    fn only_looks(&self, (txn, _): &Self::Call) -> bool {
+        items(txn).iter().all(|part| items(part).first() == Some(&"r".into()))
+    }
+}
+
+pub(super) struct Searched {
+    requests: Requests,
+    online: Online<Database>,
+    /// By call: the number by which `online` knows the transaction.
+    open: BTreeMap<u32, (usize, Vec<Part>)>,
+}
+
+impl Searched {
+    pub(super) fn new(requests: Requests) -> Self {
+        Self { requests, online: Online::new(Database, CONFIGURATIONS_MAX), open: BTreeMap::new() }
+    }
+
+    /// The transaction as it begins, without an outcome, or as it ends.
+    fn event(&self, asked: Asked, parts: &[Part], outcome: Option<Outcome>) -> Operation {
+        let (function, argument) = ("txn".into(), self.requests.to_value(parts));
+        trace(asked.call.into(), outcome.as_ref(), || argument.clone());
+        let outcome = outcome.unwrap_or(Outcome::Unknown);
+        Operation { process: 0, function, key: None, argument, outcome, invoked: 0, returned: None }
+    }
+}
+
+impl Workload for Searched {
+    fn ask(&mut self, asked: Asked) -> Option<serde_json::Value> {
+        let parts = self.requests.parts(asked);
+        let number = self.online.invoke(&self.event(asked, &parts, None)).ok()?;
+        let body = self.requests.body(&parts);
+        self.open.insert(asked.call, (number, parts));
+        Some(body)
+    }
+
+    fn hear(&mut self, asked: Asked, reply: &serde_json::Value) -> Result<Answer, Violation> {
+        let Some((number, mut parts)) = self.open.remove(&asked.call) else { return Ok(Answer::Nothing) };
+        self.requests.complete(asked, &mut parts, reply)?;
+        let result = self.requests.to_value(&parts);
+        let operation = self.event(asked, &parts, Some(Outcome::Ok(result.clone())));
+        if self.online.answer(number, &operation) != Ok(OnlineVerdict::Broken) {
+            return Ok(Answer::Nothing);
+        }
+        let (node, client, allowed) =
+            (asked.node_name(), asked.client_name(), self.online.allowed().join(" or "));
+        Err(broken(STRICT.0, format!("{node} replied {result} to {client}; possible is {allowed}")))
+    }
+
+    fn refuse(&mut self, asked: Asked, _code: u64) -> Answer {
+        if let Some((number, parts)) = self.open.remove(&asked.call) {
+            // If this breaks the history, the next reply tells.
+            let _ =
+                self.online.answer(number, &self.event(asked, &parts, Some(Outcome::Failed { error: None })));
+        }
+        Answer::Failed
+    }
+
+    fn is_undecided(&self) -> bool {
+        self.online.verdict() == OnlineVerdict::Unknown
+    }
+}

@@ -1,0 +1,148 @@
+//! The transaction that an operation stands for, and what a reply makes of it.
+
+use crate::settings::has_former_rules;
+use crate::workloads::keys::{self, Keys};
+use crate::workloads::{Asked, field, list, malformed};
+use misrule_history as history;
+use misrule_history::Outcome;
+use misrule_history::transactions::Kind;
+use misrule_models::stable_hash;
+use misrule_world::{Argument, Keyed, KeyedValues, Operation, Settings, Violation, log};
+use serde_json::{Value, json};
+
+const READ_ALL: u8 = 0;
+const WRITE_ALL: u8 = 1;
+const UPDATE: u8 = 2;
+const READ_ONE_WRITE_OTHER: u8 = 3;
+const WRITE_TWICE: u8 = 4;
+
+/// Under the former rules, a write that its own transaction overwrites has a value from here on.
+const OVERWRITTEN: u32 = 1_000_000;
+
+const fn keyed(name: &'static str) -> Operation {
+    Operation { name, argument: Argument::Keyed { keys: 2, values: KeyedValues::Fresh }, weight: 1 }
+}
+
+/// Five shapes on the first two keys, which meet often, and transactions as Maelstrom draws them.
+pub(super) const OPERATIONS: &[Operation] = &[
+    Operation { name: "read-all", argument: Argument::None, weight: 2 },
+    Operation { name: "write-all", argument: Argument::Fresh, weight: 1 },
+    keyed("update"),
+    keyed("read-one-write-other"),
+    keyed("write-twice"),
+    Operation { name: "mixed", argument: Argument::Below(1 << 16), weight: 3 },
+];
+
+/// Writes an event of the history to the trace, from which it can be exported.
+pub(super) fn trace(process: u64, outcome: Option<&Outcome>, asked: impl FnOnce() -> history::Value) {
+    if log::wanted() {
+        let (kind, value) = match outcome {
+            None => ("invoke", asked().to_json()),
+            Some(Outcome::Ok(result)) => ("ok", result.to_json()),
+            Some(Outcome::Failed { .. }) => ("fail", asked().to_json()),
+            Some(Outcome::Unknown) => ("info", asked().to_json()),
+        };
+        let event = json!({ "process": process, "type": kind, "f": "txn", "value": value });
+        log::line(format_args!("history: {event}"));
+    }
+}
+
+/// One micro-operation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Part {
+    /// A key, and what was read there once that is known.
+    Read(u32, Option<history::Value>),
+    Write(u32, u32),
+}
+
+pub(super) struct Requests {
+    pub(super) kind: Kind,
+    keys: Keys,
+    length_max: usize,
+    is_former: bool,
+}
+
+impl Requests {
+    pub(super) fn new(kind: Kind, settings: &Settings) -> Self {
+        let length_max = settings.integer(super::LENGTH) as usize;
+        Self { kind, keys: Keys::of(settings), length_max, is_former: has_former_rules(settings) }
+    }
+
+    pub(super) fn parts(&mut self, asked: Asked) -> Vec<Part> {
+        let Keyed { key, value, .. } = Keyed::of(asked.argument);
+        let (place, value) = (u32::from(key), u32::from(value));
+        // Each step is the place of a key, and the value that is wanted if it writes.
+        let steps = match asked.operation {
+            READ_ALL => vec![(0, None), (1, None)],
+            WRITE_ALL => vec![(0, Some(asked.argument)), (1, Some(asked.argument))],
+            UPDATE => vec![(place, None), (place, Some(value))],
+            READ_ONE_WRITE_OTHER => vec![(place, None), (place ^ 1, Some(value))],
+            WRITE_TWICE => {
+                let first = if self.is_former { OVERWRITTEN + value } else { value };
+                vec![(place, Some(first)), (place, Some(value)), (place, None)]
+            }
+            _ => {
+                let seed = asked.argument;
+                let step =
+                    |at: u64| (keys::place((seed, at)), (stable_hash(&(seed, at)) >> 63 == 1).then_some(0));
+                (0..=stable_hash(&seed) % self.length_max as u64).map(step).collect()
+            }
+        };
+        let part = |(place, wanted): (u32, Option<u32>)| match wanted {
+            Some(wanted) => {
+                let (key, value) = self.keys.write(place, wanted);
+                Part::Write(key, value)
+            }
+            None => Part::Read(self.keys.at(place), None),
+        };
+        steps.into_iter().take(self.length_max).map(part).collect()
+    }
+
+    /// As a history has it, and as JSON the protocol.
+    pub(super) fn to_value(&self, parts: &[Part]) -> history::Value {
+        let write = if self.kind == Kind::ListAppend { "append" } else { "w" };
+        let part = |part: &Part| {
+            let (function, key, value) = match part {
+                Part::Read(key, value) => ("r", key, value.clone().unwrap_or_default()),
+                Part::Write(key, value) => (write, key, i64::from(*value).into()),
+            };
+            history::Value::List(vec![function.into(), i64::from(*key).into(), value])
+        };
+        history::Value::List(parts.iter().map(part).collect())
+    }
+
+    pub(super) fn body(&self, parts: &[Part]) -> Value {
+        json!({ "type": "txn", "txn": self.to_value(parts).to_json() })
+    }
+
+    /// Fills in the values that the transaction read.
+    pub(super) fn complete(&self, asked: Asked, parts: &mut [Part], reply: &Value) -> Result<(), Violation> {
+        let (heard, sent) = (field(asked, reply, "txn", list)?, self.to_value(parts).to_json());
+        let wrong =
+            || malformed(asked, reply, &format!("the transaction {sent} with the values that it read"));
+        if heard.len() != parts.len() {
+            return Err(wrong());
+        }
+        for (at, (part, heard)) in parts.iter_mut().zip(heard).enumerate() {
+            let unchanged = if matches!(part, Part::Read(..)) { 2 } else { 3 };
+            if !self.is_former && (0..unchanged).any(|field| heard[field] != sent[at][field]) {
+                return Err(wrong());
+            }
+            if let Part::Read(_, value) = part {
+                *value = Some(self.read(&heard[2]).ok_or_else(wrong)?);
+            }
+        }
+        Ok(())
+    }
+
+    fn read(&self, value: &Value) -> Option<history::Value> {
+        let number = |value: &Value| value.as_i64().map(history::Value::Integer);
+        match self.kind {
+            _ if value.is_null() => Some(history::Value::Nil),
+            Kind::RwRegister => number(value),
+            Kind::ListAppend => {
+                value.as_array()?.iter().map(number).collect::<Option<_>>().map(history::Value::List)
+            }
+        }
+    }
+}
