@@ -213,10 +213,14 @@ impl Flaws {
         });
     }
 
-    pub(super) fn forbidden(self, history: &History, models: &[Model]) -> Vec<Anomaly> {
-        let flaws = self.0.into_iter().filter(|(flaw, _)| models.iter().any(|model| model.forbids(*flaw)));
-        flaws
-            .map(|(flaw, (txns, text))| Anomaly::new(history, flaw.name().into(), text, &txns, vec![]))
-            .collect()
+    pub(super) fn take(&mut self, history: &History, flaw: Flaw) -> Option<Anomaly> {
+        let (txns, text) = self.0.remove(&flaw)?;
+        Some(Anomaly::new(history, flaw.name().into(), text, &txns, Vec::new()))
+    }
+
+    pub(super) fn forbidden(mut self, history: &History, models: &[Model]) -> Vec<Anomaly> {
+        let mut flaws: Vec<Flaw> = self.0.keys().copied().collect();
+        flaws.retain(|flaw| models.iter().any(|model| model.forbids(*flaw)));
+        flaws.into_iter().filter_map(|flaw| self.take(history, flaw)).collect()
     }
 }

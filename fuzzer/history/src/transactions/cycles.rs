@@ -110,7 +110,9 @@ impl<'a> View<'a> {
         // Unlike petgraph's Tarjan, this does not recurse.
         let mut components = kosaraju_scc(&graph);
         components.retain(|nodes| nodes.len() > 1);
-        components.iter_mut().for_each(|nodes| nodes.sort_unstable());
+        for nodes in &mut components {
+            nodes.sort_unstable();
+        }
         components.sort_by_key(|nodes| (nodes.len(), nodes[0]));
         let mut component = vec![None; nodes];
         for (at, nodes) in (0..).zip(&components) {
@@ -183,9 +185,9 @@ impl<'a> View<'a> {
             for next in self.edges(edge.target(), false) {
                 // The way out of a hub belongs to the step into it.
                 if self.is_transaction(next.source()) {
-                    queue.push_back(next)
+                    queue.push_back(next);
                 } else {
-                    queue.push_front(next)
+                    queue.push_front(next);
                 }
             }
         }

@@ -39,7 +39,7 @@ pub use anomaly::{Anomaly, Dependency, Edge};
 pub use model::Model;
 
 use crate::{History, Limits, Misfit, Verdict};
-use anomaly::Flaws;
+use anomaly::{Flaw, Flaws};
 use graph::Graph;
 use model::Precedence;
 use parts::Parts;
@@ -61,6 +61,9 @@ pub struct Checked {
     pub verdict: Verdict,
     /// What the models forbid: one example of each anomaly that needs no cycle, then a cycle of the gravest kind.
     pub anomalies: Vec<Anomaly>,
+    /// A `garbage-read` of a register: no transaction of the history wrote the value. As in Elle it does not fail the
+    /// history, since the value may have been there before. In a list, it is among the anomalies.
+    pub unexplained: Option<Anomaly>,
     /// How many steps were taken.
     pub steps: u64,
 }
@@ -108,6 +111,7 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
             Kind::RwRegister => registers::infer(&parts, key, precedence, &mut graph, &mut flaws),
         }
     }
+    let unexplained = if kind == Kind::RwRegister { flaws.take(history, Flaw::Garbage) } else { None };
     let mut anomalies = flaws.forbidden(history, models);
     for model in models {
         if let Some(cycle) = cycles::find(&graph, *model, &mut meter) {
@@ -120,5 +124,5 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
         (true, true) => Verdict::Unknown,
         (true, false) => Verdict::Pass,
     };
-    Ok(Checked { verdict, anomalies, steps: meter.steps })
+    Ok(Checked { verdict, anomalies, unexplained, steps: meter.steps })
 }

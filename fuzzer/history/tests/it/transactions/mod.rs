@@ -95,7 +95,6 @@ fn each_anomaly_of_registers_has_its_name_and_its_models() {
     assert_cases(
         Kind::RwRegister,
         &[
-            ("wx2, rx3", "garbage-read", uncommitted, ""),
             ("rx2 wx1, rx1 wx2", "G0", uncommitted, ""),
             ("!wx1, rx1", "G1a", committed, uncommitted),
             ("wx1 wx2, rx1", "G1b", committed, uncommitted),
@@ -115,6 +114,13 @@ fn each_anomaly_of_registers_has_its_name_and_its_models() {
             ),
         ],
     );
+}
+
+#[test]
+fn a_register_may_hold_a_value_from_outside_the_history() {
+    let found = checked(&history(Kind::RwRegister, "wx2, rx3, rx2"), Kind::RwRegister, "strict-serializable");
+    assert_eq!(found.verdict, Verdict::Pass);
+    assert_eq!(found.unexplained.unwrap().summary, r#"T1 read 3 at key "x", which nobody wrote"#);
 }
 
 #[test]
