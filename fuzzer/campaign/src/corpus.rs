@@ -1,5 +1,6 @@
 //! The regression corpus of a campaign: `corpus/TARGET/*.schedule`.
 
+use crate::brake::Brake;
 use crate::commands;
 use crate::folder;
 use crate::plan::Plan;
@@ -49,14 +50,14 @@ impl Corpus {
 }
 
 /// The schedules as the search replays them.
-pub(crate) fn entries(corpus: &[Loaded<'_>]) -> Vec<Entry> {
+pub(crate) fn entries(corpus: &[Loaded<'_>], brake: &Brake) -> Vec<Entry> {
     let entry = |loaded: &Loaded<'_>| Entry {
         name: loaded.path.clone(),
         setup: loaded.setup.clone(),
         seed: loaded.file.header.seed,
         schedule: loaded.file.schedule.clone(),
         expect: loaded.file.header.expect.clone(),
-        target: Some(loaded.attached.clone()),
+        target: Some(brake.on(&loaded.attached)),
     };
     corpus.iter().map(entry).collect()
 }

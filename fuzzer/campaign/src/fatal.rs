@@ -53,8 +53,14 @@ pub fn minimize(
     let minimized = minimize_with(&mut *loaded.run, choices, &mut attempt, Budget::default(), &mut watch);
     error.take().map_or(Ok(()), Err)?;
     // The first attempt may have been cut short.
-    let unchanged =
-        || (!goes_on()).then(|| Minimized { choices: choices.clone(), executions: 1, minimal: false });
+    let unchanged = || {
+        (!goes_on()).then(|| Minimized {
+            choices: choices.clone(),
+            executions: 1,
+            minimal: false,
+            captured: None,
+        })
+    };
     let Some(minimized) = minimized.or_else(unchanged) else { return Ok(None) };
     keep(&minimized.choices).map(|()| Some(minimized))
 }

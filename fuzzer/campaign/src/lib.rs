@@ -6,6 +6,7 @@
 //! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any release.
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
+pub mod brake;
 mod builder;
 pub mod codec;
 pub mod commands;
@@ -37,6 +38,7 @@ mod store;
 mod supervisor;
 pub mod upgrade;
 pub mod watch;
+pub mod watchdog;
 
 pub use builder::Campaign;
 pub use options::{Audience, Options, Start};

@@ -1,5 +1,6 @@
 //! A campaign with every option resolved, and the files that record it.
 
+use crate::brake::Brake;
 use crate::failures::pretty;
 use crate::folder::{Folder, write};
 use crate::options::{Options, Start};
@@ -26,6 +27,8 @@ pub struct Plan<'a> {
     pub target: &'a Target,
     /// The target as it runs: with the specification, if there is one.
     pub attached: Target,
+    /// Holds its runs.
+    pub(crate) brake: Brake,
     /// What the specification has and misrule skips.
     pub notes: Vec<String>,
     /// What it is opened with.
@@ -96,18 +99,9 @@ impl<'a> Plan<'a> {
         let workers = asked.limits.workers(session).min(asked.shards as usize);
         let (setup, faults) = (Setup { settings, contract, lenses }, asked.faults.clone());
         let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
-        Ok(Self {
-            target,
-            attached,
-            notes,
-            setup,
-            options,
-            search,
-            workers,
-            steady: None,
-            faults,
-            started: clock::utc(now),
-        })
+        let (brake, started) = (Brake::default(), clock::utc(now));
+        let (attached, steady) = (brake.on(&attached), None);
+        Ok(Self { target, attached, brake, notes, setup, options, search, workers, steady, faults, started })
     }
 
     /// The specification that follows executions.

@@ -2,7 +2,7 @@
 
 use crate::corpus::{self, Corpus};
 use crate::failures::{Saved, Saver};
-use crate::folder::{Folder, write};
+use crate::folder::{FAILURES, Folder, write};
 use crate::goals::{self, Unreached, Witness};
 use crate::lenses::{LENSES, Record};
 use crate::options::{Audience, Options, Start};
@@ -14,6 +14,7 @@ use crate::steady::Steady;
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
 use crate::watch::Server;
+use crate::watchdog::Watchdog;
 use misrule_host::exit::{self, Error};
 use misrule_host::interrupt;
 use misrule_host::session::Session;
@@ -150,7 +151,7 @@ pub(crate) fn run_plan<'a>(
     let options = &plan.options;
     let files = Corpus::read(session, &plan)?;
     let corpus = files.load(plan.target)?;
-    let entries = corpus::entries(&corpus);
+    let entries = corpus::entries(&corpus, &plan.brake);
     plan.check()?;
     let resumes = matches!(options.start, Start::Resume(_));
     if plan.workers == 0 && (resumes || options.join.is_some()) {
@@ -192,10 +193,8 @@ pub(crate) fn run_plan<'a>(
     let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), session.style);
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
-    let mut limits = options.limits;
-    // Nodes that are processes cannot make their worker hang, but they can make it slow.
-    limits.hang_after = limits.hang_after.saturating_mul(if plan.target.processes { 60 } else { 1 });
-    let pool = Pool::new(session, plan.workers, limits, Some(Brief::of(&plan, &files, &saver)));
+    let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));
+    let watchdog = watchdog(session, &plan, &folder);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
     if let skipped @ 1.. = files.of_other_programs {
         view.note(&format!("skips {skipped} schedule(s) of the corpus that start another node program"))?;
@@ -204,6 +203,7 @@ pub(crate) fn run_plan<'a>(
         entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;
     }
     let mut ended = Supervisor::new(&plan, campaign, &saver, store, pool, view).run(purpose)?;
+    drop(watchdog);
     // A specification that cannot be evaluated is bad input: there is no verdict to print.
     if let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) {
         let _ = plan.write_manifest(&folder, Some(Verdict::Unknown.word_and_code().0));
@@ -217,6 +217,17 @@ pub(crate) fn run_plan<'a>(
     Ok(conclude(session, plan, folder, ended, purpose))
 }
 
+/// Ends a campaign that cannot end by itself. With workers, `--time` needs none: the supervisor kills them.
+fn watchdog(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<Watchdog> {
+    let (time, folder) = (plan.options.time.filter(|_| plan.workers == 0), folder.clone());
+    Watchdog::start(session, time, plan.options.audience == Audience::Json, move || {
+        if folder.failures().is_empty() {
+            return ("no failure was found".to_owned(), exit::UNKNOWN);
+        }
+        (format!("the failures so far are in {}", folder.shown.join(FAILURES).display()), exit::FOUND)
+    })
+}
+
 /// Decides the verdict and writes the last files. A full disk must not keep the result from being told.
 fn conclude<'a>(
     session: &Session<'_>,
@@ -225,7 +236,7 @@ fn conclude<'a>(
     ended: Ended,
     purpose: Purpose,
 ) -> Finished<'a> {
-    let Ended { mut outcome, mut saved, witness, moment, can_resume, error, missing } = ended;
+    let Ended { mut outcome, mut saved, witness, moment, can_resume, error, missing, doubts } = ended;
     let traffic = Traffic::take(&mut outcome.summary.tally);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
@@ -245,13 +256,14 @@ fn conclude<'a>(
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
         || (plan.options.strict && !problems.is_empty())
+        || !doubts.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {
         Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady == Verdict::Fail => Verdict::Fail,
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
-    problems.extend(idle.into_iter().chain(missing));
+    problems.extend(idle.into_iter().chain(doubts).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));

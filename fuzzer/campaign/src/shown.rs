@@ -1,14 +1,13 @@
 //! Traces and failures as reports show them.
 
+use crate::brake::{Brake, EXPLAIN_FOR};
 use crate::schedules::Loaded;
 use misrule_engine::explain::{self, Change as Differs};
-use misrule_engine::{Replay, Trace, classify};
+use misrule_engine::{Replay, Source, Trace, classify};
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Fate, Field, Message, Step, words};
 use misrule_world::text::choice_line;
-use misrule_world::{
-    Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary, observe,
-};
+use misrule_world::{Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary};
 use serde_json::{Value, json};
 
 /// The steps of a trace, the start first.
@@ -83,20 +82,20 @@ fn taken(choice: Choice) -> Option<(Message, Fate)> {
     choice.message().map(|id| (message(id), fate))
 }
 
-/// Splits the message of a specification's checker after its first line. Other messages stay whole.
+/// Splits a message after its first line: the rest explains a refusal, or is a node's log. That of a panic stays whole.
 pub fn split<'a>(checker: &str, message: &'a str) -> (&'a str, &'a str) {
-    let explains = [observe::REFUSAL, observe::INVARIANT, observe::ERROR].contains(&checker);
-    message.split_once('\n').filter(|_| explains).unwrap_or((message, ""))
+    let is_panic = [Source::Panic, Source::CheckerPanic].iter().any(|source| source.checker() == checker);
+    message.split_once('\n').filter(|_| !is_panic).unwrap_or((message, ""))
 }
 
-/// What a violation says, without the explanation of a refusal.
+/// The first line of what a violation says.
 pub fn headline(violation: &Violation) -> &str {
     split(violation.checker, &violation.message).0
 }
 
-/// The lines that explain a refusal.
+/// The lines after that. Stack traces are often indented with tabs.
 pub fn reasons(violation: &Violation) -> Vec<String> {
-    split(violation.checker, &violation.message).1.lines().map(str::to_owned).collect()
+    split(violation.checker, &violation.message).1.lines().map(|line| line.replace('\t', "    ")).collect()
 }
 
 /// A violation as it stands above a table of steps.
@@ -137,12 +136,14 @@ pub fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -> Optio
     let violation = replay.violation.as_ref()?;
     let seed = loaded.file.header.seed;
     let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
-    let (class, evidence) = classify(&mut *loaded.run, seed, violation, &replay.choices);
+    let brake = Brake::for_processes(loaded.target, EXPLAIN_FOR);
+    let mut run = brake.hold(&mut *loaded.run, loaded.target.processes);
+    let (class, evidence) = classify(&mut run, seed, violation, &replay.choices);
     Some(report::Failure {
         meaning: meaning(&loaded.attached, &violation.property).to_owned(),
         class: class.name().to_owned(),
         evidence,
-        explanation: explanation(&mut *loaded.run, seed, replay, &shown.steps),
+        explanation: explanation(&mut run, seed, replay, &shown.steps),
         commands: vec![("all steps".to_owned(), format!("{program} show {}", quoted(&loaded.path)))],
         ..shown
     })

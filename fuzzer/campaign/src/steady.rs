@@ -191,7 +191,7 @@ impl Steady {
         }
         let evidence = "the steady execution was not replayed";
         let failure = Failure::as_found(violation.clone(), choices.clone(), Class::Unsure, evidence);
-        let mut saved = saver.save_unreplayed(&failure, Slot { number, is_first: true })?;
+        let mut saved = saver.save_at_once(&failure, Slot { number, is_first: true })?;
         let (program, path) = (&session.name, quoted(&saved.record.path));
         saved.text = format!("{}replay     {program} replay {path}\n", shown::violation(violation));
         Ok(Some(saved))

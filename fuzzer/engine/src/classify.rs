@@ -2,6 +2,7 @@
 
 mod spec;
 
+use crate::capture::has_processes;
 use crate::execute::{Chooser, Execution, Misfit, Mode, Unwatched, Watcher, execute};
 use crate::failure::{FULL, MODEL, PLAIN, Source};
 use misrule_models::Outcome;
@@ -76,7 +77,16 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
     if source == Some(Source::CheckerPanic) {
         return (Class::Adapter, "the target's checker, model or mapping panicked".to_owned());
     }
-    if run.about().tally.of_spec().is_none() {
+    let is_followed = run.about().tally.of_spec().is_some();
+    if has_processes(run) {
+        let verdict = of_processes(violation);
+        return if is_followed {
+            spec::of_processes(run, seed, violation, choices, verdict)
+        } else {
+            verdict
+        };
+    }
+    if !is_followed {
         return by_checkers(run, seed, FULL, violation, choices);
     }
     if matches!(source, Some(Source::SpecRefusal | Source::SpecInvariant)) {
@@ -86,6 +96,24 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
     let watch = if source == Some(Source::Conformance) { FULL } else { MODEL };
     let verdict = by_checkers(run, seed, watch, violation, choices);
     spec::second_opinion(run, seed, choices, verdict)
+}
+
+/// The class where nodes are processes. It takes no execution: they have no adapter or model, and need not repeat themselves.
+pub(crate) fn of_processes(violation: &Violation) -> (Class, String) {
+    let (class, evidence) = match Source::of(violation) {
+        Some(Source::CheckerPanic | Source::Panic) => {
+            (Class::Adapter, "misrule itself panicked; please report it")
+        }
+        Some(Source::SpecRefusal | Source::SpecInvariant) => (
+            Class::ImplementationOrMapping,
+            "the specification objects; check that the mapping reports the last step correctly",
+        ),
+        Some(Source::Progress | Source::Rate) => {
+            (Class::Unsure, "implementation, unless the nodes need longer than misrule waited")
+        }
+        _ => (Class::Implementation, "the program of the nodes breaks the rule"),
+    };
+    (class, evidence.to_owned())
 }
 
 /// The class by what the target's checkers and its Rust model say, which `watched` turns on.

@@ -30,7 +30,7 @@ pub struct Execution {
     pub violation: Option<Violation>,
     /// What became of the recovery, where the execution ended in one.
     pub recovery: Option<Recovered>,
-    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator.
+    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator or its driver cut it short.
     pub disk_full: bool,
 }
 
@@ -123,7 +123,10 @@ pub fn execute(
 ) {
     apart(run, |run| {
         out.clear();
-        run.reset(mode.seed, mode.watch, report);
+        if !start(run, mode.seed, mode.watch, report) {
+            out.disk_full = true;
+            return;
+        }
         note(run, watcher, report, out);
         let (choices, core) = match choices.split_last() {
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
@@ -154,6 +157,13 @@ pub fn execute(
             recover(run, core, watcher, report, out);
         }
     });
+}
+
+/// Starts an execution. Returns false if it is over already, and undecided: its driver has cut it short.
+pub(crate) fn start(run: &mut dyn Run, seed: u64, watch: Watch, report: &mut Report) -> bool {
+    report.effect = Effect::Applied;
+    run.reset(seed, watch, report);
+    report.effect != Effect::DISK_FULL
 }
 
 /// Goes on from a snapshot that `run` has just taken up, `resumed` steps after the start, with what `chooser` gives.

@@ -4,10 +4,11 @@ mod source;
 
 pub use source::{PROPERTIES, Source};
 
-use crate::classify::{Class, classify};
+use crate::capture::{Capture, has_processes};
+use crate::classify::{Class, classify, of_processes};
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
 use crate::fingerprint::Fingerprint;
-use crate::minimize::{Budget, GoesOn, minimize};
+use crate::minimize::{Attempts, Budget, GoesOn, minimize};
 use misrule_world::{Choice, ChoiceKind, Role, Run, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +40,10 @@ pub struct Failure {
     pub count: u64,
     /// Whether the regression corpus records it.
     pub known: bool,
+    /// The execution that found it, where nodes are processes.
+    pub captured: Option<Capture>,
+    /// That of the minimized choices, if those are others.
+    pub captured_minimized: Option<Capture>,
 }
 
 /// Only the target's own checkers.
@@ -88,7 +93,47 @@ impl Failure {
             steps_found: 0,
             count: 1,
             known: false,
+            captured: None,
+            captured_minimized: None,
         }
+    }
+
+    /// A failure of nodes that are processes, not minimized. It can be reported without a replay.
+    pub fn as_captured(violation: Violation, found: Vec<Choice>, captured: Option<Capture>) -> Self {
+        let (class, evidence) = of_processes(&violation);
+        Self { captured, ..Self::as_found(violation, found, class, evidence) }
+    }
+
+    /// The execution of the minimized choices that failed, where nodes are processes.
+    pub fn capture(&self) -> Option<&Capture> {
+        self.captured_minimized.as_ref().or(self.captured.as_ref())
+    }
+
+    /// Minimizes a [captured](Self::as_captured) failure. It stays as it is if it does not show again, or `budget` is none.
+    #[must_use]
+    pub fn shortened(self, run: &mut dyn Run, seed: u64, budget: Budget, goes_on: &mut GoesOn<'_>) -> Self {
+        let mut may_go_on = budget != Budget::NONE;
+        // One checker may hide another, and the nodes may need a second try.
+        let minimized = [FULL, PLAIN].into_iter().find_map(|watch| {
+            if !may_go_on {
+                return None;
+            }
+            let mut noted = |attempts: &Attempts<'_>| {
+                may_go_on = goes_on(attempts);
+                may_go_on
+            };
+            minimize(run, seed, watch, &self.found, self.fingerprint, budget, &mut noted)
+        });
+        let Some(minimized) = minimized else { return self };
+        let mut failure =
+            Self { minimal: minimized.minimal, executions_minimize: minimized.executions, ..self };
+        let is_other = minimized.choices != failure.found || failure.captured.is_none();
+        if let Some((violation, capture)) = minimized.captured.filter(|_| is_other) {
+            (failure.violation, failure.minimized) = (violation, minimized.choices);
+            failure.captured_minimized = Some(capture);
+        }
+        (failure.class, failure.evidence) = classify(run, seed, &failure.violation, &failure.minimized);
+        failure
     }
 
     /// Minimizes and classifies a failing execution.
@@ -103,6 +148,9 @@ impl Failure {
         budget: Budget,
         goes_on: &mut GoesOn<'_>,
     ) -> Self {
+        if has_processes(run) {
+            return Self::as_captured(violation, found, None).shortened(run, seed, budget, goes_on);
+        }
         let fingerprint = Fingerprint::of(&violation);
         let minimized = watches(run).iter().find_map(|watch| {
             minimize(run, seed, *watch, &found, fingerprint, budget, goes_on)

@@ -3,6 +3,7 @@
 //! `misrule_search`.
 
 mod audit;
+mod capture;
 mod check;
 mod classify;
 mod crash_states;
@@ -19,6 +20,7 @@ mod recover;
 mod replay;
 
 pub use audit::{Audit, AuditOptions, AuditRow, audit};
+pub use capture::{Capture, Capturing};
 pub use check::{Difference, Schedules, check};
 pub use classify::{Class, classify};
 pub use crash_states::{BrokenStates, CrashCounts, CrashOptions, CrashReport, crash_states};

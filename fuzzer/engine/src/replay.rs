@@ -1,5 +1,6 @@
 //! Replay: executes a schedule with everything recorded.
 
+use crate::capture::has_processes;
 use crate::execute::{Chooser, Execution, Misfit, Mode, TailChooser, Watcher, execute};
 use crate::failure::{FULL, watches};
 use crate::fingerprint::Fingerprint;
@@ -7,9 +8,10 @@ use crate::recover::{Recovered, RecoveryEnd};
 use misrule_world::{
     Choice, Effect, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Vocabulary, Watch,
 };
+use serde::{Deserialize, Serialize};
 
 /// A recorded step.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Step {
     /// The choice as executed; `None` for the start.
     pub choice: Option<Choice>,
@@ -23,8 +25,17 @@ pub struct Step {
     pub recovery: bool,
 }
 
+impl Step {
+    /// The step of this number that a report tells of.
+    pub(crate) fn of(number: u32, report: &Report, recovery: bool) -> Option<Self> {
+        let (told, choice) = (report.trace.clone()?, (number > 0).then_some(report.choice));
+        let recovery = recovery && !matches!(report.choice, Choice::Recover { .. });
+        Some(Self { choice, sent: report.sent.clone(), sent_at: report.sent_at, told, recovery })
+    }
+}
+
 /// A recorded execution: the start, then one entry a step.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trace {
     /// The steps; the first is the start.
     pub steps: Vec<Step>,
@@ -87,10 +98,8 @@ struct Recording<'a> {
 
 impl Recording<'_> {
     fn record(&mut self, step: u32, report: &Report, recovery: bool) {
-        let Some(told) = report.trace.clone() else { return };
-        self.hash.update(&self.vocabulary, report.choice, &told);
-        let choice = (step > 0).then_some(report.choice);
-        let recorded = Step { choice, sent: report.sent.clone(), sent_at: report.sent_at, told, recovery };
+        let Some(recorded) = Step::of(step, report, recovery) else { return };
+        self.hash.update(&self.vocabulary, report.choice, &recorded.told);
         (self.each)(step, &recorded);
         if self.keep {
             self.trace.steps.push(recorded);
@@ -104,7 +113,7 @@ impl Watcher for Recording<'_> {
     }
 
     fn saw_recovery(&mut self, step: u32, _: &dyn Run, report: &Report) {
-        self.record(step, report, !matches!(report.choice, Choice::Recover { .. }));
+        self.record(step, report, true);
     }
 }
 
@@ -167,7 +176,8 @@ pub fn replay_recorded(
         wanted.is_none_or(|wanted| replay.fingerprint().is_some_and(|found| found.to_string() == wanted))
     };
     let first = replay(run, seed, schedule, FULL, keep, each);
-    if shows(&first) {
+    // Without a model or a specification, another try would only start all processes again.
+    if shows(&first) || has_processes(run) && run.about().tally.of_spec().is_none() {
         return first;
     }
     let less = watches(run).iter().rev().skip(1);

@@ -189,11 +189,9 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
     let minimal = if failure.minimal { "" } else { ", perhaps not minimal" };
     let (same, all) = failure.replayed;
     let from = grouped(failure.steps_found as u64);
-    section(
-        "minimized",
-        &format!("from {from} to {size}{minimal}; {shown} shown; fails {same} of {all} times"),
-        out,
-    );
+    let replays =
+        if all == 0 { "not checked by replays".to_owned() } else { format!("fails {same} of {all} times") };
+    section("minimized", &format!("from {from} to {size}{minimal}; {shown} shown; {replays}"), out);
 }
 
 /// A heading with its text, in lines.

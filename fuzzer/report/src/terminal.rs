@@ -70,7 +70,7 @@ pub fn violation(property: &str, message: &str) -> String {
     format!("violation  {}: {}\n\n", clean(property), clean(message))
 }
 
-/// The lines that explain a refusal, and an empty one; nothing if there are none. Long lines continue further right.
+/// The lines that explain a refusal or come from a node's log, and an empty one; nothing if there are none. Long lines continue further right.
 pub fn reasons(lines: &[String]) -> String {
     let mut out = String::new();
     for line in lines.iter().map(|line| clean(line)) {

@@ -15,7 +15,7 @@ pub struct Failure {
     pub property: String,
     /// What was seen, for people.
     pub message: String,
-    /// Why a specification refuses the step, in lines that keep their layout.
+    /// Why a specification refuses the step, or the end of a node's log, in lines that keep their layout.
     pub reasons: Vec<String>,
     /// The fingerprint, 16 hex digits.
     pub fingerprint: String,

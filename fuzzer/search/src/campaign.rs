@@ -3,8 +3,9 @@
 use crate::observed::Observed;
 use crate::sample::RecoveryWhen;
 use crate::summary::Summary;
+use crate::task::Found;
 use misrule_engine::{Attempts, Budget, Failure};
-use misrule_world::{Choice, Expectation, FaultProfile, Schedule, Setup, Target, Violation};
+use misrule_world::{Expectation, FaultProfile, Schedule, Setup, Target};
 
 /// Why a campaign ended without a result.
 #[derive(Debug, thiserror::Error)]
@@ -169,7 +170,11 @@ pub trait Observer {
     /// Called after each execution of a task; returns true to stop it.
     fn progress(&mut self, progress: &Progress) -> bool;
     /// An execution failed as none before in this task, or is worth a second look. This is the moment to save it.
-    fn failed(&mut self, _violation: &Violation, _choices: &[Choice]) {}
+    fn failed(&mut self, _found: &Found) {}
+    /// Whether the last execution was cut short. It does not count then, and the task stops.
+    fn has_cut(&self) -> bool {
+        false
+    }
     /// Called after each execution of minimizing; returns true to stop it. The best schedule so far is kept.
     fn minimizing(&mut self, _attempts: &Attempts<'_>) -> bool {
         false

@@ -3,7 +3,7 @@
 use crate::archive::Exemplar;
 use crate::path::Path;
 use crate::recipe::Event;
-use misrule_engine::Execution;
+use misrule_engine::{Capturing, Execution};
 use misrule_world::{Choice, Key};
 
 /// The last execution of a campaign, in buffers that are reused.
@@ -11,6 +11,8 @@ use misrule_world::{Choice, Key};
 pub(crate) struct Observed {
     /// What happened.
     pub(crate) execution: Execution,
+    /// Its steps, where nodes are processes.
+    pub(crate) capturing: Capturing,
     /// The choices before the snapshot that it began from.
     pub(crate) before: Path,
     /// Steps that it replayed to get to its origin.

@@ -6,9 +6,9 @@ use crate::following::{Following, Sample};
 use crate::sample::RecoveryWhen;
 use crate::signal::{GOALS, concerns_goal, open};
 use crate::snapshots::Snapshots;
-use crate::strategy::StrategyEntry;
+use crate::strategy::{Division, StrategyEntry};
 use crate::task::{Found, Place, Task, TaskResult};
-use misrule_engine::{Fingerprint, Source, replay_recorded};
+use misrule_engine::{Capture, Fingerprint, Source, replay_recorded};
 use misrule_world::observe::error_of;
 use misrule_world::{Choice, Expectation, Violation, mix};
 
@@ -75,7 +75,10 @@ impl Running<'_> {
         if generation == 0 {
             running.replay(&campaign.corpus[shard as usize])?;
         } else {
-            running.fuzz(task.executions, task.steps, task.stop_after_failures)?;
+            // Tasks of processes take long, so one that finds a failure frees its worker to report it.
+            let frees_worker = campaign.target.processes && entry.division != Division::Whole;
+            let failures = if frees_worker { 1 } else { task.stop_after_failures };
+            running.fuzz(task.executions, task.steps, failures)?;
         }
         let Running { fuzz, sample, mut result, .. } = running;
         result.summary.close(fuzz.run().about());
@@ -97,6 +100,9 @@ impl Running<'_> {
             Expectation::None | Expectation::Pass => None,
         };
         let replay = replay_recorded(&mut *run, entry.seed, &entry.schedule, recorded, false, &mut |_, _| {});
+        if self.is_cut() {
+            return Ok(());
+        }
         replay.violation.iter().try_for_each(unless_error)?;
         let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
         let (as_recorded, expected) = match &entry.expect {
@@ -116,7 +122,7 @@ impl Running<'_> {
             let drawn = entry.schedule.tail.is_some();
             let choices = if drawn { &replay.choices } else { &entry.schedule.choices };
             self.count(Fingerprint::of(&violation));
-            self.found(violation, choices.clone(), true);
+            self.found(violation, choices.clone(), true, None);
         }
         let (mine, setup) = (self.campaign.setup, &entry.setup);
         let same = setup.settings == mine.settings && setup.contract == mine.contract;
@@ -125,8 +131,15 @@ impl Running<'_> {
         if same && drawn && !mine.lenses.is_empty() {
             // What a recovery met is none of the archive's business.
             self.fuzz.feed(choices)?;
+            self.is_cut();
         }
         Ok(())
+    }
+
+    /// Whether the last execution was cut short, which stops the task.
+    fn is_cut(&mut self) -> bool {
+        self.result.is_stopped |= self.observer.has_cut();
+        self.result.is_stopped
     }
 
     fn fuzz(
@@ -145,6 +158,9 @@ impl Running<'_> {
                 break;
             }
             let is_solution = self.fuzz.once()?;
+            if self.is_cut() {
+                break;
+            }
             let observed = self.fuzz.observed();
             self.result.summary.count(observed);
             self.progress.count(observed);
@@ -155,12 +171,17 @@ impl Running<'_> {
                 unless_error(violation)?;
                 let fingerprint = Fingerprint::of(violation);
                 let solution = is_solution.then(|| (violation.clone(), observed.choices()));
+                let is_new = self.fuzz.seen(fingerprint) == 1;
+                let captured = is_new.then(|| observed.capturing.capture(self.fuzz.run())).flatten();
                 self.count(fingerprint);
                 if let Some((violation, choices)) = solution {
-                    self.found(violation, choices, self.fuzz.seen(fingerprint) == 1);
+                    self.found(violation, choices, is_new, captured);
                 }
             }
             self.follow()?;
+            if self.is_cut() {
+                break;
+            }
             let options = self.campaign.options;
             if self.result.summary.witness.is_none() && options.is_goal_reached(self.fuzz.run()) {
                 self.result.summary.witness = Some(self.fuzz.observed().choices());
@@ -184,7 +205,7 @@ impl Running<'_> {
         let fingerprint = Fingerprint::of(&violation);
         self.count(fingerprint);
         if self.fuzz.count(fingerprint) {
-            self.found(violation, choices, self.fuzz.seen(fingerprint) == 1);
+            self.found(violation, choices, self.fuzz.seen(fingerprint) == 1, None);
         }
         Ok(())
     }
@@ -195,10 +216,10 @@ impl Running<'_> {
     }
 
     /// Hands on a failure that is worth a look.
-    fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool) {
-        self.observer.failed(&violation, &choices);
+    fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool, captured: Option<Capture>) {
         let Progress { executions, steps, .. } = self.progress;
-        let found = Found::new(violation, choices, executions, steps);
+        let found = Found { captured, ..Found::new(violation, choices, executions, steps) };
+        self.observer.failed(&found);
         self.counted += usize::from(is_new && self.campaign.ends_with(&found));
         self.result.found.push(found);
     }

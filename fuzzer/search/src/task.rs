@@ -1,13 +1,13 @@
 //! Jobs: what a worker does. Each is a pure function of its content and the campaign, whatever process runs it.
 
 use crate::archive::{Archive, Learned};
-use crate::campaign::{Campaign, CampaignError, Entry, Observer};
+use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::Ledger;
 use crate::running::Running;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::summary::Summary;
-use misrule_engine::{Attempts, Class, Failure, Fingerprint, Source};
+use misrule_engine::{Attempts, Capture, Class, Failure, Fingerprint, Source};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Expectation, Violation, mix};
 use serde::{Deserialize, Serialize};
@@ -98,13 +98,16 @@ pub struct Found {
     pub execution: u64,
     /// Steps executed by then.
     pub steps: u64,
+    /// What the execution did, where nodes are processes.
+    pub captured: Option<Capture>,
 }
 
 impl Found {
     /// A failure of the `execution`-th execution, after this many steps in all.
     pub fn new(violation: Violation, choices: Vec<Choice>, execution: u64, steps: u64) -> Self {
         let fingerprint = Fingerprint::of(&violation);
-        Self { key: Self::key(fingerprint, &choices), violation, fingerprint, choices, execution, steps }
+        let key = Self::key(fingerprint, &choices);
+        Self { key, violation, fingerprint, choices, execution, steps, captured: None }
     }
 
     /// The key of an execution that failed with this fingerprint.
@@ -114,6 +117,9 @@ impl Found {
 
     /// The failure, not minimized.
     pub fn as_found(&self) -> Failure {
+        if self.captured.is_some() {
+            return Failure::as_captured(self.violation.clone(), self.choices.clone(), self.captured.clone());
+        }
         let (class, evidence) = match Source::of(&self.violation) {
             Some(Source::Regression) => {
                 (Class::Implementation, "an entry of the regression corpus behaves otherwise than recorded")
@@ -140,6 +146,13 @@ impl Task {
 }
 
 impl TaskResult {
+    /// All that is known of a task whose worker had to be killed.
+    pub fn abandoned(progress: Progress) -> Self {
+        let summary =
+            Summary { executions: progress.executions, steps: progress.steps, ..Summary::default() };
+        Self { summary, is_stopped: true, ..Self::default() }
+    }
+
     /// How many executions the task ran.
     pub fn executions(&self) -> u64 {
         self.summary.executions
@@ -174,10 +187,19 @@ impl Job {
             }
             Self::Minimize(found) => {
                 let mut run = open(campaign.target, campaign.setup)?;
-                let Found { violation, choices, .. } = *found;
+                let Found { violation, choices, captured, .. } = *found;
                 let (seed, budget) = (mix(campaign.options.seed), campaign.options.minimize);
                 let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
-                let failure = Failure::examine(&mut *run, seed, violation, choices, budget, &mut goes_on);
+                let failure = if captured.is_some() {
+                    Failure::as_captured(violation, choices, captured).shortened(
+                        &mut *run,
+                        seed,
+                        budget,
+                        &mut goes_on,
+                    )
+                } else {
+                    Failure::examine(&mut *run, seed, violation, choices, budget, &mut goes_on)
+                };
                 Ok(Done::Minimize(failure.into()))
             }
         }

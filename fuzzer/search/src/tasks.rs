@@ -189,15 +189,28 @@ impl<'a> Tasks<'a> {
         };
         place < self.next
             || place.generation > 0
-                && (self.is_over() || self.results.range(self.next..place).any(|(_, result)| ends(result)))
+                && (self.is_over()
+                    || self.has_enough()
+                    || self.results.range(self.next..place).any(|(_, result)| ends(result)))
+    }
+
+    /// Whether nodes that are processes have shown the failures that end the campaign. Their tasks take too long to wait for
+    /// earlier ones, so their failures count in the order in which they come.
+    pub fn has_enough(&self) -> bool {
+        let wanted = self.campaign.options.stop_after_failures;
+        let ending = || self.found().filter(|found| self.campaign.ends_with(found));
+        self.campaign.target.processes
+            && wanted > 0
+            && ending().map(|found| found.fingerprint).collect::<BTreeSet<_>>().len() >= wanted
     }
 
     /// What a generation is counted in, its limit, and the length of its tasks.
     fn limit(&self, generation: u32) -> (Option<u64>, u64) {
         let (options, division) = (self.campaign.options, self.division());
+        let (executions, steps) = division.longest(self.campaign.target.processes);
         match options.stop_after_executions {
-            Some(limit) => (Some(limit), division.executions(generation)),
-            None => (options.stop_after_steps, division.steps(generation, options.shards)),
+            Some(limit) => (Some(limit), division.executions(generation).min(executions)),
+            None => (options.stop_after_steps, division.steps(generation, options.shards).min(steps)),
         }
     }
 
@@ -259,21 +272,29 @@ impl<'a> Tasks<'a> {
 
     /// All failing executions worth a look, in order.
     pub fn found(&self) -> impl Iterator<Item = &Found> + Clone {
-        self.front.found.iter().chain(&self.early)
+        let (counted, early) = (self.front.found.iter(), self.early.iter());
+        if self.campaign.target.processes { early.chain(counted) } else { counted.chain(early) }
     }
 
-    /// Lets a failure be minimized before its task has ended, if it is the first of its kind.
+    /// Lets a failure of a task be minimized before the task counts, if it is the first of its kind.
     pub fn foresee(&mut self, found: Found) {
         if self.found().all(|known| known.fingerprint != found.fingerprint) {
-            self.early.push(found);
+            let (executions, steps, _) = self.progress();
+            self.early.push(Found {
+                execution: executions + found.execution,
+                steps: steps + found.steps,
+                ..found
+            });
         }
     }
 
     /// Whether a failing execution is to be minimized, after the ones `before` it. A second look at a fingerprint pays only if it
-    /// can be compared with minimal ones.
+    /// can be compared with minimal ones, and starts no processes.
     fn is_worth_a_look<'f>(&self, found: &Found, before: impl Iterator<Item = &'f Found>) -> bool {
-        let is_minimal =
-            |known: &Found| self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
+        let is_minimal = |known: &Found| {
+            !self.campaign.target.processes
+                && self.minimized.get(&known.key).is_some_and(|failure| failure.minimal)
+        };
         let mut alike = before.filter(|known| known.fingerprint == found.fingerprint);
         alike.all(|known| is_minimal(known) && !self.campaign.knows(known.fingerprint))
     }
@@ -294,16 +315,21 @@ impl<'a> Tasks<'a> {
     /// The failures up to the first that needs more work. Later calls only add to this list, so it is the same for any number of
     /// workers.
     pub fn failures(&self) -> Vec<Failure> {
-        let settled =
-            self.front.found.iter().enumerate().take_while(|found| !self.is_unsettled(*found)).count();
-        self.failures_of(&self.front, settled)
+        let all = self.counted(&self.front);
+        let settled = all.iter().copied().enumerate().take_while(|found| !self.is_unsettled(*found)).count();
+        self.failures_of(&self.front, &all[..settled])
     }
 
-    /// The failures among the first `count` failing executions.
-    fn failures_of(&self, fold: &Fold, count: usize) -> Vec<Failure> {
+    /// The failing executions that count. Those of processes do so before their task has ended.
+    fn counted<'f>(&'f self, fold: &'f Fold) -> Vec<&'f Found> {
+        self.early.iter().filter(|_| self.campaign.target.processes).chain(&fold.found).collect()
+    }
+
+    /// The failures among these failing executions.
+    fn failures_of(&self, fold: &Fold, all: &[&Found]) -> Vec<Failure> {
         let mut failures: Vec<Failure> = Vec::new();
-        for (at, found) in fold.found[..count].iter().enumerate() {
-            if !self.is_worth_a_look(found, fold.found[..at].iter()) {
+        for (at, found) in all.iter().enumerate() {
+            if !self.is_worth_a_look(found, all[..at].iter().copied()) {
                 continue;
             }
             let minimized = self.minimized.get(&found.key).cloned();
@@ -340,7 +366,7 @@ impl<'a> Tasks<'a> {
                 fold.add(result, &self.campaign, self.elapsed);
             }
         }
-        let failures = self.failures_of(&fold, fold.found.len());
+        let failures = self.failures_of(&fold, &self.counted(&fold));
         Outcome { summary: fold.summary(self.elapsed), failures, interrupted }
     }
 
@@ -372,6 +398,11 @@ impl<'a> Tasks<'a> {
     pub fn put(&mut self, work: Work, done: Done, elapsed: Duration) -> Option<u32> {
         self.elapsed = elapsed;
         self.running.remove(&work);
+        if let (true, Done::Task(result)) = (self.campaign.target.processes, &done) {
+            for found in &result.found {
+                self.foresee(found.clone());
+            }
+        }
         match (work, done) {
             (Work::Task(place), Done::Task(result)) if result.is_stopped => {
                 self.stopped.insert(place, Arc::new(*result));

@@ -6,20 +6,23 @@
 mod files;
 mod name;
 mod record;
+mod replace;
 
 pub use files::log_lines;
 pub(crate) use files::pretty;
 pub use name::safe;
 pub(crate) use name::{Name, id};
 pub use record::{Explanation, Record};
+pub use replace::{replace, shorten_record};
 
+use crate::brake::{Brake, EXPLAIN_FOR, MINIMIZE_FOR};
 use crate::folder::{FAILURES, Folder, write};
 use crate::minimizing::Minimizing;
 use crate::plan::Plan;
 use crate::schedules::{self, Loaded};
 use crate::shown;
 use crate::spec::Spec;
-use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Minimized, Replay, Source, replay_recorded};
+use misrule_engine::{Attempts, Budget, Capture, Failure, Fingerprint, Replay, Source, replay_recorded};
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order};
 use misrule_host::exit::Error;
@@ -27,14 +30,16 @@ use misrule_host::files::quoted;
 use misrule_host::session::Session;
 use misrule_host::{build, interrupt};
 use misrule_report::{self as report, Style};
+use misrule_search::Found;
 use misrule_world::{Choice, Header, Run, Schedule, Setup, Target, Violation, histories, mix};
 use record::RECORD;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 /// How often a failure is replayed when it is saved.
-const REPLAYS: u32 = 3;
+const REPLAYS: usize = 3;
 
 /// The schedule of a failure as it was found.
 pub const AS_FOUND: &str = "found.schedule";
@@ -42,6 +47,10 @@ pub const AS_FOUND: &str = "found.schedule";
 pub const MINIMIZED: &str = "minimized.schedule";
 /// Its page.
 const PAGE: &str = "failure.html";
+/// What the nodes logged in its execution.
+const LOG: &str = "log.txt";
+/// The same for the execution that found it, where nodes are processes.
+const LOG_AS_FOUND: &str = "found-log.txt";
 /// What clients saw.
 const HISTORY: &str = "history.jsonl";
 
@@ -126,6 +135,14 @@ impl<'a> Saver<'a> {
         Ok(self.shown(&name, file))
     }
 
+    /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was captured.
+    pub(crate) fn keep_found(&self, found: &Found) -> Result<PathBuf, Error> {
+        let (origin, name) = (self.origin(&found.violation), Name::pending(&found.violation));
+        let run = origin.open()?;
+        self.write(&name, &origin.files_found(&*run, &found.choices, found.captured.as_ref()))?;
+        Ok(self.shown(&name, AS_FOUND))
+    }
+
     /// Removes what was kept of a pending failure.
     pub(crate) fn discard(&self, violation: &Violation) {
         let _ = fs::remove_dir_all(self.folder.failure(&Name::pending(violation).to_string()));
@@ -143,16 +160,18 @@ impl<'a> Saver<'a> {
     ) -> Result<Saved, Error> {
         self.keep(violation, choices, AS_FOUND)?;
         let (mut minimizing, mut trouble) = (Minimizing::new(violation, choices.len(), quiet), None);
+        let brake = Brake::for_processes(self.target, MINIMIZE_FOR);
         let mut goes_on = |attempts: &Attempts<'_>| {
             if let Some(better) = minimizing.tell(session, attempts) {
                 trouble = self.keep(violation, &better, MINIMIZED).err();
             }
-            trouble.is_none() && !interrupt::requested()
+            trouble.is_none() && !interrupt::requested() && !brake.is_pulled()
         };
         let (found, budget) = (choices.to_vec(), Budget::default());
         let failure = Failure::examine(run, self.seed, violation.clone(), found, budget, &mut goes_on);
         minimizing.end(session);
-        let mut saved = self.save(&failure, self.slot(&Name::new(number, violation)))?;
+        let brake = Brake::for_processes(self.target, Duration::MAX);
+        let mut saved = self.save(&failure, self.slot(&Name::new(number, violation)), &brake)?;
         trouble.or(saved.problem.take().map(Error::Write)).map_or(Ok(()), Err)?;
         self.discard(violation);
         Ok(saved)
@@ -165,8 +184,16 @@ impl<'a> Saver<'a> {
         Slot { number: own.number, is_first }
     }
 
-    /// Saves a failure whose replay would end this process.
-    pub(crate) fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+    /// Saves a failure without running the target: there is no time, or its replay would end this process.
+    pub(crate) fn save_at_once(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+        match failure.capture() {
+            Some(_) => self.save(failure, slot, &Brake::for_processes(self.target, Duration::ZERO)),
+            None => self.save_unreplayed(failure, slot),
+        }
+    }
+
+    /// Saves only its schedules and its record.
+    fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let violation = &failure.violation;
         let (origin, name) = (self.origin(violation), Name::new(slot.number, violation));
         let run = origin.open()?;
@@ -182,24 +209,37 @@ impl<'a> Saver<'a> {
             (AS_FOUND, origin.text(&*run, &failure.found)),
         ];
         let problem = self.write(&name, &files).err().map(|error| error.to_string());
+        let steps = report::terminal::grouped(failure.minimized.len() as u64);
         let text = format!(
-            "FAILED  {}: {}\n\nprocess    ended in step {}\n{next}\n",
+            "FAILED  {}: {}\n\n{}{}\n{next}\n",
             violation.property,
-            report::terminal::clean(&violation.message),
-            report::terminal::grouped(failure.found.len() as u64)
+            report::terminal::clean(shown::headline(violation)),
+            report::terminal::reasons(&shown::reasons(violation)),
+            match Source::of(violation) {
+                Some(Source::Process) => format!("process    ended in step {steps}"),
+                _ => format!("steps      {steps}; their replay did not finish"),
+            }
         );
         Ok(Saved { name: name.to_string(), text, record, problem })
     }
 
-    /// Replays a failure and writes its directory.
-    pub(crate) fn save(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+    /// Replays a failure and writes its directory. If `brake` is armed, replays beyond the first get a few seconds.
+    pub(crate) fn save(&self, failure: &Failure, slot: Slot, brake: &Brake) -> Result<Saved, Error> {
         if Source::of(&failure.violation) == Some(Source::Process) {
             return self.save_unreplayed(failure, slot);
         }
         let mut origin = self.origin(&failure.violation);
-        let (mut run, seed) = (origin.open()?, origin.header.seed);
-        let found = origin.text(&*run, &failure.found);
-        let (replay, replayed) = self.replay(failure, &mut *run, seed);
+        let seed = origin.header.seed;
+        let run = &mut brake.hold(origin.open()?, self.target.processes);
+        let Some((replay, replayed)) = self.replay(failure, run, seed, brake) else {
+            return self.save_unreplayed(failure, slot);
+        };
+        let found = origin.files_found(run, &failure.found, failure.captured.as_ref());
+        let is_flaky = failure.capture().is_some() && replayed.0 < replayed.1;
+        if is_flaky {
+            // That a variant passes would prove nothing.
+            brake.limit(Duration::ZERO);
+        }
         if self.recorded(&failure.violation).is_none() {
             origin.header.trace_hash = self.target.recorded(&replay.trace_hash);
         }
@@ -208,43 +248,63 @@ impl<'a> Saver<'a> {
         let specification = seen.and_then(|history| self.specification(history));
         let name = Name::new(slot.number, &failure.violation);
         let shown = shown::replayed(self.target, origin.setup, &*run, seed, &replay);
-        let report = report::Failure {
+        let minimal = failure.minimal && !is_flaky;
+        let mut report = report::Failure {
             name: name.to_string(),
-            replayed: (replayed, REPLAYS),
+            replayed,
             explanation: shown::explanation(&mut *run, seed, &replay, &shown.steps),
-            commands: self.commands(failure, &name, slot, specification),
+            commands: self.commands(minimal, &name, slot, specification),
+            minimal,
             ..self.told(failure, shown)
         };
+        if is_flaky {
+            report
+                .evidence
+                .push_str("; replays do not always fail, so steps and log are from the execution that did");
+        }
         let mut record = Record::new(failure, &report, self.shown(&name, MINIMIZED).display().to_string());
         record.specification = specification.map(|named| named.name().to_owned());
-        let mut files = vec![
-            (MINIMIZED, origin.text(&*run, &failure.minimized)),
-            (RECORD, pretty(&record.json())),
-            (AS_FOUND, found),
-        ];
+        let mut files =
+            vec![(MINIMIZED, origin.text(&*run, &failure.minimized)), (RECORD, pretty(&record.json()))];
+        files.extend(found);
         files.extend(history.map(|history| (HISTORY, misrule_history::print(&history))));
-        files.push(("log.txt", log_lines(&report.steps)));
+        files.push((LOG, log_lines(&report.steps)));
         files.push((PAGE, report::html_page(&report)));
         files.push(("trace.jsonl", files::trace_lines(&report.steps)));
         let problem = self.write(&name, &files).err().map(|error| error.to_string());
         Ok(Saved { text: report::failure(&report, self.style), name: report.name, record, problem })
     }
 
-    /// The first of some replays, and how many of them failed in the same way.
-    fn replay(&self, failure: &Failure, run: &mut dyn Run, seed: u64) -> (Replay, u32) {
+    /// The execution to show, how many replays failed in the same way, and how many ran. `None` if the brake leaves none to show.
+    fn replay(
+        &self,
+        failure: &Failure,
+        run: &mut dyn Run,
+        seed: u64,
+        brake: &Brake,
+    ) -> Option<(Replay, (u32, u32))> {
         let fingerprint = failure.fingerprint.to_string();
         let wanted = self.recorded(&failure.violation).is_none().then_some(fingerprint.as_str());
         let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
-        let mut replay = |keep| replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
-        let first = replay(true);
+        let captured = failure
+            .capture()
+            .map(|it| it.as_replay(run.about().vocabulary, &schedule.choices, &failure.violation));
+        let mut replay = |keep| {
+            let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
+            (!brake.has_cut()).then_some(replay)
+        };
+        let is_replayed = captured.is_none();
+        let first = captured.or_else(|| replay(true))?;
+        brake.limit(EXPLAIN_FOR);
         // Values in messages of a process may differ, such as random ids, and the failure be the same.
         let is_same = |replay: &Replay| {
             (self.target.processes || replay.trace_hash == first.trace_hash)
                 && replay.fingerprint().is_some_and(|shown| wanted.is_none() || shown == failure.fingerprint)
         };
-        let count =
-            u32::from(is_same(&first)) + (1..REPLAYS).filter(|_| is_same(&replay(false))).count() as u32;
-        (first, count)
+        let others = std::iter::from_fn(|| replay(false)).map(|replay| is_same(&replay));
+        let all = is_replayed.then(|| is_same(&first)).into_iter().chain(others).take(REPLAYS);
+        let counts = all.fold((0, 0), |(same, all), is_same| (same + u32::from(is_same), all + 1));
+        Some((first, counts))
     }
 
     fn write(&self, name: &Name, files: &[(&str, String)]) -> Result<(), Error> {
@@ -259,7 +319,7 @@ impl<'a> Saver<'a> {
     /// What to do next: a title and a command or a file each.
     fn commands(
         &self,
-        failure: &Failure,
+        is_minimal: bool,
         name: &Name,
         slot: Slot,
         specification: Option<Named>,
@@ -275,7 +335,8 @@ impl<'a> Saver<'a> {
         };
         let command = |title: &str, word: &str| (title.to_owned(), format!("{program} {word} {source}"));
         let mut commands = vec![command("replay", "replay"), command("all steps", "show")];
-        commands.extend((!failure.minimal).then(|| command("minimize", "minimize")));
+        commands.extend((!is_minimal).then(|| command("minimize", "minimize")));
+        commands.extend(self.target.processes.then(|| ("log".to_owned(), file(LOG))));
         commands.push(page);
         let check = |named: Named| format!("{program} history {} --spec {}", file(HISTORY), named.name());
         commands.extend(specification.map(|named| ("history".to_owned(), check(named))));
@@ -335,61 +396,6 @@ impl<'a> Saver<'a> {
     }
 }
 
-/// If `loaded` is the minimized schedule of a failure in a run, writes all files of that failure again, for `shorter`.
-/// Returns whether it is.
-pub fn replace(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Failure) -> Result<bool, Error> {
-    let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
-    let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
-    let found = schedules::load_with(session, &found, Some(loaded.target), loaded.spec.as_ref());
-    let failure = Failure {
-        found: found.map_or_else(|_| shorter.found.clone(), |found| found.file.schedule.choices),
-        executions_minimize: before.executions_minimize + shorter.executions_minimize,
-        execution_found: before.execution_found,
-        steps_found: before.steps_found,
-        known: before.known,
-        ..shorter.clone()
-    };
-    let saver = Saver {
-        target: &loaded.attached,
-        spec: loaded.spec.as_ref(),
-        setup: &loaded.setup,
-        seed: loaded.file.header.seed,
-        corpus: &[],
-        folder: &folder,
-        program: Some(&session.name),
-        style: session.style,
-    };
-    let mut saved = saver.save(&failure, saver.slot(&name))?;
-    saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
-    (saved.record.seconds_found, saved.record.cpu_seconds_found) =
-        (before.seconds_found, before.cpu_seconds_found);
-    saved.finish(&folder, before.count).map(|()| true)
-}
-
-/// Like [`replace`], for a failure that ends its process: that has only a record beside its schedules.
-pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Minimized) -> Result<(), Error> {
-    let Some((folder, name, mut record)) = home(session, loaded) else { return Ok(()) };
-    (record.steps_minimized, record.minimal) = (shorter.choices.len(), shorter.minimal);
-    record.executions_minimize += shorter.executions;
-    record.faults.retain(|fault| shorter.choices.iter().any(|choice| choice.kind().word() == fault));
-    write(&folder.failure(&name.to_string()).join(RECORD), &pretty(&record.json()))
-}
-
-/// The run, the name and the record of the failure whose minimized schedule this is.
-fn home(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<(Folder, Name, Record)> {
-    let given = Path::new(&loaded.path);
-    let path = if given.components().count() > 3 {
-        given.to_owned()
-    } else {
-        session.at(given).canonicalize().ok()?
-    };
-    let directory = path.parent().filter(|_| path.ends_with(MINIMIZED))?;
-    let run = directory.parent().filter(|failures| failures.ends_with(FAILURES))?.parent()?;
-    let record = Record::read(&session.at(directory))
-        .filter(|record| Some(record.fingerprint.as_str()) == loaded.wanted())?;
-    Some((Folder::existing(session, run), Name::parse(directory.file_name()?.to_str()?)?, record))
-}
-
 /// What the schedules of a failure run on: the campaign's target, or that of a corpus entry.
 struct Origin<'a> {
     target: &'a Target,
@@ -401,6 +407,19 @@ struct Origin<'a> {
 impl Origin<'_> {
     fn open(&self) -> Result<Box<dyn Run>, Error> {
         misrule_search::open(self.target, self.setup).map_err(|error| Error::Internal(error.to_string()))
+    }
+
+    /// The files of the execution that found a failure.
+    fn files_found(
+        &self,
+        run: &dyn Run,
+        choices: &[Choice],
+        captured: Option<&Capture>,
+    ) -> Vec<(&'static str, String)> {
+        let vocabulary = run.about().vocabulary;
+        // The capture has the names of messages, so it is read first.
+        let log = captured.map(|captured| log_lines(&shown::steps(captured.trace(vocabulary), vocabulary)));
+        [(AS_FOUND, self.text(run, choices))].into_iter().chain(log.map(|log| (LOG_AS_FOUND, log))).collect()
     }
 
     /// The text of a schedule.

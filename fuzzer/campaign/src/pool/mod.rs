@@ -12,12 +12,13 @@ mod worker;
 pub(crate) use journal::read_journal;
 pub(crate) use processes::running;
 pub(crate) use protocol::{Answer, Brief, Order, Progress};
-pub(crate) use pulse::with_pulse;
+pub(crate) use pulse::{is_stopped, with_pulse};
 pub(crate) use worker::{Supervision, Worker};
 pub use worker::{is_worker, serve};
 
 use crate::codec::{decode, encode};
 use misrule_engine::Source;
+use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::Violation;
@@ -32,6 +33,12 @@ const TICK: Duration = Duration::from_millis(100);
 
 /// How often an order is repeated because somebody killed its worker. After that, the target is taken to cause it.
 const KILLS_MAX: u32 = 8;
+
+/// A worker whose nodes are processes may be silent this many times longer.
+const PROCESSES_SLOWER: u32 = 60;
+
+/// The property that a silent worker breaks.
+const ENDS: &str = "execution-ends";
 
 /// How many workers there are, and what each may use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +81,8 @@ pub(crate) enum Event {
 struct Open {
     bytes: Vec<u8>,
     kills: u32,
-    is_stopped: bool,
+    /// When it was stopped.
+    stopped: Option<Stopwatch>,
 }
 
 /// Processes that work for this one.
@@ -82,6 +90,7 @@ pub(crate) struct Pool {
     processes: Processes,
     open: BTreeMap<usize, Open>,
     restarts: Vec<u32>,
+    hang_after: Duration,
 }
 
 impl Pool {
@@ -95,7 +104,12 @@ impl Pool {
         let program = session.program.clone().filter(|_| size > 0)?;
         let greeting = encode(&Greeting { memory: limits.memory, campaign });
         let processes = Processes::new(program, greeting, size, limits.hang_after);
-        Some(Self { processes, open: BTreeMap::new(), restarts: vec![0; size] })
+        Some(Self {
+            processes,
+            open: BTreeMap::new(),
+            restarts: vec![0; size],
+            hang_after: limits.hang_after,
+        })
     }
 
     /// A worker without an order.
@@ -109,7 +123,7 @@ impl Pool {
     }
 
     pub(crate) fn start(&mut self, worker: usize, order: &Order) -> Result<(), Error> {
-        self.send(worker, Open { bytes: encode(order), kills: 0, is_stopped: false })
+        self.send(worker, Open { bytes: encode(order), kills: 0, stopped: None })
     }
 
     fn send(&mut self, worker: usize, open: Open) -> Result<(), Error> {
@@ -120,10 +134,28 @@ impl Pool {
 
     /// Asks a worker to end its order early. It answers with what it has done so far.
     pub(crate) fn stop(&mut self, worker: usize) {
-        if let Some(open) = self.open.get_mut(&worker).filter(|open| !open.is_stopped) {
-            open.is_stopped = true;
+        if let Some(open) = self.open.get_mut(&worker).filter(|open| open.stopped.is_none()) {
+            open.stopped = Some(Stopwatch::start());
             self.processes.stop(worker);
         }
+    }
+
+    /// A worker that has not answered this long after it was stopped. None while events wait: its answer may be among them.
+    pub(crate) fn overdue(&self, patience: Duration) -> Option<usize> {
+        let is_overdue = |open: &Open| open.stopped.is_some_and(|since| since.elapsed() > patience);
+        let overdue = self.open.iter().find(|(_, open)| is_overdue(open)).map(|(worker, _)| *worker);
+        overdue.filter(|_| !self.processes.has_events())
+    }
+
+    /// How long a worker has said nothing, although it had a processor.
+    pub(crate) fn silence(&self, worker: usize) -> Duration {
+        self.processes.silence(worker)
+    }
+
+    /// Says whether a worker's next orders run nodes that are processes. Those cannot make it hang, but they can make it slow.
+    pub(crate) fn expect_processes(&mut self, worker: usize, has_processes: bool) {
+        let factor = if has_processes { PROCESSES_SLOWER } else { 1 };
+        self.processes.silence_max[worker] = self.hang_after.saturating_mul(factor);
     }
 
     /// Kills a worker and forgets its order.
@@ -150,7 +182,7 @@ impl Pool {
                     death.how,
                     How::Signal(libc::SIGHUP | libc::SIGINT | libc::SIGKILL | libc::SIGTERM)
                 );
-                if is_killed && open.is_stopped {
+                if is_killed && open.stopped.is_some() {
                     Event::Lost
                 } else if is_killed && open.kills < KILLS_MAX {
                     return self.send(worker, Open { kills: open.kills + 1, ..open }).map(|()| None);
@@ -165,6 +197,11 @@ impl Pool {
     }
 }
 
+/// Whether a worker was killed for its silence. With nodes that are processes, that says nothing about them.
+pub(crate) fn was_silent(death: &Violation) -> bool {
+    death.property == ENDS
+}
+
 /// What the target did to its process.
 fn violation(death: &Death) -> Violation {
     let lines = || death.errors.lines().filter(|line| !line.starts_with("note: "));
@@ -177,9 +214,7 @@ fn violation(death: &Death) -> Violation {
         _ if death.errors.contains("memory allocation of") => {
             ("memory-bounded", format!("the process has no memory left{said}"))
         }
-        How::Silent => {
-            ("execution-ends", "the step does not end: a loop that calls nothing of the world".to_owned())
-        }
+        How::Silent => (ENDS, "the step does not end: a loop that calls nothing of the world".to_owned()),
         How::Signal(signal) => ("process-survives", format!("the process dies of signal {signal}{said}")),
         How::Exit(code) => ("process-survives", format!("the process exits with code {code}{said}")),
     };

@@ -1,7 +1,6 @@
 //! A worker's own process: its pipes to the supervisor, and its limits.
 
 use super::frame::{Kind, read_frame, write_frame};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::fs::File;
 use std::io;
 use std::process::exit;
@@ -55,7 +54,7 @@ impl Pipes {
         let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
         let output = File::from(rustix::io::dup(rustix::stdio::stdout())?);
         rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
-        super::pulse::send_to(output.try_clone()?);
+        super::pulse::connect(input.try_clone()?, output.try_clone()?);
         Ok(Self { input, output })
     }
 
@@ -63,16 +62,10 @@ impl Pipes {
     pub(super) fn order(&mut self) -> Vec<u8> {
         loop {
             if let (Kind::Order, bytes) = self.read() {
+                super::pulse::begin_order();
                 return bytes;
             }
         }
-    }
-
-    /// Whether a stop has arrived. Nothing else does while an order runs.
-    pub(super) fn has_stop(&mut self) -> bool {
-        let mut ready = [PollFd::new(&self.input, PollFlags::IN)];
-        let now = Timespec { tv_sec: 0, tv_nsec: 0 };
-        poll(&mut ready, Some(&now)).is_ok_and(|ready| ready > 0) && self.read().0 == Kind::Stop
     }
 
     pub(super) fn write(&mut self, kind: Kind, content: &[u8]) {

@@ -65,8 +65,8 @@ pub(super) struct Processes {
     program: PathBuf,
     /// The first frame to each new process.
     greeting: Vec<u8>,
-    /// A worker that says nothing for this long hangs.
-    silence_max: Duration,
+    /// For each worker: if it says nothing for this long, it hangs.
+    pub(super) silence_max: Vec<Duration>,
     workers: Vec<Option<Worker>>,
     sender: Sender<Heard>,
     receiver: Receiver<Heard>,
@@ -97,6 +97,7 @@ impl Processes {
     /// Room for this many processes of `program`. Each starts with its first job.
     pub(super) fn new(program: PathBuf, greeting: Vec<u8>, workers: usize, silence_max: Duration) -> Self {
         let (sender, receiver) = unbounded();
+        let silence_max = vec![silence_max; workers];
         let workers = (0..workers).map(|_| None).collect();
         Self { program, greeting, silence_max, workers, sender, receiver, started: 0 }
     }
@@ -134,9 +135,7 @@ impl Processes {
                     }
                 }
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
-                    if let Some(place) =
-                        self.workers.iter().position(|worker| self.is_silent(worker.as_ref()))
-                    {
+                    if let Some(place) = (0..self.workers.len()).find(|place| self.is_silent(*place)) {
                         return Some((place, Event::Died(self.reap(place, true))));
                     }
                     if left.is_zero() {
@@ -148,12 +147,21 @@ impl Processes {
     }
 
     /// Whether a worker hangs. One that waits for a processor does not.
-    fn is_silent(&self, worker: Option<&Worker>) -> bool {
-        worker.is_some_and(|worker| {
-            let silence = worker.heard.elapsed();
-            let waits = || waited(&worker.child).saturating_sub(worker.waited);
-            worker.busy && silence > self.silence_max && silence.saturating_sub(waits()) > self.silence_max
-        })
+    fn is_silent(&self, place: usize) -> bool {
+        let max = self.silence_max[place];
+        self.workers[place]
+            .as_ref()
+            .is_some_and(|worker| worker.busy && worker.heard.elapsed() > max && worker.silence() > max)
+    }
+
+    /// The silence of a worker that has begun to take orders.
+    pub(super) fn silence(&self, place: usize) -> Duration {
+        self.workers[place].as_ref().filter(|worker| worker.is_ready).map(Worker::silence).unwrap_or_default()
+    }
+
+    /// Whether [`next`](Self::next) has something to read.
+    pub(super) fn has_events(&self) -> bool {
+        !self.receiver.is_empty()
     }
 
     fn take(&mut self, heard: Heard) -> Option<(usize, Event)> {
@@ -260,6 +268,11 @@ pub(crate) fn running(program: &Path) -> &Path {
 }
 
 impl Worker {
+    /// How long it has said nothing, without the time that it waited for a processor.
+    fn silence(&self) -> Duration {
+        self.heard.elapsed().saturating_sub(waited(&self.child).saturating_sub(self.waited))
+    }
+
     fn is_heard(&mut self) {
         (self.heard, self.waited) = (now(), waited(&self.child));
     }

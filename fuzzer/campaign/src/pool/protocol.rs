@@ -9,8 +9,8 @@ use crate::regress::Tested;
 use crate::spec::Spec;
 use misrule_engine::Failure;
 use misrule_report::Style;
-use misrule_search::{Done, Job};
-use misrule_world::{Choice, Violation};
+use misrule_search::{Done, Found, Job};
+use misrule_world::Choice;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 
@@ -71,7 +71,7 @@ pub(crate) enum Progress {
     /// How far a task is.
     Task(misrule_search::Progress),
     /// An execution failed.
-    Failed(Violation, Vec<Choice>),
+    Failed(Box<Found>),
     /// The shortest schedule of a minimization so far.
     Shortest(Vec<Choice>),
 }

@@ -1,39 +1,63 @@
-//! Tells the supervisor that steps are being taken. Jobs report between executions, and a specification can make one execution
-//! last longer than a worker may be silent. That is no hang of the target.
+//! Tells the supervisor that steps are being taken, and hears whether it wants them to stop. Jobs report between executions, and
+//! one execution may last longer than a worker may be silent. That is no hang of the target.
 
-use super::frame::{Kind, write_frame};
+use super::frame::{Kind, read_frame, write_frame};
 use super::protocol::Progress;
 use super::worker::REPORT_EVERY;
 use crate::codec::encode;
 use misrule_host::clock::Stopwatch;
 use misrule_world::{Choice, Report, Run, Snapshot, Target, Watch, outside};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::fs::File;
 use std::sync::{Mutex, OnceLock};
 
 /// The clock is read once in so many steps.
 const STEPS_BETWEEN: u32 = 16;
 
-/// In a worker: the pipe to the supervisor, and when it last got a pulse.
-static PIPE: OnceLock<Mutex<(File, Stopwatch)>> = OnceLock::new();
+/// The pipes to the supervisor, in a worker.
+static LINE: OnceLock<Mutex<Line>> = OnceLock::new();
+
+struct Line {
+    input: File,
+    output: File,
+    /// The last pulse.
+    beaten: Stopwatch,
+    is_stopped: bool,
+}
 
 /// Makes this process a worker.
-pub(super) fn send_to(pipe: File) {
-    let _ = PIPE.set(Mutex::new((pipe, Stopwatch::start())));
+pub(super) fn connect(input: File, output: File) {
+    let _ = LINE.set(Mutex::new(Line { input, output, beaten: Stopwatch::start(), is_stopped: false }));
+}
+
+/// A new order has come.
+pub(super) fn begin_order() {
+    if let Some(Ok(mut line)) = LINE.get().map(Mutex::lock) {
+        line.is_stopped = false;
+    }
 }
 
 /// The target, whose steps show that its worker lives. Outside a worker it is unchanged.
 pub(crate) fn with_pulse(target: Target) -> Target {
-    if PIPE.get().is_some() { target.wrapped(|run| Ok(Box::new(Pulse { run, steps: 0 }))) } else { target }
+    if LINE.get().is_some() { target.wrapped(|run| Ok(Box::new(Pulse { run, steps: 0 }))) } else { target }
 }
 
-/// The worker's own thread waits for the execution, so no other frame is being written.
-fn beat() {
-    let Some(Ok(mut pipe)) = PIPE.get().map(Mutex::lock) else { return };
-    if pipe.1.elapsed() >= REPORT_EVERY {
-        pipe.1 = Stopwatch::start();
+/// Whether this is a worker whose order was stopped. Sends a pulse if one is due.
+///
+/// The worker's own thread waits for the execution, so no other frame is being written or read.
+pub(crate) fn is_stopped() -> bool {
+    let Some(Ok(mut line)) = LINE.get().map(Mutex::lock) else { return false };
+    if line.beaten.elapsed() >= REPORT_EVERY {
+        line.beaten = Stopwatch::start();
         // The next report notices a supervisor that is gone.
-        let _ = write_frame(&mut pipe.0, Kind::Progress, &encode(&Progress::Alive));
+        let _ = write_frame(&mut line.output, Kind::Progress, &encode(&Progress::Alive));
+        // Nothing but a stop arrives while an order runs.
+        let now = Timespec { tv_sec: 0, tv_nsec: 0 };
+        let has_frame = poll(&mut [PollFd::new(&line.input, PollFlags::IN)], Some(&now)) == Ok(1);
+        line.is_stopped |=
+            has_frame && read_frame(&mut line.input).map_or(true, |(kind, _)| kind == Kind::Stop);
     }
+    line.is_stopped
 }
 
 struct Pulse {
@@ -51,7 +75,7 @@ impl Run for Pulse {
     fn step(&mut self, choice: Choice, report: &mut Report) {
         self.steps = (self.steps + 1) % STEPS_BETWEEN;
         if self.steps == 0 {
-            outside(beat);
+            outside(is_stopped);
         }
         self.run.step(choice, report);
     }

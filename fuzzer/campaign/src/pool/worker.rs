@@ -4,6 +4,8 @@ use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
 use super::protocol::{Answer, Brief, Greeting, Order, Progress};
+use super::pulse;
+use crate::brake::{Brake, MINIMIZE_FOR};
 use crate::codec::{decode, encode};
 use crate::failures::Saver;
 use crate::folder::Folder;
@@ -15,8 +17,8 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::Style;
-use misrule_search::{Campaign, CampaignError, Entry, Observer, Snapshots};
-use misrule_world::{Choice, Violation, Watch};
+use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Snapshots};
+use misrule_world::Watch;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -32,6 +34,10 @@ pub(crate) trait Supervision {
     fn report(&mut self, progress: Progress);
     /// Whether to end the order now. Called after each execution.
     fn wants_stop(&mut self) -> bool;
+    /// How long the order may run, if the supervisor cannot stop it in the middle of an execution.
+    fn time_left(&self) -> Duration {
+        Duration::MAX
+    }
 }
 
 /// Does the orders of a campaign.
@@ -39,6 +45,8 @@ pub(crate) trait Supervision {
 pub(crate) struct Worker<'a> {
     pub(crate) campaign: Campaign<'a>,
     pub(crate) saver: &'a Saver<'a>,
+    /// Holds the campaign's target and corpus.
+    pub(crate) brake: &'a Brake,
 }
 
 impl Worker<'_> {
@@ -48,6 +56,17 @@ impl Worker<'_> {
         snapshots: &mut Snapshots,
         supervisor: &mut dyn Supervision,
     ) -> Result<Answer, Error> {
+        let (brake, has_processes, left) =
+            (self.brake, self.campaign.target.processes, supervisor.time_left());
+        // Other targets are examined in whole executions, so that their reports never depend on the clock.
+        brake.arm(match &order {
+            Order::Run { job: Job::Task(_), .. } => Some(left),
+            Order::Run { job: Job::Minimize(_), .. } if has_processes => Some(left.min(MINIMIZE_FOR)),
+            Order::Save(..) if has_processes => Some(left),
+            _ => None,
+        });
+        let mut reporter =
+            Reporter { supervisor, brake, journal: None, reported: Stopwatch::start(), was_stopped: false };
         match order {
             Order::Run { job, journal } => {
                 let journal = journal.map(PathBuf::from);
@@ -58,25 +77,30 @@ impl Worker<'_> {
                     corpus: corpus.as_deref().unwrap_or(self.campaign.corpus),
                     ..self.campaign
                 };
-                let mut reporter =
-                    Reporter { supervisor, journal, reported: Stopwatch::start(), was_stopped: false };
+                reporter.journal = journal;
                 // Snapshots of a journaled target hold their choices too.
                 let snapshots = if watched.is_some() { &mut Snapshots::default() } else { snapshots };
-                match job.run(&campaign, snapshots, &mut reporter) {
+                let done = job.run(&campaign, snapshots, &mut reporter);
+                if brake.has_cut() {
+                    // They may have been cut short too.
+                    *snapshots = Snapshots::default();
+                }
+                let is_cut = matches!(&done, Ok(Done::Task(result)) if result.is_stopped);
+                match done {
                     Err(CampaignError::Mapping(text)) => Ok(Answer::NotEvaluated(text)),
-                    done => Ok(Answer::Done { done: done?, was_stopped: reporter.was_stopped }),
+                    done => Ok(Answer::Done { done: done?, was_stopped: reporter.was_stopped || is_cut }),
                 }
             }
             Order::Save(failure, slot) => {
-                let saved = self.saver.save(&failure, slot);
+                let saved = self.saver.save(&failure, slot, brake);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
             Order::Witness(choices) => {
                 let options = self.campaign.options;
                 let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
-                let mut reporter =
-                    Reporter { supervisor, journal: None, reported: Stopwatch::start(), was_stopped: false };
-                let mut goes_on = |_: &Attempts<'_>| !reporter.tick(|| Progress::Alive);
+                let begun = Stopwatch::start();
+                let is_late = || has_processes && begun.elapsed() >= MINIMIZE_FOR;
+                let mut goes_on = |_: &Attempts<'_>| !reporter.tick(|| Progress::Alive) && !is_late();
                 let saved = Witness::save(self.saver, goal, &choices, options.minimize, &mut goes_on);
                 Ok(Answer::Witness(saved.map_err(|error| error.to_string())))
             }
@@ -98,6 +122,7 @@ fn wrong_order() -> Error {
 /// Tells the supervisor what a job does.
 struct Reporter<'a> {
     supervisor: &'a mut dyn Supervision,
+    brake: &'a Brake,
     journal: Option<PathBuf>,
     reported: Stopwatch,
     was_stopped: bool,
@@ -123,12 +148,16 @@ impl Observer for Reporter<'_> {
         self.tick(|| Progress::Task(*progress))
     }
 
-    fn failed(&mut self, violation: &Violation, choices: &[Choice]) {
-        self.supervisor.report(Progress::Failed(violation.clone(), choices.to_vec()));
+    fn failed(&mut self, found: &Found) {
+        self.supervisor.report(Progress::Failed(found.clone().into()));
+    }
+
+    fn has_cut(&self) -> bool {
+        self.brake.has_cut()
     }
 
     fn minimizing(&mut self, attempts: &Attempts<'_>) -> bool {
-        self.tick(|| Progress::Shortest(attempts.choices()))
+        self.tick(|| Progress::Shortest(attempts.choices())) || self.brake.is_pulled()
     }
 }
 
@@ -142,18 +171,19 @@ pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     let mut pipes =
         Pipes::open().map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")))?;
     let Greeting { memory, campaign } = decode(&pipes.order()).ok_or_else(wrong_order)?;
-    let mut process = Process { session, pipes, memory: Some(memory << 20), is_stopped: false };
+    let mut process = Process { session, pipes, memory: Some(memory << 20) };
     let Some(Brief { target, options, corpus, folder, program, is_colored }) = campaign else {
         process.work(None)
     };
     let plan = Plan::resolve(session, session.target(&target)?, &options)?;
     let corpus = corpus.load(plan.target)?;
-    let (entries, folder) = (corpus::entries(&corpus), Folder::existing(session, Path::new(&folder)));
+    let (entries, folder) =
+        (corpus::entries(&corpus, &plan.brake), Folder::existing(session, Path::new(&folder)));
     let style = if is_colored { Style::Color } else { Style::Plain };
     let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), style);
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
-    process.work(Some(Worker { campaign, saver: &saver }))
+    process.work(Some(Worker { campaign, saver: &saver, brake: &plan.brake }))
 }
 
 /// This process as a worker.
@@ -162,7 +192,6 @@ struct Process<'a, 's> {
     pipes: Pipes,
     /// The limit in bytes, until it is set.
     memory: Option<u64>,
-    is_stopped: bool,
 }
 
 impl Process<'_, '_> {
@@ -171,7 +200,6 @@ impl Process<'_, '_> {
         let mut snapshots = Snapshots::default();
         loop {
             let order = decode(&self.pipes.order()).ok_or_else(wrong_order);
-            self.is_stopped = false;
             // Panics of the target are caught inside executions. This one is ours, and must not pass for a failure.
             let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker, &mut snapshots))) {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
@@ -232,10 +260,9 @@ impl Process<'_, '_> {
 impl Supervision for Process<'_, '_> {
     fn report(&mut self, progress: Progress) {
         self.pipes.write(Kind::Progress, &encode(&progress));
-        self.is_stopped = self.is_stopped || self.pipes.has_stop();
     }
 
     fn wants_stop(&mut self) -> bool {
-        self.is_stopped
+        pulse::is_stopped()
     }
 }

@@ -13,7 +13,7 @@ use misrule_world::{Expectation, Violation};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// A replay says that it still runs after this many steps.
+/// A replay says that it still runs after this many steps, or after each one if nodes are processes.
 const STEPS_TOLD: u32 = 10_000;
 
 /// What a replay showed, compared with what the header records.
@@ -33,7 +33,7 @@ pub enum Outcome {
     Drifted,
     /// The same outcome with another trace.
     Diverged,
-    /// No progress after faults stopped, but none is promised.
+    /// No progress after faults stopped, but none is promised; or misrule cannot tell.
     Unknown,
     /// The file is no schedule that can be replayed.
     Unreadable,
@@ -83,8 +83,9 @@ pub(crate) fn test(
     let watch = Stopwatch::start();
     let (outcome, text) = match schedules::load_with(session, path, None, spec) {
         Ok(mut loaded) => {
+            let has_processes = loaded.target.processes;
             let checked = loaded.replay(false, &mut |step, _| {
-                if step.is_multiple_of(STEPS_TOLD) {
+                if has_processes || step.is_multiple_of(STEPS_TOLD) {
                     alive();
                 }
             });
@@ -150,6 +151,13 @@ pub(super) fn died(session: &Session<'_>, path: &Path, violation: &Violation, se
         Err(error) => (Outcome::Unreadable, error.to_string()),
     };
     Tested { file, outcome, text, seconds }
+}
+
+/// What to say of a schedule whose nodes are processes, and kept their worker waiting for too long.
+pub(super) fn too_slow(path: &Path, seconds: f64) -> Tested {
+    let file = path.display().to_string();
+    let text = format!("{file}: inconclusive: a step took too long for --hang-after");
+    Tested { file, outcome: Outcome::Unknown, text, seconds }
 }
 
 fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {

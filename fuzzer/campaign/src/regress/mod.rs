@@ -7,7 +7,7 @@ pub(crate) use entry::test;
 pub use entry::{Outcome, Tested};
 pub use junit::junit;
 
-use crate::pool::{Answer, Event, Limits, Order, Pool};
+use crate::pool::{Answer, Event, Limits, Order, Pool, was_silent};
 use crate::schedules;
 use crate::spec::Spec;
 use misrule_host::clock::Stopwatch;
@@ -33,13 +33,15 @@ pub fn replay_all(
     interrupt::install();
     // Nodes that are processes come first: a worker limits its memory once it runs other code under test.
     let mut order: Vec<usize> = (0..files.len()).collect();
-    order.sort_by_cached_key(|file| !schedules::has_processes(session, &files[*file]));
+    let has_processes: Vec<bool> = files.iter().map(|file| schedules::has_processes(session, file)).collect();
+    order.sort_by_key(|file| !has_processes[*file]);
     let (mut order, mut running, mut tested) = (order.into_iter(), BTreeMap::new(), BTreeMap::new());
     while tested.len() < files.len() && !interrupt::requested() {
         while let Some(worker) = pool.idle()
             && let Some(file) = order.next()
         {
             running.insert(worker, (file, Stopwatch::start()));
+            pool.expect_processes(worker, has_processes[file]);
             pool.start(
                 worker,
                 &Order::Replay { file: files[file].clone().into(), update, spec: spec.cloned() },
@@ -50,6 +52,9 @@ pub fn replay_all(
         let result = match event {
             Event::Progress(_) => continue,
             Event::Answer(Answer::Replayed(result)) => result,
+            Event::Died(violation) if has_processes[file] && was_silent(&violation) => {
+                entry::too_slow(&files[file], since.elapsed().as_secs_f64())
+            }
             Event::Died(violation) => {
                 entry::died(session, &files[file], &violation, since.elapsed().as_secs_f64())
             }

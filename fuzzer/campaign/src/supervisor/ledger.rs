@@ -3,7 +3,7 @@
 //! Workers report failures in the order of the clock, and the campaign counts them in the order of its tasks. Only the second
 //! order gives numbers and files, so these are the same for any number of workers.
 
-use crate::failures::{AS_FOUND, MINIMIZED, Name, Record, Saved, Saver, Slot, id};
+use crate::failures::{MINIMIZED, Name, Record, Saved, Saver, Slot, id};
 use crate::watch::FailureStatus;
 use misrule_engine::{Failure, Fingerprint};
 use misrule_host::exit::Error;
@@ -89,7 +89,7 @@ impl<'a> Ledger<'a> {
 
     /// Writes a new failure to its pending directory, and returns the file.
     pub(super) fn keep(&self, found: &Found) -> Result<PathBuf, Error> {
-        self.saver.keep(&found.violation, &found.choices, AS_FOUND)
+        self.saver.keep_found(found)
     }
 
     /// Keeps the best schedule of a minimization, which may take long.

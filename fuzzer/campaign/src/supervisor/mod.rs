@@ -1,5 +1,6 @@
 //! The campaign loop: hands out the jobs of [`Tasks`], to workers or to this process, and keeps their results.
 
+mod ending;
 mod ledger;
 mod orders;
 mod status;
@@ -21,16 +22,11 @@ use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Done, Found, Outcome, Snapshots, Tasks, Work};
+use misrule_world::Choice;
 use orders::Asked;
 use status::Activity;
 use std::collections::BTreeMap;
 use std::time::Duration;
-
-/// After the time of a campaign, minimizing may continue for a tenth of it, and for this long at least.
-const GRACE: Duration = Duration::from_secs(3);
-
-/// How long workers may take to end their jobs after Ctrl-C. One may hang.
-const PATIENCE: Duration = Duration::from_secs(2);
 
 /// A campaign while it runs.
 pub(crate) struct Supervisor<'m, 's> {
@@ -54,6 +50,12 @@ pub(crate) struct Supervisor<'m, 's> {
     before: Duration,
     /// What ends the campaign early: a failure that could not be saved, or a specification that could not be evaluated.
     error: Option<Error>,
+    /// Since when its time is over, or it is asked to end.
+    ending: Option<Stopwatch>,
+    /// The best schedule of each worker that minimizes, in case it must be killed.
+    shortest: BTreeMap<usize, Vec<Choice>>,
+    /// Why it cannot pass.
+    doubts: Vec<String>,
 }
 
 /// How a campaign ended.
@@ -67,6 +69,8 @@ pub(crate) struct Ended {
     pub(crate) error: Option<Error>,
     /// Why the server may lack results.
     pub(crate) missing: Option<String>,
+    /// Why it is no pass, even without a failure.
+    pub(crate) doubts: Vec<String>,
 }
 
 impl<'m, 's> Supervisor<'m, 's> {
@@ -96,6 +100,9 @@ impl<'m, 's> Supervisor<'m, 's> {
             activity: Activity::default(),
             stopwatch: Stopwatch::start(),
             error: None,
+            ending: None,
+            shortest: BTreeMap::new(),
+            doubts: Vec::new(),
         }
     }
 
@@ -106,18 +113,15 @@ impl<'m, 's> Supervisor<'m, 's> {
         }
         self.greet()?;
         self.admit_settled();
-        let mut ending: Option<Stopwatch> = None;
         loop {
             self.hand_out()?;
-            if self.asked.is_empty() && (self.is_ending() || !self.store.waits_for_others()) {
+            let is_done = self.is_ending() || self.tasks.has_enough();
+            if self.asked.is_empty() && (is_done || !self.store.waits_for_others()) {
                 break;
             }
             self.listen()?;
             self.exchange(purpose);
-            self.stop_needless();
-            if self.wants_end() && ending.get_or_insert_with(Stopwatch::start).elapsed() > PATIENCE {
-                break;
-            }
+            self.stop_needless()?;
         }
         self.finish(purpose)
     }
@@ -156,15 +160,20 @@ impl<'m, 's> Supervisor<'m, 's> {
     /// Saves all failures, also those that nobody had time to minimize.
     fn finish(mut self, purpose: Purpose) -> Result<Ended, Error> {
         let moment = Moment { seconds: self.stopwatch.elapsed().as_secs_f64(), ..self.now() };
-        self.abandon_jobs();
+        self.remove_journals();
         let mut outcome = self.tasks.outcome(interrupt::requested() && self.error.is_none());
         let is_over = self.tasks.is_over();
         if !is_over {
             self.add_unfinished(&mut outcome.failures);
         }
         self.ledger.admit(&outcome.failures, self.now());
-        while self.save_next()? || !self.asked.is_empty() {
+        loop {
+            while self.save_next()? {}
+            if self.asked.is_empty() {
+                break;
+            }
             self.listen()?;
+            self.stop_needless()?;
         }
         if let Some(choices) = outcome.summary.witness.clone() {
             self.save_witness(choices)?;
@@ -179,8 +188,9 @@ impl<'m, 's> Supervisor<'m, 's> {
         };
         self.warn_of_store();
         self.view.end(status)?;
-        let (saved, can_resume) = (self.ledger.into_saved(), self.pool.is_some() && !is_over);
-        Ok(Ended { outcome, saved, witness: self.witness, moment, can_resume, error: self.error, missing })
+        let can_resume = self.pool.is_some() && !is_over && !self.tasks.has_enough();
+        let Self { ledger, witness, error, doubts, .. } = self;
+        Ok(Ended { outcome, saved: ledger.into_saved(), witness, moment, can_resume, error, missing, doubts })
     }
 
     /// Adds the failures of tasks that have no result: here, before a resume, or on another machine.
@@ -201,30 +211,6 @@ impl<'m, 's> Supervisor<'m, 's> {
     /// How long the campaign has run in all.
     fn elapsed(&self) -> Duration {
         self.before + self.stopwatch.elapsed()
-    }
-
-    /// Whether somebody or something wants all work to end now.
-    fn wants_end(&self) -> bool {
-        self.error.is_some() || interrupt::requested()
-    }
-
-    /// Whether no task is wanted any more.
-    fn is_ending(&self) -> bool {
-        self.wants_end() || self.plan.options.time.is_some_and(|limit| self.elapsed() >= limit)
-    }
-
-    /// Whether the campaign has no use for a job, or no time.
-    fn is_needless(&self, work: Work) -> bool {
-        match work {
-            Work::Task(place) => self.is_ending() || self.tasks.is_needless(place),
-            Work::Minimize(_) => self.is_done_minimizing(),
-        }
-    }
-
-    /// Whether there is no time left to minimize.
-    fn is_done_minimizing(&self) -> bool {
-        let is_late = |limit: Duration| self.elapsed() >= limit.saturating_add(GRACE.max(limit / 10));
-        self.wants_end() || self.plan.options.time.is_some_and(is_late)
     }
 
     /// Remembers the first error, which ends the campaign.
@@ -271,10 +257,12 @@ impl<'m, 's> Supervisor<'m, 's> {
                 self.activity.running.insert(worker, progress);
                 Ok(())
             }
-            Progress::Failed(violation, choices) => self.sight(Found::new(violation, choices, 0, 0)),
+            Progress::Failed(found) => self.sight(*found),
             Progress::Shortest(choices) => {
                 let found = self.tasks.found().find(|found| work == Some(Work::Minimize(found.key)));
-                found.map_or(Ok(()), |found| self.ledger.keep_shorter(found, &choices))
+                let kept = found.map_or(Ok(()), |found| self.ledger.keep_shorter(found, &choices));
+                self.shortest.insert(worker, choices);
+                kept
             }
         };
         self.check(result);
@@ -291,7 +279,7 @@ impl<'m, 's> Supervisor<'m, 's> {
                 path.display()
             ))?;
         }
-        if self.plan.options.stop_after != 1 {
+        if self.plan.options.stop_after != 1 || self.campaign.target.processes {
             self.tasks.foresee(found);
         }
         Ok(())
@@ -319,10 +307,12 @@ impl Supervision for Supervisor<'_, '_> {
     }
 
     fn wants_stop(&mut self) -> bool {
-        match self.asked.get(&0) {
-            Some(Asked::Job(work, _)) => self.is_needless(*work),
-            Some(Asked::Witness(_)) => self.is_done_minimizing(),
-            Some(Asked::Save(..)) | None => false,
-        }
+        self.note_ending();
+        self.asked.get(&0).is_some_and(|asked| self.is_needless(asked))
+    }
+
+    fn time_left(&self) -> Duration {
+        let is_task = matches!(self.asked.get(&0), Some(Asked::Job(Work::Task(_), _)));
+        self.time_until(if is_task { Duration::ZERO } else { ending::GRACE })
     }
 }

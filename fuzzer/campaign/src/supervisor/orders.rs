@@ -2,7 +2,7 @@
 
 use super::Supervisor;
 use crate::failures::Slot;
-use crate::pool::{Answer, Event, Order, Pool, Worker, read_journal};
+use crate::pool::{Answer, Event, Order, Pool, Worker, read_journal, was_silent};
 use misrule_engine::Failure;
 use misrule_host::exit::Error;
 use misrule_search::{Done, Found, Job, Place, TaskResult, Work};
@@ -30,7 +30,7 @@ impl Asked {
 /// execution.
 pub(super) enum Attempt {
     First,
-    Journal,
+    Journal(Violation),
     UpTo { finished: u64, violation: Violation, choices: Vec<Choice> },
 }
 
@@ -48,7 +48,9 @@ impl Supervisor<'_, '_> {
             if self.is_ending() {
                 self.tasks.end();
             }
-            let Some(work) = (!self.wants_end()).then(|| self.tasks.next_work()).flatten() else { break };
+            let Some(work) = (!self.is_done_minimizing()).then(|| self.tasks.next_work()).flatten() else {
+                break;
+            };
             if self.store.claim(work) {
                 self.start(worker, Asked::Job(work, Attempt::First))?;
             }
@@ -56,20 +58,32 @@ impl Supervisor<'_, '_> {
         Ok(())
     }
 
-    /// Lets an idle worker save a failure that is ready. Returns whether there were both.
+    /// Lets an idle worker save a failure that is ready, or does so here if it gets no replay. Returns whether there were both.
     pub(super) fn save_next(&mut self) -> Result<bool, Error> {
+        self.note_ending();
         let Some(worker) = self.idle() else { return Ok(false) };
         let Some((failure, slot)) = self.ledger.next_unsaved() else { return Ok(false) };
-        self.start(worker, Asked::Save(failure.into(), slot)).map(|()| true)
+        let skips_replays = failure.capture().is_some() && !self.plan.options.minimize;
+        let asked = Asked::Save(failure.into(), slot);
+        match &asked {
+            Asked::Save(failure, _) if skips_replays || self.is_needless(&asked) => {
+                self.take_saved(failure, self.saver.save_at_once(failure, slot));
+            }
+            _ => self.start(worker, asked)?,
+        }
+        Ok(true)
     }
 
     /// Lets a worker minimize and save an execution that reached the goal, and waits for it.
     pub(super) fn save_witness(&mut self, choices: Vec<Choice>) -> Result<(), Error> {
         let Some(worker) = self.idle() else { return Ok(()) };
+        if self.is_done_replaying() {
+            return self.warn_of_witness();
+        }
         self.start(worker, Asked::Witness(choices))?;
         while !self.asked.is_empty() {
-            self.stop_needless();
             self.listen()?;
+            self.stop_needless()?;
         }
         Ok(())
     }
@@ -82,7 +96,7 @@ impl Supervisor<'_, '_> {
                 let job =
                     self.tasks.job(*work).ok_or_else(|| Error::Internal("a job is unknown".to_owned()))?;
                 match (attempt, job) {
-                    (Attempt::Journal, job) => {
+                    (Attempt::Journal(_), job) => {
                         // That of another task would say how far this one is.
                         let _ = fs::remove_file(self.journal(worker));
                         Order::Run { job, journal: Some(self.journal(worker).into()) }
@@ -96,11 +110,14 @@ impl Supervisor<'_, '_> {
         };
         self.asked.insert(worker, asked);
         if let Some(pool) = &mut self.pool {
+            pool.expect_processes(worker, self.campaign.target.processes);
             return pool.start(worker, &order);
         }
         let mut snapshots = std::mem::take(&mut self.snapshots);
-        let answer = Worker { campaign: self.campaign, saver: self.saver }.obey(order, &mut snapshots, self);
+        let here = Worker { campaign: self.campaign, saver: self.saver, brake: &self.plan.brake };
+        let answer = here.obey(order, &mut snapshots, self);
         self.snapshots = snapshots;
+        self.plan.brake.arm(None);
         self.answered(worker, answer?)
     }
 
@@ -114,7 +131,7 @@ impl Supervisor<'_, '_> {
             Some((worker, Event::Progress(progress))) => self.hear(worker, progress),
             Some((worker, Event::Answer(answer))) => self.answered(worker, answer)?,
             Some((worker, Event::Died(violation))) => self.died(worker, violation)?,
-            Some((worker, Event::Lost)) => drop(self.release(worker)),
+            Some((worker, Event::Lost)) => self.give_up(worker, false)?,
             None => {}
         }
         self.look();
@@ -122,8 +139,9 @@ impl Supervisor<'_, '_> {
     }
 
     /// Ends what a worker was asked, and returns it.
-    fn release(&mut self, worker: usize) -> Option<Asked> {
+    pub(super) fn release(&mut self, worker: usize) -> Option<Asked> {
         self.activity.running.remove(&worker);
+        self.shortest.remove(&worker);
         self.asked.remove(&worker)
     }
 
@@ -131,8 +149,11 @@ impl Supervisor<'_, '_> {
         match (self.release(worker), answer) {
             (Some(Asked::Job(work, attempt)), Answer::Done { mut done, was_stopped }) => {
                 if let Done::Task(result) = &mut done {
-                    if let Attempt::UpTo { violation, choices, .. } = attempt {
-                        result.end_with(violation, choices);
+                    let is_needed = matches!(work, Work::Task(place) if !self.tasks.is_needless(place));
+                    match attempt {
+                        Attempt::UpTo { violation, choices, .. } => result.end_with(violation, choices),
+                        Attempt::Journal(death) if was_stopped && is_needed => self.doubt_death(&death),
+                        _ => {}
                     }
                     *self.activity.executions.entry(worker).or_default() += result.executions();
                 }
@@ -167,12 +188,12 @@ impl Supervisor<'_, '_> {
         match self.release(worker) {
             // It did not end the process before, so it fails in more than one way.
             Some(Asked::Save(failure, slot)) => {
-                self.take_saved(&failure, self.saver.save_unreplayed(&failure, slot));
+                self.take_saved(&failure, self.saver.save_at_once(&failure, slot));
             }
             Some(Asked::Witness(_)) => {
                 self.view.warn(&format!("no schedule for the goal was saved: {}", violation.message))?;
             }
-            // The execution is looked for even when the time is over, but not after Ctrl-C. A resumed campaign finds it.
+            // The execution is looked for briefly when the time is over, but not after Ctrl-C. A resumed campaign finds it.
             _ if self.wants_end() => {}
             Some(Asked::Job(work @ Work::Minimize(key), _)) => {
                 let failure = self.tasks.found().find(|found| found.key == key).map(Found::as_found);
@@ -180,10 +201,15 @@ impl Supervisor<'_, '_> {
                     self.take(work, Done::Minimize(failure.into()), false);
                 }
             }
-            Some(Asked::Job(work, Attempt::First)) => {
-                self.start(worker, Asked::Job(work, Attempt::Journal))?;
+            Some(Asked::Job(work, _)) if self.campaign.target.processes && was_silent(&violation) => {
+                self.doubt("a task was given up: one of its steps took too long for --hang-after");
+                self.take(work, Done::Task(Box::default()), true);
             }
-            Some(Asked::Job(work, Attempt::Journal)) => {
+            Some(Asked::Job(_, Attempt::First)) if self.is_done_minimizing() => self.doubt_death(&violation),
+            Some(Asked::Job(work, Attempt::First)) => {
+                self.start(worker, Asked::Job(work, Attempt::Journal(violation)))?;
+            }
+            Some(Asked::Job(work, Attempt::Journal(_))) => {
                 match read_journal(&self.journal(worker)).unwrap_or_default() {
                     (0, choices) => self.end_task(work, violation, choices),
                     (finished, choices) => {
@@ -213,30 +239,8 @@ impl Supervisor<'_, '_> {
         self.take(work, Done::Task(result.into()), false);
     }
 
-    /// Stops the jobs that the campaign has no use for, or no time. A task that runs again after a death is left to reach it.
-    pub(super) fn stop_needless(&mut self) {
-        let is_needless = |asked: &Asked| match asked {
-            Asked::Job(work, Attempt::First) => self.is_needless(*work),
-            Asked::Job(Work::Task(place), _) => self.wants_end() || self.tasks.is_needless(*place),
-            Asked::Witness(_) => self.is_done_minimizing(),
-            _ => false,
-        };
-        let workers: Vec<usize> =
-            self.asked.iter().filter(|(_, asked)| is_needless(asked)).map(|(worker, _)| *worker).collect();
-        if let Some(pool) = &mut self.pool {
-            for worker in workers {
-                pool.stop(worker);
-            }
-        }
-    }
-
-    /// Kills the workers that still have a job, and removes all journals.
-    pub(super) fn abandon_jobs(&mut self) {
+    pub(super) fn remove_journals(&self) {
         for worker in 0..self.plan.workers {
-            if self.asked.get(&worker).and_then(Asked::work).is_some() {
-                self.release(worker);
-                self.pool.iter_mut().for_each(|pool| pool.abandon(worker));
-            }
             let _ = fs::remove_file(self.journal(worker));
         }
     }

@@ -77,7 +77,7 @@ impl Supervisor<'_, '_> {
             let alike = outcome.failures.iter().filter(|failure| id(failure.fingerprint) == shown.id);
             shown.count = alike.map(|failure| failure.count).sum::<u64>().max(shown.count);
         }
-        let why = match (self.tasks.is_over(), self.wants_end()) {
+        let why = match (self.tasks.is_over() || self.tasks.has_enough(), self.wants_end()) {
             _ if matches!(self.error, Some(Error::Input(_))) => "the specification could not be evaluated",
             (true, _) => "it has done what it was asked for",
             (false, true) => "interrupted",

@@ -2,7 +2,7 @@
 
 use super::{SpecFlags, word, write_json};
 use crate::clock::Stopwatch;
-use crate::exit::{DIVERGED, Error, OK};
+use crate::exit::{DIVERGED, Error, INTERRUPTED, OK};
 use crate::folder;
 use crate::interrupt;
 use crate::minimizing::Minimizing;
@@ -11,10 +11,12 @@ use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
+use misrule_campaign::brake::{Brake, EXPLAIN_FOR};
+use misrule_campaign::watchdog::Watchdog;
 use misrule_campaign::{commands, failures, fatal};
-use misrule_engine::{Attempts, Budget, Failure, Fingerprint, Replay, replay_recorded};
+use misrule_engine::{Attempts, Budget, Capture, Failure, Fingerprint, Replay, replay_recorded};
 use misrule_report as report;
-use misrule_world::{Choice, Header, Schedule};
+use misrule_world::{Choice, Header, Run, Schedule, Violation};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -63,13 +65,13 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if loaded.ends_process() && session.program.is_some() {
         return ends_process(arguments, session, &mut loaded, &out);
     }
-    let checked = loaded.replay(false, &mut |_, _| {}).evaluated()?;
+    let checked = loaded.replay(loaded.target.processes, &mut |_, _| {}).evaluated()?;
     for note in &checked.notes {
         session.warn(note)?;
     }
     let (target, seed) = (loaded.target, loaded.file.header.seed);
     let file = loaded.path.clone();
-    let Some(violation) = checked.replay.violation else {
+    let Some(violation) = checked.replay.violation.clone() else {
         return no_violation(arguments, session, &file, checked.replay.steps());
     };
     if session.program.is_some() {
@@ -77,37 +79,31 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let expect = schedules::expects(&violation.property, Fingerprint::of(&violation));
     let mut header = schedules::header(target, &loaded.setup, seed, expect);
-    let path = session.at(&out);
     // A failure's own schedule must agree with its report at all times.
-    let interim = if is_in_place { path.with_file_name("shorter.schedule") } else { path.clone() };
+    let interim = if is_in_place { out.with_file_name("shorter.schedule") } else { out.clone() };
+    let _watchdog = watchdog(arguments, session, &interim, &file);
+    let (path, interim) = (session.at(&out), session.at(&interim));
+    let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
     // One world minimizes, the other knows the words of schedules.
-    let mut run = loaded.attached.open(&loaded.setup).map_err(|error| Error::Internal(error.to_string()))?;
+    let run = brake.on(&loaded.attached).open(&loaded.setup);
+    let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
     let text = |header: &Header, choices: &[Choice]| {
         let schedule = Schedule { choices: choices.to_vec(), tail: None };
         schedules::print(&*loaded.run, header.clone(), loaded.spec.as_ref(), schedule)
     };
-    let (stopwatch, mut trouble) = (Stopwatch::start(), None);
-    let mut minimizing = Minimizing::new(&violation, checked.replay.choices.len(), arguments.quiet);
-    let mut goes_on = |attempts: &Attempts<'_>| {
-        if let Some(better) = minimizing.tell(session, attempts) {
-            trouble = folder::write(&interim, &text(&header, &better)).err();
-        }
-        let in_time = arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
-        trouble.is_none() && in_time && !interrupt::requested()
-    };
-    let choices = checked.replay.choices;
-    let failure = Failure::examine(&mut *run, seed, violation, choices, Budget::default(), &mut goes_on);
-    minimizing.end(session);
+    let keep = |choices: &[Choice]| folder::write(&interim, &text(&header, choices));
+    let failure = shorten(arguments, session, &mut *run, seed, violation, checked.replay, &keep);
+    brake.arm(target.processes.then_some(EXPLAIN_FOR));
     let fingerprint = failure.fingerprint.to_string();
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
     let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
-    let same = replay.fingerprint() == Some(failure.fingerprint);
+    let same = (!brake.has_cut()).then(|| replay.fingerprint() == Some(failure.fingerprint));
     header.trace_hash = target.recorded(&replay.trace_hash);
     if !(is_in_place && failures::replace(session, &loaded, &failure)?) {
         folder::write(&path, &text(&header, &failure.minimized))?;
     }
     if is_in_place {
-        let _ = std::fs::remove_file(interim);
+        let _ = std::fs::remove_file(&interim);
     }
     let told =
         Told { file: &file, out: &out.display().to_string(), failure: &failure, same, replay: &replay };
@@ -115,10 +111,56 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         write_json(session, &told.as_json())?;
     } else {
         loaded.path = out.display().to_string();
-        let shown = shown::failure(&mut loaded, &replay, &session.name);
+        let captured = failure
+            .capture()
+            .map(|it| it.as_replay(run.about().vocabulary, &schedule.choices, &failure.violation));
+        let shown = shown::failure(&mut loaded, captured.as_ref().unwrap_or(&replay), &session.name);
         told.in_words(session, shown)?;
     }
-    Ok(if same { OK } else { DIVERGED })
+    Ok(if same == Some(false) { DIVERGED } else { OK })
+}
+
+/// Ends the command after a signal, even if a step hangs.
+fn watchdog(arguments: &Arguments, session: &Session<'_>, interim: &Path, file: &str) -> Option<Watchdog> {
+    let (path, interim, file) = (session.at(interim), interim.display().to_string(), file.to_owned());
+    Watchdog::start(session, None, arguments.json, move || {
+        (format!("the best schedule so far is {}", if path.exists() { interim } else { file }), INTERRUPTED)
+    })
+}
+
+/// Minimizes what a replay has shown, and hands better schedules to `keep` now and then.
+fn shorten(
+    arguments: &Arguments,
+    session: &mut Session<'_>,
+    run: &mut dyn Run,
+    seed: u64,
+    violation: Violation,
+    Replay { choices, trace, .. }: Replay,
+    keep: &dyn Fn(&[Choice]) -> Result<(), Error>,
+) -> Failure {
+    let (stopwatch, mut can_write) = (Stopwatch::start(), true);
+    let mut minimizing = Minimizing::new(&violation, choices.len(), arguments.quiet);
+    let mut goes_on = |attempts: &Attempts<'_>| {
+        if let Some(better) = minimizing.tell(session, attempts) {
+            can_write = keep(&better).is_ok();
+        }
+        let in_time = arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
+        can_write && in_time && !interrupt::requested()
+    };
+    // Only the steps of processes were kept.
+    let failure = if trace.steps.is_empty() {
+        Failure::examine(run, seed, violation, choices, Budget::default(), &mut goes_on)
+    } else {
+        let captured = Some(Capture::new(trace, run.about().vocabulary));
+        Failure::as_captured(violation, choices, captured).shortened(
+            run,
+            seed,
+            Budget::default(),
+            &mut goes_on,
+        )
+    };
+    minimizing.end(session);
+    failure
 }
 
 fn ends_process(
@@ -165,14 +207,14 @@ struct Told<'a> {
     file: &'a str,
     out: &'a str,
     failure: &'a Failure,
-    /// Whether a replay fails in the same way.
-    same: bool,
+    /// Whether a replay fails in the same way; none if there was no time for one.
+    same: Option<bool>,
     replay: &'a Replay,
 }
 
 impl Told<'_> {
     fn verdict(&self) -> &'static str {
-        if self.same { "fail" } else { "diverged" }
+        if self.same == Some(false) { "diverged" } else { "fail" }
     }
 
     fn as_json(&self) -> Value {
@@ -197,7 +239,7 @@ impl Told<'_> {
             let shown = report::Failure {
                 steps_found: failure.found.len(),
                 minimal: failure.minimal,
-                replayed: (u32::from(self.same), 1),
+                replayed: self.same.map_or((0, 0), |same| (u32::from(same), 1)),
                 ..shown
             };
             session.out.styled(&report::failure(&shown, session.style))?;

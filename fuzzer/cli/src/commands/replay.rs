@@ -74,6 +74,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut results = Vec::new();
     let (mut failed, mut diverged, mut unknown) = (0, 0, 0);
     for mut loaded in all {
+        // A replay in another process has left a handler for signals.
+        if crate::interrupt::requested() {
+            return Ok(INTERRUPTED);
+        }
         commands::announce(session, &loaded)?;
         if loaded.ends_process() && session.program.is_some() {
             let Some((code, object)) = replay_ending(arguments, &loaded, session)? else {

@@ -14,6 +14,21 @@ fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecC
     (execution, counts(run).since(&before))
 }
 
+/// Refines the verdict on nodes that are processes. It stays if replays differ, or their time runs out.
+pub(super) fn of_processes(
+    run: &mut dyn Run,
+    seed: u64,
+    violation: &Violation,
+    choices: &[Choice],
+    verdict: (Class, String),
+) -> (Class, String) {
+    let refined = match Source::of(violation) {
+        Some(Source::SpecRefusal | Source::SpecInvariant) => of_objection(run, seed, violation, choices),
+        _ => second_opinion(run, seed, choices, verdict.clone()),
+    };
+    if refined.0 == Class::Adapter { verdict } else { refined }
+}
+
 /// The class of a refusal or a broken invariant.
 pub(super) fn of_objection(
     run: &mut dyn Run,
@@ -23,7 +38,7 @@ pub(super) fn of_objection(
 ) -> (Class, String) {
     let (first, counts) = follow(run, seed, choices);
     let (mut second, _) = follow(run, seed, choices);
-    if first.choices != second.choices || first.fingerprint() != second.fingerprint() {
+    if first.choices != second.choices || first.fingerprint() != second.fingerprint() || second.disk_full {
         return (Class::Adapter, "two replays in a row differ".to_owned());
     }
     if Source::of(violation) == Some(Source::SpecInvariant) {
@@ -42,6 +57,9 @@ pub(super) fn of_objection(
     let mut drain = Drain(if first.recovery.is_some() { 0 } else { DRAINED_MAX });
     let mode = Mode { seed, watch: PLAIN, misfit: Misfit::Skip };
     execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut Report::default(), &mut second);
+    if second.disk_full {
+        return super::of_processes(violation);
+    }
     by_model("specification", second.violation.as_ref(), second.steps().saturating_sub(first.steps()))
 }
 
@@ -56,6 +74,9 @@ pub(super) fn second_opinion(
         return (class, evidence);
     }
     let (execution, counts) = follow(run, seed, choices);
+    if execution.disk_full {
+        return (class, evidence);
+    }
     let source = execution.violation.as_ref().and_then(Source::of);
     let opinion = if counts.refused > 0 {
         format!("the specification objects too, at step {}", run.enabled().last().number)

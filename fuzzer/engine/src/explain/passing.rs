@@ -1,6 +1,7 @@
 //! The nearest schedule that does not fail: two steps in another order, or a crash that loses nothing.
 
 use super::Late;
+use crate::capture::has_processes;
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
 use crate::failure::FULL;
 use crate::replay::{Replay, Trace, replay};
@@ -88,7 +89,7 @@ impl Search<'_> {
         execute_explicit(self.run, mode, &choices, &mut self.execution);
         let recovery = self.execution.recovery.map_or(0, |recovery| recovery.steps);
         self.left = self.left.saturating_sub(self.execution.steps() + recovery + 1);
-        self.execution.drift.is_empty() && self.execution.violation.is_none()
+        self.execution.drift.is_empty() && self.execution.violation.is_none() && !self.execution.disk_full
     }
 }
 
@@ -118,11 +119,10 @@ pub(super) fn nearest(
     let mut candidates = (in_time.into_iter())
         .chain(crashes.map(|step| Change::KeepsAll { step }))
         .chain((1..=steps).rev().filter_map(swapped));
-    // Only processes send kinds that nobody has listed.
-    let left = if run.about().vocabulary.open_kinds { STEPS_OF_PROCESSES } else { STEPS };
+    let left = if has_processes(run) { STEPS_OF_PROCESSES } else { STEPS };
     let mut search = Search { run, seed, choices, left, execution: Execution::default() };
     let change = candidates.find(|change| search.passes(*change))?;
     let schedule = Schedule { choices: change.apply(choices), tail: None };
     let passing = replay(run, seed, &schedule, FULL, true, &mut |_, _| {});
-    passing.violation.is_none().then_some(Passing { change, trace: passing.trace })
+    (passing.violation.is_none() && !passing.disk_full).then_some(Passing { change, trace: passing.trace })
 }

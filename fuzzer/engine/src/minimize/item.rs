@@ -1,7 +1,8 @@
 //! Executes candidates. What is left out sends nothing, so that later messages of its kind have other counts: a message is
 //! looked for by the step that sent it, which makes a candidate a true subsequence of what it was made from.
 
-use crate::execute::{Execution, Unwatched};
+use crate::capture::Capturing;
+use crate::execute::{Execution, start};
 use crate::recover::recover;
 use misrule_world::{Choice, Core, Effect, Enabled, LinkOrder, NO_CLIENT, NodeId, On, Report, Run, Watch};
 use std::collections::BTreeSet;
@@ -38,6 +39,8 @@ pub(super) struct ItemRun {
     pub(super) recovering: u32,
     /// What was executed.
     pub(super) executed: Vec<Item>,
+    /// Its steps, if they are traced.
+    pub(super) capturing: Capturing,
 }
 
 /// The place of a step that was not executed.
@@ -59,7 +62,10 @@ impl ItemRun {
         self.steps[0] = 0;
         self.executed.clear();
         self.recovering = 0;
-        run.reset(seed, watch, &mut self.report);
+        if !start(run, seed, watch, &mut self.report) {
+            return None;
+        }
+        self.capturing.record(0, &self.report, false);
         for item in items {
             if let Choice::Recover { core } = item.choice {
                 return self.recover(run, core);
@@ -70,7 +76,9 @@ impl ItemRun {
                 }
                 let Some((choice, again)) = self.resolve(item, substitute, run.enabled()) else { break };
                 run.step(choice, &mut self.report);
-                if self.report.effect != Effect::Applied {
+                if self.report.effect == Effect::DISK_FULL {
+                    return None;
+                } else if self.report.effect != Effect::Applied {
                     break;
                 }
                 self.took_step();
@@ -119,17 +127,18 @@ impl ItemRun {
         }
         let execution = &mut self.execution;
         execution.clear();
-        recover(run, core, &mut Unwatched, &mut self.report, execution);
+        recover(run, core, &mut self.capturing, &mut self.report, execution);
         self.recovering = execution.recovery.map_or(0, |recovered| recovered.steps);
         let step = self.executed.len() as u32 + 1;
         self.executed.push(Item { choice: Choice::Recover { core }, step, sent_at: None });
-        execution.violation.take()
+        execution.violation.take().filter(|_| self.report.effect != Effect::DISK_FULL)
     }
 
     /// Enters the step that the report tells of.
     fn took_step(&mut self) {
         let step = self.executed.len() as u32 + 1;
         self.executed.push(Item { choice: self.report.choice, step, sent_at: self.report.sent_at });
+        self.capturing.record(step, &self.report, false);
     }
 
     /// What to execute for an item, and whether the item comes again after it: a message in front of the wanted one is

@@ -5,14 +5,16 @@
 //! candidate is executed and counts only as a legal execution with the same fingerprint; what is kept is what
 //! was executed.
 
+mod brief;
 mod item;
 mod simpler;
 
+use crate::capture::{Capture, has_processes};
 use crate::draw::Drawer;
 use crate::execute::apart;
 use crate::fingerprint::Fingerprint;
 use item::{Item, ItemRun, Substitute, cone, unnamed};
-use misrule_world::{Choice, ChoiceKind, FaultProfile, NodeId, Rng, Role, Run, Watch, whole_core};
+use misrule_world::{Choice, ChoiceKind, FaultProfile, NodeId, Rng, Role, Run, Violation, Watch, whole_core};
 use simpler::{FIRST, is_simpler, renamed, simpler};
 use std::collections::BTreeSet;
 
@@ -69,6 +71,8 @@ pub struct Minimized {
     pub executions: u64,
     /// Whether no single choice can be left out any more. False when the budget ran out first, or it was stopped.
     pub minimal: bool,
+    /// How they failed and what they did, where nodes are processes.
+    pub captured: Option<(Violation, Capture)>,
 }
 
 /// Minimizes `choices`, which fail with `fingerprint` on `run`, or returns `None` when they do not.
@@ -83,6 +87,7 @@ pub fn minimize(
 ) -> Option<Minimized> {
     let faulty = choices.iter().any(|choice| choice.kind().is_fault());
     let faults = if faulty { FaultProfile::Default } else { FaultProfile::None };
+    let watch = Watch { trace: has_processes(run), ..watch };
     let executor = Executor::Here { seed, watch, fingerprint, faults };
     Search::new(run, executor, choices, budget, goes_on).minimize()
 }
@@ -139,6 +144,10 @@ struct Search<'a> {
     executions: u64,
     best: Vec<Item>,
     items: ItemRun,
+    /// The violation of the last candidate.
+    violation: Option<Violation>,
+    /// That of the best one, and its steps, if they are traced.
+    captured: Option<(Violation, Capture)>,
 }
 
 /// Choices that come from outside the protocol; deliveries and timers follow from them.
@@ -155,23 +164,49 @@ impl<'a> Search<'a> {
         goes_on: &'a mut GoesOn<'a>,
     ) -> Self {
         let (best, items) = (unnamed(choices), ItemRun::default());
-        Self { run, executor, budget, goes_on, stopped: false, steps: 0, executions: 0, best, items }
+        let (steps, executions, violation, captured) = Default::default();
+        Self {
+            run,
+            executor,
+            budget,
+            goes_on,
+            stopped: false,
+            steps,
+            executions,
+            best,
+            items,
+            violation,
+            captured,
+        }
     }
 
     fn minimize(mut self) -> Option<Minimized> {
         if !self.fails(&self.best.clone(), Substitute::InFront) {
             return None;
         }
-        self.best.clone_from(&self.items.executed);
+        self.accept();
         let minimal = if let Executor::Elsewhere(_) = self.executor {
             self.reduce_briefly()
+        } else if self.captured.is_some() {
+            self.reduce_processes()
         } else {
             self.widen_core();
             self.reduce();
             self.search_nearby();
             self.delete_singly()
         };
-        Some(Minimized { choices: self.choices(), executions: self.executions, minimal })
+        Some(Minimized {
+            choices: self.choices(),
+            executions: self.executions,
+            minimal,
+            captured: self.captured,
+        })
+    }
+
+    /// Makes the last candidate the best one.
+    fn accept(&mut self) {
+        self.best.clone_from(&self.items.executed);
+        self.captured = self.violation.take().zip(self.items.capturing.capture(self.run));
     }
 
     fn exhausted(&self) -> bool {
@@ -186,10 +221,12 @@ impl<'a> Search<'a> {
 
     fn fails(&mut self, items: &[Item], substitute: Substitute) -> bool {
         let fails = match &mut self.executor {
+            // A second way to make up for a message that is gone is not worth starting processes.
+            Executor::Here { watch, .. } if watch.trace && substitute == Substitute::Similar => return false,
             Executor::Here { seed, watch, fingerprint, .. } => {
-                let violation =
+                self.violation =
                     apart(self.run, |run| self.items.execute(run, *seed, *watch, items, substitute));
-                violation.is_some_and(|violation| Fingerprint::of(&violation) == *fingerprint)
+                self.violation.as_ref().is_some_and(|violation| Fingerprint::of(violation) == *fingerprint)
             }
             // It has only one way to make up for a message that is gone.
             Executor::Elsewhere(_) if substitute == Substitute::Similar => return false,
@@ -216,7 +253,7 @@ impl<'a> Search<'a> {
     fn attempt(&mut self, candidate: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
         for substitute in [Substitute::InFront, Substitute::Similar] {
             if self.fails(candidate, substitute) && better(&self.items.executed, &self.best) {
-                self.best.clone_from(&self.items.executed);
+                self.accept();
                 return true;
             }
         }
@@ -317,21 +354,6 @@ impl<'a> Search<'a> {
                 passed += chunk;
             }
         }
-    }
-
-    /// Only deletes, in chunks that halve: each candidate may cost a process. Returns whether no single choice can go.
-    fn reduce_briefly(&mut self) -> bool {
-        self.drop_kinds();
-        let mut chunk = self.best.len().div_ceil(2).max(1);
-        while !self.exhausted() {
-            let before = self.best.len();
-            self.sweep(&|_| true, chunk);
-            if chunk == 1 && self.best.len() == before {
-                break;
-            }
-            chunk = (chunk / 2).max(1);
-        }
-        !self.exhausted()
     }
 
     fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {

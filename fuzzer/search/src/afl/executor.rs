@@ -15,7 +15,7 @@ use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
-use misrule_engine::{Chooser, Unwatched, Watcher, apart, execute, recover, resume};
+use misrule_engine::{Capturing, Chooser, Watcher, apart, execute, recover, resume};
 use misrule_world::{Choice, Key, Report, Rng, Run};
 use std::cell::RefCell;
 
@@ -61,11 +61,12 @@ impl<'a> WorldExecutor<'a> {
         let has_snapshots = settings.has_snapshots(input.recipe.root);
         let origin = input.recipe.parent().filter(|_| has_snapshots);
         let saved = origin.and_then(|point| snapshots.at(point, Replay { archive, mode, faults }));
-        let Observed { execution, keys, steps, before, returned, .. } = &mut self.observers.0.observed;
+        let Observed { execution, capturing, keys, steps, before, returned, .. } =
+            &mut self.observers.0.observed;
         keys.clear();
         steps.clear();
         let listener = (input.sampler == Sampler::Strategy).then_some((&*strategy, archive));
-        let mut recorder = Recorder { from: depth + u32::from(depth > 0), keys, steps, listener };
+        let mut recorder = Recorder { from: depth + u32::from(depth > 0), keys, steps, listener, capturing };
         let until = depth.saturating_add(input.steps).min(settings.steps_max);
         let legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
         let mut route = Route { driver: Driver::new(faults), legs };
@@ -81,8 +82,8 @@ impl<'a> WorldExecutor<'a> {
                 let chooser: &mut dyn Chooser = if listener.is_some() { &mut drawn } else { drawn.route };
                 execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
             }
-            if let Some(core) = recoveries.draw(execution) {
-                recover(run, core, &mut Unwatched, report, execution);
+            if let Some(core) = recoveries.draw(execution).filter(|_| !execution.disk_full) {
+                recover(run, core, recorder.capturing, report, execution);
                 recoveries.charge(execution);
             }
         });
@@ -125,10 +126,12 @@ struct Recorder<'a> {
     keys: &'a mut Vec<Key>,
     steps: &'a mut Vec<KeyedStep>,
     listener: Option<(&'a RefCell<Box<dyn Strategy>>, &'a Archive)>,
+    capturing: &'a mut Capturing,
 }
 
 impl Watcher for Recorder<'_> {
     fn saw(&mut self, number: u32, run: &dyn Run, report: &Report) {
+        self.capturing.record(number, report, false);
         if report.keys.is_empty() || number < self.from {
             return;
         }

@@ -10,6 +10,7 @@ use misrule_engine::{Misfit, Mode};
 use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub(crate) struct Settings {
     pub(crate) seed: u64,
     draw_seed: u64,
@@ -20,6 +21,8 @@ pub(crate) struct Settings {
     conformance: Conformance,
     /// Whether a specification follows every execution.
     is_followed: bool,
+    /// Whether executions are traced, so that one that fails needs no replay.
+    is_traced: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
     pub(crate) steps_max: u32,
@@ -60,6 +63,7 @@ impl Settings {
             faults: options.faults,
             conformance: options.conformance,
             is_followed: Following::of(campaign) == Following::Always,
+            is_traced: target.processes,
             recovery: options.recovery,
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
@@ -80,7 +84,8 @@ impl Settings {
         };
         let keys = self.has_lenses && is_keyed;
         let model = conformance || self.model_guides && keys;
-        let watch = Watch { keys, model, conformance: conformance || self.is_followed, trace: false };
+        let watch =
+            Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced };
         Mode { seed: self.draw_seed, watch, misfit: Misfit::Skip }
     }
 

@@ -32,6 +32,11 @@ impl Division {
         }
     }
 
+    /// The most executions and steps of a task. Those of processes are far slower, and a task that is stopped must run again.
+    pub(crate) fn longest(self, has_processes: bool) -> (u64, u64) {
+        if has_processes && self != Self::Whole { (100, 20_000) } else { (u64::MAX, u64::MAX) }
+    }
+
     /// Executions of a task, in a campaign that counts them.
     pub(crate) fn executions(self, generation: u32) -> u64 {
         if self == Self::Whole { u64::MAX } else { 100 << (generation - 1).min(5) }

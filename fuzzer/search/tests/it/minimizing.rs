@@ -4,7 +4,7 @@
 
 use crate::common::{setup, two_phase_commit};
 use misrule_engine::{Attempts, Failure, Fingerprint, replay_recorded};
-use misrule_search::{Campaign, Observer, Options, Progress};
+use misrule_search::{Campaign, Found, Observer, Options, Progress};
 use misrule_testing::campaign;
 use misrule_world::{Choice, Schedule, Violation, mix};
 
@@ -22,9 +22,9 @@ impl Observer for Watching {
         false
     }
 
-    fn failed(&mut self, violation: &Violation, choices: &[Choice]) {
+    fn failed(&mut self, found: &Found) {
         assert!(self.lengths.is_empty(), "shown before it is minimized");
-        self.found.push((violation.clone(), choices.to_vec()));
+        self.found.push((found.violation.clone(), found.choices.clone()));
     }
 
     fn minimizing(&mut self, attempts: &Attempts<'_>) -> bool {

@@ -1,0 +1,151 @@
+//! Ends a campaign within five seconds of its time or of a signal. Orders are stopped; a worker that does not answer is killed,
+//! and what it has reported is kept.
+
+use super::Supervisor;
+use super::orders::{Asked, Attempt};
+use misrule_engine::Failure;
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
+use misrule_host::interrupt;
+use misrule_search::{Done, TaskResult, Work};
+use misrule_world::Violation;
+use std::time::Duration;
+
+/// After the time of a campaign, minimizing may continue for this long.
+pub(super) const GRACE: Duration = Duration::from_secs(3);
+/// This long after the end, failures are saved without a replay.
+const REPLAY_UNTIL: Duration = Duration::from_millis(3_500);
+/// How long a worker may take to answer a stop.
+const PATIENCE: Duration = Duration::from_secs(2);
+/// The same, once the end is longer ago than that.
+const LAST_PATIENCE: Duration = Duration::from_millis(700);
+
+impl Supervisor<'_, '_> {
+    /// Whether somebody or something wants all work to end now.
+    pub(super) fn wants_end(&self) -> bool {
+        self.error.is_some() || interrupt::requested()
+    }
+
+    /// How long it is until so long after the campaign's time.
+    pub(super) fn time_until(&self, after: Duration) -> Duration {
+        self.plan
+            .options
+            .time
+            .map_or(Duration::MAX, |time| time.saturating_add(after).saturating_sub(self.elapsed()))
+    }
+
+    /// Whether no task is wanted any more.
+    pub(super) fn is_ending(&self) -> bool {
+        self.wants_end() || self.time_until(Duration::ZERO).is_zero()
+    }
+
+    /// Whether there is no time left to minimize.
+    pub(super) fn is_done_minimizing(&self) -> bool {
+        self.wants_end() || self.time_until(GRACE).is_zero()
+    }
+
+    /// Whether there is no time left to replay a failure.
+    pub(super) fn is_done_replaying(&self) -> bool {
+        self.has_ended_for(REPLAY_UNTIL)
+    }
+
+    fn has_ended_for(&self, time: Duration) -> bool {
+        self.ending.is_some_and(|since| since.elapsed() > time)
+    }
+
+    pub(super) fn note_ending(&mut self) {
+        self.ending = self.ending.or_else(|| self.is_ending().then(Stopwatch::start));
+    }
+
+    /// Whether the campaign has no use for an order, or no time.
+    pub(super) fn is_needless(&self, asked: &Asked) -> bool {
+        match asked {
+            Asked::Job(Work::Task(place), Attempt::First) => {
+                self.is_ending() || self.tasks.is_needless(*place)
+            }
+            // A task that runs again after a death gets some time to reach it.
+            Asked::Job(Work::Task(place), _) => self.is_done_minimizing() || self.tasks.is_needless(*place),
+            Asked::Save(failure, _) if failure.capture().is_none() => self.is_done_replaying(),
+            Asked::Job(Work::Minimize(_), _) | Asked::Save(..) | Asked::Witness(_) => {
+                self.is_done_minimizing()
+            }
+        }
+    }
+
+    /// Stops those orders, and kills the workers that have not answered.
+    pub(super) fn stop_needless(&mut self) -> Result<(), Error> {
+        self.note_ending();
+        let needless = self.asked.iter().filter(|(_, asked)| self.is_needless(asked));
+        let needless: Vec<usize> = needless.map(|(worker, _)| *worker).collect();
+        let patience = if self.has_ended_for(PATIENCE) { LAST_PATIENCE } else { PATIENCE };
+        for worker in needless {
+            self.pool.iter_mut().for_each(|pool| pool.stop(worker));
+        }
+        while let Some(pool) = &mut self.pool
+            && let Some(worker) = pool.overdue(patience)
+        {
+            let is_stuck = pool.silence(worker) > PATIENCE / 2;
+            pool.abandon(worker);
+            self.give_up(worker, is_stuck)?;
+        }
+        Ok(())
+    }
+
+    /// Keeps what a worker has reported before it was killed. `is_stuck` if it had not left a step for a while.
+    pub(super) fn give_up(&mut self, worker: usize, is_stuck: bool) -> Result<(), Error> {
+        let progress = self.activity.running.get(&worker).copied().unwrap_or_default();
+        let shortest = self.shortest.remove(&worker);
+        match self.release(worker) {
+            Some(Asked::Job(work @ Work::Task(place), attempt)) => {
+                let mut result = TaskResult::abandoned(progress);
+                match attempt {
+                    _ if self.tasks.is_needless(place) => {}
+                    Attempt::First if is_stuck && !self.campaign.target.processes => self.doubt(
+                        "a step was still running at the end, and may hang; to find out, leave more time than twice --hang-after",
+                    ),
+                    Attempt::First => {}
+                    Attempt::Journal(death) => self.doubt_death(&death),
+                    Attempt::UpTo { violation, choices, .. } => result.end_with(violation, choices),
+                }
+                self.take(work, Done::Task(result.into()), true);
+            }
+            Some(Asked::Job(work @ Work::Minimize(key), _)) => {
+                let found = self.tasks.found().find(|found| found.key == key);
+                // A capture fits only its own schedule.
+                let failure = found.map(|found| match shortest.filter(|_| found.captured.is_none()) {
+                    Some(minimized) => Failure { minimized, ..found.as_found() },
+                    None => found.as_found(),
+                });
+                if let Some(failure) = failure {
+                    self.take(work, Done::Minimize(failure.into()), true);
+                }
+            }
+            Some(Asked::Save(failure, slot)) => {
+                self.take_saved(&failure, self.saver.save_at_once(&failure, slot))
+            }
+            Some(Asked::Witness(_)) => self.warn_of_witness()?,
+            None => {}
+        }
+        Ok(())
+    }
+
+    pub(super) fn warn_of_witness(&mut self) -> Result<(), Error> {
+        self.view.warn("no schedule for the goal was saved: there was no time to replay it")
+    }
+
+    /// Keeps the campaign from passing.
+    pub(super) fn doubt(&mut self, why: &str) {
+        let text = format!("inconclusive: {why}");
+        if !self.doubts.contains(&text) {
+            self.doubts.push(text);
+        }
+    }
+
+    /// A worker has died, and the campaign ends before it knows of which execution.
+    pub(super) fn doubt_death(&mut self, death: &Violation) {
+        self.doubt(&format!(
+            "{} fails, and there was no time to find its schedule: {}",
+            death.property, death.message
+        ));
+    }
+}

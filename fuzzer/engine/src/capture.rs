@@ -1,0 +1,137 @@
+//! Keeps what an execution did while it runs. Nodes that are processes take long to replay and may never fail the same way again,
+//! so their failures are reported from the execution that failed.
+
+use crate::execute::Watcher;
+use crate::recover::{Recovered, RecoveryEnd};
+use crate::replay::{Replay, Step, Trace};
+use misrule_world::{Choice, Report, Run, Violation, Vocabulary};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Beyond this many bytes of messages and logs, the oldest steps lose theirs.
+const BYTES_MAX: usize = 64 << 20;
+
+/// Whether the nodes are processes. Only those send kinds of messages that nobody has listed.
+pub(crate) fn has_processes(run: &dyn Run) -> bool {
+    run.about().vocabulary.open_kinds
+}
+
+/// The steps of an execution that failed, with the nodes' logs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Capture {
+    trace: Trace,
+    /// The names of its messages' kinds, which the process that reads it may not have met.
+    kinds: Vec<String>,
+}
+
+impl Capture {
+    /// Captures a trace that this process has recorded.
+    pub fn new(trace: Trace, vocabulary: &Vocabulary) -> Self {
+        let kinds: BTreeSet<u8> = trace.steps.iter().flat_map(|step| &step.sent).map(|id| id.kind).collect();
+        let kinds = kinds.into_iter().filter_map(|kind| vocabulary.kind_name(kind));
+        Self { kinds: kinds.map(str::to_owned).collect(), trace }
+    }
+
+    /// Its steps. From now on, `vocabulary` has the names of their messages.
+    pub fn trace(&self, vocabulary: &Vocabulary) -> &Trace {
+        for name in &self.kinds {
+            vocabulary.kind(name);
+        }
+        &self.trace
+    }
+
+    /// What a replay of `choices` would show if it repeated the execution. It has no trace hash.
+    pub fn as_replay(&self, vocabulary: &Vocabulary, choices: &[Choice], violation: &Violation) -> Replay {
+        let trace = self.trace(vocabulary).clone();
+        let steps = trace.steps.iter().filter(|step| step.recovery).count() as u32;
+        let recovery = match choices.last() {
+            Some(&Choice::Recover { core }) => {
+                Some(Recovered { core, rounds: 0, steps, end: RecoveryEnd::Failed })
+            }
+            _ => None,
+        };
+        Replay {
+            trace,
+            trace_hash: String::new(),
+            choices: choices.to_vec(),
+            skipped: 0,
+            drift: Vec::new(),
+            violation: Some(violation.clone()),
+            recovery,
+            disk_full: false,
+        }
+    }
+}
+
+/// Records the last execution that it has watched, if that was traced.
+#[derive(Clone, Debug, Default)]
+pub struct Capturing {
+    trace: Trace,
+    bytes: usize,
+    /// How many steps have lost their text.
+    stripped: usize,
+}
+
+impl Capturing {
+    /// The execution so far; none if it is not traced.
+    pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
+        (!self.trace.steps.is_empty()).then(|| Capture::new(self.trace.clone(), run.about().vocabulary))
+    }
+
+    /// Records a step. Number 0 begins another execution.
+    #[inline]
+    pub fn record(&mut self, number: u32, report: &Report, recovery: bool) {
+        if report.trace.is_some() {
+            self.push(number, report, recovery);
+        }
+    }
+
+    #[inline(never)]
+    fn push(&mut self, number: u32, report: &Report, recovery: bool) {
+        let bytes =
+            |step: &Step| step.told.log.iter().chain(&step.told.effects).map(String::len).sum::<usize>();
+        if number == 0 {
+            *self = Self::default();
+        }
+        let Some(step) = Step::of(number, report, recovery) else { return };
+        self.bytes += bytes(&step);
+        while self.bytes > BYTES_MAX
+            && let Some(oldest) = self.trace.steps.get_mut(self.stripped)
+        {
+            self.bytes -= bytes(oldest);
+            let note = format!("(misrule keeps the last {} MiB of messages and logs)", BYTES_MAX >> 20);
+            oldest.told.log = Vec::from_iter((self.stripped == 0).then_some(note));
+            oldest.told.effects = Vec::new();
+            self.stripped += 1;
+        }
+        self.trace.steps.push(step);
+    }
+}
+
+impl Watcher for Capturing {
+    fn saw(&mut self, step: u32, _: &dyn Run, report: &Report) {
+        self.record(step, report, false);
+    }
+
+    fn saw_recovery(&mut self, step: u32, _: &dyn Run, report: &Report) {
+        self.record(step, report, true);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BYTES_MAX, Capturing};
+    use misrule_world::{Report, TraceStep};
+
+    #[test]
+    fn a_long_log_loses_its_start_with_a_notice() {
+        let log = vec!["x".repeat(BYTES_MAX / 2)];
+        let report = Report { trace: Some(TraceStep { log, ..TraceStep::default() }), ..Report::default() };
+        let mut capturing = Capturing::default();
+        (0..3).for_each(|number| capturing.record(number, &report, false));
+        let starts: Vec<&str> = capturing.trace.steps.iter().map(|step| &step.told.log[0][..8]).collect();
+        assert_eq!(starts, ["(misrule", "xxxxxxxx", "xxxxxxxx"]);
+        capturing.record(0, &report, false);
+        assert_eq!(capturing.trace.steps.len(), 1);
+    }
+}

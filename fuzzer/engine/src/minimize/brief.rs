@@ -1,0 +1,45 @@
+//! Minimizes in few executions, for targets where each one starts processes.
+
+use super::{Search, shorter};
+
+impl Search<'_> {
+    /// Tries the largest cuts first, since time may end it after a few. Returns whether no single choice can go.
+    pub(super) fn reduce_processes(&mut self) -> bool {
+        self.widen_core();
+        self.keep_end();
+        if !self.exhausted() {
+            self.attempt_cone(None);
+        }
+        if !self.reduce_briefly() {
+            return false;
+        }
+        let before = self.choices();
+        self.simplify();
+        self.choices() == before || self.delete_singly()
+    }
+
+    /// Keeps only the last 1, 4, 16 or more choices: many failures need little of what came before.
+    fn keep_end(&mut self) {
+        let mut kept = 1;
+        while kept * 2 < self.best.len() && !self.exhausted() {
+            let end = self.best[self.best.len() - kept..].to_vec();
+            self.attempt(&end, shorter);
+            kept *= 4;
+        }
+    }
+
+    /// Only deletes, in chunks that halve: each candidate may cost a process. Returns whether no single choice can go.
+    pub(super) fn reduce_briefly(&mut self) -> bool {
+        self.drop_kinds();
+        let mut chunk = self.best.len().div_ceil(2).max(1);
+        while !self.exhausted() {
+            let before = self.best.len();
+            self.sweep(&|_| true, chunk);
+            if chunk == 1 && self.best.len() == before {
+                break;
+            }
+            chunk = (chunk / 2).max(1);
+        }
+        !self.exhausted()
+    }
+}
