@@ -1,62 +1,67 @@
 //! Checks what all workloads have in common, and asks the workload for the rest.
 
-use crate::node::{Nodes, Play};
+use crate::node::{Nodes, View};
+use crate::play::{AVAILABLE, Play};
+use crate::process::Fault;
+use crate::recovery::Director;
+use crate::workloads::Entry;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_world::histories::{Linearizable, Listener};
-use misrule_world::{Checker, Choice, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation, bits};
+use misrule_world::{
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation, bits,
+};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::time::Duration;
 
 /// The lens: which kinds of messages are on their way to a node, and what is on its way between nodes and services.
 pub(crate) const LENS: &str = "waiting@impl";
 
 /// What nodes that run must not do, whatever the workload.
-pub(crate) const PROPERTIES: [(&str, &str); 4] = [
+pub(crate) const PROPERTIES: [(&str, &str); 5] = [
     ("node-runs", "A node never ends by itself."),
     ("node-settles", "A node reads its input, and is done with it after some time."),
     ("node-speaks-the-protocol", "A node writes nothing but messages to standard output."),
     ("requests-are-answered", "Without faults, a node answers every request."),
+    AVAILABLE,
 ];
-
-/// Rounds of a recovery, and how many more for each node: clients ask one node in every fourth round.
-const ROUNDS: (u32, u32) = (40, 8);
-/// So often a node waits for real time then.
-const ROUNDS_TO_WAIT: u32 = 4;
 
 pub(crate) struct Promises {
     play: Rc<RefCell<Play>>,
+    entry: &'static Entry,
     listener: Listener<Cell>,
     /// The position of [`LENS`] among the lenses of this run.
     lens: Option<u8>,
-    /// The operation that shows whether nodes agree, where they must.
-    converges: Option<u8>,
-    /// Whether a fault has happened: messages may be lost.
-    is_disturbed: bool,
-    is_undecided: bool,
-    undecided: u64,
-    nodes: NodeId,
+    director: RefCell<Option<Director>>,
+    /// Whether a recovery begins with steady requests.
+    has_load: bool,
+    has_crashed: bool,
+    /// Whether the workload's checker has given up in this execution, and whether misrule has stopped watching a node.
+    is_undecided: [bool; 2],
+    /// In how many executions that was so.
+    undecided: [u64; 2],
 }
 
 impl Promises {
     pub(crate) fn new(
         play: Rc<RefCell<Play>>,
+        entry: &'static Entry,
         history: Option<Linearizable<Cell>>,
         lens: Option<u8>,
-        converges: Option<u8>,
-        nodes: NodeId,
     ) -> Self {
-        let listener = Listener::new(history);
+        let has_load = !play.borrow().pace.load.is_zero();
         Self {
+            has_load,
             play,
-            listener,
+            entry,
+            listener: Listener::new(history),
             lens,
-            converges,
-            is_disturbed: false,
-            is_undecided: false,
-            undecided: 0,
-            nodes,
+            director: RefCell::default(),
+            has_crashed: false,
+            is_undecided: [false; 2],
+            undecided: [0; 2],
         }
     }
 
@@ -64,6 +69,14 @@ impl Promises {
     fn look(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         if report.violation.is_none() {
             report.violation = self.violation(seen);
+        }
+        let mut play = self.play.borrow_mut();
+        if play.recovery.is_none() {
+            play.oldest = oldest_in_flight(seen);
+        }
+        for (at, is_so) in [play.workload.is_undecided(), play.is_unwatched].into_iter().enumerate() {
+            self.undecided[at] += u64::from(is_so && !self.is_undecided[at]);
+            self.is_undecided[at] |= is_so;
         }
         if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
             for to in bits(seen.touched) {
@@ -79,65 +92,73 @@ impl Promises {
         }
     }
 
-    fn violation(&mut self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
+    fn violation(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
         let broken = self.play.borrow_mut().violation.take();
-        let fault = || {
-            let faults =
-                seen.views.iter().zip(1..).filter_map(|(view, node)| Some((view.fault.as_ref()?, node)));
-            faults
-                .map(|(fault, node)| {
-                    Violation::new("node", fault.property, format!("n{node} {}", fault.text))
-                })
-                .next()
+        if self.play.borrow().is_unwatched {
+            return None;
+        }
+        let fault = |(view, node): (&View, NodeId)| {
+            let Fault::Broke { property, text } = view.fault.as_ref()? else { return None };
+            Some(Violation::new(
+                "node",
+                *property,
+                format!("{} {text}", seen.system.directory.names.name(node)),
+            ))
         };
-        broken.or_else(fault).or_else(|| self.unanswered(seen))
+        broken.or_else(|| seen.views.iter().zip(0..).find_map(fault)).or_else(|| self.unanswered(seen))
     }
 
-    /// A request that nobody will answer any more, although nothing went wrong.
+    /// A request that nobody will answer any more, although it should be.
     fn unanswered(&self, seen: &Seen<'_, Nodes>) -> Option<Violation> {
-        if self.is_disturbed || !seen.views.iter().all(|view| view.is_idle) {
-            return None;
-        }
         let play = self.play.borrow();
-        let (asked, request) = play.asked.values().next()?;
-        let nodes = seen.views.len() as NodeId;
-        let is_waiting = |to| (0..nodes).any(|from| seen.links.waiting(from, to).next().is_some());
-        if (0..nodes).any(is_waiting) {
+        let (checker, property) = match play.disturbed {
+            None => ("node", "requests-are-answered"),
+            Some(_) if play.is_total && !self.has_crashed => ("workload", AVAILABLE.0),
+            Some(_) => return None,
+        };
+        let open = play.open.values().next()?;
+        if !seen.views.iter().all(View::is_idle) || oldest_in_flight(seen).is_some() {
             return None;
         }
-        let (node, client) = (asked.node + 1, asked.client + 1);
-        let text = format!(
-            "c{client} gets no reply to {request} from n{node}: all nodes are idle, and no message is on its way \
-             (does the program flush its standard output?)"
-        );
-        Some(Violation::new("node", "requests-are-answered", text))
+        let hint =
+            if play.disturbed.is_none() { " (does the program flush its standard output?)" } else { "" };
+        let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open.unanswered());
+        Some(Violation::new(checker, property, text))
     }
+}
+
+/// When the oldest message was sent that no node or service has read yet.
+fn oldest_in_flight(seen: &Seen<'_, Nodes>) -> Option<Duration> {
+    let nodes = 0..seen.views.len() as NodeId;
+    let links = nodes.clone().flat_map(|from| nodes.clone().map(move |to| (from, to)));
+    let on_links = links.filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
+    on_links.chain(bits(seen.up).filter_map(|node| seen.views[usize::from(node)].oldest)).min()
 }
 
 impl Checker<Nodes> for Promises {
     fn reset(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         self.listener.reset();
-        (self.is_disturbed, self.is_undecided) = (false, false);
+        (self.has_crashed, self.is_undecided) = (false, [false; 2]);
         self.look(seen, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
-        self.is_disturbed |= seen.choice.kind().is_fault();
-        if let Choice::Recover { .. } = seen.choice {
-            let mut play = self.play.borrow_mut();
-            play.is_recovering = true;
-            play.workload.recovers();
+        let mut play = self.play.borrow_mut();
+        if seen.choice.kind().is_fault() && play.disturbed.is_none() {
+            play.disturbed = Some(play.clock.now());
         }
+        self.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
+        if let Choice::Recover { .. } = seen.choice {
+            play.recovery = Some(Duration::ZERO);
+            self.director = RefCell::new(Some(Director::new(&play, self.entry.converges)));
+        }
+        drop(play);
         self.look(seen, report);
         self.listener.after(seen.choice, seen.clients, report);
-        if !self.is_undecided && self.play.borrow().workload.is_undecided() {
-            self.is_undecided = true;
-            self.undecided += 1;
-        }
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Nodes>> {
-        self.converges.is_some().then_some(self)
+        (self.entry.converges.is_some() || self.has_load).then_some(self)
     }
 
     fn reads_input(&self) -> bool {
@@ -145,23 +166,18 @@ impl Checker<Nodes> for Promises {
     }
 
     fn tally(&self) -> Tally {
-        let mut undecided = self.listener.undecided();
-        undecided.push(("workload", self.undecided));
-        Tally { undecided, repeats: self.play.borrow().repeated.counts, ..Tally::default() }
+        let (play, mut undecided) = (self.play.borrow(), self.listener.undecided());
+        undecided.extend(["workload", "node-settles"].into_iter().zip(self.undecided));
+        let mut tally = Tally { undecided, repeats: play.repeated.counts, ..Tally::default() };
+        play.counts.add_to(self.entry, &mut tally);
+        tally
     }
 }
 
 impl Recovers<Nodes> for Promises {
     fn policy(&self) -> Recovery {
-        Recovery {
-            operation: self.converges,
-            timers: vec![ROUNDS_TO_WAIT],
-            rounds_max: ROUNDS.0 + ROUNDS.1 * u32::from(self.nodes),
-            // Real time would pass without a result.
-            quiet_rounds: 0,
-            sampled: 0,
-            ..Recovery::default()
-        }
+        // The director has its own limits.
+        Recovery { operation: self.entry.converges, steps_max: u32::MAX, sampled: 0, ..Recovery::default() }
     }
 
     fn progressed(&self, now: &Recovering<'_, Nodes>) -> bool {
@@ -171,5 +187,10 @@ impl Recovers<Nodes> for Promises {
 
     fn waits_for(&self, _now: &Recovering<'_, Nodes>, node: NodeId) -> String {
         self.play.borrow().workload.lacks(node).unwrap_or_else(|| "nothing".to_owned())
+    }
+
+    fn direct(&self, now: &Recovering<'_, Nodes>, enabled: &Enabled) -> Option<Direction> {
+        let mut director = self.director.borrow_mut();
+        Some(director.as_mut()?.next(&mut self.play.borrow_mut(), now, enabled))
     }
 }

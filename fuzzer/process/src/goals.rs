@@ -1,7 +1,6 @@
 //! Finds the goals and invariants that a node writes to standard error.
 
 use crate::process::Fault;
-use misrule_world::NodeId;
 use misrule_world::goals::{Kind, Line};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -14,7 +13,7 @@ const OTHERS: &str = "(goals beyond the first 1000)";
 pub(crate) type Names = RefCell<BTreeSet<String>>;
 
 /// Tells the world the goal or invariant of a line, if it has one.
-pub(crate) fn tell(text: &str, node: NodeId, names: &Names) -> Result<(), Fault> {
+pub(crate) fn tell(text: &str, node: &str, names: &Names) -> Result<(), Fault> {
     let Some(line) = Line::parse(text) else { return Ok(()) };
     let mut line = line.map_err(|why| {
         let text: String = text.trim().chars().take(200).collect();
@@ -28,6 +27,6 @@ pub(crate) fn tell(text: &str, node: NodeId, names: &Names) -> Result<(), Fault>
             line.name = OTHERS;
         }
     }
-    line.tell(node);
+    line.tell_at(node);
     Ok(())
 }

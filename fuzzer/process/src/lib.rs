@@ -7,10 +7,10 @@
 //!
 //! This needs Linux. On other systems the targets exist, and opening one is an error.
 //!
-//! Real time is not controlled: a node that sleeps for 50 ms does so. The step `wait` lets time pass for such a node.
+//! Nodes run on a simulated clock where the system allows it, and else in real time. The step `wait` lets time pass for a node.
 
 mod checker;
-#[expect(dead_code, reason = "nodes do not count yet")]
+mod clock;
 mod counts;
 mod goals;
 mod guard;
@@ -20,16 +20,19 @@ mod linux;
 mod log;
 mod names;
 mod node;
+mod pace;
+mod play;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 mod portable;
 mod process;
 mod program;
+mod protocol;
+mod recovery;
 mod repeats;
 mod services;
 mod settings;
 mod shown;
 mod starter;
-mod threads;
 mod workloads;
 
 use checker::{LENS, PROPERTIES, Promises};
@@ -38,14 +41,16 @@ use linux as platform;
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, Setup, SetupError, Target, target};
-use node::{Nodes, Play};
+use names::Names;
+use node::Nodes;
+use play::Play;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
 use portable as platform;
 use program::Program;
+use protocol::Directory;
 use starter::Starter;
 use std::cell::RefCell;
 use std::rc::Rc;
-use std::time::Duration;
 use workloads::{Entry, WORKLOADS};
 
 /// A target for each workload.
@@ -74,17 +79,18 @@ fn target_of(entry: &'static Entry) -> Target {
 fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), SetupError> {
     platform::check()?;
     let number = |name| setup.settings.integer(name);
-    let vocabulary = node::vocabulary(entry, number("nodes") as u8, number("clients") as u8);
+    let directory = Directory { names: Names::of(&setup.settings), nodes: number("nodes") as u8 };
+    let vocabulary = node::vocabulary(entry, directory, number("clients") as u8);
     let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
     let play = Rc::new(RefCell::new(Play::new(entry, &setup.settings)));
-    let checker = Promises::new(Rc::clone(&play), history, lens, entry.converges, vocabulary.nodes);
+    let checker = Promises::new(Rc::clone(&play), entry, history, lens);
     let nodes = Nodes {
         vocabulary,
         starter: Starter::new(Program::parse(setup.settings.word("node"))?),
         entry,
         settings: setup.settings.clone(),
-        longest: Duration::from_millis(number("wait")),
+        directory,
         play,
         goals: goals::Names::default(),
     };

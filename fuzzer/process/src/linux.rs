@@ -1,11 +1,17 @@
 //! What process nodes need from Linux.
 
 use misrule_world::SetupError;
-use rustix::process::{Pid, Resource, Rlimit, prlimit};
+use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit, setrlimit};
 use std::path::Path;
 
-/// Checks that the kernel shows when a process is idle.
+/// Checks that the kernel shows when a process is idle, and allows the open files that it takes: three for each thread of a node.
 pub(crate) fn check() -> Result<(), SetupError> {
+    let files = getrlimit(Resource::Nofile);
+    // Nodes inherit the limit, and some programs close every number below it.
+    let wanted = files.maximum.unwrap_or(u64::MAX).min(1 << 16);
+    if files.current.is_some_and(|current| current < wanted) {
+        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..files });
+    }
     if Path::new("/proc/self/schedstat").exists() {
         return Ok(());
     }

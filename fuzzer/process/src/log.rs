@@ -4,7 +4,6 @@ use crate::goals::{self, Names};
 use crate::lines::Lines;
 use crate::process::Fault;
 use crate::shown::{Shown, json_of};
-use misrule_world::NodeId;
 use misrule_world::observe::{self, Datum};
 use std::rc::Rc;
 
@@ -18,7 +17,7 @@ pub(crate) struct Reader {
 
 impl Reader {
     /// Tells the world what the new part of the log says. Without a specification, views and events are ordinary lines.
-    pub(crate) fn read(&mut self, log: &[u8], node: NodeId, names: &Names) -> Result<(), Fault> {
+    pub(crate) fn read(&mut self, log: &[u8], node: &str, names: &Names) -> Result<(), Fault> {
         let (mut result, is_followed) = (Ok(()), observe::is_followed());
         self.lines.read(log, |line| match is_followed.then(|| Shown::parse(line)).flatten() {
             Some(Ok(Shown { view, event })) => {
@@ -31,9 +30,7 @@ impl Reader {
             }
             Some(Err(why)) => {
                 let line: String = String::from_utf8_lossy(line).trim().chars().take(200).collect();
-                observe::malformed(|| {
-                    format!("n{} wrote a line to standard error that {why}: {line}", node + 1)
-                });
+                observe::malformed(|| format!("{node} wrote a line to standard error that {why}: {line}"));
             }
             None if result.is_ok() => result = goals::tell(&String::from_utf8_lossy(line), node, names),
             None => {}

@@ -8,9 +8,18 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Languages that seed the order of their hash maps for each process, and the variables that keep them from it.
-const FIXED: [(&str, &str); 3] =
-    [("PYTHONHASHSEED", "0"), ("PERL_HASH_SEED", "0"), ("PERL_PERTURB_KEYS", "0")];
+/// Variables that make nodes behave alike on all machines, unless they are set already.
+const FIXED: [(&str, &str); 6] = [
+    // These languages seed the order of their hash maps for each process.
+    ("PYTHONHASHSEED", "0"),
+    ("PERL_HASH_SEED", "0"),
+    ("PERL_PERTURB_KEYS", "0"),
+    // A thread for each core makes steps slow. With one alone, Go's handlers wait for a timer while it reads its input.
+    ("GOMAXPROCS", "2"),
+    ("TOKIO_WORKER_THREADS", "2"),
+    // The timers of io_uring are not simulated.
+    ("UV_USE_IO_URING", "0"),
+];
 
 /// How the names of scripts end.
 const SCRIPTS: [&str; 9] = [".py", ".js", ".mjs", ".ts", ".rb", ".pl", ".lua", ".php", ".jar"];
@@ -60,11 +69,9 @@ impl Program {
         Ok(Self { words, is_shim, behind: OnceCell::new() })
     }
 
-    pub(crate) fn command(&self) -> Command {
-        let mut command = match self.behind.get() {
-            Some(program) => Command::new(program),
-            None => Command::new(&self.words[0]),
-        };
+    pub(crate) fn command(&self, is_traced: bool) -> Command {
+        let program = self.behind.get().map_or(Path::new(&self.words[0]), PathBuf::as_path);
+        let mut command = if is_traced { misrule_warp::command(program) } else { Command::new(program) };
         command.args(&self.words[1..]);
         command.envs(FIXED.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
         command
@@ -119,15 +126,15 @@ mod tests {
         fs::write(&shim, "#!/bin/sh\nexec cat \"$@\"\n").unwrap();
         fs::set_permissions(&shim, fs::Permissions::from_mode(0o755)).unwrap();
         let program = Program::parse(&format!("{} -u", shim.display())).unwrap();
-        let mut child = program.command().stdin(Stdio::piped()).spawn().unwrap();
+        let mut child = program.command(false).stdin(Stdio::piped()).spawn().unwrap();
         while program.behind.get().is_none() {
             program.look_behind(child.id());
         }
         drop(child.stdin.take());
         child.wait().unwrap();
         fs::remove_dir_all(folder).unwrap();
-        assert!(program.command().get_program().to_string_lossy().ends_with("/cat"));
-        assert_ne!(program.command().get_program(), shim);
+        assert!(program.command(false).get_program().to_string_lossy().ends_with("/cat"));
+        assert_ne!(program.command(false).get_program(), shim);
     }
 
     #[test]

@@ -29,7 +29,7 @@ pub(crate) struct Repeated {
 
 impl Repeated {
     /// A node was given a line and said something.
-    pub(crate) fn note(&mut self, situation: &mut Situation, given: &str, said: &[u8]) {
+    pub(crate) fn note(&mut self, situation: &mut Situation, given: impl Hash, said: &[u8]) {
         let (given, said) = (mix(situation.0 ^ hash(given)), hash(said));
         situation.0 = mix(given ^ said);
         if let Some(known) = self.said.get(&given) {

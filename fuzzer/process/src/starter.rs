@@ -1,7 +1,8 @@
 //! Starts nodes. Many programs take longer to start than to run, so the nodes of the next execution start while this one runs.
 
+use crate::clock::Clock;
 use crate::guard::Guard;
-use crate::process::Process;
+use crate::process::{Process, Slice};
 use crate::program::Program;
 use misrule_world::NodeId;
 use std::cell::{Cell, OnceCell, RefCell};
@@ -12,9 +13,12 @@ use std::io;
 pub(crate) struct Starter {
     /// The nodes of the next execution, each with the name of its folder.
     next: RefCell<BTreeMap<NodeId, (String, Process)>>,
+    /// The clock of this execution, and that of the next once there is one.
+    clocks: RefCell<(Clock, Option<Clock>)>,
     /// The folders of this execution.
     names: RefCell<BTreeMap<NodeId, String>>,
-    started: Cell<u32>,
+    executions: Cell<u32>,
+    slice: Slice,
     program: Program,
     /// Dropped last, when no process is left.
     guard: OnceCell<Guard>,
@@ -24,11 +28,24 @@ impl Starter {
     pub(crate) fn new(program: Program) -> Self {
         Self {
             next: RefCell::default(),
+            clocks: RefCell::default(),
             names: RefCell::default(),
-            started: Cell::new(0),
+            executions: Cell::new(0),
+            slice: Slice::default(),
             program,
             guard: OnceCell::new(),
         }
+    }
+
+    /// Begins an execution, and returns its clock.
+    pub(crate) fn begin(&self, is_simulated: bool) -> io::Result<Clock> {
+        self.executions.set(self.executions.get() + 1);
+        let mut clocks = self.clocks.borrow_mut();
+        let clock = clocks.1.take().map_or_else(|| Clock::new(is_simulated), Ok)?;
+        // A run that only replays needs no second set of nodes.
+        let next = (self.executions.get() > 1).then(|| Clock::new(is_simulated)).transpose()?;
+        *clocks = (clock.clone(), next);
+        Ok(clock)
     }
 
     /// A process for the node: in the folder that it had if it starts again, else in an empty one.
@@ -37,24 +54,28 @@ impl Starter {
             let _ = self.guard.set(Guard::start()?);
         }
         let guard = self.guard.get().ok_or_else(|| io::Error::other("no folder for nodes"))?;
-        let mut names = self.names.borrow_mut();
+        let (mut names, mut next, clocks) =
+            (self.names.borrow_mut(), self.next.borrow_mut(), self.clocks.borrow());
+        let start = |name: &str, clock| Process::start(&self.program, guard, name, clock, &self.slice);
         if let Some(name) = names.get(&node).filter(|_| again) {
-            return Process::start(&self.program, guard, name);
+            return start(name, &clocks.0);
         }
-        let ready = self.next.borrow_mut().remove(&node);
-        let (name, process) = ready.map_or_else(|| self.prepare(node, guard), Ok)?;
-        self.next.borrow_mut().insert(node, self.prepare(node, guard)?);
+        let name_in = |execution: u32| format!("{node}-{execution}");
+        let name = name_in(self.executions.get());
+        // One that an execution has left behind, because an earlier node did not start, has another clock.
+        let process = match next.remove(&node).filter(|(prepared, _)| *prepared == name) {
+            Some((_, process)) => process,
+            None => start(&name, &clocks.0)?,
+        };
+        if let Some(clock) = &clocks.1 {
+            let name = name_in(self.executions.get() + 1);
+            let process = start(&name, clock)?;
+            next.insert(node, (name, process));
+        }
         if let Some(old) = names.insert(node, name) {
             guard.remove(&old);
         }
         Ok(process)
-    }
-
-    fn prepare(&self, node: NodeId, guard: &Guard) -> io::Result<(String, Process)> {
-        self.started.set(self.started.get() + 1);
-        let name = format!("n{}-{}", u16::from(node) + 1, self.started.get());
-        let process = Process::start(&self.program, guard, &name)?;
-        Ok((name, process))
     }
 
     /// Learns from a running node how to start others faster.

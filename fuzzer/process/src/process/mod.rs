@@ -1,15 +1,20 @@
 //! One node: a child process that is given lines and says lines.
 
+mod excerpt;
+mod settle;
+mod threads;
+mod timers;
+
+pub(crate) use settle::Slice;
+
+use crate::clock::Clock;
 use crate::guard::Guard;
 use crate::platform;
 use crate::program::Program;
-use crate::shown::json_of;
-use crate::threads::Threads;
-use misrule_world::goals::Line;
+use misrule_warp::Traced;
 use misrule_world::observe::is_followed;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::fs::{OFlags, fcntl_setfl};
-use rustix::io::ioctl_fionread;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -17,43 +22,52 @@ use std::os::unix::fs::FileExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, ChildStdin, ChildStdout, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
+use threads::Threads;
 
-/// A node that computes for so long hangs, and so does one that sleeps for so long without reading its input.
-const BUSY_MAX: Duration = Duration::from_secs(10);
-/// So long a node may take for that on a machine that has little time for it.
-const SETTLE_MAX: Duration = Duration::from_mins(1);
-/// How long to wait at first before looking again, and at most.
-const PAUSE: (Duration, Duration) = (Duration::from_micros(20), Duration::from_millis(1));
 /// What a node may write in one step, in bytes.
 const BYTES_MAX: usize = 64 << 20;
 /// Memory that a node may take once it has started, in bytes.
 const MEMORY: u64 = 4 << 30;
-/// How much of the end of a log is looked at after a failure.
+/// How much of the end of a log is looked at if the failing step has logged nothing.
 const LOG_END: usize = 4_096;
 
-/// What a node did that no node may do.
+/// Why a node cannot go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Fault {
-    /// The property that it breaks.
-    pub(crate) property: &'static str,
-    /// What it did, in words that follow its name.
-    pub(crate) text: String,
+pub(crate) enum Fault {
+    /// It did what no node may do.
+    Broke {
+        property: &'static str,
+        /// What it did, in words that follow its name.
+        text: String,
+    },
+    /// misrule has stopped watching it, so the execution is inconclusive.
+    Unwatched,
 }
 
 impl Fault {
     pub(crate) fn new(property: &'static str, text: impl Into<String>) -> Self {
-        Self { property, text: text.into() }
+        Self::Broke { property, text: text.into() }
     }
 }
 
 /// A running node.
 pub(crate) struct Process {
     child: Child,
+    /// Set if it runs on the simulated clock.
+    traced: Option<Traced>,
+    clock: Clock,
     stdin: ChildStdin,
     stdout: ChildStdout,
     threads: Threads,
     /// How often its threads had run when it was quiet last.
     runs: u64,
+    slice: Slice,
+    /// Whether it has never read its input.
+    is_starting: bool,
+    /// When time last passed for it.
+    passed: Duration,
+    /// Input that its pipe has had no room for.
+    unsent: Vec<u8>,
     /// What it wrote and was not taken yet.
     written: Vec<u8>,
     log: File,
@@ -63,31 +77,56 @@ pub(crate) struct Process {
 
 impl Process {
     /// Starts a node in a folder of that name below the guard's. Its log is beside it.
-    pub(crate) fn start(program: &Program, guard: &Guard, name: &str) -> io::Result<Self> {
+    pub(crate) fn start(
+        program: &Program,
+        guard: &Guard,
+        name: &str,
+        clock: &Clock,
+        slice: &Slice,
+    ) -> io::Result<Self> {
         let (folder, log) = guard.places(name);
         fs::create_dir_all(&folder)?;
         let writes = File::options().create(true).append(true).open(&log)?;
         // Another place in the file than where the node writes.
         let mut log = File::open(log)?;
         log.seek(SeekFrom::End(0))?;
+        let refused = |error: io::Error| {
+            io::Error::new(error.kind(), format!("`{program}` cannot be started: {error}"))
+        };
         let mut child = program
-            .command()
+            .command(clock.is_simulated())
             .current_dir(folder)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(writes)
             .process_group(guard.group().as_raw_nonzero().get())
             .spawn()
-            .map_err(|error| {
-                io::Error::new(error.kind(), format!("`{program}` cannot be started: {error}"))
-            })?;
+            .map_err(refused)?;
+        let traced = match clock {
+            Clock::Simulated(clock) => Some(Traced::attach(&mut child, clock).map_err(refused)?),
+            Clock::Real(_) => None,
+        };
         let missing = || io::Error::other("a stream of the new process is missing");
         let stdin = child.stdin.take().ok_or_else(missing)?;
         let stdout = child.stdout.take().ok_or_else(missing)?;
         fcntl_setfl(&stdin, OFlags::NONBLOCK)?;
         fcntl_setfl(&stdout, OFlags::NONBLOCK)?;
-        let threads = Threads::of(child.id());
-        Ok(Self { child, stdin, stdout, threads, runs: 0, written: Vec::new(), log, logged: Vec::new() })
+        Ok(Self {
+            threads: Threads::of(child.id()),
+            child,
+            traced,
+            clock: clock.clone(),
+            stdin,
+            stdout,
+            runs: 0,
+            slice: slice.clone(),
+            is_starting: true,
+            passed: Duration::ZERO,
+            unsent: Vec::new(),
+            written: Vec::new(),
+            log,
+            logged: Vec::new(),
+        })
     }
 
     /// Limits the memory that the node takes from now on. What it has reserved at its start does not count: sanitizers reserve
@@ -107,78 +146,10 @@ impl Process {
 
     /// Gives the node a line and waits until it has nothing to do any more.
     pub(crate) fn give(&mut self, line: &str) -> Result<(), Fault> {
-        let mut left = line.as_bytes();
-        let begun = now();
-        while !left.is_empty() {
-            match self.stdin.write(left) {
-                Ok(length) => left = &left[length..],
-                Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                    self.read()?;
-                    self.pause(PAUSE.1);
-                    if begun.elapsed() > BUSY_MAX {
-                        return Err(self.deaf());
-                    }
-                }
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(_) => return Err(self.ended()),
-            }
-        }
+        self.unsent.extend_from_slice(line.as_bytes());
+        self.write()?;
+        self.traced.iter().for_each(Traced::unpark);
         self.settle()
-    }
-
-    /// Waits until the node has read all that it was given, and all its threads sleep.
-    ///
-    /// A timer may wake the node right afterward. A specification must not see half of what it does then, so its output and its
-    /// log are both read up to the same moment at which it slept.
-    pub(crate) fn settle(&mut self) -> Result<(), Fault> {
-        let (begun, computed) = (now(), self.threads.computed());
-        let mut pause = PAUSE.0;
-        loop {
-            let unread = ioctl_fionread(&self.stdin).unwrap_or(0);
-            let asleep = self.threads.asleep().map_err(|_| self.ended())?;
-            match asleep {
-                // It may have slept because its output was full.
-                Some(runs) if unread == 0 => {
-                    let has_logged = is_followed() && self.read_log();
-                    if !self.read()? && !has_logged {
-                        self.runs = runs;
-                        return Ok(());
-                    }
-                }
-                Some(_) if begun.elapsed() > BUSY_MAX => return Err(self.deaf()),
-                None if begun.elapsed() > BUSY_MAX
-                    && (self.threads.computed().saturating_sub(computed) > BUSY_MAX
-                        || begun.elapsed() > SETTLE_MAX) =>
-                {
-                    return Err(self.busy());
-                }
-                _ => {
-                    self.pause(pause);
-                    self.read()?;
-                    pause = (pause * 2).min(PAUSE.1);
-                }
-            }
-        }
-    }
-
-    /// Lets real time pass until something in the node has run by itself, at most for so long. Returns how long that took.
-    pub(crate) fn wait(&mut self, longest: Duration) -> Result<Duration, Fault> {
-        let begun = now();
-        while begun.elapsed() < longest && self.is_still() {
-            self.pause(PAUSE.1);
-        }
-        let waited = begun.elapsed();
-        self.settle().map(|()| waited)
-    }
-
-    /// Whether nothing in the node has run since it was quiet last.
-    fn is_still(&mut self) -> bool {
-        self.threads.asleep().is_ok_and(|runs| runs == Some(self.runs))
-    }
-
-    /// Whether the node will do something by itself after some time, or has done so just now.
-    pub(crate) fn has_timer(&mut self) -> bool {
-        self.threads.has_timer() || !self.is_still()
     }
 
     /// What the node has written since it was asked last.
@@ -209,15 +180,41 @@ impl Process {
         std::mem::take(&mut self.logged)
     }
 
+    /// The failure of a node that has done what `text` says, with the telling part of its log.
+    pub(crate) fn fault(&mut self, property: &'static str, text: &str) -> Fault {
+        self.read_log();
+        let mut end = [0; LOG_END];
+        let log = if self.logged.is_empty() {
+            let length = self.log.metadata().map_or(0, |log| log.len());
+            let read = self.log.read_at(&mut end, length.saturating_sub(LOG_END as u64)).unwrap_or(0);
+            &end[..read]
+        } else {
+            &self.logged
+        };
+        Fault::new(property, format!("{text}{}", excerpt::of(&String::from_utf8_lossy(log))))
+    }
+
     /// Reads what the node has logged, if there is something.
     fn read_log(&mut self) -> bool {
         self.log.read_to_end(&mut self.logged).is_ok_and(|length| length > 0)
     }
 
+    /// Writes as much input as the pipe takes, if there is some.
+    fn write(&mut self) -> Result<bool, Fault> {
+        if self.unsent.is_empty() {
+            return Ok(false);
+        }
+        match self.stdin.write(&self.unsent) {
+            Ok(length) => Ok(self.unsent.drain(..length).len() > 0),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(false),
+            Err(_) => Err(self.ended()),
+        }
+    }
+
     /// Takes what the node has written, if there is something.
     fn read(&mut self) -> Result<bool, Fault> {
         let before = self.written.len();
-        let mut buffer = [0; 1 << 14];
+        let mut buffer = [0; 1 << 13];
         loop {
             match self.stdout.read(&mut buffer) {
                 Ok(0) => return Err(self.ended()),
@@ -227,57 +224,45 @@ impl Process {
                 Err(_) => return Err(self.ended()),
             }
             if self.written.len() > BYTES_MAX {
-                let text = format!("wrote more than {BYTES_MAX} bytes in one step{}", self.last_words());
-                return Err(Fault::new("node-settles", text));
+                return Err(
+                    self.fault("node-settles", &format!("wrote more than {BYTES_MAX} bytes in one step"))
+                );
             }
         }
         Ok(self.written.len() > before)
     }
 
-    /// Sleeps, but no longer than until the node writes something.
+    /// Sleeps for less than a second, and no longer than until the node writes something.
     fn pause(&self, time: Duration) {
         let time = Timespec { tv_sec: 0, tv_nsec: time.subsec_nanos().into() };
         let _ = poll(&mut [PollFd::new(&self.stdout, PollFlags::IN)], Some(&time));
     }
 
-    fn busy(&self) -> Fault {
-        let text =
-            format!("is still busy {} s after its last input{}", BUSY_MAX.as_secs(), self.last_words());
-        Fault::new("node-settles", text)
-    }
-
-    fn deaf(&self) -> Fault {
-        let text = format!("has not read its input for {} s{}", BUSY_MAX.as_secs(), self.last_words());
-        Fault::new("node-settles", text)
-    }
-
     /// The node has closed a stream: it has ended, or is about to.
     fn ended(&mut self) -> Fault {
         let begun = now();
-        let mut status = self.child.try_wait();
-        while matches!(status, Ok(None)) && begun.elapsed() < Duration::from_secs(1) {
-            let _ = poll(&mut [], Some(&Timespec { tv_sec: 0, tv_nsec: 1_000_000 }));
-            status = self.child.try_wait();
+        while self.status().is_none() && begun.elapsed() < Duration::from_secs(1) {
+            // It may have closed its streams before it says why.
+            if let (Some(traced), Ok(Some(_))) = (&self.traced, self.threads.asleep()) {
+                traced.end_naps(false);
+            }
+            let _ = poll(&mut [], Some(&Timespec { tv_sec: 0, tv_nsec: 200_000 }));
         }
-        let how = match status {
-            Ok(Some(status)) => how(status),
-            _ => "closed its standard input or output".to_owned(),
-        };
-        Fault::new("node-runs", how + &self.last_words())
+        let how = self.status().map_or_else(|| "closed its standard input or output".to_owned(), how);
+        self.fault("node-runs", &how)
     }
 
-    /// The last line of the node's log, for the message of a failure.
-    pub(crate) fn last_words(&self) -> String {
-        let mut text = [0; LOG_END];
-        let length = self.log.metadata().map_or(0, |log| log.len());
-        let read = self.log.read_at(&mut text, length.saturating_sub(LOG_END as u64)).unwrap_or(0);
-        let text = String::from_utf8_lossy(&text[..read]);
-        let is_ours = |line: &str| Line::parse(line).is_some() || json_of(line.as_bytes()).is_some();
-        let last = text.lines().map(str::trim).rfind(|line| !line.is_empty() && !is_ours(line));
-        last.map_or_else(String::new, |line| format!("; the last line of its log: {line}"))
+    fn status(&mut self) -> Option<ExitStatus> {
+        match &self.traced {
+            Some(traced) => traced.status(),
+            None => self.child.try_wait().ok()?,
+        }
     }
 
     fn stop(&mut self) {
+        if let Some(traced) = &mut self.traced {
+            return traced.kill();
+        }
         let _ = self.child.kill();
         for process in self.threads.descendants() {
             let process = i32::try_from(process).ok().and_then(Pid::from_raw);

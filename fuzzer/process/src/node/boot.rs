@@ -1,0 +1,132 @@
+//! Starts a node, and takes it through `init`.
+
+use super::{Message, Node, Nodes};
+use crate::log::Reader;
+use crate::process::Fault;
+use crate::protocol::{Address, shown};
+use crate::repeats::Situation;
+use misrule_world::{BootError, Context};
+use serde_json::{Value, json};
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// How long a node may take for its first replies, as in Maelstrom.
+const START_MAX: Duration = Duration::from_secs(10);
+/// So many messages to and from services are delivered while a node starts.
+const EXCHANGES_MAX: usize = 200;
+
+impl Nodes {
+    /// Starts a node and waits until it is ready. One that needs other nodes for that gets ready in later steps.
+    pub(super) fn start(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
+        let refused = |error: std::io::Error| BootError(error.to_string());
+        if cx.me() == 0 && !cx.restarts() {
+            let is_wanted = self.settings.word("time") == "simulated";
+            let clock = self.starter.begin(is_wanted && misrule_warp::is_available()).map_err(refused)?;
+            let mut play = self.play.borrow_mut();
+            if is_wanted && !clock.is_simulated() {
+                play.counts.real_time();
+            }
+            play.reset(self.entry, &self.settings, clock);
+        }
+        let mut node = Node {
+            process: self.starter.start(cx.me(), cx.restarts()).map_err(refused)?,
+            log: Reader::default(),
+            started: self.play.borrow().clock.now(),
+            greetings: self.greetings(cx),
+            has_spoken: false,
+            exchanges: super::Exchanges::default(),
+            situation: Situation::new(cx.me()),
+            replied: String::new(),
+            served: String::new(),
+            due: None,
+            unread: None,
+            is_silent: false,
+            fault: None,
+        };
+        node.fault = node.get_ready(cx, self).err();
+        let failed = node.fault.clone();
+        node.end_step(cx, self);
+        if let Some(Fault::Broke { text, .. }) = failed {
+            return Err(BootError(text));
+        }
+        node.process.limit_memory();
+        self.starter.learn(&node.process);
+        Ok(node)
+    }
+
+    fn greetings(&self, cx: &Context<Message>) -> VecDeque<Value> {
+        let name = |node| self.directory.names.name(node);
+        let all: Vec<String> = (0..cx.nodes()).map(name).collect();
+        let init = json!({ "type": "init", "node_id": name(cx.me()), "node_ids": all });
+        let bodies = [Some(init), self.play.borrow().workload.greeting(cx.nodes())].into_iter().flatten();
+        let numbered = bodies.zip(1..).map(|(mut body, number)| {
+            body["msg_id"] = Value::from(number);
+            body
+        });
+        numbered.collect()
+    }
+}
+
+impl Node {
+    fn get_ready(&mut self, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
+        self.greet(cx, nodes)?;
+        let mut exchanges = 0..EXCHANGES_MAX;
+        loop {
+            self.hear(cx, nodes)?;
+            if self.greetings.is_empty() {
+                return Ok(());
+            }
+            let next = self.exchanges.heads().next().filter(|_| exchanges.next().is_some());
+            if let Some((step, _)) = next {
+                // 0 is the newest state.
+                self.exchange(step, |_| 0, cx, nodes)?;
+                continue;
+            }
+            if self.has_spoken {
+                return Ok(());
+            }
+            let (clock, deadline) = (nodes.play.borrow().clock.clone(), self.started + START_MAX);
+            match self.process.due() {
+                Some(due) if due <= deadline && clock.now() <= deadline => self.process.pass(deadline)?,
+                // It may wait for something outside.
+                None if !clock.is_simulated() && clock.now() < deadline => {
+                    self.process.wait(START_MAX / 100)?
+                }
+                _ => return Err(self.not_started()),
+            }
+        }
+    }
+
+    /// Sends the request that the node must answer next, if there is one.
+    fn greet(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
+        let Some(body) = self.greetings.front().map(Value::to_string) else { return Ok(()) };
+        let id = nodes.play.borrow_mut().stamp(false).id;
+        self.process.give(&nodes.directory.line(id, Address::Starter, cx.me(), &body))
+    }
+
+    /// The node writes to the client that has started it.
+    pub(super) fn answers_greeting(
+        &mut self,
+        body: &Value,
+        cx: &Context<Message>,
+        nodes: &Nodes,
+    ) -> Result<(), Fault> {
+        let Some(request) = self.greetings.front() else { return Ok(()) };
+        let kind = request["type"].as_str().unwrap_or_default();
+        if body["type"] == format!("{kind}_ok") {
+            self.greetings.pop_front();
+            return self.greet(cx, nodes);
+        }
+        if body["type"] == "error" && body["in_reply_to"] == request["msg_id"] {
+            let text = format!("has answered `{kind}` with {}", shown(body));
+            return Err(self.process.fault("node-starts", &text));
+        }
+        Ok(())
+    }
+
+    fn not_started(&mut self) -> Fault {
+        let kind = self.greetings.front().and_then(|request| request["type"].as_str()).unwrap_or_default();
+        let text = format!("it has not answered `{kind}` (does the program flush its standard output?)");
+        self.process.fault("node-starts", &text)
+    }
+}

@@ -1,0 +1,218 @@
+//! Nodes as the world knows them.
+
+mod boot;
+mod exchanges;
+mod talk;
+
+use crate::goals;
+use crate::log::Reader;
+use crate::play::{Play, Stamp};
+use crate::process::{Fault, Process};
+use crate::protocol::{Address, Directory};
+use crate::repeats::Situation;
+use crate::services::STATES;
+use crate::shown;
+use crate::starter::Starter;
+use crate::workloads::Entry;
+use exchanges::Exchanges;
+use misrule_world::observe::{self, Datum};
+use misrule_world::{
+    BootError, Context, DrawName, Fields, Input, Settings, System, Vocabulary, log, outside,
+};
+use serde_json::Value;
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::fmt::{self, Display};
+use std::rc::Rc;
+use std::time::Duration;
+
+/// The timer of nodes that wait for time to pass.
+pub(crate) const WAIT: u8 = 0;
+
+/// Nodes that are processes.
+pub(crate) struct Nodes {
+    pub(crate) vocabulary: Vocabulary,
+    pub(crate) directory: Directory,
+    pub(crate) starter: Starter,
+    pub(crate) entry: &'static Entry,
+    pub(crate) settings: Settings,
+    pub(crate) play: Rc<RefCell<Play>>,
+    pub(crate) goals: goals::Names,
+}
+
+/// A message between nodes.
+#[derive(Clone)]
+pub(crate) struct Message {
+    /// The sender that it names.
+    from: Address,
+    /// Its body.
+    text: Rc<str>,
+    kind: u8,
+    pub(crate) stamp: Stamp,
+}
+
+impl fmt::Debug for Message {
+    /// The body, as JSON with its fields in order.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match serde_json::from_str::<Value>(&self.text) {
+            Ok(body) => Display::fmt(&body, f),
+            Err(_) => f.write_str(&self.text),
+        }
+    }
+}
+
+impl PartialEq for Message {
+    fn eq(&self, other: &Self) -> bool {
+        (self.from, &self.text) == (other.from, &other.text)
+    }
+}
+
+impl Eq for Message {}
+
+/// A running node.
+pub(crate) struct Node {
+    process: Process,
+    log: Reader,
+    started: Duration,
+    /// `init`, and what else it must answer before clients may ask. It has got the first of these.
+    greetings: VecDeque<Value>,
+    /// Whether it has sent a message to a node or a service.
+    has_spoken: bool,
+    exchanges: Exchanges,
+    situation: Situation,
+    /// The last reply to a client, and the last exchange with a service.
+    replied: String,
+    served: String,
+    /// When its next timer expires.
+    due: Option<Duration>,
+    /// Since when it has had input to read.
+    unread: Option<Duration>,
+    /// Whether it said nothing when it last had all the time that it wanted, and got no input since.
+    is_silent: bool,
+    fault: Option<Fault>,
+}
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        if observe::is_followed() {
+            self.log.end(&self.process.kill());
+        }
+    }
+}
+
+/// What is seen of a node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct View {
+    replied: String,
+    served: String,
+    /// What the node has shown to a specification.
+    shown: Option<Rc<Datum>>,
+    /// Bit set of the local steps that are enabled.
+    pub(crate) services: u8,
+    /// The local step that a recovery takes next, and when.
+    pub(crate) next_local: Option<(Duration, u8)>,
+    /// When the oldest message was sent that it has not read, or that is in flight between it and a service.
+    pub(crate) oldest: Option<Duration>,
+    /// When its next timer expires.
+    pub(crate) due: Option<Duration>,
+    pub(crate) fault: Option<Fault>,
+}
+
+impl View {
+    /// Whether it will do nothing more unless it gets a message or a request.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.due.is_none() && self.services == 0
+    }
+}
+
+impl Fields for View {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        visit("replied", &self.replied);
+        visit("served", &self.served);
+    }
+}
+
+/// The names that schedules of a workload use.
+pub(crate) fn vocabulary(entry: &Entry, directory: Directory, clients: u8) -> Vocabulary {
+    let vocabulary = Vocabulary {
+        nodes: directory.nodes,
+        timers: vec!["wait"],
+        locals: exchanges::STEPS.to_vec(),
+        operations: entry.operations.to_vec(),
+        draws: vec![DrawName { name: "state", below: STATES }],
+        clients,
+        asks_once: true,
+        ..Vocabulary::default()
+    };
+    vocabulary.open_with(directory.names.0)
+}
+
+impl System for Nodes {
+    type Node = Node;
+    type Message = Message;
+    type View = View;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
+        outside(|| self.start(cx))
+    }
+
+    fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
+        outside(|| {
+            if node.fault.is_none() {
+                node.fault = node.take_in(input, cx, self).and_then(|()| node.hear(cx, self)).err();
+            }
+            node.end_step(cx, self);
+        });
+    }
+
+    fn view(&self, node: &Node, out: &mut View) {
+        out.replied.clone_from(&node.replied);
+        out.served.clone_from(&node.served);
+        out.shown.clone_from(&node.log.view);
+        out.services = node.exchanges.heads().map(|(step, _)| 1 << step).sum();
+        out.next_local = node.exchanges.heads().map(|(step, stamp)| (stamp.due, step)).min();
+        out.oldest = node.exchanges.heads().map(|(_, stamp)| stamp.sent).chain(node.unread).min();
+        out.due = node.due;
+        out.fault.clone_from(&node.fault);
+    }
+
+    fn message_datum(&self, message: &Message) -> Datum {
+        shown::message(&serde_json::from_str(&message.text).unwrap_or_default())
+    }
+
+    fn view_datum(&self, view: &View) -> Datum {
+        view.shown.as_deref().cloned().unwrap_or(Datum::Record(Vec::new()))
+    }
+
+    fn kind(&self, message: &Message) -> u8 {
+        message.kind
+    }
+}
+
+impl Node {
+    /// Hands on what the process has logged, and enables what it can do next.
+    fn end_step(&mut self, cx: &mut Context<Message>, nodes: &Nodes) {
+        let text = self.process.take_log(self.fault.is_none());
+        if log::wanted() {
+            String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
+        }
+        if let Err(fault) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
+            self.fault.get_or_insert(fault);
+        }
+        let mut play = nodes.play.borrow_mut();
+        play.is_unwatched |= self.fault == Some(Fault::Unwatched);
+        self.unread = self.process.has_input().then(|| self.unread.unwrap_or_else(|| play.clock.now()));
+        self.due = self.process.due();
+        if self.due.is_some() {
+            cx.set_timer(WAIT);
+        } else {
+            cx.cancel_timer(WAIT);
+        }
+        (0..exchanges::STEPS.len() as u8).for_each(|step| cx.disable_local(step));
+        self.exchanges.heads().for_each(|(step, _)| cx.enable_local(step));
+    }
+}

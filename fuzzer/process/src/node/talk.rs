@@ -1,0 +1,181 @@
+//! One step of a node: messages and requests become lines, and lines become messages and answers.
+
+use super::exchanges::{Arrival, Exchange};
+use super::{Message, Node, Nodes};
+use crate::process::Fault;
+use crate::protocol::{Address, Said, shown};
+use crate::services::SERVICES;
+use crate::workloads::Asked;
+use misrule_world::{Answer, Call, Context, Input, Violation};
+use serde_json::Value;
+use std::time::Duration;
+
+/// What an input takes, so that no two steps see the same microsecond.
+const STEP: Duration = Duration::from_micros(5);
+
+impl Node {
+    /// Hands an input to the process and waits until it has nothing to do any more.
+    pub(super) fn take_in(
+        &mut self,
+        input: Input<Message>,
+        cx: &mut Context<Message>,
+        nodes: &Nodes,
+    ) -> Result<(), Fault> {
+        match input {
+            Input::Message { message, .. } => {
+                self.give(message.stamp.id, message.from, &message.text, cx, nodes)
+            }
+            Input::Timer(_) => self.wait(cx, nodes),
+            Input::Local(step) => self.exchange(step, |cx| cx.draw(0), cx, nodes),
+            Input::Request { operation, argument, call, .. } => {
+                let Some(call) = call else { return Ok(()) };
+                let (client, names) = (call.client(), nodes.directory.names);
+                let asked = Asked { call: call.number(), client, node: cx.me(), operation, argument, names };
+                let mut play = nodes.play.borrow_mut();
+                let Some(body) = play.ask(asked, self.greetings.is_empty()) else {
+                    cx.answer(call, Answer::Failed);
+                    return Ok(());
+                };
+                let id = play.stamp(false).id;
+                drop(play);
+                self.give(id, Address::Client(client), &body, cx, nodes)
+            }
+        }
+    }
+
+    fn give(
+        &mut self,
+        id: u64,
+        from: Address,
+        body: &str,
+        cx: &Context<Message>,
+        nodes: &Nodes,
+    ) -> Result<(), Fault> {
+        let mut play = nodes.play.borrow_mut();
+        self.is_silent = false;
+        play.clock.advance_to(play.clock.now() + STEP);
+        self.process.give(&nodes.directory.line(id, from, cx.me(), body))?;
+        play.repeated.note(&mut self.situation, (from, body), self.process.written());
+        Ok(())
+    }
+
+    /// Lets time pass until the node writes something, as far as the messages in flight allow.
+    fn wait(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
+        let mut play = nodes.play.borrow_mut();
+        if let Some(until) = play.recovery {
+            return self.process.pass(until);
+        }
+        let before = play.clock.now();
+        // A node that has not read its input cannot wait for itself.
+        let oldest = play.oldest.filter(|oldest| self.unread != Some(*oldest));
+        let horizon = play.pace.horizon(before, oldest, play.active);
+        match (self.is_silent, play.clock.is_simulated()) {
+            // It has nothing to say, and its timers cost time.
+            (true, _) => {}
+            (false, true) => self.process.pass(horizon)?,
+            (false, false) => self.process.wait(play.pace.wait)?,
+        }
+        play.repeated.note(&mut self.situation, "wait", self.process.written());
+        let now = play.clock.now();
+        let has_written = !self.process.written().is_empty();
+        if has_written {
+            play.active = now;
+        }
+        if !play.clock.is_simulated() {
+            self.is_silent = !has_written;
+        } else if oldest.is_none() {
+            self.is_silent = !has_written;
+            play.keep_waiting(
+                cx.me(),
+                self.started,
+                if has_written { now } else { horizon }.saturating_sub(before),
+            );
+        }
+        Ok(())
+    }
+
+    /// A service gets the oldest request of this node, or the node the oldest reply. `draw` picks the state that answers.
+    pub(super) fn exchange(
+        &mut self,
+        step: u8,
+        draw: impl FnOnce(&mut Context<Message>) -> u32,
+        cx: &mut Context<Message>,
+        nodes: &Nodes,
+    ) -> Result<(), Fault> {
+        match self.exchanges.take(step) {
+            Some(Arrival::Request { service, request }) => {
+                let draw = if matches!(SERVICES[service], "seq-kv" | "lww-kv") { draw(cx) } else { 0 };
+                let mut play = nodes.play.borrow_mut();
+                let mut body = play.services.answer(service, cx.me(), &request.body, draw);
+                self.served = format!("{} {} -> {}", SERVICES[service], shown(&request.body), shown(&body));
+                body["in_reply_to"] = request.body["msg_id"].clone();
+                let stamp = play.stamp(!matches!(request.asker, Address::Client(_)));
+                self.exchanges.reply(service, Exchange { asker: request.asker, body, stamp });
+                Ok(())
+            }
+            // The node has passed on a client's request as it was.
+            Some(Arrival::Reply { reply: Exchange { asker: Address::Client(client), body, .. }, .. }) => {
+                self.reply(client, &body, cx, nodes);
+                Ok(())
+            }
+            Some(Arrival::Reply { service, reply }) => {
+                self.give(reply.stamp.id, Address::Service(service), &reply.body.to_string(), cx, nodes)
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Takes what the process has said.
+    pub(super) fn hear(&mut self, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
+        loop {
+            // An answer to `init` is followed by more input.
+            let lines = self.process.take_lines();
+            if lines.is_empty() {
+                return Ok(());
+            }
+            for line in lines {
+                self.say(nodes.directory.parse(&line, cx.me())?, cx, nodes)?;
+            }
+        }
+    }
+
+    /// The process sends a message.
+    fn say(&mut self, said: Said, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
+        let Said { from, to, body, text } = said;
+        let is_server = |address: &Address| matches!(address, Address::Node(_) | Address::Service(_));
+        self.has_spoken |= to.as_ref().is_ok_and(is_server);
+        let stamp = nodes.play.borrow_mut().stamp(is_server(&from) && to.as_ref().is_ok_and(is_server));
+        let kind = || nodes.vocabulary.kind(body["type"].as_str().unwrap_or("untyped")).unwrap_or_default();
+        match to {
+            Ok(Address::Node(to)) => cx.send(to, Message { from, text: text.into(), kind: kind(), stamp }),
+            Ok(Address::Service(service)) => {
+                self.exchanges.request(service, Exchange { asker: from, body, stamp })
+            }
+            Ok(Address::Client(client)) => self.reply(client, &body, cx, nodes),
+            Ok(Address::Starter) => return self.answers_greeting(&body, cx, nodes),
+            Err(name) => {
+                let (me, kind) = (
+                    nodes.directory.names.name(cx.me()),
+                    nodes.vocabulary.kind_name(kind()).unwrap_or("message"),
+                );
+                let text = format!("{me} sent {kind} to {}", nodes.directory.explain_unknown(&name));
+                let violation = Violation::new("unknown-receiver", "receiver-exists", text);
+                nodes
+                    .play
+                    .borrow_mut()
+                    .violation
+                    .get_or_insert(Violation { detail: kind.to_owned(), ..violation });
+            }
+        }
+        Ok(())
+    }
+
+    fn reply(&mut self, client: u8, body: &Value, cx: &mut Context<Message>, nodes: &Nodes) {
+        let mut play = nodes.play.borrow_mut();
+        let Some(open) = play.take_call(client, body) else { return };
+        self.replied = shown(body);
+        if let Some((call, answer)) = Call::new(client, open.asked.call).zip(play.hear(&open, body)) {
+            cx.answer(call, answer);
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! What nodes and checkers share in one execution: the clients, the services and the time.
+
+use crate::clock::Clock;
+use crate::counts::Counts;
+use crate::pace::{CLIENT_TIMEOUT, Pace};
+use crate::protocol::shown;
+use crate::repeats::Repeated;
+use crate::services::Services;
+use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
+use misrule_world::{Answer, NodeId, Settings, Violation};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The property of `availability=total`.
+pub(crate) const AVAILABLE: (&str, &str) =
+    ("requests-succeed", "With availability=total, every request succeeds within 5 s, also in a partition.");
+
+pub(crate) struct Play {
+    pub(crate) workload: Box<dyn Workload>,
+    pub(crate) services: Services,
+    pub(crate) clock: Clock,
+    pub(crate) pace: Pace,
+    /// Whether every request must succeed.
+    pub(crate) is_total: bool,
+    /// Requests without a reply, by the number of the call.
+    pub(crate) open: BTreeMap<u32, Open>,
+    /// The number of each client's last call.
+    last: BTreeMap<u8, u32>,
+    /// The first promise that was broken.
+    pub(crate) violation: Option<Violation>,
+    /// Whether misrule has stopped watching a node.
+    pub(crate) is_unwatched: bool,
+    /// When the first fault happened.
+    pub(crate) disturbed: Option<Duration>,
+    /// When the oldest message in flight was sent.
+    pub(crate) oldest: Option<Duration>,
+    /// When a timer last made a node write something.
+    pub(crate) active: Duration,
+    /// In a recovery, up to when the next `wait` lets time pass.
+    pub(crate) recovery: Option<Duration>,
+    /// How many messages have been sent.
+    messages: u64,
+    /// These two outlive the execution.
+    pub(crate) repeated: Repeated,
+    pub(crate) counts: Counts,
+}
+
+/// A request without a reply.
+pub(crate) struct Open {
+    pub(crate) asked: Asked,
+    pub(crate) request: Value,
+    pub(crate) since: Duration,
+    /// For how long its node has had nothing else to wait for.
+    waited: Duration,
+}
+
+impl Open {
+    /// `c1 gets no reply to "read" from n2`
+    pub(crate) fn unanswered(&self) -> String {
+        let (client, node) = (self.asked.client + 1, self.asked.names.name(self.asked.node));
+        format!("c{client} gets no reply to {} from {node}", self.request["type"])
+    }
+}
+
+impl Play {
+    pub(crate) fn new(entry: &Entry, settings: &Settings) -> Self {
+        Self {
+            workload: (entry.make)(settings),
+            services: Services::new(settings),
+            clock: Clock::default(),
+            pace: Pace::of(settings),
+            is_total: settings.word("availability") == "total",
+            open: BTreeMap::new(),
+            last: BTreeMap::new(),
+            violation: None,
+            is_unwatched: false,
+            disturbed: None,
+            oldest: None,
+            active: Duration::ZERO,
+            recovery: None,
+            messages: 0,
+            repeated: Repeated::default(),
+            counts: Counts::default(),
+        }
+    }
+
+    /// A new execution.
+    pub(crate) fn reset(&mut self, entry: &Entry, settings: &Settings, clock: Clock) {
+        let (repeated, mut counts) = (std::mem::take(&mut self.repeated), std::mem::take(&mut self.counts));
+        counts.reset();
+        *self = Self { clock, repeated, counts, ..Self::new(entry, settings) };
+    }
+
+    /// Counts a message that is sent now.
+    pub(crate) fn stamp(&mut self, between_nodes: bool) -> Stamp {
+        self.counts.sent(between_nodes);
+        self.messages += 1;
+        let sent = self.clock.now();
+        Stamp { id: self.messages, sent, due: sent + self.pace.latency(self.messages) }
+    }
+
+    /// The body of a client's request, unless the workload cannot say it or the node has not answered `init` yet.
+    pub(crate) fn ask(&mut self, asked: Asked, is_ready: bool) -> Option<String> {
+        if !is_ready {
+            // Only the search can be so early. If the node never gets ready, no request succeeds.
+            if self.recovery.is_none() {
+                self.counts.asked(asked.operation);
+            }
+            return None;
+        }
+        let mut request = self.workload.ask(asked)?;
+        request["msg_id"] = asked.call.into();
+        let text = request.to_string();
+        self.counts.asked(asked.operation);
+        self.last.insert(asked.client, asked.call);
+        self.open
+            .insert(asked.call, Open { asked, request, since: self.clock.now(), waited: Duration::ZERO });
+        Some(text)
+    }
+
+    /// The client's last request, if it has no reply.
+    pub(crate) fn last_call(&self, client: u8) -> Option<&Open> {
+        self.open.get(self.last.get(&client)?)
+    }
+
+    /// The call that a message to a client answers. Nobody waits for a second reply.
+    pub(crate) fn take_call(&mut self, client: u8, reply: &Value) -> Option<Open> {
+        let number = u32::try_from(reply["in_reply_to"].as_u64()?).ok()?;
+        self.open.get(&number).filter(|open| open.asked.client == client)?;
+        self.open.remove(&number)
+    }
+
+    /// What the client learns from a reply. After an error that leaves the outcome open, that is nothing.
+    pub(crate) fn hear(&mut self, open: &Open, reply: &Value) -> Option<Answer> {
+        let (asked, kind) = (open.asked, open.request["type"].as_str().unwrap_or_default());
+        let class = Reply::of(kind, reply);
+        if self.is_total && matches!(class, Reply::Definite(_) | Reply::Indefinite) {
+            let (client, node) = (asked.client + 1, asked.names.name(asked.node));
+            self.unavailable(format!("{node} answers {kind:?} of c{client} with {}", shown(reply)));
+        }
+        let heard = match class {
+            Reply::Ok => {
+                self.counts.succeeded(asked.operation);
+                if self.recovery.is_some() && !self.pace.load.is_zero() {
+                    self.counts.timed(&open.request, reply, open.since, self.clock.now());
+                }
+                self.workload.hear(asked, reply)
+            }
+            Reply::Definite(code) => Ok(self.workload.refuse(asked, code)),
+            Reply::Indefinite => return None,
+            Reply::Malformed => Err(wrong_type(asked, kind, reply)),
+        };
+        Some(heard.unwrap_or_else(|violation| {
+            self.violation.get_or_insert(violation);
+            Answer::Nothing
+        }))
+    }
+
+    /// A node that `started` then has had so much time with no message in flight. Its clients lose their patience.
+    pub(crate) fn keep_waiting(&mut self, node: NodeId, started: Duration, time: Duration) {
+        let mut late = None;
+        for (call, open) in
+            self.open.iter_mut().filter(|(_, open)| open.asked.node == node && open.since >= started)
+        {
+            open.waited += time;
+            late = late.or((open.waited > CLIENT_TIMEOUT).then_some(*call));
+        }
+        late.into_iter().for_each(|call| self.time_out(call));
+    }
+
+    /// A client has waited for as long as Maelstrom's do. A later reply is still checked.
+    pub(crate) fn time_out(&mut self, call: u32) {
+        if let Some(open) = self.open.get(&call).filter(|_| self.is_total) {
+            self.unavailable(format!("{} within {} s", open.unanswered(), CLIENT_TIMEOUT.as_secs()));
+        }
+    }
+
+    fn unavailable(&mut self, text: String) {
+        self.violation.get_or_insert_with(|| Violation::new("workload", AVAILABLE.0, text));
+    }
+}
+
+/// The number and the times of a message.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stamp {
+    pub(crate) id: u64,
+    pub(crate) sent: Duration,
+    /// When a recovery delivers it.
+    pub(crate) due: Duration,
+}

@@ -1,0 +1,226 @@
+//! Whether all threads of a process sleep, as Linux tells in `/proc`.
+
+use crate::platform::has_timeout;
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::FileExt;
+use std::time::Duration;
+
+/// The threads of a process and of the processes that it has started.
+pub(super) struct Threads {
+    root: u32,
+    all: BTreeMap<u32, Thread>,
+    /// The thread that was last seen awake. It is looked at first.
+    busy: u32,
+}
+
+/// A thread with its files in `/proc`, which stay open: they are read in every step.
+struct Thread {
+    process: u32,
+    /// How many threads its process had when they were listed.
+    siblings: usize,
+    stat: File,
+    schedstat: File,
+    /// The processes that it has started, and the file that lists them, where the kernel has one.
+    children: Option<(String, File)>,
+    /// The system call in which it sleeps; not everybody may read that.
+    syscall: OnceCell<Option<File>>,
+    /// What it had used when it was last seen asleep.
+    used: Usage,
+}
+
+/// Nanoseconds that a thread has run, and how often it has run.
+type Usage = (u64, u64);
+
+enum Seen {
+    Asleep,
+    Awake,
+    /// There are other threads or processes than before.
+    Changed,
+}
+
+impl Threads {
+    pub(super) fn of(process: u32) -> Self {
+        Self { root: process, all: BTreeMap::new(), busy: process }
+    }
+
+    /// Whether all threads slept at one moment during this call. The result is how often they have run until then: it is the
+    /// same again only if none has run in between.
+    ///
+    /// Threads are looked at one by one, and one that slept may have been woken by the next before that fell asleep. So each is
+    /// looked at twice: if it sleeps, and has not run since the first look, it slept all the time in between.
+    pub(super) fn asleep(&mut self) -> io::Result<Option<u64>> {
+        let mut text = [0; 1_024];
+        let mut seen = self.all.get(&self.busy).map_or(Seen::Changed, |thread| thread.state(&mut text));
+        if matches!(seen, Seen::Asleep) {
+            for thread in self.all.values_mut() {
+                thread.used = thread.usage(&mut text).unwrap_or(thread.used);
+            }
+            for (number, thread) in &self.all {
+                seen = thread.look(&mut text);
+                if !matches!(seen, Seen::Asleep) {
+                    self.busy = *number;
+                    break;
+                }
+            }
+        }
+        match seen {
+            Seen::Asleep => Ok(Some(self.all.values().map(|thread| thread.used.1).sum())),
+            Seen::Awake => Ok(None),
+            // Once the process is gone, nothing of it runs.
+            Seen::Changed => self.list().map(|()| self.all.is_empty().then_some(0)),
+        }
+    }
+
+    /// The threads that do not sleep.
+    pub(super) fn awake(&self) -> impl Iterator<Item = u32> {
+        let is_awake = |thread: &Thread| matches!(thread.state(&mut [0; 1_024]), Seen::Awake);
+        self.all.iter().filter(move |(_, thread)| is_awake(thread)).map(|(number, _)| *number)
+    }
+
+    /// For how long the threads that are known have computed, in all.
+    pub(super) fn computed(&self) -> Duration {
+        let usage = |thread: &Thread| thread.usage(&mut [0; 256]).unwrap_or(thread.used);
+        Duration::from_nanos(self.all.values().map(|thread| usage(thread).0).sum())
+    }
+
+    /// Whether some thread sleeps until a time that it has set itself, or has just woken; also where Linux does not tell.
+    pub(super) fn has_timer(&self) -> bool {
+        let mut text = [0; 256];
+        self.all.iter().any(|(number, thread)| {
+            let file = thread.syscall.get_or_init(|| open(thread.process, *number, "syscall").ok());
+            file.as_ref().and_then(|file| read(file, &mut text)).is_none_or(has_timeout)
+        })
+    }
+
+    /// The processes that the first one has started, and those that they have.
+    pub(super) fn descendants(&self) -> impl Iterator<Item = u32> {
+        self.all.values().map(|thread| thread.process).filter(|process| *process != self.root)
+    }
+
+    /// Finds the threads anew. It fails if there are too many to keep their files open.
+    fn list(&mut self) -> io::Result<()> {
+        let is_gone = |error: &io::Error| {
+            error.kind() == ErrorKind::NotFound || error.raw_os_error() == Some(libc::ESRCH)
+        };
+        let mut known = std::mem::take(&mut self.all);
+        let mut processes = vec![self.root];
+        while let Some(process) = processes.pop() {
+            let entries = match fs::read_dir(format!("/proc/{process}/task")) {
+                Err(error) if is_gone(&error) => continue,
+                entries => entries?,
+            };
+            let numbers: Vec<u32> =
+                entries.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
+            for number in &numbers {
+                let mut thread = match known.remove(number).map_or_else(|| Thread::open(process, *number), Ok)
+                {
+                    // The number of threads differs then, when they are looked at.
+                    Err(error) if is_gone(&error) => continue,
+                    thread => thread?,
+                };
+                thread.siblings = numbers.len();
+                if let Some((children, file)) = &mut thread.children {
+                    read(file, &mut [0; 1_024]).unwrap_or_default().clone_into(children);
+                    processes
+                        .extend(children.split_whitespace().filter_map(|child| child.parse::<u32>().ok()));
+                }
+                self.all.insert(*number, thread);
+            }
+        }
+        self.busy = self.root;
+        Ok(())
+    }
+}
+
+impl Thread {
+    fn open(process: u32, number: u32) -> io::Result<Self> {
+        Ok(Self {
+            process,
+            siblings: 0,
+            stat: open(process, number, "stat")?,
+            schedstat: open(process, number, "schedstat")?,
+            children: open(process, number, "children").ok().map(|file| (String::new(), file)),
+            syscall: OnceCell::new(),
+            used: (0, 0),
+        })
+    }
+
+    fn state(&self, buffer: &mut [u8]) -> Seen {
+        // `17 (name) S …`: the state is the third field, the number of threads the twentieth.
+        let Some(stat) = read(&self.stat, buffer) else { return Seen::Changed };
+        let mut fields = stat.rsplit_once(") ").map_or("", |(_, fields)| fields).split(' ');
+        let (state, threads) = (fields.next(), fields.nth(16).and_then(|field| field.parse().ok()));
+        match state {
+            // A process that has ended stays until its parent has taken notice.
+            Some("Z" | "X") => Seen::Asleep,
+            _ if threads != Some(self.siblings) => Seen::Changed,
+            Some("S") => Seen::Asleep,
+            _ => Seen::Awake,
+        }
+    }
+
+    /// Whether it sleeps, and has not run since [`used`](Self::used) was read.
+    fn look(&self, buffer: &mut [u8]) -> Seen {
+        match self.state(buffer) {
+            Seen::Asleep
+                if self.children.as_ref().is_some_and(|(known, file)| read(file, buffer) != Some(known)) =>
+            {
+                Seen::Changed
+            }
+            Seen::Asleep if self.usage(buffer) != Some(self.used) => Seen::Awake,
+            seen => seen,
+        }
+    }
+
+    fn usage(&self, buffer: &mut [u8]) -> Option<Usage> {
+        // Between the two stand the nanoseconds that it has waited for a processor.
+        let mut fields = read(&self.schedstat, buffer)?.split_whitespace();
+        Some((fields.next()?.parse().ok()?, fields.nth(1)?.parse().ok()?))
+    }
+}
+
+fn open(process: u32, thread: u32, name: &str) -> io::Result<File> {
+    File::open(format!("/proc/{process}/task/{thread}/{name}"))
+}
+
+fn read<'a>(file: &File, buffer: &'a mut [u8]) -> Option<&'a str> {
+    let length = file.read_at(buffer, 0).ok()?;
+    std::str::from_utf8(&buffer[..length]).ok()
+}
+
+#[cfg(test)]
+#[cfg(all(target_os = "linux", not(misrule_portable)))]
+mod tests {
+    use super::Threads;
+    use std::io::Write;
+    use std::process::{Command, Stdio};
+
+    #[test]
+    fn a_process_sleeps_once_it_has_nothing_to_do() {
+        // The shell starts `cat`, which waits for input, and then waits for it.
+        let mut child = Command::new("sh")
+            .args(["-c", "cat; exit 3"])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .spawn()
+            .unwrap();
+        let mut threads = Threads::of(child.id());
+        let mut settled = || loop {
+            // `cat` is there, and waits.
+            if let Some(runs) = threads.asleep().unwrap()
+                && threads.descendants().count() == 1
+            {
+                return runs;
+            }
+        };
+        let before = settled();
+        assert_eq!(settled(), before, "nothing runs");
+        child.stdin.as_mut().unwrap().write_all(b"x").unwrap();
+        while settled() == before {}
+        drop(child.stdin.take());
+        assert_eq!(child.wait().unwrap().code(), Some(3));
+    }
+}

@@ -1,0 +1,119 @@
+//! The lines of Maelstrom's protocol.
+
+use crate::names::Names;
+use crate::process::Fault;
+use crate::services::SERVICES;
+use misrule_world::NodeId;
+use serde_json::Value;
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+/// Who sends or gets a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Address {
+    Node(NodeId),
+    /// A position in [`SERVICES`].
+    Service(usize),
+    Client(u8),
+    /// `c0`, which sends `init`, and what a workload sends to each node at the start. Clients have numbers from 1 on.
+    Starter,
+}
+
+/// A line that a node has written.
+pub(crate) struct Said {
+    /// Usually the node itself. One that passes a client's request on may leave the client here.
+    pub(crate) from: Address,
+    /// The receiver, or the name of one that does not exist.
+    pub(crate) to: Result<Address, String>,
+    pub(crate) body: Value,
+    /// The body as it was written. Another node gets that, with every digit of its numbers.
+    pub(crate) text: Box<str>,
+}
+
+/// The names of a cluster.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Directory {
+    pub(crate) names: Names,
+    pub(crate) nodes: NodeId,
+}
+
+impl Directory {
+    fn name(self, address: Address) -> String {
+        match address {
+            Address::Node(node) => self.names.name(node),
+            Address::Service(service) => SERVICES[service].to_owned(),
+            Address::Client(client) => format!("c{}", u16::from(client) + 1),
+            Address::Starter => "c0".to_owned(),
+        }
+    }
+
+    fn find(self, name: &str) -> Option<Address> {
+        let client = || name.strip_prefix('c')?.parse::<u8>().ok();
+        (self.names.find(name, self.nodes).map(Address::Node))
+            .or_else(|| SERVICES.iter().position(|service| *service == name).map(Address::Service))
+            .or_else(|| Some(client()?.checked_sub(1).map_or(Address::Starter, Address::Client)))
+    }
+
+    /// A line for a node. `id` numbers the messages, as in Maelstrom.
+    pub(crate) fn line(self, id: u64, from: Address, to: NodeId, body: &str) -> String {
+        let (from, to) = (self.name(from), self.names.name(to));
+        format!("{{\"id\":{id},\"src\":\"{from}\",\"dest\":\"{to}\",\"body\":{body}}}\n")
+    }
+
+    /// Reads a line of a node.
+    pub(crate) fn parse(self, line: &str, node: NodeId) -> Result<Said, Fault> {
+        let wrong = |what: &str| {
+            let line: String = line.chars().take(200).collect();
+            Fault::new("node-speaks-the-protocol", format!("wrote a line {what}: {line}"))
+        };
+        let not_json = |_| wrong("that is not JSON (logs belong on standard error)");
+        let Ok(message) = serde_json::from_str::<BTreeMap<String, &RawValue>>(line) else {
+            return Err(
+                serde_json::from_str::<&RawValue>(line).map_or_else(not_json, |_| wrong("without `dest`"))
+            );
+        };
+        let name = |field| serde_json::from_str::<String>(message.get(field)?.get()).ok();
+        let Some(to) = name("dest") else { return Err(wrong("without `dest`")) };
+        let Some(text) = message.get("body").map(|body| body.get()).filter(|body| body.starts_with('{'))
+        else {
+            return Err(wrong("without a `body`"));
+        };
+        let Some(from) = name("src").and_then(|from| self.find(&from)) else {
+            return Err(wrong(&format!("whose `src` is not {}", self.names.name(node))));
+        };
+        let to = self.find(&to).ok_or(to);
+        let body = match serde_json::from_str(text) {
+            Ok(body) => body,
+            // Too deep or too large for misrule, which is no fault between nodes: only the type matters.
+            Err(_) if matches!(to, Ok(Address::Node(_))) => Value::Null,
+            Err(error) => return Err(not_json(error)),
+        };
+        Ok(Said { from, to, body, text: text.into() })
+    }
+
+    /// Why there is no receiver of that name, and what may help.
+    pub(crate) fn explain_unknown(self, name: &str) -> String {
+        let (first, last) = (self.names.name(0), self.names.name(self.nodes - 1));
+        let all = if self.nodes == 1 {
+            format!("the only node is {first}")
+        } else {
+            format!("nodes are {first} to {last}")
+        };
+        let hint =
+            if first == "n1" { "; `--set names=n0` names them from n0, as Maelstrom does" } else { "" };
+        format!("{name:?}, which does not exist: {all}{hint}")
+    }
+}
+
+/// A message as people read it: `read_ok value=3`.
+pub(crate) fn shown(body: &Value) -> String {
+    let mut text = body["type"].as_str().unwrap_or_default().to_owned();
+    for (name, value) in body.as_object().into_iter().flatten() {
+        if !matches!(name.as_str(), "type" | "msg_id" | "in_reply_to") {
+            // Writing to a string cannot fail.
+            let _ = write!(text, " {name}={value}");
+        }
+    }
+    text
+}
