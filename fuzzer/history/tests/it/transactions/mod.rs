@@ -80,6 +80,12 @@ fn each_anomaly_of_lists_has_its_name_and_its_models() {
             ("ax1, ay1, rx1 ry, rx ry1", "G-nonadjacent", snapshot, "consistent-view"),
             ("rx ay1, ry ax1", "G2-item", "repeatable-read", snapshot),
             ("ax1, =rx", "G-single-process", session, "serializable"),
+            (
+                "rx rz1, ax1, =rz, az1",
+                "G-nonadjacent-process",
+                "strong-session-snapshot-isolation",
+                "serializable",
+            ),
             ("ax1, =ax2, rx21", "G0-process", "strong-session-read-uncommitted", "serializable"),
             ("ax1, rx", "G-single-realtime", "strong-snapshot-isolation", session),
             ("ax1, ax2, rx21", "G0-realtime", "strong-read-uncommitted", session),

@@ -44,6 +44,7 @@ fn committed_reads_may_be_old_but_not_dirty() {
     assert!(client.call(0, "write-all", 5, &write(5)).is_ok());
     assert!(client.call(0, "read-all", 0, &read(5.into(), Value::Null)).is_ok(), "one key is old");
     assert_eq!(client.call(0, "read-all", 0, &read(6.into(), Value::Null)), breaks(dirty), "nobody wrote 6");
+    assert!(client.text.ends_with("reads as null"), "{}", client.text);
 
     let mut client = Client::with("txn-rw-register", &given);
     client.ask(0, "write-twice", keyed(0, 7));

@@ -193,14 +193,16 @@ impl Workload for Transactions {
         let limits = Limits { stop_after_steps: STEPS_MAX * self.checked as u64, expired: &mut || false };
         let checked = check(&self.history, self.requests.kind, &self.models, limits).ok();
         self.is_undecided |= checked.as_ref().is_none_or(|checked| checked.verdict == Verdict::Unknown);
+        let checked = checked?;
         // All keys were empty at first, so a value that nobody wrote is an anomaly.
-        let anomaly =
-            checked.and_then(|checked| checked.unexplained.or(checked.anomalies.into_iter().next()))?;
+        let hint =
+            if checked.unexplained.is_some() { "\n  a key that was never written reads as null" } else { "" };
+        let anomaly = checked.unexplained.as_ref().or(checked.anomalies.first())?;
         let (property, _) = match self.models[..] {
             [model] if model == Model::STRICT_SERIALIZABLE => STRICT,
             [model] if model == Model::READ_COMMITTED => COMMITTED,
             _ => ISOLATED,
         };
-        Some(broken(property, anomaly.describe(|at| self.describe(at))))
+        Some(broken(property, anomaly.describe(|at| self.describe(at)) + hint))
     }
 }

@@ -30,7 +30,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     keyed("update"),
     keyed("read-one-write-other"),
     keyed("write-twice"),
-    Operation { name: "mixed", argument: Argument::Below(1 << 16), weight: 3 },
+    // Fresh values lie above all arguments so far, and should stay small.
+    Operation { name: "mixed", argument: Argument::Below(256), weight: 3 },
 ];
 
 /// Writes an event of the history to the trace, from which it can be exported.
