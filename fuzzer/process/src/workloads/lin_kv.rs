@@ -81,8 +81,4 @@ impl Workload for LinKv {
             _ => Answer::Failed,
         }
     }
-
-    fn is_success(&self, asked: Asked, code: u64) -> bool {
-        matches!((asked.operation, code), (GET, NO_KEY) | (CAS, NO_KEY | OTHER_VALUE))
-    }
 }

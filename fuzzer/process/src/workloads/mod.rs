@@ -123,12 +123,6 @@ pub(crate) trait Workload {
         Answer::Failed
     }
 
-    /// Whether an error with this code is a proper answer, such as that a key does not exist. Maelstrom's total
-    /// availability counts no error as a success.
-    fn is_success(&self, _asked: Asked, _code: u64) -> bool {
-        false
-    }
-
     /// Whether the checker had to give up.
     fn is_undecided(&self) -> bool {
         false

@@ -148,7 +148,6 @@ fn a_store_answers_as_its_specification_knows_it() {
         (get, 11, Answer::Failed),
     ] {
         assert_eq!(client.workload.refuse(asked, code), answer);
-        assert_eq!(client.workload.is_success(asked, code), code != 11);
     }
     assert_eq!(client.call(0, "get", keyed(1, 0), &json!({ "value": 3 })), Ok(Answer::Number(3)));
     let odd = client.call(0, "get", keyed(1, 0), &json!({ "value": "x" }));
