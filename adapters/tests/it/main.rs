@@ -16,6 +16,7 @@ mod identity;
 mod installed;
 mod kv;
 mod limits;
+mod maelstrom;
 mod models_page;
 mod outages;
 mod planted;

@@ -32,8 +32,7 @@ fn ask(client: u8, operation: u8, argument: u32) -> Choice {
 fn a_message_arrives_when_a_choice_says_so() {
     let (mut run, mut report) = run("broadcast", "../../adapters/process/broadcast.py", "");
     assert_eq!(step(&mut *run, ask(0, 0, 7), &mut report), None);
-    // The program resends every 50 ms of real time, so a copy may follow in the same step.
-    let [gossip, ..] = report.sent[..] else { panic!("{:?}", report.sent) };
+    let [gossip] = report.sent[..] else { panic!("{:?}", report.sent) };
     let name = |run: &dyn Run, kind| run.about().vocabulary.kind_name(kind);
     assert_eq!((gossip.from, gossip.to, name(&*run, gossip.kind)), (0, 1, Some("gossip")));
     let read = Choice::Request { node: 1, operation: 1, argument: 0, client: 1 };

@@ -51,6 +51,14 @@ impl Traced {
         match *self {}
     }
 
+    pub fn has(&self, _thread: u32) -> bool {
+        match *self {}
+    }
+
+    pub fn ends(&self) -> u64 {
+        match *self {}
+    }
+
     pub fn status(&self) -> Option<ExitStatus> {
         match *self {}
     }

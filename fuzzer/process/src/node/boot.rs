@@ -47,7 +47,7 @@ impl Nodes {
         let failed = node.fault.clone();
         node.end_step(cx, self);
         if let Some(Fault::Broke { text, .. }) = failed {
-            return Err(BootError(text));
+            return Err(BootError(format!("it {text}")));
         }
         node.process.limit_memory();
         self.starter.learn(&node.process);
@@ -126,7 +126,7 @@ impl Node {
 
     fn not_started(&mut self) -> Fault {
         let kind = self.greetings.front().and_then(|request| request["type"].as_str()).unwrap_or_default();
-        let text = format!("it has not answered `{kind}` (does the program flush its standard output?)");
+        let text = format!("has not answered `{kind}` (does the program flush its standard output?)");
         self.process.fault("node-starts", &text)
     }
 }

@@ -2,6 +2,7 @@
 //! makes it wait.
 
 use super::{Fault, Process};
+use misrule_warp::Traced;
 use misrule_world::cancel;
 use misrule_world::observe::is_followed;
 use rustix::io::ioctl_fionread;
@@ -59,7 +60,7 @@ impl Process {
                 return Err(Fault::Unwatched);
             }
             let had_input = self.has_input();
-            let asleep = self.threads.asleep().map_err(|_| Fault::Unwatched)?;
+            let asleep = self.asleep()?;
             self.is_starting &= had_input;
             if let Some(runs) = asleep {
                 // It may have slept because its output was full.
@@ -84,6 +85,16 @@ impl Process {
                 pause = (pause * 2).min(PAUSE.1);
             }
         }
+    }
+
+    /// As [`Threads::asleep`](super::Threads::asleep). A parent hears of a child's end only after the tracer, and sleeps until then.
+    fn asleep(&mut self) -> Result<Option<u64>, Fault> {
+        let ends = self.traced.as_ref().map(Traced::ends);
+        let asleep = self.threads.asleep().map_err(|_| Fault::Unwatched)?;
+        let Some(traced) = &self.traced else { return Ok(asleep) };
+        Ok(asleep.filter(|_| {
+            !self.threads.ended().any(|process| traced.has(process)) && ends == Some(traced.ends())
+        }))
     }
 
     /// Whether the node has not read all that it was given.

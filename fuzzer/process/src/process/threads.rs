@@ -29,6 +29,7 @@ struct Thread {
     syscall: OnceCell<Option<File>>,
     /// What it had used when it was last seen asleep.
     used: Usage,
+    has_ended: bool,
 }
 
 /// Nanoseconds that a thread has run, and how often it has run.
@@ -36,6 +37,8 @@ type Usage = (u64, u64);
 
 enum Seen {
     Asleep,
+    /// It has ended, and stays until its parent has taken notice.
+    Ended,
     Awake,
     /// There are other threads or processes than before.
     Changed,
@@ -54,24 +57,32 @@ impl Threads {
     pub(super) fn asleep(&mut self) -> io::Result<Option<u64>> {
         let mut text = [0; 1_024];
         let mut seen = self.all.get(&self.busy).map_or(Seen::Changed, |thread| thread.state(&mut text));
-        if matches!(seen, Seen::Asleep) {
+        if matches!(seen, Seen::Asleep | Seen::Ended) {
             for thread in self.all.values_mut() {
                 thread.used = thread.usage(&mut text).unwrap_or(thread.used);
             }
-            for (number, thread) in &self.all {
+            for (number, thread) in &mut self.all {
                 seen = thread.look(&mut text);
-                if !matches!(seen, Seen::Asleep) {
+                thread.has_ended = matches!(seen, Seen::Ended);
+                if matches!(seen, Seen::Awake | Seen::Changed) {
                     self.busy = *number;
                     break;
                 }
             }
         }
         match seen {
-            Seen::Asleep => Ok(Some(self.all.values().map(|thread| thread.used.1).sum())),
+            Seen::Asleep | Seen::Ended => Ok(Some(self.all.values().map(|thread| thread.used.1).sum())),
             Seen::Awake => Ok(None),
             // Once the process is gone, nothing of it runs.
             Seen::Changed => self.list().map(|()| self.all.is_empty().then_some(0)),
         }
+    }
+
+    /// The processes all of whose threads had ended at the last look.
+    pub(super) fn ended(&self) -> impl Iterator<Item = u32> {
+        let lives = |process| self.all.values().any(|thread| thread.process == process && !thread.has_ended);
+        let ended = self.all.values().filter(|thread| thread.has_ended);
+        ended.map(|thread| thread.process).filter(move |process| !lives(*process))
     }
 
     /// The threads that do not sleep.
@@ -145,6 +156,7 @@ impl Thread {
             children: open(process, number, "children").ok().map(|file| (String::new(), file)),
             syscall: OnceCell::new(),
             used: (0, 0),
+            has_ended: false,
         })
     }
 
@@ -154,8 +166,7 @@ impl Thread {
         let mut fields = stat.rsplit_once(") ").map_or("", |(_, fields)| fields).split(' ');
         let (state, threads) = (fields.next(), fields.nth(16).and_then(|field| field.parse().ok()));
         match state {
-            // A process that has ended stays until its parent has taken notice.
-            Some("Z" | "X") => Seen::Asleep,
+            Some("Z" | "X") => Seen::Ended,
             _ if threads != Some(self.siblings) => Seen::Changed,
             Some("S") => Seen::Asleep,
             _ => Seen::Awake,

@@ -138,6 +138,16 @@ impl Traced {
         lock(&self.state).needs_real_time()
     }
 
+    /// Whether this thread is traced. One that has ended is, until the tracer has passed that on to its parent.
+    pub fn has(&self, thread: u32) -> bool {
+        lock(&self.state).threads.contains_key(&Tid(thread.cast_signed()))
+    }
+
+    /// How many threads have ended.
+    pub fn ends(&self) -> u64 {
+        lock(&self.state).ends
+    }
+
     /// How the first process has ended, if it has.
     pub fn status(&self) -> Option<ExitStatus> {
         lock(&self.state).status.map(ExitStatus::from_raw)

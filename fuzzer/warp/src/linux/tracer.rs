@@ -30,6 +30,8 @@ pub(super) struct State {
     /// Whether something else than its input and the simulated clock may wake the program.
     has_real_events: bool,
     has_filter: bool,
+    /// How many threads have ended.
+    pub(super) ends: u64,
     /// How the first process has ended.
     pub(super) status: Option<c_int>,
     pub(super) is_killed: bool,
@@ -79,6 +81,7 @@ impl State {
             real_timers: BTreeSet::new(),
             has_real_events: false,
             has_filter: false,
+            ends: 0,
             status: None,
             is_killed: false,
         }
@@ -95,6 +98,7 @@ impl State {
             Stop::Ended(status) => {
                 self.threads.remove(&tid);
                 self.alarms.forget(tid);
+                self.ends += 1;
                 self.status = self.status.or((tid == self.root).then_some(status));
                 Ok(())
             }

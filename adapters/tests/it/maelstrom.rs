@@ -1,0 +1,135 @@
+//! Programs that Maelstrom judges rightly and that are easy to misjudge. They are in `tests/maelstrom`.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text};
+use serde_json::Value;
+use std::process::{Command, Output};
+
+const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom");
+
+/// Runs `fuzz` on a Python program. `program` may have arguments.
+fn fuzz(program: &str, arguments: &str) -> Output {
+    let folder = Folder::new("maelstrom");
+    let mut command = folder.command(&format!("fuzz {arguments} --seed 1 --workers 1 --no-minimize --json"));
+    command.args(["--set", &format!("node=python3 {PROGRAMS}/{program}")]).output().unwrap()
+}
+
+/// A short campaign passes: requests are answered, and every recovery comes to an end.
+fn passes(program: &str, arguments: &str) {
+    let told =
+        json(&fuzz(program, &format!("{arguments} --faults none --executions 3 --steps-max 60 --strict")));
+    assert_eq!(told["verdict"], "pass", "{told:#}");
+    assert!(told["calls"]["answered"].as_u64() > Some(5), "{told:#}");
+}
+
+/// The property and the message of the first failure.
+fn fails(program: &str, arguments: &str) -> (String, String) {
+    let told = json(&fuzz(program, &format!("{arguments} --executions 200")));
+    let field =
+        |name: &str| told["failures"][0][name].as_str().unwrap_or_else(|| panic!("{told:#}")).to_owned();
+    (field("property"), field("message"))
+}
+
+#[test]
+fn gossip_every_five_seconds_is_in_time() {
+    passes("gossip-every-5-seconds.py", "g-counter");
+}
+
+#[test]
+fn twenty_five_nodes_come_to_agree() {
+    let told = json(&fuzz("twenty-five-nodes.py", "broadcast --set nodes=25 --executions 1 --strict"));
+    assert_eq!(told["verdict"], "pass", "{told:#}");
+}
+
+#[test]
+fn a_read_may_take_several_round_trips() {
+    passes("read-of-several-round-trips.py", "g-counter --set nodes=7");
+}
+
+#[test]
+fn repeated_reads_of_seq_kv_reach_the_newest_state() {
+    passes("seq-kv-stays-stale.py", "g-counter --set nodes=2");
+}
+
+#[test]
+fn services_answer_during_init() {
+    passes("service-call-during-init.py", "echo --set nodes=1");
+}
+
+#[test]
+fn a_node_may_poll_without_sleeping() {
+    passes("node-that-never-sleeps.py", "echo --set nodes=1");
+    passes("node-that-never-sleeps.py", "echo --set nodes=1 --set time=real");
+}
+
+#[test]
+fn kafka_polls_stay_within_the_log() {
+    passes("kafka-poll-beyond-the-end.py", "kafka --set nodes=1");
+}
+
+#[test]
+fn nodes_may_be_slow_to_start_and_to_answer() {
+    for quirk in ["asks-a-peer-in-init", "sleeps-in-init", "sleeps-in-read"] {
+        passes(&format!("quirks.py {quirk}"), "g-counter --set nodes=2");
+    }
+}
+
+#[test]
+fn a_thread_may_compute_without_end() {
+    passes("quirks.py spins", "g-counter --set nodes=1");
+}
+
+#[test]
+fn nodes_that_talk_and_never_agree_have_stalled() {
+    let (property, message) = fails("quirks.py forgets", "g-counter --set nodes=2 --faults none");
+    assert_eq!(property, "recovers-after-heal", "{message}");
+}
+
+#[test]
+fn a_node_that_needs_a_peer_is_not_totally_available() {
+    let arguments = "g-counter --set nodes=2 --set availability=total";
+    assert_eq!(fails("quirks.py none", &format!("{arguments} --faults cut=300")).0, "requests-succeed");
+    passes("quirks.py none", arguments);
+}
+
+#[test]
+fn a_message_to_n0_names_the_receiver_and_the_setting() {
+    let (property, message) = fails("node-names-start-at-n0.py", "broadcast --faults none");
+    assert_eq!(property, "receiver-exists");
+    assert!(message.contains(r#"to "n0""#) && message.contains("--set names=n0"), "{message}");
+    passes("node-names-start-at-n0.py", "broadcast --set names=n0");
+}
+
+#[test]
+fn a_request_that_never_succeeds_fails_a_strict_campaign() {
+    let output = fuzz("passes-though-no-send-succeeds.py", "kafka --set nodes=1 --executions 3 --strict");
+    assert_eq!(output.status.code(), Some(2));
+    assert!(text(&output.stderr).contains("no `send` request ever succeeded"), "{}", text(&output.stderr));
+}
+
+#[test]
+fn the_report_of_a_crash_has_the_reason() {
+    let (property, message) = fails("crash-log-is-lost.py", "echo --set nodes=1");
+    assert_eq!(property, "node-runs");
+    assert!(
+        message.ends_with("says: panic: THE REASON\npanic: THE REASON\n  in handler\n  in main loop"),
+        "{message}"
+    );
+}
+
+#[test]
+#[ignore = "needs go"]
+fn a_panic_in_go_always_replays() {
+    let folder = Folder::new("go");
+    let mut build = Command::new("go");
+    build.args(["build", "-o", "node", &format!("{PROGRAMS}/go-panic.go")]).current_dir(folder.path());
+    assert!(build.env("GOCACHE", format!("{}/go", env!("CARGO_TARGET_TMPDIR"))).status().unwrap().success());
+    let told = json(&folder.run("fuzz echo --set node=./node --set nodes=1 --seed 1 --workers 1 --json"));
+    let failure: &Value = &told["failures"][0];
+    assert!(failure["message"].as_str().unwrap().contains("says: panic: THE REASON"), "{told:#}");
+    for _ in 0..5 {
+        let replay = folder.run(&format!("replay {} --json", failure["fingerprint"].as_str().unwrap()));
+        assert_eq!(json(&replay)["verdict"], "fail");
+    }
+}
