@@ -75,8 +75,10 @@ impl Replay {
         }
         let Recovered { rounds, steps, .. } =
             self.recovery.filter(|recovered| recovered.end == RecoveryEnd::Inconclusive)?;
+        // A recovery that the checker directs has no rounds.
+        let rounds = if rounds == 0 { String::new() } else { format!(" ({rounds} rounds)") };
         Some(format!(
-            "inconclusive: the progress check reached its limit after {steps} steps ({rounds} rounds) while the nodes \
+            "inconclusive: the progress check reached its limit after {steps} steps{rounds} while the nodes \
              were still advancing"
         ))
     }
