@@ -71,8 +71,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let several = all.len() > 1;
     let keep = arguments.json || !arguments.no_trace && (!several || arguments.want_steps());
-    let mut results = Vec::new();
-    let (mut failed, mut diverged, mut unknown) = (0, 0, 0);
+    let (mut results, mut failed, mut diverged, mut unknown) = (Vec::new(), 0, 0, 0);
     for mut loaded in all {
         // A replay in another process has left a handler for signals.
         if crate::interrupt::requested() {
@@ -88,11 +87,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             results.push(object);
             continue;
         }
-        let stop = arguments.r#break;
         let before = loaded.run.about().tally.sometimes;
         // The callback comes after each step, so the break before a step comes after the one before.
         let checked = loaded.replay(keep, &mut |step, _| {
-            if stop == Some(step + 1) {
+            if arguments.r#break == Some(step + 1) {
                 misrule_break();
             }
         });
