@@ -1,9 +1,9 @@
 //! Checks a history against a specification.
 
-use crate::plan::{Item, Plan};
-use crate::search::{Budget, Found, Linear, Planned, Search, Sequential};
+use crate::plan::Item;
+use crate::search::{self, Budget, Found, Plain};
 use crate::whole::Whole;
-use crate::{History, Misfit, Specification, Value};
+use crate::{History, Misfit, Operation, Specification, Value};
 use std::collections::BTreeMap;
 
 /// In which order operations must appear to have taken effect.
@@ -102,40 +102,37 @@ pub fn check<S: Specification>(
     order: Order,
     limits: Limits<'_>,
 ) -> Result<Checked, Misfit> {
-    let mut partitions: BTreeMap<Option<&Value>, Vec<usize>> = BTreeMap::new();
-    let mut calls = Vec::with_capacity(history.operations().len());
+    let mut objects: BTreeMap<Option<&Value>, Object<S::Call>> = BTreeMap::new();
     for (at, operation) in history.operations().iter().enumerate() {
-        let call = specification.call(operation)?;
-        if call.is_some() {
-            partitions.entry(specification.partition(operation)).or_default().push(at);
+        if let Some(call) = specification.call(operation)? {
+            objects.entry(specification.partition(operation)).or_default().push(at, operation, call);
         }
-        calls.push(call);
     }
+    let mut objects: Vec<Object<S::Call>> = objects.into_values().collect();
+    objects.sort_by_key(|object| object.items.len());
     let mut budget = Budget { steps: 0, limits, over: false };
+    let partitions = if order == Order::RealTime { objects.len() } else { objects.len().min(1) };
     let mut checked =
-        Checked { verdict: Verdict::Pass, partitions: 1, steps: 0, orders: Vec::new(), explanation: None };
-    if order == Order::PerClient && partitions.len() > 1 {
-        let whole = Whole(specification);
-        let mut all = Vec::with_capacity(calls.len());
-        for operation in history.operations() {
-            all.push(whole.call(operation)?);
-        }
-        let positions: Vec<usize> = (0..all.len()).filter(|at| all[*at].is_some()).collect();
-        checked.add(per_client(&whole, history, &items(history, &positions, &all), &positions, &mut budget));
-    } else {
-        checked.partitions = partitions.len();
-        let mut partitions: Vec<Vec<usize>> = partitions.into_values().collect();
-        partitions.sort_by_key(Vec::len);
-        for positions in &partitions {
-            let items = items(history, positions, &calls);
-            checked.add(match order {
-                Order::RealTime => real_time(specification, history, &items, positions, &mut budget),
-                Order::PerClient => per_client(specification, history, &items, positions, &mut budget),
-            });
+        Checked { verdict: Verdict::Pass, partitions, steps: 0, orders: Vec::new(), explanation: None };
+    if order == Order::RealTime {
+        for Object { items, positions } in &objects {
+            checked.add(real_time(specification, history, items, positions, &mut budget));
             if checked.verdict == Verdict::Fail {
                 break;
             }
         }
+    } else if let Some(order) = linearization(specification, &objects, &mut budget) {
+        checked.orders.extend((partitions > 0).then_some(order));
+    } else if let [Object { items, positions }] = objects.as_slice() {
+        checked.add(per_client(specification, history, items, positions, &mut budget));
+    } else {
+        let (whole, mut all) = (Whole(specification), Object::default());
+        for (at, operation) in history.operations().iter().enumerate() {
+            if let Some(call) = whole.call(operation)? {
+                all.push(at, operation, call);
+            }
+        }
+        checked.add(per_client(&whole, history, &all.items, &all.positions, &mut budget));
     }
     if checked.verdict != Verdict::Pass {
         checked.orders.clear();
@@ -157,39 +154,47 @@ impl Checked {
     }
 }
 
-fn items<C: Clone>(history: &History, positions: &[usize], calls: &[Option<C>]) -> Vec<Item<C>> {
-    let one = |at: &usize| {
-        let operation = &history.operations()[*at];
-        let (process, invoked, returned) = (operation.process, operation.invoked, operation.returned);
-        calls[*at].clone().map(|call| Item { call, process, invoked, returned })
-    };
-    positions.iter().filter_map(one).collect()
+/// The operations on one object, in the order in which they began, and their positions in the history.
+struct Object<C> {
+    items: Vec<Item<C>>,
+    positions: Vec<usize>,
 }
 
-/// A guess that takes more looks for each operation than this was a bad one.
-const STEPS_PER_GUESS: u64 = 100;
-
-/// Looks for an order in real time, along the specification's plan if it has one.
-fn search<S: Specification>(specification: &S, items: &[Item<S::Call>], budget: &mut Budget<'_>) -> Found {
-    let Some(plan) = specification.plan(items) else {
-        return Search::new(specification, items, Linear::new(items)).run(budget);
-    };
-    let run = |plan: Plan<'_, S::State>, budget: &mut Budget<'_>| {
-        let frontier = Planned::new(items, &plan.before).filter(|_| !plan.impossible);
-        if let Some(frontier) = frontier {
-            return Search::new(specification, items, frontier).with(plan.turn).run(budget);
-        }
-        let answered = items.iter().enumerate().filter_map(|(at, item)| Some((item.returned?, at)));
-        Found::Nothing { longest: Vec::new(), stuck: answered.min().map_or(0, |(_, at)| at) }
-    };
-    let Plan { guess, .. } = plan;
-    if let Some(guess) = guess {
-        let found = budget.within(STEPS_PER_GUESS * items.len() as u64, |budget| run(*guess, budget));
-        if let Found::Order(_) = found {
-            return found;
-        }
+impl<C> Default for Object<C> {
+    fn default() -> Self {
+        Self { items: Vec::new(), positions: Vec::new() }
     }
-    run(Plan { guess: None, ..plan }, budget)
+}
+
+impl<C> Object<C> {
+    fn push(&mut self, position: usize, operation: &Operation, call: C) {
+        let Operation { process, invoked, returned, .. } = *operation;
+        self.items.push(Item { call, process, invoked, returned });
+        self.positions.push(position);
+    }
+}
+
+/// One order of all objects' operations in real time, if half of the steps find one. It also keeps each client's order, and
+/// is far easier to find than one that only does that.
+fn linearization<S: Specification>(
+    specification: &S,
+    objects: &[Object<S::Call>],
+    budget: &mut Budget<'_>,
+) -> Option<Vec<usize>> {
+    budget.within(budget.limits.stop_after_steps / 2, |budget| {
+        let mut all = Vec::new();
+        for Object { items, positions } in objects {
+            let Found::Order(order) = specification.search(items, budget) else { return None };
+            // Each operation takes effect as early as the order lets it.
+            let mut moment = 0;
+            for at in order {
+                moment = items[at].invoked.max(moment);
+                all.push((moment, positions[at]));
+            }
+        }
+        all.sort_by_key(|(moment, _)| *moment);
+        Some(all.into_iter().map(|(_, position)| position).collect())
+    })
 }
 
 fn real_time<S: Specification>(
@@ -200,12 +205,12 @@ fn real_time<S: Specification>(
     budget: &mut Budget<'_>,
 ) -> Part {
     let there = |order: Vec<usize>| order.into_iter().map(|at| positions[at]).collect::<Vec<usize>>();
-    let (longest, stuck) = match search(specification, items, budget) {
+    let (longest, stuck) = match specification.search(items, budget) {
         Found::Order(order) => return Part::Pass(there(order)),
         Found::Unknown => return Part::Unknown,
         Found::Nothing { longest, stuck } => (longest, stuck),
     };
-    let (order, misplaced) = explainable(specification, items, budget).unwrap_or((longest, stuck));
+    let (order, misplaced) = explainable(specification, items, stuck, budget).unwrap_or((longest, stuck));
     let before = items[misplaced].invoked;
     let earlier = |item: &Item<S::Call>| item.returned.is_some_and(|returned| returned < before);
     let allowed = allowed(specification, items, &order, misplaced, earlier);
@@ -221,7 +226,7 @@ fn per_client<S: Specification>(
     budget: &mut Budget<'_>,
 ) -> Part {
     let there = |order: Vec<usize>| order.into_iter().map(|at| positions[at]).collect::<Vec<usize>>();
-    match Search::new(specification, items, Sequential::new(items)).run(budget) {
+    match search::per_client(&Plain(specification), items, budget) {
         Found::Order(order) => Part::Pass(there(order)),
         Found::Unknown => Part::Unknown,
         Found::Nothing { longest, stuck } => {
@@ -239,6 +244,7 @@ fn per_client<S: Specification>(
 fn explainable<S: Specification>(
     specification: &S,
     items: &[Item<S::Call>],
+    suspect: usize,
     budget: &mut Budget<'_>,
 ) -> Option<(Vec<usize>, usize)> {
     let mut answers: Vec<(u64, usize)> =
@@ -247,21 +253,20 @@ fn explainable<S: Specification>(
     let mut best = Vec::new();
     // The first `low` answers can be explained, the first `high` cannot.
     let (mut low, mut high) = (0, answers.len());
+    // The operation at which the search got stuck is often the one; otherwise bisect.
+    let suspect = answers.iter().position(|(_, at)| *at == suspect).unwrap_or_default();
     while low + 1 < high {
-        let middle = low.midpoint(high);
+        let likely = [suspect, suspect + 1].into_iter().find(|count| (low + 1..high).contains(count));
+        let middle = likely.unwrap_or(low.midpoint(high));
         let last = answers[middle - 1].0;
-        let within: Vec<usize> = (0..items.len()).filter(|at| items[*at].invoked <= last).collect();
-        let cut: Vec<Item<S::Call>> = within
+        let cut: Vec<Item<S::Call>> = items
             .iter()
-            .map(|at| {
-                let Item { call, process, invoked, returned } = &items[*at];
-                let returned = returned.filter(|returned| *returned <= last);
-                Item { call: call.clone(), process: *process, invoked: *invoked, returned }
-            })
+            .take_while(|item| item.invoked <= last)
+            .map(|item| Item { returned: item.returned.filter(|returned| *returned <= last), ..item.clone() })
             .collect();
-        match search(specification, &cut, budget) {
+        match specification.search(&cut, budget) {
             Found::Order(order) => {
-                best = order.into_iter().map(|at| within[at]).collect();
+                best = order;
                 low = middle;
             }
             Found::Nothing { .. } => high = middle,
@@ -280,14 +285,16 @@ fn allowed<S: Specification>(
     before: impl Fn(&Item<S::Call>) -> bool,
 ) -> Vec<String> {
     let first = order.iter().rposition(|at| before(&items[*at])).map_or(0, |at| at + 1);
-    let mut state = specification.init();
+    let calls: Vec<&S::Call> = order[..first].iter().map(|at| &items[*at].call).collect();
+    let mut state = specification.after(&calls);
     let mut answers = Vec::new();
-    for at in 0..=order.len() {
-        if at >= first {
-            let answer = specification.allowed(&state, &items[misplaced].call);
-            if !answers.contains(&answer) && answers.len() < Explanation::ALLOWED_MAX {
-                answers.push(answer);
-            }
+    for at in first..=order.len() {
+        let answer = specification.allowed(&state, &items[misplaced].call);
+        if !answers.contains(&answer) {
+            answers.push(answer);
+        }
+        if answers.len() == Explanation::ALLOWED_MAX {
+            break;
         }
         let Some(item) = order.get(at) else { break };
         match specification.step(&state, &items[*item].call) {

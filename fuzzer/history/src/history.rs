@@ -54,8 +54,11 @@ impl fmt::Display for Operation {
     /// As people read it: `process 3: cas [1,2] -> fail`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "process {}: {}", self.process, self.question())?;
+        let reads = ["read", "get", "dequeue"].contains(&&*self.function);
         match &self.outcome {
-            Outcome::Ok(result) if *result == Value::Nil || *result == self.argument => write!(f, " -> ok"),
+            Outcome::Ok(result) if !reads && (*result == Value::Nil || *result == self.argument) => {
+                write!(f, " -> ok")
+            }
             Outcome::Ok(result) => write!(f, " -> {result}"),
             Outcome::Failed { .. } => write!(f, " -> fail"),
             Outcome::Unknown => write!(f, " -> unknown"),
@@ -147,6 +150,21 @@ impl History {
         operation.returned = (outcome != Outcome::Unknown).then_some(self.events);
         operation.outcome = outcome;
         Ok(at)
+    }
+
+    /// The operations, to change what they say. Their clients and the order of their events must stay.
+    pub(crate) fn operations_mut(&mut self) -> &mut [Operation] {
+        &mut self.operations
+    }
+
+    /// Gives the events other numbers, in the same order.
+    pub(crate) fn renumber(&mut self, number: impl Fn(u64) -> u64) {
+        self.events = 0;
+        for operation in &mut self.operations {
+            operation.invoked = number(operation.invoked);
+            operation.returned = operation.returned.map(&number);
+            self.events = self.events.max(operation.returned.unwrap_or(operation.invoked));
+        }
     }
 
     /// Makes the next event at least this one: lines of a file that hold no event are numbers left out.

@@ -2,8 +2,8 @@
 //! known of worlds or engines.
 //!
 //! [`check`] decides whether a [`History`] is linearizable, or sequentially consistent, against a
-//! [`Specification`]; [`specifications`] come with it. [`read`] and [`print()`] know the text form. Two more
-//! checkers need no history: [`cycle`] and [`survival`].
+//! [`Specification`]; [`specifications`] come with it. [`read`] and [`print()`] know the text form, and [`jepsen`] knows
+//! Jepsen's. Two more checkers need no history: [`cycle`] and [`survival`].
 //!
 //! ```
 //! use misrule_history::{Limits, Order, Verdict, read, specifications::Named};
@@ -26,6 +26,7 @@
 mod check;
 pub mod cycle;
 mod history;
+pub mod jepsen;
 mod online;
 mod plan;
 mod read;

@@ -13,6 +13,13 @@ pub struct Item<C> {
     pub returned: Option<u64>,
 }
 
+impl<C> Item<C> {
+    /// The same operation with another form of its call.
+    pub(crate) fn with<D>(&self, call: D) -> Item<D> {
+        Item { call, process: self.process, invoked: self.invoked, returned: self.returned }
+    }
+}
+
 /// Whether an operation that can be placed is placed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {

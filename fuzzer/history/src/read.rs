@@ -1,4 +1,4 @@
-//! The text form of histories: one JSON object per line. `docs/formats.md` describes it.
+//! The text form of histories: one JSON object per line. `docs/histories.md` describes it.
 
 use crate::{History, Operation, Outcome, Value};
 use serde::Deserialize;
@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::fmt;
 use thiserror::Error;
 
-/// Larger texts are refused.
+/// [`read`] refuses larger texts. [`jepsen::Recorded`](crate::jepsen::Recorded) reads them.
 pub const BYTES_MAX: usize = 64 << 20;
 
 /// What is wrong with the text of a history. Nothing of it is used.
@@ -25,7 +25,7 @@ pub struct ReadError {
 }
 
 /// The fields of one line, in their order, not yet understood.
-struct Fields<'a>(Vec<(Cow<'a, str>, &'a RawValue)>);
+pub(crate) struct Fields<'a>(pub(crate) Vec<(Cow<'a, str>, &'a RawValue)>);
 
 impl<'de> Deserialize<'de> for Fields<'de> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -63,9 +63,7 @@ impl<'a> Line<'a> {
         let fields = serde_json::from_str(text).map_err(|error| {
             let at = error.column().saturating_sub(1);
             let before = text.char_indices().take_while(|(offset, _)| *offset < at).count();
-            let reason = error.to_string();
-            let reason = reason.rsplit_once(" at line ").map_or(reason.as_str(), |(reason, _)| reason);
-            let text = format!("expected a JSON object: {reason}");
+            let text = format!("expected a JSON object: {}", reason(&error));
             ReadError { line: number, column: before + 1, text }
         })?;
         let line = Self { number, text, fields };
@@ -123,9 +121,22 @@ impl<'a> Line<'a> {
     }
 }
 
+/// What the error says, without its position.
+pub(crate) fn reason(error: &serde_json::Error) -> String {
+    let reason = error.to_string();
+    reason.rsplit_once(" at line ").map_or(reason.as_str(), |(reason, _)| reason).to_owned()
+}
+
+/// An operation's name; a common one takes no memory.
+pub(crate) fn function_name(name: &str) -> Cow<'static, str> {
+    let common =
+        ["read", "write", "cas", "txn", "get", "put", "append", "enqueue", "dequeue", "acquire", "release"];
+    common.into_iter().find(|common| *common == name).map_or_else(|| name.to_owned().into(), Cow::Borrowed)
+}
+
 /// The beginning of a text, for messages.
-fn short(text: &str) -> String {
-    if text.chars().count() <= 40 {
+pub(crate) fn short(text: &str) -> String {
+    if text.chars().nth(40).is_none() {
         text.to_owned()
     } else {
         text.chars().take(37).chain("...".chars()).collect()
@@ -147,6 +158,11 @@ pub fn read(text: &str) -> Result<History, ReadError> {
         let text = format!("expected at most {BYTES_MAX} bytes, found {}", text.len());
         return Err(ReadError { line: 1, column: 1, text });
     }
+    of_any_size(text)
+}
+
+/// [`read`] without its limit.
+pub(crate) fn of_any_size(text: &str) -> Result<History, ReadError> {
     let mut history = History::new();
     for (at, text) in lines(text).enumerate() {
         let content = text.trim();
@@ -160,8 +176,8 @@ pub fn read(text: &str) -> Result<History, ReadError> {
 
 fn event(history: &mut History, line: &Line<'_>) -> Result<(), ReadError> {
     let process: u64 = line.needed("process", "the client, a whole number from 0")?;
-    let kind: Cow<'_, str> = line.needed("type", "`invoke`, `ok`, `fail` or `info`")?;
-    let function: Cow<'_, str> = line.needed("f", "the operation's name")?;
+    let Name(kind) = line.needed("type", "`invoke`, `ok`, `fail` or `info`")?;
+    let Name(function) = line.needed("f", "the operation's name")?;
     let (key, value) = (line.value("key")?, line.value("value")?);
     let error: Option<Json> = line.get("error", "why it failed")?;
     let at = |name: &str, text: String| ReadError {
@@ -171,7 +187,7 @@ fn event(history: &mut History, line: &Line<'_>) -> Result<(), ReadError> {
     };
     if kind == "invoke" {
         return history
-            .invoke(process, function.into_owned(), key, value.unwrap_or_default())
+            .invoke(process, function_name(&function), key, value.unwrap_or_default())
             .map(|_| ())
             .map_err(|error| at("process", error.to_string().replace("event", "line")));
     }

@@ -1,5 +1,6 @@
 //! What an object may answer.
 
+use crate::search::{self, Budget, Found, Plain};
 use crate::{Item, Operation, Plan, Value};
 use std::hash::Hash;
 use thiserror::Error;
@@ -75,6 +76,17 @@ pub trait Specification {
     /// Whether the call is answered alike in all states that it changes. May say no too often.
     fn answers_alike(&self, _call: &Self::Call) -> bool {
         false
+    }
+
+    /// The state after these calls, which are possible in this order. Override it if a step copies a large state.
+    fn after(&self, calls: &[&Self::Call]) -> Self::State {
+        calls.iter().fold(self.init(), |state, call| self.step(&state, call).unwrap_or(state))
+    }
+
+    /// Looks for an order in real time. This crate's specifications do so with smaller states.
+    #[doc(hidden)]
+    fn search(&self, items: &[Item<Self::Call>], budget: &mut Budget<'_>) -> Found {
+        search::in_real_time(&Plain(self), items, self.plan(items), budget)
     }
 }
 

@@ -1,11 +1,14 @@
 //! Which operations need a state that no other can bring about any more.
 
-use super::cache::{StateId, States};
-use crate::Specification;
+use super::Machine;
+use super::lists::Lists;
+use super::states::{StateId, States};
 use crate::plan::Item;
 
-/// Comparing every call with every needed state must stay cheap; beyond this, nothing is looked for.
-const PAIRS_MAX: usize = 20_000_000;
+/// The lookahead is off if it would ask [`crate::Specification::may_give`] more often than this,
+const QUESTIONS_MAX: usize = 20_000_000;
+/// or keep more pairs of operation and state than this, plus 16 for each operation.
+const PAIRS_MAX: usize = 1_000_000;
 
 /// For each needed state, how many operations need it and how many may bring it about, of those still to be placed.
 /// Needed states have the first numbers.
@@ -15,52 +18,41 @@ pub(super) struct Lookahead {
     /// By operation: the state that it needs.
     needs: Vec<Option<u32>>,
     /// By operation: the states that it may bring about.
-    gives: Vec<Vec<u32>>,
+    gives: Lists,
     /// Too large: nothing is known.
     off: bool,
 }
 
 impl Lookahead {
     /// Numbers the needed states, for which `states` must be empty.
-    pub(super) fn new<S: Specification>(
-        specification: &S,
-        items: &[Item<S::Call>],
-        states: &mut States<S::State>,
+    pub(super) fn new<M: Machine>(
+        machine: &M,
+        items: &[Item<M::Call>],
+        states: &mut States<M::State>,
     ) -> Self {
-        let mut needs = Vec::with_capacity(items.len());
-        let mut count = 0;
-        for item in items {
-            let id = specification.needs(&item.call).filter(|_| item.returned.is_some());
-            let id = id.map(|state| states.id(state).0);
-            count = count.max(id.map_or(0, |id| id as usize + 1));
-            needs.push(id);
-        }
-        let off = count.saturating_mul(items.len()) > PAIRS_MAX;
+        let needed = |item: &Item<M::Call>| item.returned.and_then(|_| machine.needs(&item.call));
+        let mut needs: Vec<Option<u32>> = items.iter().map(|item| Some(states.id(needed(item)?).0)).collect();
+        let pairs = givers(machine, items, states);
+        let off = pairs.is_none();
+        let (pairs, count) = pairs.map_or((Vec::new(), 0), |pairs| (pairs, states.len()));
         if off {
-            (needs, count) = (vec![None; items.len()], 0);
+            needs.fill(None);
         }
-        let mut needing = vec![0; count];
+        let (mut needing, mut giving) = (vec![0; count], vec![0; count]);
         for id in needs.iter().flatten() {
             needing[*id as usize] += 1;
         }
-        let mut giving = vec![0; count];
-        let mut gives = vec![Vec::new(); items.len()];
-        for (item, gives) in items.iter().zip(&mut gives) {
-            for id in 0..count as u32 {
-                if specification.may_give(&item.call, states.state(StateId(id))) {
-                    giving[id as usize] += 1;
-                    gives.push(id);
-                }
-            }
+        for (_, id) in &pairs {
+            giving[*id] += 1;
         }
-        Self { needing, giving, needs, gives, off }
+        Self { needing, giving, needs, gives: Lists::of_pairs(items.len(), || pairs.iter().copied()), off }
     }
 
     pub(super) fn place(&mut self, item: usize) {
         if let Some(id) = self.needs[item] {
             self.needing[id as usize] -= 1;
         }
-        for id in &self.gives[item] {
+        for id in self.gives.of(item) {
             self.giving[*id as usize] -= 1;
         }
     }
@@ -69,14 +61,19 @@ impl Lookahead {
         if let Some(id) = self.needs[item] {
             self.needing[id as usize] += 1;
         }
-        for id in &self.gives[item] {
+        for id in self.gives.of(item) {
             self.giving[*id as usize] += 1;
         }
     }
 
-    /// Whether the operation may bring about a state that some other still needs.
-    pub(super) fn gives_needed(&self, item: usize) -> bool {
-        self.off || self.gives[item].iter().any(|id| self.needing[*id as usize] > 0)
+    /// Whether no other operation needs any more what this one may bring about.
+    pub(super) fn is_needless(&self, item: usize) -> bool {
+        !self.off && !self.is_needed(item)
+    }
+
+    /// Whether the operation is known to bring about a state that some other still needs.
+    pub(super) fn is_needed(&self, item: usize) -> bool {
+        self.gives.of(item).iter().any(|id| self.needing[*id as usize] > 0)
     }
 
     /// Whether everything may be possible, from this state.
@@ -91,6 +88,29 @@ impl Lookahead {
             let at = id as usize;
             id != to.0 && self.needing.get(at).is_some_and(|count| *count > 0) && self.giving[at] == 0
         };
-        !lost(from.0) && !self.gives[item].iter().any(|id| lost(*id))
+        !lost(from.0) && !self.gives.of(item).iter().any(|id| lost(*id))
     }
+}
+
+/// Each operation with each needed state that it may bring about. None if there are too many.
+fn givers<M: Machine>(
+    machine: &M,
+    items: &[Item<M::Call>],
+    states: &States<M::State>,
+) -> Option<Vec<(usize, usize)>> {
+    let mut pairs = Vec::new();
+    let mut questions = 0;
+    for (at, item) in items.iter().enumerate() {
+        if let Some(given) = machine.gives(&item.call) {
+            pairs.extend(given.iter().filter_map(|state| states.find(state)).map(|id| (at, id.0 as usize)));
+        } else {
+            questions += states.len();
+            let may_give = |id: &usize| machine.may_give(&item.call, states.state(StateId(*id as u32)));
+            pairs.extend((0..states.len()).filter(may_give).map(|id| (at, id)));
+        }
+        if questions > QUESTIONS_MAX || pairs.len() > PAIRS_MAX + 16 * items.len() {
+            return None;
+        }
+    }
+    Some(pairs)
 }

@@ -2,37 +2,43 @@
 //!
 //! After Wing and Gong ("Testing and verifying concurrent objects", 1993): take an operation that no operation
 //! still to be placed must precede, apply it, go on, and come back where nothing fits. With the cache of Lowe
-//! ("Testing for linearizability", 2017), which tries no pair of placed operations and state twice, and the entry
-//! list of Porcupine (Athalye, 2017), from which operations are lifted and to which they return.
+//! ("Testing for linearizability", 2017), which tries no pair of placed operations and state twice.
 //!
-//! Five things are added, each of which keeps the verdict:
-//! - an answered operation that never changes the state ([`Specification::only_looks`]) is placed as soon as it can
+//! These rules are added, each of which keeps the verdict:
+//! - an answered operation that never changes the state ([`crate::Specification::only_looks`]) is placed as soon as it can
 //!   be, without alternative: put earlier, it disturbs no other;
 //! - where all others either look for one state or overwrite whatever there is, an operation that overwrites it with
 //!   a state for which none looks any more is placed as soon as no look is possible, without alternative: the next
 //!   one would overwrite its state in any case;
-//! - operations without an answer need not be placed, are placed only where they change the state, and equal ones
-//!   of them in the order in which they began;
-//! - what a specification knows of all allowed orders is kept to ([`Specification::plan`]);
+//! - operations without an answer need not be placed, are placed only where they change the state;
+//! - of equal operations that may be next, only the one that was answered first is tried;
+//! - what a specification knows of all allowed orders is kept to ([`crate::Specification::plan`]);
 //! - where an operation still to be placed needs a state that no other can bring about any more, the search turns
-//!   back at once ([`Specification::needs`]).
+//!   back at once ([`crate::Specification::needs`]).
+//!
+//! No step takes time in proportion to the length of the history.
 
-mod cache;
+mod frontier;
+mod lists;
 mod lookahead;
-mod order;
-mod planned;
+mod machine;
+mod real_time;
+mod sequential;
+mod states;
 
-pub(crate) use order::{Linear, Sequential};
-pub(crate) use planned::Planned;
+pub(crate) use machine::{Machine, Plain};
 
-use crate::plan::{Item, Turn, Turns};
-use crate::{Limits, Specification};
-use cache::{Cache, Placed, StateId, States};
+use crate::Limits;
+use crate::plan::{Item, Plan, Turn, Turns};
+use frontier::Frontier;
 use lookahead::Lookahead;
-use order::{Frontier, Place};
+use real_time::RealTime;
+use rustc_hash::FxHashSet;
+use sequential::Sequential;
+use states::{StateId, States};
 
 /// How far a search may go. Shared by the searches of one check.
-pub(crate) struct Budget<'a> {
+pub struct Budget<'a> {
     pub(crate) steps: u64,
     pub(crate) limits: Limits<'a>,
     pub(crate) over: bool,
@@ -69,7 +75,7 @@ impl Budget<'_> {
 
 /// What a search found. Orders are of positions in the items.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Found {
+pub enum Found {
     /// An order of all operations that had to be placed.
     Order(Vec<usize>),
     /// There is none. The longest order that was tried, and the operation at which it ended.
@@ -78,35 +84,95 @@ pub(crate) enum Found {
     Unknown,
 }
 
+/// A guess that takes more steps for each operation than this was a bad one.
+const STEPS_PER_GUESS: u64 = 100;
+
+/// An unanswered operation that never fits would be tried at every step. So a first search gives up on the oldest, once
+/// more than this many are waiting
+const WAITING_MAX: usize = 8;
+/// and this many later operations have begun.
+const AGE_MAX: usize = 1_000;
+
+/// Looks for an order in real time, along the plan if there is one. `items` are in the order in which they began.
+pub(crate) fn in_real_time<M: Machine>(
+    machine: &M,
+    items: &[Item<M::Call>],
+    plan: Option<Plan<'_, M::State>>,
+    budget: &mut Budget<'_>,
+) -> Found {
+    let Some(mut plan) = plan else {
+        let search = || Search::new(machine, items, RealTime::new(machine, items, &[]));
+        let mut first = Search { may_give_up: true, ..search() };
+        let found = first.run(budget);
+        let is_open = first.has_given_up && matches!(found, Found::Nothing { .. });
+        drop(first);
+        return if is_open { search().run(budget) } else { found };
+    };
+    let run = |plan: Plan<'_, M::State>, budget: &mut Budget<'_>| {
+        let frontier = (!plan.impossible).then(|| RealTime::new(machine, items, &plan.before));
+        if let Some(frontier) = frontier.and_then(RealTime::by_urgency) {
+            return Search { turns: Some(plan.turn), ..Search::new(machine, items, frontier) }.run(budget);
+        }
+        let answered = items.iter().enumerate().filter_map(|(at, item)| Some((item.returned?, at)));
+        Found::Nothing { longest: Vec::new(), stuck: answered.min().map_or(0, |(_, at)| at) }
+    };
+    if let Some(guess) = plan.guess.take() {
+        let found = budget.within(STEPS_PER_GUESS * items.len() as u64, |budget| run(*guess, budget));
+        if let Found::Order(_) = found {
+            return found;
+        }
+    }
+    run(plan, budget)
+}
+
+/// Looks for an order that keeps each client's.
+pub(crate) fn per_client<M: Machine>(machine: &M, items: &[Item<M::Call>], budget: &mut Budget<'_>) -> Found {
+    Search::new(machine, items, Sequential::new(items)).run(budget)
+}
+
+/// How an operation was placed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Placed {
+    /// As one of several alternatives.
+    Chosen,
+    /// Without alternative.
+    Forced,
+    /// Not at all: it is taken to have had no effect.
+    GivenUp,
+}
+
 /// A placed operation, and how to take it back.
+#[derive(Clone, Copy)]
 struct Frame {
     item: usize,
     before: StateId,
-    /// Placed without alternative.
-    forced: bool,
+    placed: Placed,
 }
 
-pub(crate) struct Search<'a, S: Specification, F> {
-    specification: &'a S,
-    items: &'a [Item<S::Call>],
-    turns: Option<Turns<'a, S::State>>,
+struct Search<'a, M: Machine, F> {
+    machine: &'a M,
+    items: &'a [Item<M::Call>],
+    turns: Option<Turns<'a, M::State>>,
     frontier: F,
-    /// For each operation that need not be placed, an equal one that began before.
-    twins: Vec<Option<usize>>,
     /// Which operations must be placed and never change the state.
     looks: Vec<bool>,
     /// Which operations overwrite the state, where all others only look for one; otherwise none.
     overwrites: Vec<bool>,
-    states: States<S::State>,
-    cache: Cache,
+    states: States<M::State>,
+    /// The pairs of state and placed operations that were tried.
+    tried: FxHashSet<(StateId, Box<[u32]>)>,
     lookahead: Lookahead,
-    placed: Placed,
     /// How many operations must still be placed.
     missing: usize,
     state: StateId,
     frames: Vec<Frame>,
-    longest: Vec<usize>,
+    /// The frames of the longest order so far, and how many of them are still those in `frames`.
+    longest: Vec<Frame>,
+    shared: usize,
     stuck: Option<usize>,
+    /// See [`WAITING_MAX`]. If the search has given up on an operation, finding no order proves nothing.
+    may_give_up: bool,
+    has_given_up: bool,
 }
 
 /// What a look at one operation showed.
@@ -116,62 +182,64 @@ enum Tried {
     OutOfSteps,
 }
 
-impl<'a, S: Specification, F: Frontier> Search<'a, S, F> {
-    pub(crate) fn new(specification: &'a S, items: &'a [Item<S::Call>], frontier: F) -> Self {
+impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
+    fn new(machine: &'a M, items: &'a [Item<M::Call>], frontier: F) -> Self {
         let mut states = States::default();
-        let lookahead = Lookahead::new(specification, items, &mut states);
-        let state = states.id(specification.init());
+        let lookahead = Lookahead::new(machine, items, &mut states);
+        let state = states.id(machine.init());
         Self {
-            specification,
-            twins: if F::REAL_TIME { twins(items) } else { vec![None; items.len()] },
+            machine,
             looks: items
                 .iter()
-                .map(|item| item.returned.is_some() && specification.only_looks(&item.call))
+                .map(|item| item.returned.is_some() && machine.only_looks(&item.call))
                 .collect(),
-            overwrites: overwrites(specification, items),
-            placed: Placed::new(items),
+            overwrites: overwrites(machine, items),
             missing: items.iter().filter(|item| item.returned.is_some()).count(),
             items,
             turns: None,
             frontier,
             states,
-            cache: Cache::default(),
+            tried: FxHashSet::default(),
             lookahead,
             state,
             frames: Vec::new(),
             longest: Vec::new(),
+            shared: 0,
             stuck: None,
+            may_give_up: false,
+            has_given_up: false,
         }
     }
 
-    /// Follows a plan, too.
-    pub(crate) fn with(self, turns: Turns<'a, S::State>) -> Self {
-        Self { turns: Some(turns), ..self }
-    }
-
-    pub(crate) fn run(mut self, budget: &mut Budget<'_>) -> Found {
+    fn run(&mut self, budget: &mut Budget<'_>) -> Found {
         loop {
             let Some(mut alive) = self.settle(budget) else { return Found::Unknown };
             if self.missing == 0 {
-                return Found::Order(self.frames.iter().map(|frame| frame.item).collect());
+                return Found::Order(order(&self.frames));
             }
-            alive = alive && self.cache.insert(&self.placed, self.state);
-            let mut cursor = if alive { Some(self.frontier.start()) } else { self.back() };
+            alive = alive && self.tried.insert((self.state, self.frontier.key()));
+            let mut cursor = if alive { Some(0) } else { self.back() };
             loop {
-                let Some(at) = cursor else { return self.nothing() };
-                match self.frontier.look(at) {
-                    Place::Nothing => cursor = Some(self.frontier.next(at)),
-                    Place::Stuck => cursor = self.back(),
-                    Place::Call(item) => match self.attempt(item, budget) {
-                        Tried::OutOfSteps => return Found::Unknown,
-                        Tried::Leads(state) if self.helps(item, state) && self.turn(item) != Turn::Never => {
-                            if self.place(item, state, false) {
-                                break;
-                            }
-                            cursor = self.back();
+                let Some(from) = cursor else {
+                    // Something must be missing, or the search would have found an order.
+                    return Found::Nothing {
+                        stuck: self.stuck.unwrap_or_default(),
+                        longest: order(&self.longest),
+                    };
+                };
+                let Some((position, item)) = self.frontier.find(from) else {
+                    cursor = self.back();
+                    continue;
+                };
+                match self.attempt(item, budget) {
+                    Tried::OutOfSteps => return Found::Unknown,
+                    Tried::Leads(state) if self.helps(item, state) => {
+                        if self.place(item, state, Placed::Chosen) {
+                            break;
                         }
-                        Tried::Leads(_) | Tried::Impossible => cursor = Some(self.frontier.next(at)),
-                    },
+                        cursor = self.back();
+                    }
+                    Tried::Leads(_) | Tried::Impossible => cursor = Some(position + 1),
                 }
             }
         }
@@ -187,9 +255,15 @@ impl<'a, S: Specification, F: Frontier> Search<'a, S, F> {
                 // The state may be another one.
                 continue;
             }
-            let Some(item) = self.find_blind() else { return Some(alive) };
+            if let Some(item) = self.find_stale() {
+                self.has_given_up = true;
+                alive &= self.place(item, self.state, Placed::GivenUp);
+                continue;
+            }
+            let is_blind = |item: &usize| self.items[*item].returned.is_some() && self.blind(*item);
+            let Some(item) = self.frontier.all().find(is_blind) else { return Some(alive) };
             let Tried::Leads(state) = self.attempt(item, budget) else { return None };
-            alive &= self.place(item, state, true);
+            alive &= self.place(item, state, Placed::Forced);
             if !alive {
                 return Some(false);
             }
@@ -198,66 +272,64 @@ impl<'a, S: Specification, F: Frontier> Search<'a, S, F> {
 
     /// Places every answered operation that can be placed and never changes the state, and what the plan wants.
     fn place_looks(&mut self, budget: &mut Budget<'_>) -> Option<bool> {
-        let mut cursor = self.frontier.start();
+        let mut cursor = 0;
         let mut alive = true;
-        loop {
-            match self.frontier.look(cursor) {
-                Place::Stuck => return Some(alive),
-                Place::Call(item) if self.looks[item] || self.turn(item) == Turn::AtOnce => {
-                    match self.attempt(item, budget) {
-                        Tried::OutOfSteps => return None,
-                        Tried::Leads(state) => {
-                            alive &= self.place(item, state, true);
-                            if !F::REAL_TIME {
-                                // The client's next operation stands here now.
-                                continue;
-                            }
-                        }
-                        Tried::Impossible => {}
+        while let Some((position, item)) = self.frontier.find(cursor) {
+            cursor = position + 1;
+            if self.looks[item] || self.turn(item) == Turn::AtOnce {
+                match self.attempt(item, budget) {
+                    Tried::OutOfSteps => return None,
+                    Tried::Leads(state) => {
+                        alive &= self.place(item, state, Placed::Forced);
+                        // The client's next operation may stand here now.
+                        cursor = position;
                     }
+                    Tried::Impossible => {}
                 }
-                Place::Call(_) | Place::Nothing => {}
-            }
-            cursor = self.frontier.next(cursor);
-        }
-    }
-
-    /// An operation that must be placed and overwrites the state with one for which none looks any more.
-    fn find_blind(&self) -> Option<usize> {
-        let mut cursor = self.frontier.start();
-        loop {
-            match self.frontier.look(cursor) {
-                Place::Stuck => return None,
-                Place::Call(item) if self.items[item].returned.is_some() && self.blind(item) => {
-                    return Some(item);
-                }
-                Place::Call(_) | Place::Nothing => cursor = self.frontier.next(cursor),
             }
         }
+        Some(alive)
     }
 
+    /// The unanswered operation to give up on, if any.
+    fn find_stale(&self) -> Option<usize> {
+        let now = self.frontier.most_urgent().filter(|_| self.may_give_up)?;
+        let is_waiting =
+            |item: &usize| self.items[*item].returned.is_none() && !self.lookahead.is_needed(*item);
+        let mut waiting = self.frontier.all().filter(is_waiting);
+        waiting.next().filter(|oldest| oldest + AGE_MAX < now && waiting.count() >= WAITING_MAX)
+    }
+
+    /// Whether the operation overwrites the state with one for which none looks any more.
     fn blind(&self, item: usize) -> bool {
-        self.overwrites[item] && !self.lookahead.gives_needed(item)
+        self.overwrites[item] && self.lookahead.is_needless(item)
     }
 
     /// Whether placing an operation that leads to this state may be of use.
     fn helps(&self, item: usize, state: StateId) -> bool {
-        self.items[item].returned.is_some() || (state != self.state && !self.blind(item))
+        let Item { call, returned, .. } = &self.items[item];
+        // An equal operation that is due earlier can swap places with this one.
+        let replaces = |other: usize| {
+            let Item { call: same, returned: due, .. } = &self.items[other];
+            due.is_some_and(|due| due < returned.unwrap_or(u64::MAX))
+                && same == call
+                && self.turn(other) != Turn::Never
+        };
+        (returned.is_some() || (state != self.state && !self.blind(item)))
+            && self.turn(item) != Turn::Never
+            && !(F::REAL_TIME && self.frontier.all().any(replaces))
     }
 
     fn turn(&self, item: usize) -> Turn {
-        let turn = |turns: &Turns<'_, S::State>| turns(item, self.states.state(self.state));
+        let turn = |turns: &Turns<'_, M::State>| turns(item, self.states.state(self.state));
         self.turns.as_ref().map_or(Turn::Maybe, turn)
     }
 
     fn attempt(&mut self, item: usize, budget: &mut Budget<'_>) -> Tried {
-        if self.twins[item].is_some_and(|twin| !self.placed.contains(twin)) {
-            return Tried::Impossible;
-        }
         if !budget.step() {
             return Tried::OutOfSteps;
         }
-        match self.specification.step(self.states.state(self.state), &self.items[item].call) {
+        match self.machine.step(self.states.state(self.state), &self.items[item].call) {
             Some(_) if self.looks[item] => Tried::Leads(self.state),
             Some(next) => Tried::Leads(self.states.id(next)),
             None => Tried::Impossible,
@@ -265,65 +337,47 @@ impl<'a, S: Specification, F: Frontier> Search<'a, S, F> {
     }
 
     /// Places an operation; false if what remains can now be seen to be impossible.
-    fn place(&mut self, item: usize, state: StateId, forced: bool) -> bool {
+    fn place(&mut self, item: usize, state: StateId, placed: Placed) -> bool {
         self.frontier.lift(item);
-        self.placed.insert(item);
         self.missing -= usize::from(self.items[item].returned.is_some());
-        self.frames.push(Frame { item, before: self.state, forced });
+        self.frames.push(Frame { item, before: self.state, placed });
         let left = std::mem::replace(&mut self.state, state);
         self.lookahead.place(item);
         self.lookahead.alive(item, left, state)
     }
 
-    /// Takes back up to the last operation that has alternatives; the place behind it, or none if there is none.
+    /// Takes back up to the last operation that has alternatives; the position after it, or none if there is none.
     fn back(&mut self) -> Option<usize> {
         if self.stuck.is_none() || self.frames.len() > self.longest.len() {
-            self.longest.clear();
-            self.longest.extend(self.frames.iter().map(|frame| frame.item));
-            self.stuck = self.first_missing();
+            self.longest.truncate(self.shared);
+            self.longest.extend(&self.frames[self.shared..]);
+            self.shared = self.frames.len();
+            self.stuck = self.frontier.most_urgent();
         }
         while let Some(frame) = self.frames.pop() {
+            self.shared = self.shared.min(self.frames.len());
             self.frontier.unlift(frame.item);
-            self.placed.remove(frame.item);
             self.missing += usize::from(self.items[frame.item].returned.is_some());
             self.lookahead.unplace(frame.item);
             self.state = frame.before;
-            if !frame.forced {
-                return Some(self.frontier.behind(frame.item));
+            if frame.placed == Placed::Chosen {
+                return Some(self.frontier.position(frame.item) + 1);
             }
         }
         None
     }
+}
 
-    /// The operation still to be placed that was answered first.
-    fn first_missing(&self) -> Option<usize> {
-        let missing = (0..self.items.len()).filter(|item| !self.placed.contains(*item));
-        missing.filter_map(|item| Some((self.items[item].returned?, item))).min().map(|(_, item)| item)
-    }
-
-    fn nothing(self) -> Found {
-        // Something must be missing, or the search would have found an order.
-        Found::Nothing { stuck: self.stuck.unwrap_or_default(), longest: self.longest }
-    }
+fn order(frames: &[Frame]) -> Vec<usize> {
+    frames.iter().filter(|frame| frame.placed != Placed::GivenUp).map(|frame| frame.item).collect()
 }
 
 /// Which operations overwrite the state, if every other one that changes or constrains anything looks for one state.
-fn overwrites<S: Specification>(specification: &S, items: &[Item<S::Call>]) -> Vec<bool> {
-    let overwrites: Vec<bool> = items.iter().map(|item| specification.overwrites(&item.call)).collect();
-    let looks = |call: &S::Call| specification.only_looks(call) && specification.needs(call).is_some();
-    let all = items.iter().zip(&overwrites).all(|(item, overwrites)| *overwrites || looks(&item.call));
+fn overwrites<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<bool> {
+    let overwrites: Vec<bool> = items.iter().map(|item| machine.overwrites(&item.call)).collect();
+    let looks = |Item { call, returned, .. }: &Item<M::Call>| {
+        machine.only_looks(call) && (returned.is_none() || machine.needs(call).is_some())
+    };
+    let all = items.iter().zip(&overwrites).all(|(item, overwrites)| *overwrites || looks(item));
     if all { overwrites } else { vec![false; items.len()] }
-}
-
-/// For each operation that need not be placed, the last equal one before it: of two, the one that began later can
-/// always give its place to the other.
-fn twins<C: PartialEq>(items: &[Item<C>]) -> Vec<Option<usize>> {
-    let mut optional: Vec<usize> = (0..items.len()).filter(|at| items[*at].returned.is_none()).collect();
-    optional.sort_by_key(|at| items[*at].invoked);
-    let mut twins = vec![None; items.len()];
-    for (at, item) in optional.iter().enumerate() {
-        let same = |other: &&usize| items[**other].call == items[*item].call;
-        twins[*item] = optional[..at].iter().rev().find(same).copied();
-    }
-    twins
 }

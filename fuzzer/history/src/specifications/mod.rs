@@ -2,15 +2,19 @@
 
 mod cell;
 mod log;
+mod multi_register;
+mod mutex;
 mod queue;
 
 pub use cell::{Cell, CellCall};
 pub use log::{AppendLog, LogCall};
+pub use multi_register::{Access, MultiRegister};
+pub use mutex::{Mutex, MutexCall};
 pub use queue::{Queue, QueueCall};
 
 use crate::{Checked, History, Limits, Misfit, Order, check};
 
-/// A specification by name.
+/// A specification that a target can name. [`Mutex`] and [`MultiRegister`] are checked with [`check`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Named {
     /// [`Cell::register`].

@@ -3,6 +3,8 @@
 mod brute;
 mod common;
 mod format;
+mod growth;
+mod jepsen;
 mod large;
 mod online;
 mod online_cost;

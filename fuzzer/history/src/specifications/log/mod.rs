@@ -1,8 +1,10 @@
 //! A log that only grows.
 
+mod length;
 mod plan;
 
 use crate::plan::{Item, Plan};
+use crate::search::{Budget, Found};
 use crate::specification::{unknown_function, wrong_argument, wrong_result};
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 
@@ -120,6 +122,16 @@ impl Specification for AppendLog {
     }
 
     fn plan<'a>(&'a self, items: &'a [Item<LogCall>]) -> Option<Plan<'a, Vec<Value>>> {
-        Some(plan::plan(items))
+        Some(plan::Facts::new(items).plan())
+    }
+
+    fn after(&self, calls: &[&LogCall]) -> Vec<Value> {
+        let entry =
+            |call: &&LogCall| if let LogCall::Append(entry, _) = call { Some(entry.clone()) } else { None };
+        calls.iter().filter_map(entry).collect()
+    }
+
+    fn search(&self, items: &[Item<LogCall>], budget: &mut Budget<'_>) -> Found {
+        length::search(items, budget)
     }
 }

@@ -10,44 +10,56 @@ use crate::plan::{Item, Plan, Turn};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
-struct Facts<'a> {
+/// An append is ordered after at most this many reads, so that the plan stays linear in size.
+const READS_MAX: usize = 16;
+
+pub(super) struct Facts<'a> {
     items: &'a [Item<LogCall>],
     /// By position: the entry that some answer names.
-    known: BTreeMap<usize, &'a Value>,
+    pub(super) known: BTreeMap<usize, &'a Value>,
     /// By value: how often it is appended, and the last time.
     appends: FxHashMap<&'a Value, (usize, usize)>,
     /// By value: its first known position.
-    positions: FxHashMap<&'a Value, usize>,
+    pub(super) positions: FxHashMap<&'a Value, usize>,
     /// The length of the longest list that was read.
     longest: usize,
-}
-
-pub(super) fn plan(items: &[Item<LogCall>]) -> Plan<'_, Vec<Value>> {
-    let mut facts = Facts {
-        items,
-        known: BTreeMap::new(),
-        appends: FxHashMap::default(),
-        positions: FxHashMap::default(),
-        longest: 0,
-    };
-    let mut before = Vec::new();
-    let impossible = !facts.collect();
-    if !impossible {
-        facts.order(&mut before);
-    }
-    // An append that nobody saw and nobody answered: where no answer counts entries behind the longest list, it may as
-    // well never happen.
-    let short = facts.known.last_key_value().is_none_or(|(last, _)| *last < facts.longest);
-    let turn = move |item: usize, _: &Vec<Value>| match &items[item].call {
-        LogCall::Append(entry, _) if short && items[item].returned.is_none() => {
-            if facts.find_unseen(entry).is_some() { Turn::Never } else { Turn::Maybe }
-        }
-        _ => Turn::Maybe,
-    };
-    Plan { impossible, before, turn: Box::new(turn), guess: None }
+    /// Whether the answers agree with each other.
+    agree: bool,
 }
 
 impl<'a> Facts<'a> {
+    pub(super) fn new(items: &'a [Item<LogCall>]) -> Self {
+        let mut facts = Self {
+            items,
+            known: BTreeMap::new(),
+            appends: FxHashMap::default(),
+            positions: FxHashMap::default(),
+            longest: 0,
+            agree: true,
+        };
+        facts.agree = facts.collect();
+        facts
+    }
+
+    pub(super) fn plan<T>(&self) -> Plan<'static, T> {
+        let mut before = Vec::new();
+        if self.agree {
+            self.order(&mut before);
+        }
+        let needless: Vec<bool> = self.items.iter().map(|item| self.is_needless(item)).collect();
+        let turn = move |item: usize, _: &T| if needless[item] { Turn::Never } else { Turn::Maybe };
+        Plan { impossible: !self.agree, before, turn: Box::new(turn), guess: None }
+    }
+
+    /// An append that nobody saw and nobody answered may as well never happen, unless an answer counts entries beyond the
+    /// longest list.
+    pub(super) fn is_needless(&self, item: &Item<LogCall>) -> bool {
+        let LogCall::Append(entry, _) = &item.call else { return false };
+        item.returned.is_none()
+            && self.known.last_key_value().is_none_or(|(last, _)| *last < self.longest)
+            && self.find_unseen(entry).is_some()
+    }
+
     /// Collects what answers name; false if they contradict each other.
     fn collect(&mut self) -> bool {
         let mut agree = true;
@@ -84,7 +96,7 @@ impl<'a> Facts<'a> {
     }
 
     /// The only append of an entry.
-    fn find_append(&self, entry: &Value) -> Option<usize> {
+    pub(super) fn find_append(&self, entry: &Value) -> Option<usize> {
         self.appends.get(entry).filter(|(count, _)| *count == 1).map(|(_, at)| *at)
     }
 
@@ -105,7 +117,7 @@ impl<'a> Facts<'a> {
                 LogCall::Append(..) => continue,
                 LogCall::ReadAll(entries) => (entries.len(), Some(entries.len())),
                 LogCall::ReadAt(position, Value::Nil) => (0, Some(*position)),
-                LogCall::ReadAt(position, _) => (position + 1, None),
+                LogCall::ReadAt(position, _) => (position.saturating_add(1), None),
             };
             let last = chain.partition_point(|(position, _)| *position < least).checked_sub(1);
             before.extend(last.map(|last| (chain[last].1, at)));
@@ -115,13 +127,16 @@ impl<'a> Facts<'a> {
                 last_reads.push(at);
             }
         }
-        // What nobody saw is behind what was seen.
+        // What nobody saw comes after what was seen. Real time already orders the reads that ended before it began.
         let last = chain.partition_point(|(position, _)| *position < self.longest).checked_sub(1);
+        last_reads.sort_unstable_by_key(|read| std::cmp::Reverse(self.items[*read].returned));
         for (at, item) in self.items.iter().enumerate() {
             let LogCall::Append(entry, _) = &item.call else { continue };
-            if self.find_unseen(entry).is_some() {
+            if self.find_unseen(entry).is_some() && !self.is_needless(item) {
                 before.extend(last.map(|last| (chain[last].1, at)));
-                before.extend(last_reads.iter().map(|read| (*read, at)));
+                let open =
+                    last_reads.iter().take_while(|read| self.items[**read].returned > Some(item.invoked));
+                before.extend(open.take(READS_MAX).map(|read| (*read, at)));
             }
         }
     }

@@ -1,10 +1,13 @@
 //! A queue, first in, first out.
 
 mod plan;
+mod shared;
 
 use crate::plan::{Item, Plan};
+use crate::search::{Budget, Found};
 use crate::specification::{unknown_function, wrong_argument};
 use crate::{Misfit, Operation, Outcome, Specification, Value};
+use std::collections::VecDeque;
 
 /// `enqueue` takes a value other than nil; `dequeue` answers the oldest value, or nil where there is none. Empty at
 /// first.
@@ -81,6 +84,21 @@ impl Specification for Queue {
     }
 
     fn plan<'a>(&'a self, items: &'a [Item<QueueCall>]) -> Option<Plan<'a, Vec<Value>>> {
-        Some(plan::plan(items))
+        Some(plan::plan(items, |state| state.first()))
+    }
+
+    fn after(&self, calls: &[&QueueCall]) -> Vec<Value> {
+        let mut queue = VecDeque::new();
+        for call in calls {
+            match call {
+                QueueCall::Enqueue(value) => queue.push_back(value.clone()),
+                QueueCall::Dequeue(_) => drop(queue.pop_front()),
+            }
+        }
+        queue.into()
+    }
+
+    fn search(&self, items: &[Item<QueueCall>], budget: &mut Budget<'_>) -> Found {
+        shared::search(items, budget)
     }
 }

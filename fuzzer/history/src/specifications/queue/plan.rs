@@ -72,7 +72,8 @@ struct Facts<'a> {
     unknown: Vec<u64>,
 }
 
-pub(super) fn plan(items: &[Item<QueueCall>]) -> Plan<'_, Vec<Value>> {
+/// `first` gives the oldest value of a state.
+pub(super) fn plan<'a, T: 'a>(items: &'a [Item<QueueCall>], first: fn(&T) -> Option<&Value>) -> Plan<'a, T> {
     let facts = Facts::new(items);
     let known = facts.known();
     let mut before = Vec::new();
@@ -85,10 +86,10 @@ pub(super) fn plan(items: &[Item<QueueCall>]) -> Plan<'_, Vec<Value>> {
         let facts = Facts::new(items);
         let mut before = Vec::new();
         let possible = view.order(&mut before) && !view.finds_nothing_wrongly(items);
-        let turn = Box::new(move |item, state: &Vec<Value>| facts.guessed_turn(item, state, &items_taken));
+        let turn = Box::new(move |item, state: &T| facts.guessed_turn(item, first(state), &items_taken));
         possible.then(|| Box::new(Plan { impossible: false, before, turn, guess: None }))
     });
-    let turn = Box::new(move |item, state: &Vec<Value>| facts.turn(item, state));
+    let turn = Box::new(move |item, state: &T| facts.turn(item, first(state)));
     Plan { impossible, before, turn, guess }
 }
 
@@ -208,7 +209,7 @@ impl<'a> Facts<'a> {
         Some(taken)
     }
 
-    fn turn(&self, item: usize, state: &[Value]) -> Turn {
+    fn turn(&self, item: usize, first: Option<&Value>) -> Turn {
         match &self.items[item].call {
             QueueCall::Enqueue(value) if self.fate(value) == Fate::Needless => Turn::Never,
             QueueCall::Dequeue(Some(value)) => match (self.fate(value), self.items[item].returned) {
@@ -217,7 +218,7 @@ impl<'a> Facts<'a> {
                 (Fate::Taken, None) => Turn::Never,
                 _ => Turn::Maybe,
             },
-            QueueCall::Dequeue(None) => match state.first().map(|first| self.fate(first)) {
+            QueueCall::Dequeue(None) => match first.map(|first| self.fate(first)) {
                 Some(Fate::Unclear | Fate::Takable) => Turn::Maybe,
                 // Nothing else can take it, and it is in the way of all other answers.
                 Some(Fate::Lost) => Turn::AtOnce,
@@ -228,13 +229,13 @@ impl<'a> Facts<'a> {
     }
 
     /// The same where the values of these enqueues are taken, and no others.
-    fn guessed_turn(&self, item: usize, state: &[Value], taken: &FxHashSet<usize>) -> Turn {
+    fn guessed_turn(&self, item: usize, first: Option<&Value>, taken: &FxHashSet<usize>) -> Turn {
         let unanswered = self.items[item].returned.is_none();
-        match (&self.items[item].call, state.first().and_then(|first| self.lives.get(first))) {
+        match (&self.items[item].call, first.and_then(|first| self.lives.get(first))) {
             (QueueCall::Dequeue(_), Some(life)) if unanswered && life.enqueues == 1 => {
                 if taken.contains(&life.enqueue) { Turn::AtOnce } else { Turn::Never }
             }
-            _ => self.turn(item, state),
+            _ => self.turn(item, first),
         }
     }
 }
@@ -261,9 +262,14 @@ impl View {
         follow(&enqueues.collect::<Vec<_>>(), before);
         // What is never taken was enqueued behind all that is.
         let last = self.taken.iter().map(|pair| pair.enqueue.begin).max().unwrap_or(0);
+        // The values that are taken last stand for all: the others come before them.
+        let latest = self.taken.iter().map(|pair| pair.dequeue.begin).max().unwrap_or(0);
+        let mut youngest: Vec<Span> =
+            self.taken.iter().filter(|pair| pair.dequeue.end >= latest).map(|pair| pair.enqueue).collect();
+        youngest.sort_unstable_by_key(|enqueue| std::cmp::Reverse(enqueue.end));
         self.stays.iter().filter(|(_, until)| *until == u64::MAX).all(|(stays, _)| {
-            let together = self.taken.iter().filter(|pair| pair.enqueue.end > stays.begin);
-            before.extend(together.map(|pair| (pair.enqueue.item, stays.item)));
+            let together = youngest.iter().take_while(|enqueue| enqueue.end > stays.begin);
+            before.extend(together.map(|enqueue| (enqueue.item, stays.item)));
             last < stays.end
         })
     }

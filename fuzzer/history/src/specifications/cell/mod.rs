@@ -1,13 +1,17 @@
 //! One value that is read, written, compared and set, appended to: registers, and a key of a key-value store.
 
+mod observed;
+
+use crate::search::{Budget, Found};
 use crate::specification::{unknown_function, wrong_argument, wrong_result};
-use crate::{Misfit, Operation, Outcome, Specification, Value};
+use crate::{Item, Misfit, Operation, Outcome, Specification, Value};
 
 /// One value. Three specifications differ in what it is at first and which functions there are.
 #[derive(Clone, Debug)]
 pub struct Cell {
-    /// The value at first. As a text it also means nil: a store may answer either for a key that was never set.
     init: Value,
+    /// The value that stands for nil: a store may answer nil or the empty text for a key that is not set.
+    unset: Value,
     functions: &'static [&'static str],
     keyed: bool,
 }
@@ -15,23 +19,29 @@ pub struct Cell {
 impl Cell {
     /// `read` and `write`; nil at first.
     pub fn register() -> Self {
-        Self { init: Value::Nil, functions: &["read", "write"], keyed: false }
+        Self { init: Value::Nil, unset: Value::Nil, functions: &["read", "write"], keyed: false }
     }
 
     /// `read`, `write` and `cas`, which takes a list of the value to compare with and the value to set; nil at first.
     pub fn cas_register() -> Self {
-        Self { init: Value::Nil, functions: &["read", "write", "cas"], keyed: false }
+        Self { init: Value::Nil, unset: Value::Nil, functions: &["read", "write", "cas"], keyed: false }
     }
 
     /// For each key, `get`, `put`, `append` (of a text to a text), `delete` and `cas`; the empty text at first.
     pub fn key_value() -> Self {
         let functions = &["get", "put", "append", "delete", "cas"];
-        Self { init: Value::Text(String::new()), functions, keyed: true }
+        Self { init: "".into(), unset: "".into(), functions, keyed: true }
+    }
+
+    /// The same with another initial value, for every key.
+    #[must_use]
+    pub fn starting_at(self, value: &Value) -> Self {
+        Self { init: self.held(value), ..self }
     }
 
     /// A value as this cell holds it.
     fn held(&self, value: &Value) -> Value {
-        if *value == Value::Nil { self.init.clone() } else { value.clone() }
+        if *value == Value::Nil { self.unset.clone() } else { value.clone() }
     }
 }
 
@@ -95,7 +105,7 @@ impl Specification for Cell {
             ("cas", _) => return Err(wrong_argument(operation, "a list of two values")),
             ("append", Value::Text(text)) => CellCall::Append(text.clone()),
             ("append", _) => return Err(wrong_argument(operation, "a text")),
-            ("delete", _) => CellCall::Write(self.init.clone()),
+            ("delete", _) => CellCall::Write(self.unset.clone()),
             (_, value) => CellCall::Write(self.held(value)),
         };
         let says = matches!(call, CellCall::Read(_) | CellCall::CompareAndSet { .. });
@@ -163,5 +173,17 @@ impl Specification for Cell {
     fn answers_alike(&self, _call: &CellCall) -> bool {
         // A write is always done, and a comparison that changes the value was successful.
         true
+    }
+
+    fn after(&self, calls: &[&CellCall]) -> Value {
+        calls.iter().fold(self.init(), |state, call| match (state, call) {
+            (Value::Text(before), CellCall::Append(text)) => Value::Text(before + text),
+            (state, CellCall::Read(_)) => state,
+            (state, call) => self.step(&state, call).unwrap_or(state),
+        })
+    }
+
+    fn search(&self, items: &[Item<CellCall>], budget: &mut Budget<'_>) -> Found {
+        observed::search(&self.init, items, budget)
     }
 }

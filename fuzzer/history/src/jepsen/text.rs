@@ -1,0 +1,36 @@
+//! Jepsen's `history.txt`: process, type, function, value and perhaps an error on one line, separated by tabs.
+
+use super::events::Event;
+use super::{Problem, Visit, edn, is_comment};
+
+/// Whether a line starts like an event.
+pub(super) fn is_event(line: &str) -> bool {
+    let mut words = line.split_whitespace();
+    let (Some(process), Some(kind)) = (words.next(), words.next()) else { return false };
+    let is_client = process.parse::<u64>().is_ok();
+    (is_client && kind.starts_with(':'))
+        || (!process.starts_with(['{', '[', '(']) && [":invoke", ":ok", ":fail", ":info"].contains(&kind))
+}
+
+pub(super) fn each_event<'a>(text: &'a str, visit: Visit<'_, 'a>) -> Result<(), Problem<'a>> {
+    // Jepsen does not quote an error, so its text may go on for more lines.
+    let mut is_in_error = false;
+    for line in text.lines().map(edn::blank) {
+        if line.is_empty() || is_comment(line) || (is_in_error && !is_event(line)) {
+            continue;
+        }
+        if !is_event(line) {
+            return Err(Problem::expected("an event such as `0 :invoke :write 7`", line));
+        }
+        let (mut event, mut rest) = (Event::new(line), line);
+        for name in ["process", "type", "f", "value"] {
+            event.set(name, edn::form(&mut rest)?)?;
+        }
+        is_in_error = !rest.trim().is_empty();
+        if is_in_error {
+            event.set("error", rest.trim())?;
+        }
+        visit(&event)?;
+    }
+    Ok(())
+}
