@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
 pub fn read(session: &Session<'_>, shown: &Path) -> Result<Vec<u8>, Error> {
-    decoded(session, shown).map(String::into_bytes)
+    decoded(session, shown, TEXT_BYTES_MAX).map(String::into_bytes)
 }
 
 /// Like [`read`], and without a Markdown fence around the text.
@@ -23,17 +23,31 @@ pub fn read(session: &Session<'_>, shown: &Path) -> Result<Vec<u8>, Error> {
 /// # Errors
 /// The file cannot be read, is too large, or is not text.
 pub fn read_text(session: &Session<'_>, shown: &Path) -> Result<String, Error> {
-    decoded(session, shown).map(unfenced)
+    read_text_up_to(session, shown, TEXT_BYTES_MAX)
 }
 
-fn decoded(session: &Session<'_>, shown: &Path) -> Result<String, Error> {
+/// Like [`read_text`], with another limit than the usual one.
+///
+/// # Errors
+/// The file cannot be read, is too large, or is not text.
+pub fn read_text_up_to(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<String, Error> {
+    decoded(session, shown, bytes_max).map(unfenced)
+}
+
+fn decoded(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<String, Error> {
     let problem = |text: String| Error::Input(format!("{}: {text}", shown.display()));
-    let mut bytes = Vec::new();
+    let too_large = || problem(format!("larger than {} MiB", bytes_max >> 20));
     let file = File::open(session.at(shown)).map_err(|error| problem(error.to_string()))?;
-    let read = file.take(TEXT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
+    // A pipe has no length, so the limit also applies while reading.
+    let length = file.metadata().map_or(0, |metadata| metadata.len());
+    if length > bytes_max as u64 {
+        return Err(too_large());
+    }
+    let mut bytes = Vec::with_capacity(length as usize);
+    let read = file.take(bytes_max as u64 + 1).read_to_end(&mut bytes);
     read.map_err(|error| problem(error.to_string()))?;
-    if bytes.len() > TEXT_BYTES_MAX {
-        return Err(problem(format!("larger than {} MiB", TEXT_BYTES_MAX >> 20)));
+    if bytes.len() > bytes_max {
+        return Err(too_large());
     }
     decode(bytes).map_err(|error| Error::Input(format!("{}:{error}", shown.display())))
 }

@@ -1,5 +1,6 @@
 //! `export`: a schedule's trace in the formats of other tools.
 
+mod edn;
 #[cfg(feature = "tla")]
 mod tla;
 
@@ -23,6 +24,7 @@ use std::path::PathBuf;
 #[command(
     after_help = "Examples:\n  misrule export found.schedule --as mermaid   # paste it into an issue\n  \
                   misrule export found.schedule --as perfetto --out found.json\n  \
+                  misrule export found.schedule --as edn --out history.edn\n  \
                   misrule export found.schedule --as tla --out for-tlc\n  \
                   misrule export found.schedule --as test --function my_crate::target >> tests/found.rs"
 )]
@@ -64,6 +66,8 @@ enum Format {
     Test,
     /// The behavior of the schedule's TLA+ specification, for TLC to confirm
     Tla,
+    /// What the clients saw, as a Jepsen history for Knossos and Elle
+    Edn,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -92,6 +96,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Format::Shiviz => export::shiviz(&trace),
         Format::Perfetto => export::perfetto(&trace),
         Format::Mermaid => export::mermaid(&trace),
+        Format::Edn => edn::text(&checked.replay, vocabulary, loaded.target.specification, session)?,
         Format::Text => {
             let first = checked.replay.violation.as_ref().map_or_else(String::new, shown::violation);
             let violates = violation.as_ref().and(steps.last()).map(|step| step.number);

@@ -41,8 +41,13 @@ fn what_only_two_clients_see_is_found_and_kept_as_a_history() {
     let checked = run(&sandbox, &format!("history {folder}/history.jsonl --spec register --json"));
     assert_eq!((checked.code, checked.json()["verdict"].as_str()), (1, Some("fail")), "{checked:?}");
     let explained = &checked.json()["explanation"];
-    assert_eq!(explained["misplaced"]["operation"], "process 1: read -> ok");
+    assert_eq!(explained["misplaced"]["operation"], "process 1: read -> null");
     assert_eq!(explained["allowed"], serde_json::json!([written]));
+
+    let exported = run(&sandbox, &format!("export {path} --as edn --out history.edn"));
+    assert!(exported.err.contains("history FILE --spec register\n"), "{exported:?}");
+    let checked = run(&sandbox, "history history.edn --spec register --ignore-nil-reads");
+    assert!(checked.code == 1 && checked.out.contains("process 1: read -> \"unset\""), "{checked:?}");
 
     let again = run(&sandbox, &format!("{line} --out again")).json();
     assert_eq!(again["corpus_digest"], object["corpus_digest"]);

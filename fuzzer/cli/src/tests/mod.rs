@@ -9,6 +9,7 @@ mod fuzz;
 mod generate;
 mod goals;
 mod history;
+mod jepsen;
 mod json;
 #[cfg(feature = "lab")]
 mod lens;

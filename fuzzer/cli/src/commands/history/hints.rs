@@ -1,0 +1,114 @@
+//! Tells when a verdict depends on a convention that the file does not state. Each hint comes from a second check.
+
+use super::spec::{Found, Spec};
+use super::{Arguments, Budget};
+use misrule_history::jepsen::{self, Format, Recorded};
+use misrule_history::{History, Outcome, Value, Verdict};
+use misrule_host::files::quoted;
+
+/// The hints. Afterward the history may say something else.
+pub(super) fn find(
+    arguments: &Arguments,
+    spec: &Spec,
+    recorded: &mut Recorded<'_>,
+    found: &Found,
+    budget: Budget,
+) -> Vec<String> {
+    if let Some(anomaly) = &found.excused {
+        return vec![format!("{}; Elle accepts that, and --strict fails on it", anomaly.summary)];
+    }
+    if !spec.has_registers() || found.verdict == Verdict::Unknown {
+        return Vec::new();
+    }
+    let budget = Budget {
+        steps: budget.steps.min(1_000_000 + 100 * recorded.history.operations().len() as u64),
+        ..budget
+    };
+    let flips = |spec: &Spec, history: &History| {
+        spec.check(history, &budget)
+            .is_ok_and(|other| ![found.verdict, Verdict::Unknown].contains(&other.verdict))
+    };
+    let (history, is_ours) = (&mut recorded.history, recorded.format == Format::Misrule);
+    let has_failed = found.verdict == Verdict::Fail;
+    let mut hints = Vec::new();
+    // Only misrule's meaning of a failed `cas` can add a failure.
+    if recorded.is_ambiguous && is_ours == has_failed && jepsen::swap_failed_cas(history) {
+        hints.extend(flips(spec, history).then(|| (if is_ours { AS_JEPSEN } else { AS_MISRULE }).to_owned()));
+        jepsen::swap_failed_cas(history);
+    }
+    if has_failed && arguments.initial.is_none() {
+        let initial = first_seen(history).filter(|value| flips(&spec.starting_at(value), history));
+        hints.extend(initial.map(|value| {
+            format!(
+                "if the initial value is {value}, the history passes: add --initial {}",
+                quoted(&value.to_string())
+            )
+        }));
+    }
+    if has_failed && !is_ours && jepsen::ignore_nil_reads(history) && flips(spec, history) {
+        hints.push(
+            "Knossos accepts a read of nil in any state, and then the history passes: add --ignore-nil-reads"
+                .to_owned(),
+        );
+    }
+    hints
+}
+
+const AS_JEPSEN: &str = "in misrule's format, a `cas` that fails without an `error` found another value. If `fail` only means \
+                         that it did not happen, as in Jepsen, the history passes: add --format json";
+const AS_MISRULE: &str = "the file has fields of Jepsen, where `fail` only means that an operation did not happen. If a `cas` \
+                          that fails without an `error` found another value, the history fails: add --format misrule";
+
+/// The first value that an operation finds in a register before anybody has asked to write it there.
+fn first_seen(history: &History) -> Option<&Value> {
+    let mut written = std::collections::BTreeSet::new();
+    for operation in history.operations() {
+        // Each access: the register within the object, the value, and whether it is read.
+        let accesses: Vec<(Option<&Value>, &Value, bool)> = match (&*operation.function, &operation.argument)
+        {
+            _ if matches!(operation.outcome, Outcome::Failed { .. }) => continue,
+            ("txn", argument) => micro_operations(argument, &operation.outcome),
+            ("read" | "get", _) => match &operation.outcome {
+                Outcome::Ok(value) => vec![(None, value, true)],
+                _ => continue,
+            },
+            ("cas", Value::List(pair)) => {
+                let found = pair
+                    .first()
+                    .filter(|_| matches!(&operation.outcome, Outcome::Ok(it) if *it != Value::Bool(false)));
+                found
+                    .map(|from| (None, from, true))
+                    .into_iter()
+                    .chain(pair.last().map(|to| (None, to, false)))
+                    .collect()
+            }
+            (_, value) => vec![(None, value, false)],
+        };
+        for (register, value, is_read) in accesses {
+            let access = (operation.key.as_ref(), register, value);
+            if !is_read {
+                written.insert(access);
+            } else if *value != Value::Nil && !written.contains(&access) {
+                return Some(value);
+            }
+        }
+    }
+    None
+}
+
+fn micro_operations<'a>(
+    argument: &'a Value,
+    outcome: &'a Outcome,
+) -> Vec<(Option<&'a Value>, &'a Value, bool)> {
+    let ((Outcome::Ok(Value::List(parts)), _) | (_, Value::List(parts))) = (outcome, argument) else {
+        return Vec::new();
+    };
+    let access = |part: &'a Value| match part {
+        Value::List(part) => match part.as_slice() {
+            [Value::Text(function), key, value] => Some((Some(key), value, function.starts_with('r'))),
+            _ => None,
+        },
+        _ => None,
+    };
+    parts.iter().filter_map(access).collect()
+}

@@ -1,0 +1,128 @@
+//! The specification that the flags name, and its check.
+
+use super::{Arguments, Budget};
+use crate::exit::Error;
+use misrule_history::specifications::{Cell, MultiRegister, Mutex, Named};
+use misrule_history::transactions::{self, Anomaly, Kind, Model};
+use misrule_history::{Explanation, History, Misfit, Order, Value, Verdict, check};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Type {
+    Named(Named),
+    Mutex,
+    MultiRegister,
+    Transactions(Kind),
+}
+
+fn types() -> impl Iterator<Item = (&'static str, Type)> {
+    Named::ALL.into_iter().map(|named| (named.name(), Type::Named(named))).chain([
+        ("mutex", Type::Mutex),
+        ("multi-register", Type::MultiRegister),
+        ("list-append", Type::Transactions(Kind::ListAppend)),
+        ("rw-register", Type::Transactions(Kind::RwRegister)),
+    ])
+}
+
+#[derive(Clone)]
+pub(super) struct Spec {
+    pub(super) name: &'static str,
+    kind: Type,
+    pub(super) initial: Value,
+    order: Order,
+    models: Vec<Model>,
+    is_strict: bool,
+}
+
+/// What a check found.
+pub(super) struct Found {
+    pub(super) verdict: Verdict,
+    pub(super) partitions: usize,
+    pub(super) steps: u64,
+    pub(super) explanation: Option<Explanation>,
+    /// None unless the operations are checked for anomalies.
+    pub(super) anomalies: Option<Vec<Anomaly>>,
+    /// An anomaly that counts only with `--strict`.
+    pub(super) excused: Option<Anomaly>,
+}
+
+impl Spec {
+    /// Refuses flags that mean nothing for the specification.
+    pub(super) fn new(arguments: &Arguments) -> Result<Self, Error> {
+        let (name, kind) = types()
+            .find(|(name, _)| name.eq_ignore_ascii_case(&arguments.spec))
+            .ok_or_else(|| Error::unknown("specification", &arguments.spec, types().map(|(name, _)| name)))?;
+        let model = |name: &String| {
+            Model::find(&name.trim().trim_start_matches(':').to_lowercase()).ok_or_else(|| {
+                Error::unknown("consistency model", name, Model::ALL.iter().map(|model| model.name()))
+            })
+        };
+        let spec = Self {
+            name,
+            kind,
+            initial: arguments.initial.clone().unwrap_or_default(),
+            order: if arguments.sequential { Order::PerClient } else { Order::RealTime },
+            models: arguments.consistency_models.iter().map(model).collect::<Result<_, _>>()?,
+            is_strict: arguments.strict,
+        };
+        let has_anomalies = matches!(kind, Type::Transactions(_));
+        for (flag, is_given, applies) in [
+            ("--initial", arguments.initial.is_some(), spec.has_registers()),
+            ("--ignore-nil-reads", arguments.ignore_nil_reads, spec.has_registers()),
+            ("--independent", arguments.independent, !has_anomalies),
+            ("--sequential", arguments.sequential, !has_anomalies),
+            ("--consistency-models", !spec.models.is_empty(), has_anomalies),
+        ] {
+            if is_given && !applies {
+                return Err(Error::Usage(format!("{flag} does not apply to --spec {name}")));
+            }
+        }
+        Ok(spec)
+    }
+
+    /// Whether it searches for an order of reads and writes of registers.
+    pub(super) fn has_registers(&self) -> bool {
+        matches!(
+            self.kind,
+            Type::Named(Named::Register | Named::CasRegister | Named::KeyValue) | Type::MultiRegister
+        )
+    }
+
+    pub(super) fn starting_at(&self, initial: &Value) -> Self {
+        Self { initial: initial.clone(), ..self.clone() }
+    }
+
+    pub(super) fn check(&self, history: &History, budget: &Budget) -> Result<Found, Misfit> {
+        let order = self.order;
+        let cell = |cell: Cell| {
+            budget.limit(|limits| check(&cell.starting_at(&self.initial), history, order, limits))
+        };
+        let checked = match self.kind {
+            Type::Named(Named::Register) => cell(Cell::register()),
+            Type::Named(Named::CasRegister) => cell(Cell::cas_register()),
+            Type::Named(Named::KeyValue) => cell(Cell::key_value()),
+            Type::Named(named) => budget.limit(|limits| named.check(history, order, limits)),
+            Type::Mutex => budget.limit(|limits| check(&Mutex, history, order, limits)),
+            Type::MultiRegister => budget
+                .limit(|limits| check(&MultiRegister::starting_at(&self.initial), history, order, limits)),
+            Type::Transactions(kind) => return self.find_anomalies(kind, history, budget),
+        }?;
+        Ok(Found {
+            verdict: checked.verdict,
+            partitions: checked.partitions,
+            steps: checked.steps,
+            explanation: checked.explanation,
+            anomalies: None,
+            excused: None,
+        })
+    }
+
+    fn find_anomalies(&self, kind: Kind, history: &History, budget: &Budget) -> Result<Found, Misfit> {
+        let transactions::Checked { mut verdict, mut anomalies, unexplained: mut excused, steps, .. } =
+            budget.limit(|limits| transactions::check(history, kind, &self.models, limits))?;
+        if let Some(anomaly) = excused.take_if(|_| self.is_strict) {
+            anomalies.insert(0, anomaly);
+            verdict = Verdict::Fail;
+        }
+        Ok(Found { verdict, partitions: 1, steps, explanation: None, anomalies: Some(anomalies), excused })
+    }
+}

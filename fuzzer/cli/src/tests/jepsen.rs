@@ -1,0 +1,171 @@
+//! `history` on Jepsen's files and conventions.
+
+use super::{Ran, Sandbox};
+use std::path::Path;
+
+fn check(text: &str, flags: &str) -> Ran {
+    let sandbox = Sandbox::new();
+    sandbox.write("history", text);
+    sandbox.run(&format!("history history --spec {flags}"))
+}
+
+/// Asserts the exit code, and a part of standard error; if that is empty, nothing may be there.
+#[track_caller]
+fn expect(text: &str, flags: &str, code: u8, says: &str) {
+    let ran = check(text, flags);
+    assert!(ran.code == code && ran.err.contains(says) && ran.err.is_empty() == says.is_empty(), "{ran:?}");
+}
+
+const WRITE: &str = r#"{"process":0,"type":"invoke","f":"write","value":7}
+{"process":0,"type":"ok","f":"write","value":7}
+"#;
+
+#[test]
+fn the_formats_of_jepsen_are_detected() {
+    let edn = r#"{:index 0, :time 100, :type :invoke, :process 0, :f :write, :value 7}
+{:index 1, :time 150, :type :info, :process :nemesis, :f :start-partition, :value {"n1" #{"n2"}}}
+{:index 2, :time 200, :type :ok, :process 0, :f :write, :value 7}"#;
+    for text in [
+        edn,
+        "0\t:invoke\t:write\t7\n:nemesis\t:info\t:start\tnil\n0\t:ok\t:write\t7\n",
+        &format!("[{}]", WRITE.trim().replace('\n', ",")),
+        &WRITE.replace('}', r#","time":100,"index":0}"#),
+        &format!("{}\n{WRITE}", r#"{"process":"nemesis","type":"info","f":"start"}"#),
+    ] {
+        let ran = check(text, "cas-register");
+        assert_eq!((ran.code, ran.last("operations"), ran.err.as_str()), (0, "1", ""), "{text}: {ran:?}");
+    }
+}
+
+#[test]
+fn a_failed_cas_means_what_the_format_says() {
+    let cas = r#"{"process":1,"type":"invoke","f":"cas","value":[7,8]}
+{"process":1,"type":"fail","f":"cas","value":[7,8]}"#;
+    let ours = format!("{WRITE}{cas}");
+    expect(&ours, "cas-register", 1, "the history passes: add --format json");
+    expect(&ours, "cas-register --format json", 0, "");
+    expect(&format!("[{ours}]"), "cas-register", 0, "");
+    let timed = ours.replace('}', r#","time":1}"#);
+    expect(&timed, "cas-register", 0, "the history fails: add --format misrule");
+    expect(&timed, "cas-register --format misrule", 1, "");
+    expect(&timed.replace("[7,", "[6,"), "cas-register", 0, "");
+}
+
+#[test]
+fn a_register_may_start_with_a_value() {
+    let read = r#"{"process":0,"type":"invoke","f":"read"}
+{"process":0,"type":"ok","f":"read","value":0}"#;
+    expect(read, "cas-register", 1, "add --initial 0");
+    expect(read, "cas-register --initial 0", 0, "");
+    expect(read, "cas-register --initial -1", 1, "");
+    expect(&read.replace(":0}", ":null}"), "register --initial 0", 1, "");
+    expect(&format!("{WRITE}{read}"), "register", 1, "");
+    expect(read, "queue --initial 0", 64, "--initial does not apply to --spec queue");
+}
+
+#[test]
+fn pairs_of_key_and_value_need_their_flag() {
+    let pairs = r#"{"process":0,"type":"invoke","f":"write","value":[0,1]}
+{"process":0,"type":"ok","f":"write","value":[0,1]}
+{"process":0,"type":"invoke","f":"write","value":[1,2]}
+{"process":0,"type":"ok","f":"write","value":[1,2]}
+{"process":0,"type":"invoke","f":"read","value":[0,null]}
+{"process":0,"type":"ok","f":"read","value":[0,1]}"#;
+    expect(pairs, "cas-register", 65, "history:5:49: `read` has the argument [0,null]");
+    assert_eq!(check(pairs, "cas-register --independent").last("partitions"), "2");
+    expect(pairs, "cas-register --independent", 0, "");
+    expect(&pairs.replacen("[0,1]", "[0,3]", 2), "cas-register --independent --initial nil", 1, "");
+    expect(WRITE, "cas-register --independent", 65, "history:1:50: `write` takes a pair");
+}
+
+#[test]
+fn a_lost_write_is_a_read_of_null() {
+    let read = r#"{"process": 0, "type": "invoke", "f": "read", "value": null}
+{"process": 0, "type": "ok", "f": "read", "value": null}"#;
+    let text = format!("{WRITE}{read}");
+    let ran = check(&text, "register");
+    assert!(ran.code == 1 && ran.out.contains("> line 3-4         process 0: read -> null\n"), "{ran:?}");
+    expect(&text, "register --format json", 1, "add --ignore-nil-reads");
+    expect(&text, "register --ignore-nil-reads", 0, "");
+    let ran = check(&format!("[{}]", text.replace('\n', ",")), "register");
+    assert!(ran.out.contains("> event 3-4 "), "{ran:?}");
+}
+
+#[test]
+fn a_lock_has_one_holder() {
+    let twice = "0 :invoke :acquire nil\n0 :ok :acquire nil\n1 :invoke :acquire nil\n1 :ok :acquire nil\n";
+    let ran = check(twice, "mutex");
+    assert!(ran.code == 1 && ran.out.contains("would be fail: the lock is held"), "{ran:?}");
+    expect(&twice.replace("1 :ok", "1 :fail"), "mutex", 0, "");
+    expect(&format!("2 :invoke :release nil\n2 :info :release nil\n{twice}"), "mutex", 0, "");
+    expect("0 :invoke :release nil\n0 :ok :release nil", "mutex", 1, "");
+}
+
+#[test]
+fn a_transaction_on_registers_is_atomic() {
+    let text = "0 :invoke :txn [[:write :x 1] [:write :y 1]]\n1 :invoke :txn [[:read :x nil] [:read :y nil]]\n\
+                1 :ok :txn [[:read :x 1] [:read :y Y]]";
+    expect(&text.replace('Y', "1"), "multi-register", 0, "");
+    expect(&text.replace('Y', "0"), "multi-register --initial 0", 1, "");
+    expect(&text.replace('Y', "nil"), "multi-register", 1, "add --ignore-nil-reads");
+    expect(&text.replace('Y', "5"), "rw-register", 65, "history:1:16: ");
+}
+
+#[test]
+fn a_value_that_nobody_wrote_is_a_warning_for_rw_register() {
+    let text = "0 :invoke :txn [[:r :x nil]]\n0 :ok :txn [[:r :x 3]]";
+    expect(text, "rw-register", 0, "--strict fails on it");
+    expect(text, "rw-register --strict", 1, "");
+    expect(&text.replace('3', "[3]"), "list-append", 1, "");
+}
+
+#[test]
+fn the_examples_of_the_manual_hold() {
+    let page = include_str!("../../../../docs/histories.md").replace("\r\n", "\n");
+    let block =
+        |language: &str| page.split(&format!("```{language}\n")).nth(1).unwrap().split("```").next().unwrap();
+    expect(block("json"), "cas-register", 0, "");
+    expect(block("edn"), "list-append --consistency-models serializable,read-committed", 0, "");
+    let ran = check(block("edn"), "list-append");
+    assert!(ran.code == 1 && ran.out.starts_with(block("text")), "{}", ran.out);
+    let anomaly = &check(block("edn"), "list-append --json").json()["anomalies"][0];
+    assert!(
+        anomaly["name"] == "G-single-realtime" && anomaly["edges"].as_array().unwrap().len() == 2,
+        "{anomaly}"
+    );
+    expect(block("edn"), "list-append --consistency-models serialisable", 64, "did you mean `serializable`");
+}
+
+/// Other people's histories, in `shared/data/jepsen` beside the checkout.
+#[test]
+#[expect(clippy::print_stderr, reason = "a skipped test says so")]
+fn published_histories_get_their_verdicts() {
+    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/jepsen");
+    if !data.is_dir() {
+        return eprintln!("skipped: {} is missing", data.display());
+    }
+    let mut cases = Vec::new();
+    for (folder, flags, code) in [
+        ("cas-register/good", "cas-register", 0),
+        ("cas-register/bad", "cas-register", 1),
+        ("mutex/bad", "mutex", 1),
+        ("multi-register/good", "multi-register --initial 0", 0),
+    ] {
+        let files = std::fs::read_dir(data.join("knossos").join(folder)).unwrap();
+        cases.extend(files.map(|file| (file.unwrap().path(), flags, code)));
+    }
+    for (file, flags, code) in [
+        ("rw-register.edn", "rw-register", 0),
+        ("rw-register.json", "rw-register", 0),
+        ("paper-example.edn", "list-append", 1),
+        ("paper-example.json", "list-append", 1),
+        ("list-append-gh-30.edn", "list-append --consistency-models serializable", 1),
+    ] {
+        cases.push((data.join("elle-cli").join(file), flags, code));
+    }
+    assert!(cases.len() >= 22);
+    for (path, flags, code) in cases {
+        let ran = check(&std::fs::read_to_string(&path).unwrap(), flags);
+        assert_eq!(ran.code, code, "{}: {ran:?}", path.display());
+    }
+}
