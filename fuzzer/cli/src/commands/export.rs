@@ -96,7 +96,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         Format::Shiviz => export::shiviz(&trace),
         Format::Perfetto => export::perfetto(&trace),
         Format::Mermaid => export::mermaid(&trace),
-        Format::Edn => edn::text(&checked.replay, vocabulary, loaded.target.specification, session)?,
+        Format::Edn => {
+            let told: Vec<_> = checked.replay.trace.steps.iter().map(|step| &step.told).collect();
+            edn::text(&told, vocabulary, loaded.target.specification, session)?
+        }
         Format::Text => {
             let first = checked.replay.violation.as_ref().map_or_else(String::new, shown::violation);
             let violates = violation.as_ref().and(steps.last()).map(|step| step.number);

@@ -79,7 +79,7 @@ fn bad_histories_exit_with_65_and_a_position() {
         (&format!("[\n{ask}"), "x.jsonl:1:1: this bracket is never closed"),
         ("{:type :info, :process :nemesis, :f :kill}", "x.jsonl:1:1: no operations"),
         ("{:type :invoke, :process 0,\n :f :wrote}", "x.jsonl:2:5: expected read, write, found `wrote`"),
-        ("hello", "x.jsonl:1:1: expected a JSON object: expected value"),
+        ("hello", "x.jsonl:1:1: expected a JSON object: expected value; the file is neither JSON, EDN"),
         ("\n{\"process\":0", "x.jsonl:2:12: expected a JSON object: EOF"),
         ("[]", "x.jsonl:1:1: no operations"),
         (r#"{"process":"a","type":"ok","f":"read"}"#, "x.jsonl:1:12: expected the client, a whole number"),

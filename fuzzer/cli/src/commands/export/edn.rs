@@ -2,28 +2,26 @@
 
 use crate::exit::Error;
 use crate::session::Session;
-use misrule_engine::Replay;
 use misrule_history::jepsen::to_edn;
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order, Value, read};
-use misrule_world::{Vocabulary, histories};
+use misrule_world::{TraceStep, Vocabulary, histories};
 
 /// A target logs its transactions like this, as events of a history: a call of a client carries only numbers.
 const LOGGED: &str = "history: ";
 
 /// The history as EDN. Notes on standard error say how to check it.
 pub(super) fn text(
-    replay: &Replay,
+    steps: &[&TraceStep],
     vocabulary: &Vocabulary,
     specification: Option<Named>,
     session: &mut Session<'_>,
 ) -> Result<String, Error> {
-    let steps = || replay.trace.steps.iter().map(|step| &step.told);
-    let logged = steps().flat_map(|step| &step.log).filter_map(|line| line.strip_prefix(LOGGED));
+    let logged = steps.iter().flat_map(|step| &step.log).filter_map(|line| line.strip_prefix(LOGGED));
     let logged: Vec<&str> =
         logged.filter(|event| event.starts_with("{\"") && event.contains("\"txn\"")).collect();
     let history = if logged.is_empty() {
-        histories::history(vocabulary, steps().flat_map(|step| &step.clients))
+        histories::history(vocabulary, steps.iter().flat_map(|step| &step.clients))
             .map_err(|error| Error::Internal(error.to_string()))?
     } else {
         read(&logged.join("\n"))
@@ -65,4 +63,25 @@ fn appends(history: &History) -> bool {
         matches!(value, Value::List(parts) if parts.first() == Some(&"append".into()) || parts.iter().any(has_append))
     }
     history.operations().iter().any(|operation| has_append(&operation.argument))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Session, TraceStep, Vocabulary, text};
+
+    fn export(log: &[&str]) -> Option<String> {
+        let step = TraceStep { log: log.iter().map(ToString::to_string).collect(), ..TraceStep::default() };
+        let (mut out, mut err) = (std::io::sink(), std::io::sink());
+        text(&[&step], &Vocabulary::default(), None, &mut Session::silent(&[], &mut out, &mut err)).ok()
+    }
+
+    #[test]
+    fn transactions_come_from_the_log() {
+        let noise = "history: 3 entries";
+        let asked = r#"history: {"f":"txn","process":4,"type":"invoke","value":[["append",1,2]]}"#;
+        let expected = "{:index 0, :type :invoke, :process 4, :f :txn, :value [[:append 1 2]]}\n\
+                        {:index 1, :type :info, :process 4, :f :txn, :value [[:append 1 2]]}\n";
+        assert_eq!(export(&[noise, asked]).as_deref(), Some(expected));
+        assert_eq!(export(&[noise]), None);
+    }
 }

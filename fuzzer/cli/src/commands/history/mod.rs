@@ -147,6 +147,10 @@ fn parse<'a>(arguments: &Arguments, shown: &str, text: &'a str) -> Result<Record
     let mut recorded = Recorded::read(text, format).map_err(|error| {
         let is_json = |line: &&str| serde_json::from_str::<serde::de::IgnoredAny>(line).is_ok();
         let hint = text.lines().nth(error.line - 1).filter(|line| !is_json(line)).and_then(pasted);
+        let is_unknown =
+            format.is_none() && error.text.starts_with("expected a JSON object") && !text.contains('{');
+        let hint =
+            hint.or_else(|| is_unknown.then(|| "the file is neither JSON, EDN nor history.txt".to_owned()));
         let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
         input(shown, (error.line, error.column), &format!("{}{hint}", error.text))
     })?;
