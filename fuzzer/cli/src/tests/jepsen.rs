@@ -165,7 +165,12 @@ fn published_histories_get_their_verdicts() {
     }
     assert!(cases.len() >= 22);
     for (path, flags, code) in cases {
-        let ran = check(&std::fs::read_to_string(&path).unwrap(), flags);
+        let text = std::fs::read_to_string(&path).unwrap();
+        let ran = check(&text, flags);
+        // Our copy of the mutex history ends inside an event, before the one that fails it.
+        let is_cut_off = flags == "mutex" && !text.trim_end().ends_with(']');
+        assert_eq!(ran.err.contains("is the file cut off?"), is_cut_off, "{ran:?}");
+        let code = if is_cut_off { 65 } else { code };
         assert_eq!(ran.code, code, "{}: {ran:?}", path.display());
     }
 }
