@@ -161,8 +161,12 @@ impl<'a> Plan<'a> {
     /// The seed and every resolved option, printed before anything runs.
     pub(crate) fn in_words(&self, folder: &Folder, corpus: usize) -> String {
         let (options, search) = (&self.options, &self.search);
+        // Most settings of process targets are for Maelstrom's flags, and stay as they are.
+        let changed = resolve::changed(self.target, &self.setup.settings);
+        let is_shown =
+            |it: &&(String, String)| !self.target.processes || it.0 == "nodes" || changed.contains(it);
         let settings: Vec<String> =
-            options.set.iter().map(|(name, value)| format!("{name}={value}")).collect();
+            options.set.iter().filter(is_shown).map(|(name, value)| format!("{name}={value}")).collect();
         let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
         let is_unfollowed = resolve::is_unfollowed(self.target, &self.setup.settings);
         let unfollowed = if is_unfollowed { " (the model does not follow these settings)" } else { "" };

@@ -2,27 +2,23 @@
 //! latencies and availability mean something only there.
 
 mod figures;
-mod timed;
 
 use crate::failures::{Saved, Saver, Slot};
 use crate::options::{Audience, Options, Start};
 use crate::plan::Plan;
 use crate::resolve;
 use crate::run::{Finished, Purpose, Verdict, run_plan};
-use crate::shown;
-use misrule_engine::{Class, Failure, Fingerprint, Step, replay};
+use misrule_engine::{Capturing, Execution, Failure, Misfit, Mode, RecoveryEnd, Watcher, execute};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
-use misrule_host::files::quoted;
 use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::clean;
-use misrule_world::{Choice, Run, Schedule, Setup, Target, Traffic, Violation, Watch, mix, whole_core};
+use misrule_world::{Choice, Numbering, Report, Run, Setup, Target, Traffic, Watch, mix, whole_core};
 use std::time::Duration;
-use timed::Timed;
 
-/// A failure of a longer execution is saved without a report of its steps, which takes several replays.
-const REPLAYED_MAX: Duration = Duration::from_millis(500);
+/// After a failure of the steady execution, the campaign looks so long for a short schedule.
+const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
 /// What the steady execution is asked to do.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,14 +50,13 @@ pub struct Logs {
 pub struct Steady {
     pace: Pace,
     setup: Setup,
-    schedule: Schedule,
     pub(crate) traffic: Traffic,
     took: Duration,
     /// Whether the wall time or a signal ended it.
     is_stopped: bool,
-    violation: Option<Violation>,
-    /// Why it is neither a pass nor a failure.
-    inconclusive: Option<String>,
+    failure: Option<Failure>,
+    /// Whether its progress check could not tell.
+    is_inconclusive: bool,
 }
 
 /// Runs the steady execution, then the campaign.
@@ -87,6 +82,9 @@ pub fn run<'a>(
     if options.audience == Audience::Terminal {
         writeln!(session.out, "{}", steady.in_words())?;
     }
+    if steady.failure.is_some() {
+        plan.options.time = plan.options.time.map(|time| time.min(SEARCH_AFTER_FAILURE));
+    }
     plan.steady = Some(steady);
     run_plan(session, plan, Purpose::Search)
 }
@@ -99,41 +97,35 @@ impl Steady {
         set.push(("interval".to_owned(), format!("{:.0}", (1e6 / pace.rate).clamp(1.0, 3.6e9))));
         let settings = resolve::settings(plan.target, &set)?;
         let setup = Setup { settings, contract: plan.setup.contract, lenses: Vec::new() };
-        let run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
+        let mut run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
         let (nodes, numbering) = (run.about().vocabulary.nodes, run.about().vocabulary.numbering());
-        let schedule = Schedule { choices: vec![Choice::Recover { core: whole_core(nodes) }], tail: None };
-        let (watch, mut run) = (Stopwatch::start(), Timed::new(run, pace.patience));
-        let mut print = |_, step: &Step| {
-            let node = step.told.node.map_or_else(|| "-".to_owned(), |node| numbering.name(node));
-            for line in pace.logs.lines(step) {
-                let _ = writeln!(session.err, "{node:<3} {}", clean(line));
-            }
-        };
-        let shown = replay(&mut run, mix(plan.search.seed), &schedule, Watch::default(), false, &mut print);
-        let (traffic, is_stopped) = (Traffic::take(&mut run.about().tally), run.is_stopped());
-        let inconclusive = shown.inconclusive();
-        let violation = shown.violation.filter(|_| !is_stopped);
-        Ok(Self {
-            pace,
-            setup,
-            schedule,
-            traffic,
-            took: watch.elapsed(),
-            is_stopped,
-            violation,
-            inconclusive,
-        })
+        let choices = vec![Choice::Recover { core: whole_core(nodes) }];
+        let watch = Watch { trace: true, ..Watch::default() };
+        let mode = Mode { seed: mix(plan.search.seed), watch, misfit: Misfit::Skip };
+        let mut logger = Logger { session, logs: pace.logs, numbering, capturing: Capturing::default() };
+        let (started, mut execution) = (Stopwatch::start(), Execution::default());
+        plan.brake.arm(Some(pace.patience));
+        execute(&mut *run, mode, &choices, None, &mut logger, &mut Report::default(), &mut execution);
+        let (is_stopped, took) = (plan.brake.has_cut(), started.elapsed());
+        plan.brake.arm(None);
+        let failure = execution.violation.filter(|_| !is_stopped);
+        let failure = failure
+            .map(|violation| Failure::as_captured(violation, choices, logger.capturing.capture(&*run)));
+        let is_inconclusive =
+            !is_stopped && execution.recovery.is_some_and(|it| it.end == RecoveryEnd::Inconclusive);
+        let traffic = Traffic::take(&mut run.about().tally);
+        Ok(Self { pace, setup, traffic, took, is_stopped, failure, is_inconclusive })
     }
 
     /// Whether fewer requests succeeded than must.
     fn is_unavailable(&self) -> bool {
-        self.pace.availability.is_some_and(|least| self.violation.is_none() && self.share() < least)
+        self.pace.availability.is_some_and(|least| self.failure.is_none() && self.share() < least)
     }
 
     /// What it says of the target. Too few successes in a part of the execution decide nothing.
     pub(crate) fn verdict(&self) -> Verdict {
         match (self.is_unavailable(), self.is_stopped) {
-            _ if self.violation.is_some() => Verdict::Fail,
+            _ if self.failure.is_some() => Verdict::Fail,
             (true, false) => Verdict::Fail,
             (true, true) => Verdict::Unknown,
             (false, _) => Verdict::Pass,
@@ -149,10 +141,8 @@ impl Steady {
                 self.share()
             )
         });
-        unavailable
-            .into_iter()
-            .chain(self.inconclusive.clone())
-            .map(|text| format!("steady execution: {text}"))
+        let inconclusive = self.is_inconclusive.then(|| "the progress check was inconclusive".to_owned());
+        unavailable.into_iter().chain(inconclusive).map(|text| format!("steady execution: {text}"))
     }
 
     /// Saves and shows its failure, unless the campaign has found the same in a schedule of its own.
@@ -163,7 +153,12 @@ impl Steady {
         audience: Audience,
         all: &mut Vec<Saved>,
     ) -> Result<(), Error> {
-        let Some(mut saved) = self.save(session, saver, all)? else { return Ok(()) };
+        let is_new = |failure: &&Failure| {
+            !all.iter().any(|saved| saved.record.fingerprint == failure.fingerprint.to_string())
+        };
+        let Some(failure) = self.failure.as_ref().filter(is_new) else { return Ok(()) };
+        let slot = Slot { number: all.len() + 1, is_first: true };
+        let mut saved = Saver { setup: &self.setup, ..*saver }.save_at_once(failure, slot)?;
         let (text, problem) = (format!("{}\n", saved.text), saved.problem.take());
         all.push(saved);
         if audience == Audience::Terminal {
@@ -171,38 +166,37 @@ impl Steady {
         }
         problem.map(Error::Write).map_or(Ok(()), Err)
     }
+}
 
-    fn save(
-        &self,
-        session: &mut Session<'_>,
-        saver: &Saver<'_>,
-        others: &[Saved],
-    ) -> Result<Option<Saved>, Error> {
-        let Some(violation) = &self.violation else { return Ok(None) };
-        let fingerprint = Fingerprint::of(violation).to_string();
-        if others.iter().any(|saved| saved.record.fingerprint == fingerprint) {
-            return Ok(None);
+/// Keeps the steps for a report, and prints what [`Logs`] asks for.
+struct Logger<'s, 'a> {
+    session: &'s mut Session<'a>,
+    logs: Logs,
+    numbering: Numbering,
+    capturing: Capturing,
+}
+
+impl Logger<'_, '_> {
+    fn print(&mut self, report: &Report) {
+        let Some(told) = report.trace.as_ref().filter(|_| self.logs != Logs::default()) else { return };
+        let Logs { nodes, sent, received } = self.logs;
+        let node = told.node.map_or_else(|| "-".to_owned(), |node| self.numbering.name(node));
+        let is_wanted =
+            |line: &&String| sent && line.starts_with("sent ") || received && line.starts_with("got ");
+        for line in told.effects.iter().filter(is_wanted).chain(told.log.iter().filter(|_| nodes)) {
+            let _ = writeln!(self.session.err, "{node:<3} {}", clean(line));
         }
-        let (saver, number) = (Saver { setup: &self.setup, ..*saver }, others.len() + 1);
-        let choices = &self.schedule.choices;
-        if self.took <= REPLAYED_MAX && !interrupt::requested() {
-            let mut run = saver.target.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
-            return saver.examine(session, true, &mut *run, number, violation, choices).map(Some);
-        }
-        let evidence = "the steady execution was not replayed";
-        let failure = Failure::as_found(violation.clone(), choices.clone(), Class::Unsure, evidence);
-        let mut saved = saver.save_at_once(&failure, Slot { number, is_first: true })?;
-        let (program, path) = (&session.name, quoted(&saved.record.path));
-        saved.text = format!("{}replay     {program} replay {path}\n", shown::violation(violation));
-        Ok(Some(saved))
     }
 }
 
-impl Logs {
-    fn lines(self, step: &Step) -> impl Iterator<Item = &String> {
-        let is_wanted = move |line: &&String| {
-            self.sent && line.starts_with("sent ") || self.received && line.starts_with("got ")
-        };
-        step.told.effects.iter().filter(is_wanted).chain(step.told.log.iter().filter(move |_| self.nodes))
+impl Watcher for Logger<'_, '_> {
+    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.print(report);
+        self.capturing.saw(step, run, report);
+    }
+
+    fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.print(report);
+        self.capturing.saw_recovery(step, run, report);
     }
 }

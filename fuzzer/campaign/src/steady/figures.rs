@@ -2,6 +2,7 @@
 
 use super::Steady;
 use crate::shown::headline;
+use misrule_engine::Failure;
 use misrule_report::terminal::{clean, grouped};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -60,7 +61,9 @@ impl Steady {
                 "stopped     after {operations} of about {all:.0} operations; the figures are of that part"
             );
         }
-        let _ = writeln!(out, "operations  {operations}, of which {:.2} % succeeded", self.share() * 100.0);
+        let share = ratio(self.succeeded(), self.operations())
+            .map(|share| format!(", of which {:.2} % succeeded", share * 100.0));
+        let _ = writeln!(out, "operations  {operations}{}", share.unwrap_or_default());
         if let [Some(all), Some(servers)] =
             [traffic.messages, traffic.between_nodes].map(|n| self.per_operation(n))
         {
@@ -71,9 +74,11 @@ impl Steady {
                 latencies.iter().map(|(name, millis)| format!("{name} {millis}")).collect();
             let _ = writeln!(out, "stable      {} (latency in ms)", each.join(", "));
         }
-        if let Some(violation) = &self.violation {
+        if let Some(Failure { violation, .. }) = &self.failure {
             let _ = writeln!(out, "failed      {}: {}", violation.property, clean(headline(violation)));
-            out.push_str("            the campaign looks for a short schedule that fails too\n");
+            out.push_str(
+                "            the campaign looks a few seconds for a short schedule that fails too\n",
+            );
         }
         out
     }
@@ -86,7 +91,7 @@ impl Steady {
         });
         json!({
             "verdict": self.verdict().word_and_code().0,
-            "property": self.violation.as_ref().map(|violation| &violation.property),
+            "property": self.failure.as_ref().map(|failure| &failure.violation.property),
             "stopped": self.is_stopped,
             "load_seconds": self.pace.seconds,
             "rate": self.pace.rate,

@@ -256,6 +256,18 @@ impl Done<'_> {
         out
     }
 
+    /// A program that computes with the numbers in node names may end or wait forever if there is no n0.
+    fn names_hint(&self, program: &str) -> Option<String> {
+        const SYMPTOMS: [&str; 4] =
+            ["node-starts", "node-runs", "requests-are-answered", "recovers-after-heal"];
+        let plan = &self.0.plan;
+        let is_from_n1 = plan.target.processes && plan.setup.settings.iter().any(|it| it == ("names", "n1"));
+        let may_be_why = self.0.saved.iter().any(|saved| SYMPTOMS.contains(&saved.record.property.as_str()));
+        (is_from_n1 && may_be_why).then(|| {
+            format!("hint       if the program expects a node n0, use `--set names=n0` or `{program} maelstrom test --node-count N`\n")
+        })
+    }
+
     fn digest(&self) -> String {
         format!("{:016x}", self.0.outcome.summary.corpus_digest)
     }
@@ -321,6 +333,7 @@ impl Done<'_> {
         if self.0.saved.len() > 1 || self.0.saved.iter().any(|saved| saved.text.is_empty()) {
             out.extend(self.0.saved.iter().map(failure_words));
         }
+        out.extend(self.names_hint(program));
         let folder = quoted(&self.0.folder.shown.display().to_string());
         let _ = writeln!(out, "report     {folder}/{REPORT}");
         if self.0.can_resume {

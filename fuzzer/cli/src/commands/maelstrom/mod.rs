@@ -27,21 +27,8 @@ pub(super) struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     Test(Box<Test>),
-    #[command(hide = true)]
-    Serve(Unread),
-    #[command(hide = true)]
-    Analyze(Unread),
-    #[command(hide = true)]
-    Demo(Unread),
-    #[command(hide = true)]
-    Doc(Unread),
-}
-
-/// The arguments of a command that misrule does not have.
-#[derive(Debug, Args)]
-struct Unread {
-    #[arg(allow_hyphen_values = true, trailing_var_arg = true)]
-    words: Vec<String>,
+    #[command(external_subcommand)]
+    Other(Vec<String>),
 }
 
 /// The command line of `fuzz`, without named campaigns.
@@ -52,14 +39,16 @@ struct Fuzz {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let (name, instead) = match &arguments.command {
+    let name = match &arguments.command {
         Command::Test(flags) => return test(flags, session),
-        Command::Serve(_) => ("serve", "open runs/WORKLOAD/latest/report.html in a browser"),
-        Command::Analyze(_) => {
-            ("analyze", "`replay` runs a saved failure again, and `history` checks a history")
-        }
-        Command::Demo(_) => ("demo", "`new NAME --kind process` writes a node to try"),
-        Command::Doc(_) => ("doc", "`list WORKLOAD` describes a workload"),
+        Command::Other(words) => words.first().map_or("", String::as_str),
+    };
+    let instead = match name {
+        "serve" => "open runs/WORKLOAD/latest/report.html in a browser",
+        "analyze" => "`replay` runs a saved failure again, and `history` checks a history",
+        "demo" => "`new NAME --kind process` writes a node to try",
+        "doc" => "`list WORKLOAD` describes a workload",
+        _ => "write `maelstrom test`",
     };
     Err(Error::Usage(format!("there is no `maelstrom {name}` here; {instead}")))
 }

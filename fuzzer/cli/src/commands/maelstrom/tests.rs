@@ -66,7 +66,7 @@ fn a_workload_gets_the_flags_that_it_reads() {
     let line = ["--bin", "my node", "--consistency-models", "a, b", "--topology", "line", "--", "--it's", ""];
     let Translation { words, notes, .. } = translate(&target, &line);
     assert!(words.contains(&r"node='./my node' '--it'\''s' ''".to_owned()), "{words:?}");
-    assert!(words.join(" ").ends_with("consistency-models=a+b --set max-txn-length=4"), "{words:?}");
+    assert!(words.join(" ").ends_with("consistency-models=a+b"), "{words:?}");
     assert_eq!(notes, ["--topology has no meaning for the workload toy"]);
 }
 

@@ -120,19 +120,19 @@ fn network(flags: &Test) -> Vec<(&'static str, String)> {
     set
 }
 
-/// The flags that only some workloads read. Each is a setting of the same name.
+/// The flags that only some workloads read. Each is a setting of the same name, with Maelstrom's default.
 fn of_workload(flags: &Test, target: &Target, notes: &mut Vec<String>) -> Vec<(&'static str, String)> {
     let joined = |models: &String| models.split(',').map(str::trim).collect::<Vec<_>>().join("+");
     let mut set = Vec::new();
-    for (name, given, default) in [
-        ("topology", flags.topology.clone(), Some("grid")),
-        ("consistency-models", flags.consistency_models.as_ref().map(joined), Some("strict-serializable")),
-        ("key-count", flags.key_count.clone(), None),
-        ("max-txn-length", flags.max_txn_length.clone(), Some("4")),
-        ("max-writes-per-key", flags.max_writes_per_key.clone(), Some("16")),
+    for (name, given) in [
+        ("topology", flags.topology.clone()),
+        ("consistency-models", flags.consistency_models.as_ref().map(joined)),
+        ("key-count", flags.key_count.clone()),
+        ("max-txn-length", flags.max_txn_length.clone()),
+        ("max-writes-per-key", flags.max_writes_per_key.clone()),
     ] {
         if has_setting(target, name) {
-            set.extend(given.or(default.map(str::to_owned)).map(|value| (name, value)));
+            set.extend(given.map(|value| (name, value)));
         } else if given.is_some() {
             notes.push(format!("--{name} has no meaning for the workload {}", target.name));
         }
