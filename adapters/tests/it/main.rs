@@ -18,6 +18,7 @@ mod installed;
 mod kv;
 mod limits;
 mod maelstrom;
+mod maelstrom_command;
 mod models_page;
 mod outages;
 mod planted;

@@ -12,10 +12,11 @@
 use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 7] = [
+const PAGES: [&str; 8] = [
     "README.md",
     "docs/campaigns.md",
     "docs/goals.md",
+    "docs/maelstrom.md",
     "docs/models.md",
     "docs/targets.md",
     "docs/tla.md",

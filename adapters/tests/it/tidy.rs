@@ -292,7 +292,8 @@ fn commands_on_the_pages_exist() {
                 continue;
             };
             checked += 1;
-            for option in words.iter().filter(|word| word.starts_with("--")) {
+            for option in words.iter().take_while(|word| **word != "--").filter(|word| word.starts_with("--"))
+            {
                 let option = option.split('=').next().unwrap_or(option);
                 if !help.split(|c: char| c.is_whitespace() || c == ',').any(|word| word == option) {
                     problems.push(format!("{path}: `{}` has no option {option}", words.join(" ")));

@@ -7,3 +7,4 @@ mod disk_conformance;
 mod dropped_nodes;
 mod links;
 mod log_allocation;
+mod numbering;
