@@ -49,7 +49,7 @@ fn token<'a>(rest: &mut &'a str) -> Result<(Token, &'a str), Problem<'a>> {
     let bytes = start.as_bytes();
     let unclosed = |what: &str| Problem { at: start, text: format!("this {what} is never closed") };
     let (token, length) = match bytes {
-        [] => return Err(Problem::expected("a value", start)),
+        [] | [0..=b' ', ..] => return Err(Problem::expected("a value", start)),
         [b'(', ..] => (Token::Open(b')'), 1),
         [b'[', ..] => (Token::Open(b']'), 1),
         [b'{', ..] => (Token::Open(b'}'), 1),
@@ -62,7 +62,6 @@ fn token<'a>(rest: &mut &'a str) -> Result<(Token, &'a str), Problem<'a>> {
         [b'^', ..] => (Token::Discard, 1),
         [b'#', b':' | b'=' | b'a'..=b'z' | b'A'..=b'Z', ..] => (Token::Tag, atom(bytes)),
         [b'\\', _, tail @ ..] => (Token::Atom, 2 + atom(tail)),
-        [0..=b' ', ..] => return Err(Problem::expected("a value", start)),
         _ => (Token::Atom, atom(bytes)),
     };
     let text;

@@ -72,7 +72,7 @@ impl<'a> Recorded<'a> {
             match read::of_any_size(text) {
                 Ok(history) => return Ok(Self { history, format, is_by_line: true, is_ambiguous, text }),
                 Err(error) if text.lines().nth(error.line - 1).is_some_and(json::is_foreign) => {
-                    format = Format::Json
+                    format = Format::Json;
                 }
                 Err(error) => return Err(error),
             }

@@ -70,7 +70,7 @@ impl<'a> Observed<'a> {
         for item in items {
             match &item.call {
                 CellCall::Read(value) | CellCall::CompareAndSet { from: value, .. } => {
-                    observed.values.push(value)
+                    observed.values.push(value);
                 }
                 CellCall::Append(text) => {
                     lengths.insert(text.len());
