@@ -87,6 +87,12 @@ fn nodes_that_talk_and_never_agree_have_stalled() {
 }
 
 #[test]
+fn final_reads_that_get_only_errors_decide_nothing() {
+    let told = json(&fuzz("quirks.py refuses-reads", "g-counter --set nodes=1 --executions 2"));
+    assert_eq!(told["verdict"], "unknown", "{told:#}");
+}
+
+#[test]
 fn a_node_that_needs_a_peer_is_not_totally_available() {
     let arguments = "g-counter --set nodes=2 --set availability=total";
     assert_eq!(fails("quirks.py none", &format!("{arguments} --faults cut=300")).0, "requests-succeed");
@@ -124,7 +130,7 @@ fn a_panic_in_go_always_replays() {
     let folder = Folder::new("go");
     let mut build = Command::new("go");
     build.args(["build", "-o", "node", &format!("{PROGRAMS}/go-panic.go")]).current_dir(folder.path());
-    assert!(build.env("GOCACHE", format!("{}/go", env!("CARGO_TARGET_TMPDIR"))).status().unwrap().success());
+    assert!(build.status().unwrap().success());
     let told = json(&folder.run("fuzz echo --set node=./node --set nodes=1 --seed 1 --workers 1 --json"));
     let failure: &Value = &told["failures"][0];
     assert!(failure["message"].as_str().unwrap().contains("says: panic: THE REASON"), "{told:#}");

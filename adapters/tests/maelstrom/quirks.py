@@ -55,6 +55,8 @@ for line in sys.stdin:
     elif body["type"] == "add":
         total += body["delta"]
         reply(message)
+    elif quirk == "refuses-reads":
+        send(me, message["src"], {"type": "error", "code": 20, "in_reply_to": body["msg_id"]})
     else:
         if quirk == "sleeps-in-read":
             time.sleep(3)

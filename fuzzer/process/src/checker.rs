@@ -9,7 +9,8 @@ use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation, bits,
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation,
+    bits, cancel,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -74,7 +75,9 @@ impl Promises {
         if play.recovery.is_none() {
             play.oldest = oldest_in_flight(seen);
         }
-        for (at, is_so) in [play.workload.is_undecided(), play.is_unwatched].into_iter().enumerate() {
+        // An execution that the end of a campaign cuts short does not count.
+        let is_unwatched = play.is_unwatched && !cancel::requested();
+        for (at, is_so) in [play.workload.is_undecided(), is_unwatched].into_iter().enumerate() {
             self.undecided[at] += u64::from(is_so && !self.is_undecided[at]);
             self.is_undecided[at] |= is_so;
         }

@@ -27,6 +27,8 @@ pub(crate) struct Play {
     pub(crate) open: BTreeMap<u32, Open>,
     /// The number of each client's last call.
     last: BTreeMap<u8, u32>,
+    /// Bit set of the nodes whose last reply was an error.
+    pub(crate) refusing: u32,
     /// The first promise that was broken.
     pub(crate) violation: Option<Violation>,
     /// Whether misrule has stopped watching a node.
@@ -73,6 +75,7 @@ impl Play {
             is_total: settings.word("availability") == "total",
             open: BTreeMap::new(),
             last: BTreeMap::new(),
+            refusing: 0,
             violation: None,
             is_unwatched: false,
             disturbed: None,
@@ -135,7 +138,9 @@ impl Play {
     pub(crate) fn hear(&mut self, open: &Open, reply: &Value) -> Option<Answer> {
         let (asked, kind) = (open.asked, open.request["type"].as_str().unwrap_or_default());
         let class = Reply::of(kind, reply);
-        if self.is_total && matches!(class, Reply::Definite(_) | Reply::Indefinite) {
+        let is_error = matches!(class, Reply::Definite(_) | Reply::Indefinite);
+        self.refusing = self.refusing & !(1 << asked.node) | u32::from(is_error) << asked.node;
+        if self.is_total && is_error {
             let (client, node) = (asked.client + 1, asked.names.name(asked.node));
             self.unavailable(format!("{node} answers {kind:?} of c{client} with {}", shown(reply)));
         }

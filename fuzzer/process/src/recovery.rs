@@ -4,7 +4,7 @@
 //! Nodes have stalled only when final reads have shown nothing new for a long time. Time is that of the nodes, so the load of the
 //! machine plays no part.
 
-use crate::node::{Nodes, WAIT};
+use crate::node::{Nodes, View, WAIT};
 use crate::pace::CLIENT_TIMEOUT;
 use crate::play::Play;
 use misrule_models::stable_hash;
@@ -160,12 +160,13 @@ impl Director {
             Phase::Quiet { .. } if self.read.is_none() => return Some(conclude(play, Direction::Progressed)),
             Phase::Quiet { .. } => {
                 play.workload.recovers();
-                let left = core.into_iter().rev().collect();
+                let left =
+                    core.into_iter().rev().filter(|node| play.workload.lacks(*node).is_some()).collect();
                 self.phase = Phase::Reads(Reads { left, from: time, ..Reads::default() });
             }
             Phase::Reads(reads) => {
                 let Some(node) = reads.left.pop() else {
-                    let is_idle = now.core_views().all(|view| view.is_idle());
+                    let is_idle = now.core_views().all(View::is_idle);
                     let end = reads.end_round(play, &core, self.steps, is_idle, self.earliest_stall)?;
                     return Some(conclude(play, end));
                 };
@@ -200,6 +201,9 @@ impl Reads {
         }
         if is_new {
             (self.progress, self.pause) = ((time, steps), Duration::ZERO);
+        } else if self.is_last && self.left.iter().all(|node| play.refusing & 1 << node != 0) {
+            // Any request may fail, so nothing is known of what these nodes hold.
+            return Some(Direction::Inconclusive);
         } else if self.is_last {
             return Some(Direction::Stalled(format!("{} s", time.saturating_sub(self.progress.0).as_secs())));
         } else {

@@ -5,7 +5,7 @@ use crate::log::Reader;
 use crate::process::Fault;
 use crate::protocol::{Address, shown};
 use crate::repeats::Situation;
-use misrule_world::{BootError, Context};
+use misrule_world::{BootError, Context, cancel};
 use serde_json::{Value, json};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -19,6 +19,9 @@ impl Nodes {
     /// Starts a node and waits until it is ready. One that needs other nodes for that gets ready in later steps.
     pub(super) fn start(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
         let refused = |error: std::io::Error| BootError(error.to_string());
+        if cancel::requested() {
+            return Err(BootError("the execution was called off".to_owned()));
+        }
         if cx.me() == 0 && !cx.restarts() {
             let is_wanted = self.settings.word("time") == "simulated";
             let clock = self.starter.begin(is_wanted && misrule_warp::is_available()).map_err(refused)?;

@@ -69,6 +69,9 @@ impl LastPolls {
     }
 
     pub(super) fn lacks(&self, node: NodeId, unseen: &Unseen) -> Option<String> {
+        if self.keys.is_empty() && unseen.is_empty() {
+            return None;
+        }
         let Some(walk) = self.walks.get(&node) else { return Some("an answer to `poll`".to_owned()) };
         if let Some(key) = walk.ahead.first() {
             return Some(format!(

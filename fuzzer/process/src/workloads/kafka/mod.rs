@@ -285,7 +285,8 @@ impl Workload for Kafka {
     }
 
     fn recovers(&mut self) {
-        let keys = self.logs.keys().copied().chain(self.keys.in_use());
+        // A poll of a key without messages may fail.
+        let keys = self.logs.iter().filter(|(_, log)| log.reaches(0)).map(|(key, _)| *key);
         self.last_polls = Some(LastPolls::new(keys.collect()));
     }
 
