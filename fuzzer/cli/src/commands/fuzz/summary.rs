@@ -39,6 +39,14 @@ fn coverage(summary: &Summary) -> Value {
     summary.samples.iter().map(sample).collect()
 }
 
+/// What each mutator was worth.
+fn mutators(summary: &Summary) -> Value {
+    let all = summary.mutators.iter().map(|m| {
+        json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells, "failures": m.failures })
+    });
+    all.collect()
+}
+
 /// What clients did.
 fn calls(summary: &Summary) -> Value {
     let calls = summary.calls;
@@ -148,13 +156,6 @@ impl Done<'_> {
         let counted = |(name, executions): (&str, u64)| json!({ "name": name, "executions": executions });
         let sometimes: Vec<Value> = tally.sometimes.iter().copied().map(counted).collect();
         let undecided: Vec<Value> = undecided(summary).map(counted).collect();
-        let mutators: Vec<Value> = summary
-            .mutators
-            .iter()
-            .map(|m| {
-                json!({ "name": m.name, "executions": m.executions, "steps": m.steps, "new_cells": m.new_cells, "failures": m.failures })
-            })
-            .collect();
         let failures: Vec<Value> = self.0.saved.iter().map(|saved| saved.record.json()).collect();
         let mut object = json!({
             "command": "fuzz",
@@ -190,7 +191,7 @@ impl Done<'_> {
             "calls": calls(summary),
             "undecided": undecided,
             "repeats": { "steps": tally.repeats.steps, "same": tally.repeats.same },
-            "mutators": mutators,
+            "mutators": mutators(summary),
             "failures": failures,
             "findings": failures,
             "problems": self.0.problems,

@@ -12,7 +12,6 @@ use std::path::PathBuf;
 /// One execution without faults, at --rate, gives messages per operation and latencies. It gets half of --time-limit on the
 /// wall clock. Then `fuzz` searches for --time-limit. Jepsen's flags for SSH and its log are accepted and ignored.
 #[derive(Debug, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "switches of the command line, each read alone")]
 #[command(args_override_self = true)]
 #[command(
     after_help = "Examples:\n  misrule maelstrom test -w echo --bin ./node --node-count 1 --time-limit 10\n  \
@@ -46,8 +45,8 @@ pub(super) struct Test {
     #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = value_parser!(u64).range(1..=86_400))]
     pub(super) time_limit: u64,
     /// Search this many times as long
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = value_parser!(u64).range(1..=10_000))]
-    pub(super) test_count: u64,
+    #[arg(long = "test-count", value_name = "N", default_value_t = 1, value_parser = value_parser!(u64).range(1..=10_000))]
+    pub(super) repeats: u64,
     /// Requests per second in the steady execution
     #[arg(long, default_value_t = 5.0, value_parser = rate)]
     pub(super) rate: f64,

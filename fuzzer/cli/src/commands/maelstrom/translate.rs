@@ -49,7 +49,7 @@ impl Translation {
         set.extend(flags.own.set.iter().map(|(name, value)| (name.as_str(), value.clone())));
 
         let faults = if flags.nemesis.is_empty() { "none" } else { PARTITIONS };
-        let time = format!("{}s", flags.time_limit * flags.test_count);
+        let time = format!("{}s", flags.time_limit * flags.repeats);
         let mut words =
             ["fuzz", target.name, "--time", &time, "--faults", faults].map(str::to_owned).to_vec();
         words.extend(set.iter().flat_map(|(name, value)| ["--set".to_owned(), format!("{name}={value}")]));
