@@ -21,6 +21,10 @@ fn passes(program: &str, arguments: &str) {
         json(&fuzz(program, &format!("{arguments} --faults none --executions 3 --steps-max 60 --strict")));
     assert_eq!(told["verdict"], "pass", "{told:#}");
     assert!(told["calls"]["answered"].as_u64() > Some(5), "{told:#}");
+    assert!(
+        arguments.starts_with("echo") || told["recovery"]["progressed"] == told["executions"],
+        "{told:#}"
+    );
 }
 
 /// The property and the message of the first failure.
@@ -38,7 +42,8 @@ fn gossip_every_five_seconds_is_in_time() {
 
 #[test]
 fn twenty_five_nodes_come_to_agree() {
-    let told = json(&fuzz("twenty-five-nodes.py", "broadcast --set nodes=25 --executions 1 --strict"));
+    let told = json(&fuzz("twenty-five-nodes.py", "broadcast --set nodes=25 --executions 1 --steps-max 200"));
+    assert_eq!(told["recovery"]["progressed"], 1, "{told:#}");
     assert_eq!(told["verdict"], "pass", "{told:#}");
 }
 
@@ -70,9 +75,42 @@ fn kafka_polls_stay_within_the_log() {
 
 #[test]
 fn nodes_may_be_slow_to_start_and_to_answer() {
-    for quirk in ["asks-a-peer-in-init", "sleeps-in-init", "sleeps-in-read"] {
-        passes(&format!("quirks.py {quirk}"), "g-counter --set nodes=2");
+    for (quirk, nodes) in
+        [("asks-a-peer-in-init", 2), ("sleeps-in-init", 1), ("computes-in-init", 1), ("sleeps-in-read", 2)]
+    {
+        passes(&format!("quirks.py {quirk}"), &format!("g-counter --set nodes={nodes}"));
     }
+}
+
+#[test]
+fn a_node_that_never_gets_ready_fails() {
+    assert_eq!(fails("quirks.py never-ready", "g-counter --set nodes=1 --faults none").0, "node-starts");
+}
+
+#[test]
+fn a_timeout_does_not_overtake_the_earlier_timer_of_a_peer() {
+    let arguments = "echo --set nodes=2 --set delay=10 --set availability=total --faults none --executions 6 --steps-max 200";
+    let told = json(&fuzz("quirks.py none", arguments));
+    assert_eq!(told["verdict"], "pass", "{told:#}");
+}
+
+#[test]
+fn a_node_starts_again_at_a_later_time() {
+    let told = json(&fuzz(
+        "quirks.py none",
+        "unique-ids --set nodes=1 --contract down=1 --faults crash=300 --executions 2 --steps-max 30",
+    ));
+    assert_eq!(told["verdict"], "pass", "{told:#}");
+    let is_restart = |fault: &&Value| fault["kind"] == "restart";
+    assert!(
+        told["faults"].as_array().unwrap().iter().find(is_restart).unwrap()["applied"].as_u64() > Some(0),
+        "{told:#}"
+    );
+}
+
+#[test]
+fn a_process_may_have_any_name() {
+    passes("quirks.py odd-name", "g-counter --set nodes=1");
 }
 
 #[test]

@@ -38,11 +38,23 @@ pub(crate) struct Promises {
     director: RefCell<Option<Director>>,
     /// Whether a recovery begins with steady requests.
     has_load: bool,
-    has_crashed: bool,
-    /// Whether the workload's checker has given up in this execution, and whether misrule has stopped watching a node.
-    is_undecided: [bool; 2],
-    /// In how many executions that was so.
-    undecided: [u64; 2],
+    /// Executions in which the workload's checker has given up, and those in which misrule has stopped watching a node.
+    undecided: Executions,
+    unwatched: Executions,
+}
+
+/// Counts the executions in which something has happened.
+#[derive(Default)]
+struct Executions {
+    count: u64,
+    has_this_one: bool,
+}
+
+impl Executions {
+    fn note(&mut self, has_happened: bool) {
+        self.count += u64::from(has_happened && !self.has_this_one);
+        self.has_this_one |= has_happened;
+    }
 }
 
 impl Promises {
@@ -60,9 +72,8 @@ impl Promises {
             listener: Listener::new(history),
             lens,
             director: RefCell::default(),
-            has_crashed: false,
-            is_undecided: [false; 2],
-            undecided: [0; 2],
+            undecided: Executions::default(),
+            unwatched: Executions::default(),
         }
     }
 
@@ -75,12 +86,9 @@ impl Promises {
         if play.recovery.is_none() {
             play.oldest = oldest_in_flight(seen);
         }
+        self.undecided.note(play.workload.is_undecided());
         // An execution that the end of a campaign cuts short does not count.
-        let is_unwatched = play.is_unwatched && !cancel::requested();
-        for (at, is_so) in [play.workload.is_undecided(), is_unwatched].into_iter().enumerate() {
-            self.undecided[at] += u64::from(is_so && !self.is_undecided[at]);
-            self.is_undecided[at] |= is_so;
-        }
+        self.unwatched.note(play.is_unwatched && !cancel::requested());
         if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
             for to in bits(seen.touched) {
                 let waiting = (0..seen.views.len() as NodeId).flat_map(|from| seen.links.waiting(from, to));
@@ -116,21 +124,32 @@ impl Promises {
         let play = self.play.borrow();
         let (checker, property) = match play.disturbed {
             None => ("node", "requests-are-answered"),
-            Some(_) if play.is_total && !self.has_crashed => ("workload", AVAILABLE.0),
+            Some(_) if play.is_total && !play.has_crashed => ("workload", AVAILABLE.0),
             Some(_) => return None,
         };
-        let open = play.open.values().next()?;
-        if !seen.views.iter().all(View::is_idle) || oldest_in_flight(seen).is_some() {
+        let starting =
+            seen.views.iter().zip(0..).find(|(view, _)| view.is_starting && play.disturbed.is_none());
+        let open = play.open.values().next();
+        if open.is_none() && starting.is_none()
+            || !seen.views.iter().all(View::is_idle)
+            || oldest_in_flight(seen).is_some()
+        {
             return None;
+        }
+        if let Some((_, node)) = starting {
+            let name = seen.system.directory.names.name(node);
+            let text =
+                format!("{name} has not answered `init`: all nodes are idle, and no message is on its way");
+            return Some(Violation::new("node", "node-starts", text));
         }
         let hint =
             if play.disturbed.is_none() { " (does the program flush its standard output?)" } else { "" };
-        let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open.unanswered());
+        let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open?.unanswered());
         Some(Violation::new(checker, property, text))
     }
 }
 
-/// When the oldest message was sent that no node or service has read yet.
+/// When the oldest message was sent that is in flight.
 fn oldest_in_flight(seen: &Seen<'_, Nodes>) -> Option<Duration> {
     let nodes = 0..seen.views.len() as NodeId;
     let links = nodes.clone().flat_map(|from| nodes.clone().map(move |to| (from, to)));
@@ -141,7 +160,7 @@ fn oldest_in_flight(seen: &Seen<'_, Nodes>) -> Option<Duration> {
 impl Checker<Nodes> for Promises {
     fn reset(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         self.listener.reset();
-        (self.has_crashed, self.is_undecided) = (false, [false; 2]);
+        (self.undecided.has_this_one, self.unwatched.has_this_one) = (false, false);
         self.look(seen, report);
     }
 
@@ -150,7 +169,7 @@ impl Checker<Nodes> for Promises {
         if seen.choice.kind().is_fault() && play.disturbed.is_none() {
             play.disturbed = Some(play.clock.now());
         }
-        self.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
+        play.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
         if let Choice::Recover { .. } = seen.choice {
             play.recovery = Some(Duration::ZERO);
             self.director = RefCell::new(Some(Director::new(&play, self.entry.converges)));
@@ -170,7 +189,7 @@ impl Checker<Nodes> for Promises {
 
     fn tally(&self) -> Tally {
         let (play, mut undecided) = (self.play.borrow(), self.listener.undecided());
-        undecided.extend(["workload", "node-settles"].into_iter().zip(self.undecided));
+        undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
         let mut tally = Tally { undecided, repeats: play.repeated.counts, ..Tally::default() };
         play.counts.add_to(self.entry, &mut tally);
         tally

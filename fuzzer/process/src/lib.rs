@@ -68,8 +68,8 @@ fn target_of(entry: &'static Entry) -> Target {
         .lenses(&[LENS])
         .properties(&PROPERTIES)
         .properties(entry.properties)
-        // Starting processes takes long, and so does real time, in which nodes come to agree.
-        .steps_max(if entry.converges.is_some() { 300 } else { 1_000 });
+        // Starting processes takes as long as hundreds of steps.
+        .steps_max(1_000);
     target.controls = vec![Control::Delivery, Control::Drop, Control::Duplicate, Control::Crash];
     target.settings.extend(settings::common());
     target.settings.extend((entry.settings)());
@@ -93,6 +93,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), Setup
         directory,
         play,
         goals: goals::Names::default(),
+        running: RefCell::default(),
     };
     Ok((nodes, checker))
 }

@@ -51,8 +51,8 @@ impl Pace {
     /// Up to when the step `wait` may let time pass. `oldest` is when the oldest message in flight was sent, and `active` when a
     /// timer last made a node write something.
     ///
-    /// Without a limit on delays, short timers may overtake a message any number of times. A long timeout does not fire merely
-    /// because the schedule holds a message back: programs may rely on that, as they may in Maelstrom.
+    /// Without a limit on delays, timers that make nodes write often may overtake a message any number of times. A silence that
+    /// is longer than `wait` may not, so a lone timeout does not fire merely because the schedule holds a message back.
     pub(crate) fn horizon(&self, now: Duration, oldest: Option<Duration>, active: Duration) -> Duration {
         match (oldest, self.delay) {
             (None, _) => now + JUMP_MAX.max(self.wait),

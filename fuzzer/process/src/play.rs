@@ -7,7 +7,7 @@ use crate::protocol::shown;
 use crate::repeats::Repeated;
 use crate::services::Services;
 use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
-use misrule_world::{Answer, NodeId, Settings, Violation};
+use misrule_world::{Answer, Settings, Violation};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,6 +35,7 @@ pub(crate) struct Play {
     pub(crate) is_unwatched: bool,
     /// When the first fault happened.
     pub(crate) disturbed: Option<Duration>,
+    pub(crate) has_crashed: bool,
     /// When the oldest message in flight was sent.
     pub(crate) oldest: Option<Duration>,
     /// When a timer last made a node write something.
@@ -53,7 +54,7 @@ pub(crate) struct Open {
     pub(crate) asked: Asked,
     pub(crate) request: Value,
     pub(crate) since: Duration,
-    /// For how long its node has had nothing else to wait for.
+    /// How much time has passed since then with no message in flight.
     waited: Duration,
 }
 
@@ -79,6 +80,7 @@ impl Play {
             violation: None,
             is_unwatched: false,
             disturbed: None,
+            has_crashed: false,
             oldest: None,
             active: Duration::ZERO,
             recovery: None,
@@ -162,16 +164,13 @@ impl Play {
         }))
     }
 
-    /// A node that `started` then has had so much time with no message in flight. Its clients lose their patience.
-    pub(crate) fn keep_waiting(&mut self, node: NodeId, started: Duration, time: Duration) {
-        let mut late = None;
-        for (call, open) in
-            self.open.iter_mut().filter(|(_, open)| open.asked.node == node && open.since >= started)
-        {
-            open.waited += time;
-            late = late.or((open.waited > CLIENT_TIMEOUT).then_some(*call));
+    /// So much time has passed with no message in flight. Clients lose their patience, unless a crash excuses the nodes.
+    pub(crate) fn keep_waiting(&mut self, time: Duration) {
+        self.open.values_mut().for_each(|open| open.waited += time);
+        let late = self.open.values().find(|open| open.waited > CLIENT_TIMEOUT && !self.has_crashed);
+        if let Some(call) = late.map(|open| open.asked.call) {
+            self.time_out(call);
         }
-        late.into_iter().for_each(|call| self.time_out(call));
     }
 
     /// A client has waited for as long as Maelstrom's do. A later reply is still checked.

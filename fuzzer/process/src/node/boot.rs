@@ -5,13 +5,19 @@ use crate::log::Reader;
 use crate::process::Fault;
 use crate::protocol::{Address, shown};
 use crate::repeats::Situation;
+use crate::settings::has_former_rules;
 use misrule_world::{BootError, Context, cancel};
 use serde_json::{Value, json};
+use std::cell::RefCell;
 use std::collections::VecDeque;
+use std::rc::Rc;
 use std::time::Duration;
 
 /// How long a node may take for its first replies, as in Maelstrom.
 const START_MAX: Duration = Duration::from_secs(10);
+/// The time before a node starts again, and before it starts first. Programs make IDs and seeds of the time of their start.
+const RESTART: Duration = Duration::from_secs(1);
+const STAGGER: Duration = Duration::from_millis(1);
 /// So many messages to and from services are delivered while a node starts.
 const EXCHANGES_MAX: usize = 200;
 
@@ -31,10 +37,14 @@ impl Nodes {
             }
             play.reset(self.entry, &self.settings, clock);
         }
+        let clock = self.play.borrow().clock.clone();
+        clock.advance_to(clock.now() + if cx.restarts() { RESTART } else { STAGGER });
+        let process = Rc::new(RefCell::new(self.starter.start(cx.me(), cx.restarts()).map_err(refused)?));
+        self.running.borrow_mut().insert(cx.me(), Rc::downgrade(&process));
         let mut node = Node {
-            process: self.starter.start(cx.me(), cx.restarts()).map_err(refused)?,
+            process,
             log: Reader::default(),
-            started: self.play.borrow().clock.now(),
+            started: clock.now(),
             greetings: self.greetings(cx),
             has_spoken: false,
             exchanges: super::Exchanges::default(),
@@ -42,7 +52,6 @@ impl Nodes {
             replied: String::new(),
             served: String::new(),
             due: None,
-            unread: None,
             is_silent: false,
             fault: None,
         };
@@ -52,8 +61,8 @@ impl Nodes {
         if let Some(Fault::Broke { text, .. }) = failed {
             return Err(BootError(format!("it {text}")));
         }
-        node.process.limit_memory();
-        self.starter.learn(&node.process);
+        node.process.borrow_mut().limit_memory();
+        self.starter.learn(&node.process.borrow());
         Ok(node)
     }
 
@@ -89,11 +98,14 @@ impl Node {
                 return Ok(());
             }
             let (clock, deadline) = (nodes.play.borrow().clock.clone(), self.started + START_MAX);
-            match self.process.due() {
-                Some(due) if due <= deadline && clock.now() <= deadline => self.process.pass(deadline)?,
+            let due = self.process.borrow_mut().due();
+            match due {
+                Some(due) if due <= deadline && clock.now() <= deadline => {
+                    self.process.borrow_mut().pass(deadline)?
+                }
                 // It may wait for something outside.
                 None if !clock.is_simulated() && clock.now() < deadline => {
-                    self.process.wait(START_MAX / 100)?
+                    self.process.borrow_mut().wait(START_MAX / 100)?
                 }
                 _ => return Err(self.not_started()),
             }
@@ -104,7 +116,7 @@ impl Node {
     fn greet(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
         let Some(body) = self.greetings.front().map(Value::to_string) else { return Ok(()) };
         let id = nodes.play.borrow_mut().stamp(false).id;
-        self.process.give(&nodes.directory.line(id, Address::Starter, cx.me(), &body))
+        self.process.borrow_mut().give(&nodes.directory.line(id, Address::Starter, cx.me(), &body))
     }
 
     /// The node writes to the client that has started it.
@@ -116,20 +128,33 @@ impl Node {
     ) -> Result<(), Fault> {
         let Some(request) = self.greetings.front() else { return Ok(()) };
         let kind = request["type"].as_str().unwrap_or_default();
-        if body["type"] == format!("{kind}_ok") {
+        let is_reply = body["in_reply_to"] == request["msg_id"];
+        if body["type"] == format!("{kind}_ok") && (is_reply || has_former_rules(&nodes.settings)) {
             self.greetings.pop_front();
             return self.greet(cx, nodes);
         }
-        if body["type"] == "error" && body["in_reply_to"] == request["msg_id"] {
-            let text = format!("has answered `{kind}` with {}", shown(body));
-            return Err(self.process.fault("node-starts", &text));
+        let how = match body["type"].as_str() {
+            Some("error") if is_reply => format!("with {}", shown(body)),
+            Some(reply) if reply == format!("{kind}_ok") => {
+                "without its `msg_id` as `in_reply_to`".to_owned()
+            }
+            _ => return Ok(()),
+        };
+        Err(self.process.borrow_mut().fault("node-starts", &format!("has answered `{kind}` {how}")))
+    }
+
+    /// Fails if the node is still not ready at a `time` long after its start.
+    pub(super) fn must_be_ready(&mut self, time: Duration) -> Result<(), Fault> {
+        if self.greetings.is_empty() || time < self.started + START_MAX {
+            Ok(())
+        } else {
+            Err(self.not_started())
         }
-        Ok(())
     }
 
     fn not_started(&mut self) -> Fault {
         let kind = self.greetings.front().and_then(|request| request["type"].as_str()).unwrap_or_default();
         let text = format!("has not answered `{kind}` (does the program flush its standard output?)");
-        self.process.fault("node-starts", &text)
+        self.process.borrow_mut().fault("node-starts", &text)
     }
 }

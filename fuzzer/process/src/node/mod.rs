@@ -3,6 +3,7 @@
 mod boot;
 mod exchanges;
 mod talk;
+mod wait;
 
 use crate::goals;
 use crate::log::Reader;
@@ -17,13 +18,13 @@ use crate::workloads::Entry;
 use exchanges::Exchanges;
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
-    BootError, Context, DrawName, Fields, Input, Settings, System, Vocabulary, log, outside,
+    BootError, Context, DrawName, Fields, Input, NodeId, Settings, System, Vocabulary, log, outside,
 };
 use serde_json::Value;
 use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::{self, Display};
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::time::Duration;
 
 /// The timer of nodes that wait for time to pass.
@@ -38,6 +39,8 @@ pub(crate) struct Nodes {
     pub(crate) settings: Settings,
     pub(crate) play: Rc<RefCell<Play>>,
     pub(crate) goals: goals::Names,
+    /// The processes of the nodes that run. Time passes for all of them.
+    pub(crate) running: RefCell<BTreeMap<NodeId, Weak<RefCell<Process>>>>,
 }
 
 /// A message between nodes.
@@ -71,7 +74,7 @@ impl Eq for Message {}
 
 /// A running node.
 pub(crate) struct Node {
-    process: Process,
+    process: Rc<RefCell<Process>>,
     log: Reader,
     started: Duration,
     /// `init`, and what else it must answer before clients may ask. It has got the first of these.
@@ -85,9 +88,7 @@ pub(crate) struct Node {
     served: String,
     /// When its next timer expires.
     due: Option<Duration>,
-    /// Since when it has had input to read.
-    unread: Option<Duration>,
-    /// Whether it said nothing when it last had all the time that it wanted, and got no input since.
+    /// Whether it said nothing when real time passed last, and got no input since.
     is_silent: bool,
     fault: Option<Fault>,
 }
@@ -95,7 +96,7 @@ pub(crate) struct Node {
 impl Drop for Node {
     fn drop(&mut self) {
         if observe::is_followed() {
-            self.log.end(&self.process.kill());
+            self.log.end(&self.process.borrow_mut().kill());
         }
     }
 }
@@ -111,10 +112,12 @@ pub(crate) struct View {
     pub(crate) services: u8,
     /// The local step that a recovery takes next, and when.
     pub(crate) next_local: Option<(Duration, u8)>,
-    /// When the oldest message was sent that it has not read, or that is in flight between it and a service.
+    /// When the oldest message was sent that is in flight between it and a service.
     pub(crate) oldest: Option<Duration>,
     /// When its next timer expires.
     pub(crate) due: Option<Duration>,
+    /// Whether it has yet to answer `init`.
+    pub(crate) is_starting: bool,
     pub(crate) fault: Option<Fault>,
 }
 
@@ -175,8 +178,9 @@ impl System for Nodes {
         out.shown.clone_from(&node.log.view);
         out.services = node.exchanges.heads().map(|(step, _)| 1 << step).sum();
         out.next_local = node.exchanges.heads().map(|(step, stamp)| (stamp.due, step)).min();
-        out.oldest = node.exchanges.heads().map(|(_, stamp)| stamp.sent).chain(node.unread).min();
+        out.oldest = node.exchanges.heads().map(|(_, stamp)| stamp.sent).min();
         out.due = node.due;
+        out.is_starting = !node.greetings.is_empty();
         out.fault.clone_from(&node.fault);
     }
 
@@ -196,17 +200,17 @@ impl System for Nodes {
 impl Node {
     /// Hands on what the process has logged, and enables what it can do next.
     fn end_step(&mut self, cx: &mut Context<Message>, nodes: &Nodes) {
-        let text = self.process.take_log(self.fault.is_none());
+        let text = self.process.borrow_mut().take_log(self.fault.is_none());
         if log::wanted() {
             String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
         }
         if let Err(fault) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
             self.fault.get_or_insert(fault);
         }
-        let mut play = nodes.play.borrow_mut();
-        play.is_unwatched |= self.fault == Some(Fault::Unwatched);
-        self.unread = self.process.has_input().then(|| self.unread.unwrap_or_else(|| play.clock.now()));
-        self.due = self.process.due();
+        nodes.play.borrow_mut().is_unwatched |= self.fault == Some(Fault::Unwatched);
+        let mut process = self.process.borrow_mut();
+        // A failure in a timer is still news after a step that has only moved a service's messages.
+        self.due = process.news().or_else(|| process.due());
         if self.due.is_some() {
             cx.set_timer(WAIT);
         } else {

@@ -25,7 +25,7 @@ impl Node {
             Input::Message { message, .. } => {
                 self.give(message.stamp.id, message.from, &message.text, cx, nodes)
             }
-            Input::Timer(_) => self.wait(cx, nodes),
+            Input::Timer(_) => self.wait(nodes),
             Input::Local(step) => self.exchange(step, |cx| cx.draw(0), cx, nodes),
             Input::Request { operation, argument, call, .. } => {
                 let Some(call) = call else { return Ok(()) };
@@ -54,43 +54,9 @@ impl Node {
         let mut play = nodes.play.borrow_mut();
         self.is_silent = false;
         play.clock.advance_to(play.clock.now() + STEP);
-        self.process.give(&nodes.directory.line(id, from, cx.me(), body))?;
-        play.repeated.note(&mut self.situation, (from, body), self.process.written());
-        Ok(())
-    }
-
-    /// Lets time pass until the node writes something, as far as the messages in flight allow.
-    fn wait(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
-        let mut play = nodes.play.borrow_mut();
-        if let Some(until) = play.recovery {
-            return self.process.pass(until);
-        }
-        let before = play.clock.now();
-        // A node that has not read its input cannot wait for itself.
-        let oldest = play.oldest.filter(|oldest| self.unread != Some(*oldest));
-        let horizon = play.pace.horizon(before, oldest, play.active);
-        match (self.is_silent, play.clock.is_simulated()) {
-            // It has nothing to say, and its timers cost time.
-            (true, _) => {}
-            (false, true) => self.process.pass(horizon)?,
-            (false, false) => self.process.wait(play.pace.wait)?,
-        }
-        play.repeated.note(&mut self.situation, "wait", self.process.written());
-        let now = play.clock.now();
-        let has_written = !self.process.written().is_empty();
-        if has_written {
-            play.active = now;
-        }
-        if !play.clock.is_simulated() {
-            self.is_silent = !has_written;
-        } else if oldest.is_none() {
-            self.is_silent = !has_written;
-            play.keep_waiting(
-                cx.me(),
-                self.started,
-                if has_written { now } else { horizon }.saturating_sub(before),
-            );
-        }
+        let mut process = self.process.borrow_mut();
+        process.give(&nodes.directory.line(id, from, cx.me(), body))?;
+        play.repeated.note(&mut self.situation, (from, body, process.fired()), process.written());
         Ok(())
     }
 
@@ -129,7 +95,7 @@ impl Node {
     pub(super) fn hear(&mut self, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
         loop {
             // An answer to `init` is followed by more input.
-            let lines = self.process.take_lines();
+            let lines = self.process.borrow_mut().take_lines();
             if lines.is_empty() {
                 return Ok(());
             }

@@ -64,8 +64,13 @@ pub(crate) struct Process {
     slice: Slice,
     /// Whether it has never read its input.
     is_starting: bool,
-    /// When time last passed for it.
+    /// When real time last passed for it.
     passed: Duration,
+    /// How many of its timers have fired, and when the last did.
+    fired: u64,
+    fired_at: Duration,
+    /// What went wrong in one of them.
+    failure: Option<Fault>,
     /// Input that its pipe has had no room for.
     unsent: Vec<u8>,
     /// What it wrote and was not taken yet.
@@ -122,6 +127,9 @@ impl Process {
             slice: slice.clone(),
             is_starting: true,
             passed: Duration::ZERO,
+            fired: 0,
+            fired_at: Duration::ZERO,
+            failure: None,
             unsent: Vec::new(),
             written: Vec::new(),
             log,
@@ -146,10 +154,16 @@ impl Process {
 
     /// Gives the node a line and waits until it has nothing to do any more.
     pub(crate) fn give(&mut self, line: &str) -> Result<(), Fault> {
+        self.failure.take().map_or(Ok(()), Err)?;
         self.unsent.extend_from_slice(line.as_bytes());
         self.write()?;
         self.traced.iter().for_each(Traced::unpark);
-        self.settle()
+        self.settle(Duration::ZERO).map(drop)
+    }
+
+    /// How many of its timers have fired.
+    pub(crate) fn fired(&self) -> u64 {
+        self.fired
     }
 
     /// What the node has written since it was asked last.

@@ -14,6 +14,8 @@ use std::time::Duration;
 const DEAF_MAX: Duration = Duration::from_secs(10);
 /// Before its first input it may compute for so long: the command may compile the program.
 const START_MAX: Duration = Duration::from_mins(2);
+/// After so long without sleep or enough CPU time for a verdict, the execution is inconclusive.
+const WATCH_MAX: Duration = Duration::from_mins(10);
 /// How long to wait at first before looking again, and at most.
 pub(super) const PAUSE: (Duration, Duration) = (Duration::from_micros(10), Duration::from_millis(1));
 /// The bounds of a [`Slice`].
@@ -42,7 +44,10 @@ struct Used {
     /// Its CPU time when the step turned out to be long, and when its slice began.
     step: Option<Duration>,
     slice: Option<Duration>,
-    /// Real time in which it slept with input to read.
+    /// The length of its slice.
+    allowed: Duration,
+    /// Real time in which it did not sleep, and in which it slept with input to read.
+    awake: Duration,
     asleep: Duration,
     has_spun: bool,
 }
@@ -52,11 +57,13 @@ impl Process {
     ///
     /// In real time, a timer may wake the node right afterward. A specification must not see half of what it does then, so its
     /// output and its log are both read up to the same moment at which it slept.
-    pub(super) fn settle(&mut self) -> Result<(), Fault> {
-        let mut used = Used::default();
+    ///
+    /// Returns whether the node was paused, after its [`Slice`] or the `least` CPU time if that is more.
+    pub(super) fn settle(&mut self, least: Duration) -> Result<bool, Fault> {
+        let mut used = Used { allowed: self.slice.0.get().max(least), ..Used::default() };
         let mut pause = PAUSE.0;
         loop {
-            if cancel::requested() {
+            if cancel::requested() || used.awake > WATCH_MAX {
                 return Err(Fault::Unwatched);
             }
             let had_input = self.has_input();
@@ -71,15 +78,16 @@ impl Process {
                 if self.traced.as_ref().is_some_and(|traced| traced.end_naps(had_input)) {
                     pause = PAUSE.0;
                 } else if !had_input || self.reads_later(&mut used)? {
-                    self.slice.scale(if used.has_spun { 4 } else { 17 });
+                    self.slice.scale(if used.has_spun { 4 } else { 20 });
                     self.runs = runs;
-                    return Ok(());
+                    return Ok(used.has_spun);
                 }
             } else if pause == PAUSE.1 && self.spins(&mut used, had_input)? {
                 self.slice.scale(4);
-                return self.read().map(drop);
+                return self.read().map(|_| true);
             } else {
                 self.pause(pause);
+                used.awake += pause;
                 self.read()?;
                 self.write()?;
                 pause = (pause * 2).min(PAUSE.1);
@@ -98,7 +106,7 @@ impl Process {
     }
 
     /// Whether the node has not read all that it was given.
-    pub(crate) fn has_input(&self) -> bool {
+    fn has_input(&self) -> bool {
         !self.unsent.is_empty() || ioctl_fionread(&self.stdin).is_ok_and(|unread| unread > 0)
     }
 
@@ -137,9 +145,7 @@ impl Process {
             let text = format!("is still busy {} s after its last input", longest.as_secs());
             return Err(self.fault("node-settles", &text));
         }
-        if self.is_starting
-            || computed.saturating_sub(*used.slice.get_or_insert(computed)) < self.slice.0.get()
-        {
+        if self.is_starting || computed.saturating_sub(*used.slice.get_or_insert(computed)) < used.allowed {
             return Ok(false);
         }
         (used.slice, used.has_spun) = (Some(computed), true);

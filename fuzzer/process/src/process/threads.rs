@@ -163,7 +163,7 @@ impl Thread {
     fn state(&self, buffer: &mut [u8]) -> Seen {
         // `17 (name) S …`: the state is the third field, the number of threads the twentieth.
         let Some(stat) = read(&self.stat, buffer) else { return Seen::Changed };
-        let mut fields = stat.rsplit_once(") ").map_or("", |(_, fields)| fields).split(' ');
+        let mut fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
         let (state, threads) = (fields.next(), fields.nth(16).and_then(|field| field.parse().ok()));
         match state {
             Some("Z" | "X") => Seen::Ended,
@@ -199,6 +199,8 @@ fn open(process: u32, thread: u32, name: &str) -> io::Result<File> {
 
 fn read<'a>(file: &File, buffer: &'a mut [u8]) -> Option<&'a str> {
     let length = file.read_at(buffer, 0).ok()?;
+    // The name of a thread is cut after 15 bytes, even in the middle of a character.
+    buffer[..length].iter_mut().filter(|byte| !byte.is_ascii()).for_each(|byte| *byte = b'?');
     std::str::from_utf8(&buffer[..length]).ok()
 }
 

@@ -17,23 +17,43 @@ impl Process {
     }
 
     /// Fires the node's timers in their order, until it writes something or the next one is later than `until`.
-    ///
-    /// The longer it stays silent, the more its threads oversleep. So a program that ticks every few milliseconds gets through
-    /// seconds in a few dozen ticks.
     pub(crate) fn pass(&mut self, until: Duration) -> Result<(), Fault> {
-        let begun = self.clock.now();
-        while self.written.last() != Some(&b'\n') {
-            let now = self.clock.now();
-            let Some(due) = self.due().filter(|due| *due <= until.max(begun)) else { break };
-            if self.traced.as_ref().is_some_and(Traced::wake) {
-                self.settle()?;
-            } else if self.traced.as_ref().is_none_or(Traced::needs_real_time) {
-                self.sleep(due.saturating_sub(now), false)?;
-            } else {
-                self.clock.advance_to(due.max(now + now.saturating_sub(begun) / 4).min(until));
-            }
+        while self.news().is_none() {
+            let Some(due) = self.due().filter(|due| *due <= until) else { break };
+            self.fire(due);
         }
-        Ok(())
+        self.failure.take().map_or(Ok(()), Err)
+    }
+
+    /// Lets time pass up to the node's next timer, which is `due`, and fires it. This may be in the step of another node, so what
+    /// it does waits for its own next step. Returns whether it has computed until it was paused.
+    pub(crate) fn fire(&mut self, due: Duration) -> bool {
+        self.fired += 1;
+        let mut result = Ok(false);
+        if self.needs_real_time() {
+            result = self.sleep(due.saturating_sub(self.clock.now()), false).map(|()| false);
+        } else {
+            self.clock.advance_to(due);
+        }
+        if result.is_ok() && self.traced.as_ref().is_some_and(Traced::wake) {
+            // A long computation must not be slower on the simulated clock than on a real one.
+            result = self.settle(POLL_INTERVAL);
+        }
+        self.fired_at = self.clock.now();
+        result.unwrap_or_else(|fault| {
+            self.failure = Some(fault);
+            false
+        })
+    }
+
+    /// Since when it has had output or a failure that no step has taken yet.
+    pub(crate) fn news(&self) -> Option<Duration> {
+        (self.failure.is_some() || self.written.contains(&b'\n')).then_some(self.fired_at)
+    }
+
+    /// Whether something that misrule does not simulate may wake it.
+    pub(crate) fn needs_real_time(&self) -> bool {
+        self.traced.as_ref().is_none_or(Traced::needs_real_time)
     }
 
     /// Lets real time pass until something in the node has run by itself, at most for so long.
@@ -52,7 +72,7 @@ impl Process {
         }
         self.clock.advance_to(before + begun.elapsed().min(longest));
         self.passed = self.clock.now();
-        self.settle()
+        self.settle(Duration::ZERO).map(drop)
     }
 
     /// Whether nothing in the node has run since it was quiet last.

@@ -110,6 +110,10 @@ impl State {
                 self.threads.insert(tid, Thread::default());
                 match install(tid, &self.clock, self.has_filter) {
                     Ok(()) => self.has_filter = true,
+                    // It was killed meanwhile, and `install` has waited for it.
+                    Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                        return self.handle(tid, Stop::Ended(libc::SIGKILL));
+                    }
                     Err(_) => self.has_real_events = true,
                 }
                 tid.resume(0)

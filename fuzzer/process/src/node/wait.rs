@@ -1,0 +1,65 @@
+//! The step `wait`: time passes for all nodes, until this one writes something.
+
+use super::{Node, Nodes};
+use crate::play::Play;
+use crate::process::{Fault, Process};
+use std::cell::RefCell;
+use std::rc::{Rc, Weak};
+use std::time::Duration;
+
+/// So many timers fire in one step at most. Programs that tick in silence would make it slow.
+const TIMERS_MAX: u32 = 24;
+/// A timer after which a node computes until it is paused counts as so many.
+const SPIN_COST: u32 = 6;
+
+impl Node {
+    pub(super) fn wait(&mut self, nodes: &Nodes) -> Result<(), Fault> {
+        let mut play = nodes.play.borrow_mut();
+        if let Some(until) = play.recovery {
+            return self.process.borrow_mut().pass(until);
+        }
+        let mut idle_until = None;
+        if play.clock.is_simulated() {
+            let all: Vec<_> = nodes.running.borrow().values().filter_map(Weak::upgrade).collect();
+            idle_until = self.fire_timers(&all, &mut play);
+        } else if !self.is_silent {
+            self.process.borrow_mut().wait(play.pace.wait)?;
+        }
+        let mut process = self.process.borrow_mut();
+        // No further timer fires here: this hands over a failure.
+        process.pass(Duration::ZERO)?;
+        self.is_silent = process.written().is_empty();
+        play.repeated.note(&mut self.situation, process.fired(), process.written());
+        drop(process);
+        idle_until.filter(|_| play.disturbed.is_none()).map_or(Ok(()), |time| self.must_be_ready(time))
+    }
+
+    /// Fires the timers of all nodes in their order, as far as the messages in flight allow. What another node writes is in flight
+    /// from then on, although it shows only in that node's next step.
+    ///
+    /// Returns up to when the nodes have had nothing to do, if nothing is in flight.
+    fn fire_timers(&self, all: &[Rc<RefCell<Process>>], play: &mut Play) -> Option<Duration> {
+        let begun = play.clock.now();
+        let oldest =
+            |play: &Play| all.iter().filter_map(|process| process.borrow().news()).chain(play.oldest).min();
+        // Real time is slow to pass.
+        let is_slow = all.iter().any(|process| process.borrow().needs_real_time());
+        let latest = if is_slow { begun + play.pace.wait } else { Duration::MAX };
+        let (mut cost, mut idle_until) = (0, None);
+        while cost < TIMERS_MAX && self.process.borrow().news().is_none() {
+            let oldest = oldest(play);
+            let horizon = play.pace.horizon(begun, oldest, play.active).min(latest).max(begun);
+            let silent = all.iter().filter(|process| process.borrow().news().is_none());
+            let timers = silent.filter_map(|process| Some((process.borrow_mut().due()?, process)));
+            let next = timers.min_by_key(|(due, _)| *due).filter(|(due, _)| *due <= horizon);
+            idle_until = oldest.is_none().then(|| next.map_or(horizon, |(due, _)| due)).or(idle_until);
+            let Some((due, process)) = next else { break };
+            cost += if process.borrow_mut().fire(due) { SPIN_COST } else { 1 };
+        }
+        if self.process.borrow().news().is_some() {
+            play.active = play.clock.now();
+        }
+        play.keep_waiting(idle_until?.saturating_sub(begun));
+        idle_until
+    }
+}
