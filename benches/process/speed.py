@@ -156,6 +156,7 @@ def main() -> None:
     parser.add_argument("--languages", nargs="+", choices=LANGUAGES, default=LANGUAGES)
     parser.add_argument("--bugs", nargs="+", choices=["none", *BUGS], default=BUGS, help="for `find` [default: both bugs]")
     parser.add_argument("--seeds", type=int, help="use the first N seeds [default: 3 for `rate`, all 20 for `find`]")
+    parser.add_argument("--sides", nargs="+", choices=["before", "after"], default=["before", "after"])
     parser.add_argument("--nodes", type=int, default=5, help="[default: 5]")
     parser.add_argument("--interval", type=int, default=500, help="milliseconds between gossip rounds [default: 500]")
     parser.add_argument("--time", type=int, default=30, help="seconds of a campaign of `rate` [default: 30]")
@@ -171,6 +172,7 @@ def main() -> None:
         for language in options.languages
         for bug in (["none"] if rate else options.bugs)
         for side in (("before", "after") if seed % 2 else ("after", "before"))
+        if side in options.sides
     ]
     with tempfile.TemporaryDirectory() as scratch:
         out = (options.out or Path(scratch) / "out").resolve()

@@ -18,7 +18,7 @@ fn fuzz(program: &str, arguments: &str) -> Output {
 /// A short campaign passes: requests are answered, and every recovery comes to an end.
 fn passes(program: &str, arguments: &str) {
     let told =
-        json(&fuzz(program, &format!("{arguments} --faults none --executions 3 --steps-max 60 --strict")));
+        json(&fuzz(program, &format!("{arguments} --faults none --steps 100 --steps-max 50 --strict")));
     assert_eq!(told["verdict"], "pass", "{told:#}");
     assert!(told["calls"]["answered"].as_u64() > Some(5), "{told:#}");
     assert!(

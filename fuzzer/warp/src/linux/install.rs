@@ -95,6 +95,7 @@ impl Caller {
 
 /// Overwrites the first bytes of the vDSO's clock functions. Without a vDSO, a program makes calls that the filter stops.
 fn redirect(tid: Tid) -> io::Result<()> {
+    static PATCHES: OnceLock<Option<Vec<(u64, u64)>>> = OnceLock::new();
     let vector = fs::read(format!("/proc/{}/auxv", tid.0))?;
     let mut pairs = vector.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
     let Some(start) =
@@ -102,7 +103,6 @@ fn redirect(tid: Tid) -> io::Result<()> {
     else {
         return Ok(());
     };
-    static PATCHES: OnceLock<Option<Vec<(u64, u64)>>> = OnceLock::new();
     let patches = PATCHES.get_or_init(patches).as_ref().ok_or(io::ErrorKind::Unsupported)?;
     patches.iter().try_for_each(|(offset, code)| tid.write(start + offset, *code))
 }
