@@ -18,7 +18,6 @@ fn sleeps(process: &str) -> bool {
 }
 
 #[test]
-#[expect(clippy::zombie_processes, reason = "the tracer waits for it")]
 fn every_wait_ends_at_its_simulated_deadline() {
     assert!(misrule_warp::is_available());
     let program = format!("{}/waits", env!("CARGO_TARGET_TMPDIR"));

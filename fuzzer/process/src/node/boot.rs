@@ -101,11 +101,11 @@ impl Node {
             let due = self.process.borrow_mut().due();
             match due {
                 Some(due) if due <= deadline && clock.now() <= deadline => {
-                    self.process.borrow_mut().pass(deadline)?
+                    self.process.borrow_mut().pass(deadline)?;
                 }
                 // It may wait for something outside.
                 None if !clock.is_simulated() && clock.now() < deadline => {
-                    self.process.borrow_mut().wait(START_MAX / 100)?
+                    self.process.borrow_mut().wait(START_MAX / 100)?;
                 }
                 _ => return Err(self.not_started()),
             }

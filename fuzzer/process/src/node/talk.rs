@@ -115,7 +115,7 @@ impl Node {
         match to {
             Ok(Address::Node(to)) => cx.send(to, Message { from, text: text.into(), kind: kind(), stamp }),
             Ok(Address::Service(service)) => {
-                self.exchanges.request(service, Exchange { asker: from, body, stamp })
+                self.exchanges.request(service, Exchange { asker: from, body, stamp });
             }
             Ok(Address::Client(client)) => self.reply(client, &body, cx, nodes),
             Ok(Address::Starter) => return self.answers_greeting(&body, cx, nodes),

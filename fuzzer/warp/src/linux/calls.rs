@@ -73,7 +73,7 @@ impl Wait {
         let (awaited, timeout, left) = match number(registers) {
             libc::SYS_nanosleep => (Awaited::Time, (0, Nanoseconds), rsi),
             // Clocks of CPU time stay real.
-            libc::SYS_clock_nanosleep if rdi as i32 >= 0 && !matches!(rdi as i32, 2 | 3) => {
+            libc::SYS_clock_nanosleep if matches!(rdi as i32, 0 | 1 | 4..) => {
                 is_absolute = rsi as i32 & libc::TIMER_ABSTIME != 0;
                 (Awaited::Time, (2, Nanoseconds), if is_absolute { 0 } else { r10 })
             }
@@ -155,7 +155,7 @@ pub(super) fn read_clock(tid: Tid, registers: &Registers, clock: &Clock) -> Opti
     let Registers { rdi, rsi, .. } = *registers;
     match number(registers) {
         libc::SYS_clock_gettime => {
-            Unit::Nanoseconds.write(tid, rsi, clock.read((rdi as u32).into())?).ok()?
+            Unit::Nanoseconds.write(tid, rsi, clock.read((rdi as u32).into())?).ok()?;
         }
         libc::SYS_gettimeofday if rdi != 0 => {
             Unit::Microseconds.write(tid, rdi, clock.read(0)?).ok()?;
