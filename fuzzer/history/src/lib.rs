@@ -3,7 +3,8 @@
 //!
 //! [`check`] decides whether a [`History`] is linearizable, or sequentially consistent, against a
 //! [`Specification`]; [`specifications`] come with it. [`read`] and [`print()`] know the text form, and [`jepsen`] knows
-//! Jepsen's. Two more checkers need no history: [`cycle`] and [`survival`].
+//! Jepsen's. [`transactions`] checks isolation by cycles of dependencies.
+//! Two more checkers need no history: [`cycle`] and [`survival`].
 //!
 //! ```
 //! use misrule_history::{Limits, Order, Verdict, read, specifications::Named};

@@ -115,8 +115,101 @@ fn a_transaction_on_registers_is_atomic() {
 fn a_value_that_nobody_wrote_is_a_warning_for_rw_register() {
     let text = "0 :invoke :txn [[:r :x nil]]\n0 :ok :txn [[:r :x 3]]";
     expect(text, "rw-register", 0, "--strict fails on it");
+    expect(text, "rw-register", 0, "line 2: ");
+    assert_eq!(check(text, "rw-register --json").json()["excused"][0]["name"], "garbage-read");
     expect(text, "rw-register --strict", 1, "");
+    expect(WRITE, "register --strict", 64, "--strict does not apply");
     expect(&text.replace('3', "[3]"), "list-append", 1, "");
+}
+
+#[test]
+fn no_field_that_may_matter_is_skipped_silently() {
+    let read = |fields: &str| {
+        let event = |kind: &str| format!(r#"{{"process":0,"type":"{kind}","f":"read""#);
+        format!("{WRITE}{}}}\n{},{fields}}}", event("invoke"), event("ok"))
+    };
+    for format in ["", "--format json", "--format misrule"] {
+        let flags = format!("register {format}");
+        for fields in [
+            r#""vlaue":7"#,
+            r#""Value":7,"time":1"#,
+            r#""result":7,"time":1"#,
+            r#""value":7,"kye":1,"time":1"#,
+        ] {
+            expect(&read(fields), &flags, 65, "unknown field");
+        }
+        expect(&read(r#""value":7,"time":1,"node":"n1""#), &flags, 0, "");
+    }
+    let other = read(r#""value":8,"register":"b","node":"n1""#);
+    expect(&other, "register", 1, "these fields were skipped: `register`;");
+    expect(&other, "register --format misrule", 65, "unknown field `register`");
+    expect(&other.replace('8', "7"), "register", 0, "");
+}
+
+#[test]
+fn a_read_may_name_its_key_only_in_its_result() {
+    let text = "0 :invoke :write [1 5]\n0 :ok :write [1 5]\n0 :invoke :write [2 6]\n0 :ok :write [2 6]\n\
+                1 :invoke :read nil\n0 :invoke :read nil\n0 :ok :read [1 5]";
+    expect(text, "register", 1, "add --independent");
+    expect(text, "register --independent", 0, "");
+    expect(&text.replace("read [1 5]", "read [2 5]"), "register --independent", 1, "");
+    expect(&text.replace("read [1 5]", "read 5"), "register --independent", 65, "history:7:13: ");
+    expect("0 :invoke :txn [1 [[:append :x 1]]]", "list-append", 65, "one file for each key");
+}
+
+#[test]
+fn a_register_may_hold_pairs() {
+    let write = WRITE.replace('7', "[1,2]");
+    let read = write.replace("write", "read");
+    expect(&format!("{write}{read}"), "register", 0, "");
+    expect(&format!("{write}{}", read.replace('2', "3")), "register", 1, "");
+}
+
+#[test]
+fn a_failure_that_the_times_deny_is_unknown() {
+    let text = "{:process 1 :type :invoke :f :read :time 30}\n{:process 1 :type :ok :f :read :value 1 :time 40}\n\
+                {:process 0 :type :invoke :f :write :value 1 :time 10}\n{:process 0 :type :ok :f :write :time 20}";
+    expect(text, "register", 2, "`time` goes backward in line 3");
+    expect(
+        &text.replace(":value 1 :time 40", ":value 2 :time 40"),
+        "register",
+        1,
+        "in the order of its times too",
+    );
+    let indexed = check(&text.replace(":time", ":index 0 :time"), "register");
+    assert!(indexed.code == 1 && !indexed.err.contains("backward"), "{indexed:?}");
+}
+
+#[test]
+fn no_event_is_dropped_silently() {
+    let ask = "{:process 0 :type :invoke :f :read}";
+    for text in
+        [format!("[{ask} #a.Op {{}} {ask}\n]"), format!("[{ask} # {ask}\n]"), format!("{ask}\n#a.Op{{1 2}}")]
+    {
+        expect(&text, "register", 65, "expected ");
+    }
+    for line in ["2 invoke read nil", "2\tinvok\tread\tnil", ":invoke :read nil"] {
+        expect(
+            &format!("1 :invoke :write 2\n1 :info :write 2 :timeout\n{line}"),
+            "register",
+            65,
+            "history:3:1: ",
+        );
+    }
+}
+
+#[test]
+fn a_history_without_results_does_not_pass_silently() {
+    expect("0 :invoke :write 1\n0 :fail :write 1\n0 :invoke :read nil", "register", 0, "no operation");
+    expect("0 :invoke :txn [[:r :x nil]]\n0 :ok :txn nil", "rw-register", 65, "history:2:12: ");
+    expect("0 :invoke :txn [[:w :x 1]]\n0 :ok :txn nil", "rw-register", 0, "");
+}
+
+#[test]
+fn a_sequential_check_blames_the_operation_that_does_not_fit() {
+    let text = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n0 :invoke :read nil\n0 :ok :read 9";
+    let told = check(text, "register --sequential --json").json();
+    assert_eq!(told["explanation"]["misplaced"]["operation"], "process 0: read -> 9");
 }
 
 #[test]

@@ -7,12 +7,23 @@ fn pair(value: &Value) -> Option<&[Value; 2]> {
     if let Value::List(values) = value { values.as_slice().try_into().ok() } else { None }
 }
 
-/// Reads every value as `[KEY VALUE]`, as `jepsen.independent` writes it.
+/// Reads every value as `[KEY VALUE]`, as `jepsen.independent` writes it. A read that is invoked with nil has the key
+/// of its result.
 ///
 /// # Errors
 /// A value is no such pair, or a result has another key than its invocation. The history is then partly changed.
 pub fn split_pairs(history: &mut History) -> Result<(), Misfit> {
     for operation in history.operations_mut() {
+        if operation.argument == Value::Nil && ["read", "get"].contains(&&*operation.function) {
+            let key = match &operation.outcome {
+                Outcome::Ok(result) => pair(result)
+                    .ok_or_else(|| wrong_result(operation, "a pair of key and value", result))?[0]
+                    .clone(),
+                // Without a result, it tells nothing of any key.
+                _ => Value::Nil,
+            };
+            operation.argument = Value::List(vec![key, Value::Nil]);
+        }
         let [key, argument] = pair(&operation.argument)
             .cloned()
             .ok_or_else(|| wrong_argument(operation, "a pair of key and value"))?;

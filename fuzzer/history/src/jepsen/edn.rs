@@ -162,7 +162,8 @@ pub(super) fn event<'a>(rest: &mut &'a str) -> Result<Event<'a>, Problem<'a>> {
             return Err(Problem::expected("a keyword or `}`", rest));
         } else {
             let (name, value) = (form(rest)?, form(rest)?);
-            event.set(name.strip_prefix(':').unwrap_or_default(), value)?;
+            // Only a keyword names a field; `{"type" 1}` keeps its quotes.
+            event.set(name.strip_prefix(':').unwrap_or(name), value)?;
         }
     }
 }

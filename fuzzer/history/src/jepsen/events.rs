@@ -16,6 +16,7 @@ pub(super) enum Field {
     Value,
     Error,
     Index,
+    Time,
     /// On a failed `cas`: it found another value. Only misrule writes this.
     Compared,
 }
@@ -30,25 +31,40 @@ impl Field {
             "value" => Self::Value,
             "error" => Self::Error,
             "index" => Self::Index,
+            "time" => Self::Time,
             "misrule/compared" => Self::Compared,
             _ => return None,
         })
     }
 }
 
+/// Jepsen's fields that say nothing of what an operation did.
+pub(super) const HARMLESS: [&str; 2] = ["node", "exception"];
+
+/// Whether a name is a known one, or one slip away from it.
+pub(super) fn resembles(name: &str, known: &str) -> bool {
+    name.len().abs_diff(known.len()) <= 4 && strsim::osa_distance(&name.to_lowercase(), known) <= 1
+}
+
 /// One event, as slices of the text.
 pub(super) struct Event<'a> {
     pub(super) start: &'a str,
-    fields: [Option<&'a str>; 8],
+    fields: [Option<&'a str>; 9],
+    /// The names and values of its other fields, but the harmless ones.
+    pub(super) unknown: Vec<(String, &'a str)>,
 }
 
 impl<'a> Event<'a> {
     pub(super) fn new(start: &'a str) -> Self {
-        Self { start, fields: [None; 8] }
+        Self { start, fields: [None; 9], unknown: Vec::new() }
     }
 
     pub(super) fn set(&mut self, name: &str, value: &'a str) -> Result<(), Problem<'a>> {
-        match Field::find(name).and_then(|field| self.fields[field as usize].replace(value)) {
+        let Some(field) = Field::find(name) else {
+            self.unknown.extend((!HARMLESS.contains(&name)).then(|| (name.to_owned(), value)));
+            return Ok(());
+        };
+        match self.fields[field as usize].replace(value) {
             Some(_) => Err(Problem { at: value, text: format!("field `{name}` occurs twice") }),
             None => Ok(()),
         }
@@ -125,7 +141,28 @@ impl<'a> Builder<'a> {
             }
         };
         self.check_index(event)?;
+        self.check_unknown(event, (kind == "ok").then_some(process))?;
         if kind == "invoke" { self.invoke(event, process) } else { self.complete(event, process, kind) }
+    }
+
+    /// Refuses a field without which the event would mean something else. `answered` is the client, if the event is an `ok`.
+    fn check_unknown(&self, event: &Event<'a>, answered: Option<u64>) -> Result<(), Problem<'a>> {
+        let lacks = |known: &&str| Field::find(known).is_some_and(|field| event.get(field).is_none());
+        // Programs write EDN, and may mean `:keys` or `:errors`.
+        let meant: &[&str] = if self.format == Format::Edn { &["value"] } else { &["value", "key", "error"] };
+        for (name, at) in &event.unknown {
+            let open = answered.and_then(|process| self.history.open(process));
+            let is_read =
+                open.is_some_and(|open| ["read", "get", "dequeue", "txn"].contains(&&*open.function));
+            let advice = match meant.iter().copied().filter(lacks).find(|known| resembles(name, known)) {
+                Some(known) => format!("did you mean `{known}`?"),
+                None if is_read && lacks(&"value") => "expected the result in `value`".to_owned(),
+                None if self.format == Format::Misrule => "--format json skips other fields".to_owned(),
+                None => continue,
+            };
+            return Err(Problem { at, text: format!("unknown field `{}`; {advice}", short(name)) });
+        }
+        Ok(())
     }
 
     /// The order of the file is the order of time. A file that was sorted another way would get a wrong verdict.

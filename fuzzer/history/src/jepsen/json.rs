@@ -1,7 +1,7 @@
 //! Jepsen's events in JSON, as elle-cli reads them.
 
 use super::Problem;
-use super::events::{Event, Field};
+use super::events::{Event, Field, HARMLESS, resembles};
 use crate::Value;
 use crate::read::{Fields, reason};
 use serde_json::{Deserializer, Value as Json};
@@ -49,7 +49,7 @@ pub(super) fn is_foreign(line: &str) -> bool {
     let Ok(Fields(fields)) = serde_json::from_str(line.trim_end_matches(',')) else { return line == "{" };
     let has = |wanted: &str| fields.iter().any(|(name, _)| name == wanted);
     let is_extra = |name: &str| {
-        let is_typo = |known: &str| strsim::osa_distance(&name.to_lowercase(), known) <= 1;
+        let is_typo = |known: &str| resembles(name, known);
         Field::find(name).is_none() && !["process", "type", "key", "error"].into_iter().any(is_typo)
     };
     let is_transaction = |value: &str| !has("f") && value.starts_with('[');
@@ -57,6 +57,6 @@ pub(super) fn is_foreign(line: &str) -> bool {
         "time" | "index" => true,
         "process" => value.get() == "\"nemesis\"",
         "value" => is_transaction(value.get()),
-        name => is_extra(name) && (has("value") || ["node", "exception"].contains(&name)),
+        name => is_extra(name) && (has("value") || HARMLESS.contains(&name)),
     })
 }

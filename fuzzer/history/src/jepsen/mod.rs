@@ -15,10 +15,12 @@ mod conventions;
 mod edn;
 mod events;
 mod json;
+mod skipped;
 mod text;
 mod write;
 
 pub use conventions::{find_pair, ignore_nil_reads, split_pairs, swap_failed_cas};
+pub use skipped::Skipped;
 pub use write::{Exported, to_edn};
 
 use crate::{History, ReadError, Value, read};
@@ -68,11 +70,11 @@ impl<'a> Recorded<'a> {
         }
         let mut format = given.unwrap_or_else(|| detect(text));
         let is_ambiguous = given.is_none() && format == Format::Misrule;
-        if is_ambiguous {
+        if format == Format::Misrule {
             match read::of_any_size(text) {
                 Ok(history) => return Ok(Self { history, format, is_by_line: true, is_ambiguous, text }),
                 Err(error) if text.lines().nth(error.line - 1).is_some_and(json::is_foreign) => {
-                    format = Format::Json;
+                    format = given.unwrap_or(Format::Json);
                 }
                 Err(error) => return Err(error),
             }
@@ -133,7 +135,16 @@ fn each_event<'a>(text: &'a str, format: Format, visit: Visit<'_, 'a>) -> Result
     };
     // The opening bracket of the collection that the events are in.
     let mut open: Option<&str> = None;
-    let mut rest = between_events(text);
+    let between = |rest, is_inside: bool| match format {
+        Format::Edn if is_inside => edn::blank(rest),
+        // Any other `#` starts a form, and events may follow it on its line.
+        Format::Edn => skip_comments(rest, |rest| {
+            rest.starts_with("//")
+                || rest.strip_prefix('#').is_some_and(|it| it.chars().next().is_none_or(char::is_whitespace))
+        }),
+        _ => between_events(rest),
+    };
+    let mut rest = between(text, false);
     while let Some(next) = rest.chars().next() {
         match (open.and_then(|open| open.chars().next()), next) {
             (None, '[' | '(') => (open, rest) = (Some(rest), &rest[1..]),
@@ -141,7 +152,7 @@ fn each_event<'a>(text: &'a str, format: Format, visit: Visit<'_, 'a>) -> Result
             _ if rest.starts_with("#_") => rest = edn::skip(&rest[2..])?,
             _ => visit(&event(&mut rest)?)?,
         }
-        rest = between_events(rest);
+        rest = between(rest, open.is_some());
     }
     open.map_or(Ok(()), |at| {
         Err(Problem { at, text: "this bracket is never closed; is the file cut off?".to_owned() })
@@ -149,7 +160,11 @@ fn each_event<'a>(text: &'a str, format: Format, visit: Visit<'_, 'a>) -> Result
 }
 
 /// Skips white space, commas and comments.
-fn between_events(mut rest: &str) -> &str {
+fn between_events(rest: &str) -> &str {
+    skip_comments(rest, is_comment)
+}
+
+fn skip_comments(mut rest: &str, is_comment: fn(&str) -> bool) -> &str {
     loop {
         rest = edn::blank(rest);
         if !is_comment(rest) {

@@ -12,11 +12,25 @@ pub(super) fn is_event(line: &str) -> bool {
         || (!process.starts_with(['{', '[', '(']) && [":invoke", ":ok", ":fail", ":info"].contains(&kind))
 }
 
+/// Whether a line is rather an event, whole or damaged, than the rest of an error.
+fn resembles_event(line: &str) -> bool {
+    let is_kind = |word: &str| {
+        let word = word.trim_matches(|c: char| !c.is_alphabetic());
+        ["invoke", "ok", "fail", "info"].iter().any(|kind| word.eq_ignore_ascii_case(kind))
+    };
+    let mut words = line.split_whitespace();
+    let first = words.next().unwrap_or_default();
+    let has_client = first.trim_end_matches(',').parse::<u64>().is_ok();
+    is_event(line)
+        || (first.starts_with(':') && is_kind(first))
+        || (has_client && (line.contains('\t') || words.next().is_some_and(is_kind)))
+}
+
 pub(super) fn each_event<'a>(text: &'a str, visit: Visit<'_, 'a>) -> Result<(), Problem<'a>> {
     // Jepsen does not quote an error, so its text may go on for more lines.
     let mut is_in_error = false;
     for line in text.lines().map(edn::blank) {
-        if line.is_empty() || is_comment(line) || (is_in_error && !is_event(line)) {
+        if line.is_empty() || is_comment(line) || (is_in_error && !resembles_event(line)) {
             continue;
         }
         if !is_event(line) {

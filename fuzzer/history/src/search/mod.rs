@@ -127,7 +127,24 @@ pub(crate) fn in_real_time<M: Machine>(
 
 /// Looks for an order that keeps each client's.
 pub(crate) fn per_client<M: Machine>(machine: &M, items: &[Item<M::Call>], budget: &mut Budget<'_>) -> Found {
-    Search::new(machine, items, Sequential::new(items)).run(budget)
+    let search = || Search::new(machine, items, Sequential::new(items));
+    let found = search().run(budget);
+    if !matches!(found, Found::Nothing { .. }) {
+        return found;
+    }
+    // The search may have turned back long before the operation that it foresaw would not fit.
+    let steps = STEPS_PER_GUESS * (items.len() as u64 + 1_000);
+    match budget.within(steps, |budget| Search { foresight: Foresight::Ignored, ..search() }.run(budget)) {
+        further @ Found::Nothing { .. } => further,
+        _ => found,
+    }
+}
+
+/// Whether a search turns back where it sees that an operation will never fit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Foresight {
+    Used,
+    Ignored,
 }
 
 /// How an operation was placed.
@@ -162,6 +179,7 @@ struct Search<'a, M: Machine, F> {
     /// The pairs of state and placed operations that were tried.
     tried: FxHashSet<(StateId, Box<[u32]>)>,
     lookahead: Lookahead,
+    foresight: Foresight,
     /// How many operations must still be placed.
     missing: usize,
     state: StateId,
@@ -201,6 +219,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
             states,
             tried: FxHashSet::default(),
             lookahead,
+            foresight: Foresight::Used,
             state,
             frames: Vec::new(),
             longest: Vec::new(),
@@ -247,7 +266,9 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
 
     /// Places everything that has no alternative. False at a dead end, none when out of steps.
     fn settle(&mut self, budget: &mut Budget<'_>) -> Option<bool> {
-        let mut alive = !self.frames.is_empty() || self.lookahead.alive_at_first(self.state);
+        let mut alive = !self.frames.is_empty()
+            || self.foresight == Foresight::Ignored
+            || self.lookahead.alive_at_first(self.state);
         loop {
             let placed = self.frames.len();
             alive &= self.place_looks(budget)?;
@@ -343,7 +364,7 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
         self.frames.push(Frame { item, before: self.state, placed });
         let left = std::mem::replace(&mut self.state, state);
         self.lookahead.place(item);
-        self.lookahead.alive(item, left, state)
+        self.lookahead.alive(item, left, state) || self.foresight == Foresight::Ignored
     }
 
     /// Takes back up to the last operation that has alternatives; the position after it, or none if there is none.

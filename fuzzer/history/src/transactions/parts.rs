@@ -30,6 +30,10 @@ impl<'a> Part<'a> {
     }
 }
 
+fn is_read(part: &Value) -> bool {
+    matches!(part, Value::List(fields) if matches!(fields.first(), Some(Value::Text(function)) if function == "r"))
+}
+
 pub(super) struct Parts<'a> {
     pub(super) history: &'a History,
     pub(super) kind: Kind,
@@ -53,6 +57,14 @@ impl<'a> Parts<'a> {
             let Value::List(list) = list else {
                 return Err(misfit(format!("expected a list of micro-operations, found {list}")));
             };
+            if operation.outcome == Outcome::Ok(Value::Nil) && list.iter().any(is_read) {
+                let text = "expected the transaction with the results of its reads, found null".to_owned();
+                return Err(Misfit {
+                    event: operation.returned.unwrap_or(operation.invoked),
+                    field: "value",
+                    text,
+                });
+            }
             for part in list {
                 parts.add(txn, part, has_results).map_err(misfit)?;
             }

@@ -12,18 +12,20 @@ pub(super) fn find(
     spec: &Spec,
     recorded: &mut Recorded<'_>,
     found: &Found,
-    budget: Budget,
+    budget: &Budget,
 ) -> Vec<String> {
     if let Some(anomaly) = &found.excused {
-        return vec![format!("{}; Elle accepts that, and --strict fails on it", anomaly.summary)];
+        let reader = anomaly.operations.first().map(|at| &recorded.history.operations()[*at]);
+        let line = reader.and_then(|it| it.returned).map_or(1, |event| recorded.position(event, "value").0);
+        return vec![format!(
+            "line {line}: {}; Elle accepts that, and --strict fails on it",
+            anomaly.summary
+        )];
     }
     if !spec.has_registers() || found.verdict == Verdict::Unknown {
         return Vec::new();
     }
-    let budget = Budget {
-        steps: budget.steps.min(1_000_000 + 100 * recorded.history.operations().len() as u64),
-        ..budget
-    };
+    let budget = budget.for_second_check(&recorded.history);
     let flips = |spec: &Spec, history: &History| {
         spec.check(history, &budget)
             .is_ok_and(|other| ![found.verdict, Verdict::Unknown].contains(&other.verdict))

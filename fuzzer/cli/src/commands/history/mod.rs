@@ -1,5 +1,6 @@
 //! `history`: whether what clients saw is allowed.
 
+mod doubts;
 mod hints;
 mod report;
 mod spec;
@@ -9,8 +10,9 @@ use crate::exit::{Error, FOUND, OK, UNKNOWN};
 use crate::numbers;
 use crate::session::Session;
 use clap::{Args, ValueEnum};
+use doubts::Reading;
 use misrule_history::jepsen::{self, Format, Recorded};
-use misrule_history::{Limits, Misfit, Value, Verdict};
+use misrule_history::{History, Limits, Misfit, Value, Verdict};
 use misrule_host::files::read_text_up_to;
 use misrule_host::text::pasted;
 use misrule_report::terminal;
@@ -94,14 +96,23 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         time: arguments.time.unwrap_or(Duration::from_secs(10) + Duration::from_micros(100 * operations)),
         watch: Stopwatch::start(),
     };
-    let found = spec.check(&recorded.history, &budget).map_err(|misfit| unfit(&shown, &recorded, &misfit))?;
+    let reading = Reading { arguments, file: &shown, spec: &spec, recorded: &recorded, budget: &budget };
+    // In misrule's format a register may hold pairs, so they are suspect only if the check does not pass.
+    if recorded.format != Format::Misrule {
+        reading.refuse_pairs()?;
+    }
+    let mut found = spec.check(&recorded.history, &budget).or_else(|misfit| {
+        reading.refuse_pairs()?;
+        Err(unfit(&shown, &recorded, &misfit))
+    })?;
+    let warnings = reading.review(&mut found)?;
     let report = Report { file: &shown, spec: &spec, recorded: &recorded, found: &found };
     if arguments.json {
         report.write_json(budget.watch.elapsed(), session)?;
     } else {
         report.write(session)?;
     }
-    for hint in hints::find(arguments, &spec, &mut recorded, &found, budget) {
+    for hint in warnings.into_iter().chain(hints::find(arguments, &spec, &mut recorded, &found, &budget)) {
         session.warn(&terminal::clean(&hint))?;
     }
     Ok(match found.verdict {
@@ -119,6 +130,11 @@ struct Budget {
 }
 
 impl Budget {
+    /// For a check of the history as it might also be read.
+    fn for_second_check(&self, history: &History) -> Self {
+        Self { steps: self.steps.min(1_000_000 + 100 * history.operations().len() as u64), ..*self }
+    }
+
     fn is_over(&self) -> bool {
         self.watch.elapsed() >= self.time
     }
@@ -163,12 +179,6 @@ fn parse<'a>(arguments: &Arguments, shown: &str, text: &'a str) -> Result<Record
     }
     if arguments.independent {
         jepsen::split_pairs(&mut recorded.history).map_err(|misfit| unfit(shown, &recorded, &misfit))?;
-    } else if let Some(operation) = jepsen::find_pair(&recorded.history) {
-        let text = format!(
-            "`{}` has the argument {}, which looks like [KEY VALUE]; to check each key by itself, add --independent",
-            operation.function, operation.argument
-        );
-        return Err(input(shown, recorded.position(operation.invoked, "value"), &text));
     }
     if arguments.ignore_nil_reads {
         jepsen::ignore_nil_reads(&mut recorded.history);

@@ -44,6 +44,7 @@ impl Report<'_> {
         }
         if let Some(anomalies) = &found.anomalies {
             object["anomalies"] = anomalies.iter().map(|anomaly| self.anomaly(anomaly)).collect();
+            object["excused"] = found.excused.iter().map(|anomaly| self.anomaly(anomaly)).collect();
         }
         write_json(session, &object)
     }

@@ -45,6 +45,14 @@ pub(super) struct Found {
     pub(super) excused: Option<Anomaly>,
 }
 
+impl Found {
+    /// Takes a failure back.
+    pub(super) fn withdraw(&mut self) {
+        (self.verdict, self.explanation) = (Verdict::Unknown, None);
+        self.anomalies.iter_mut().for_each(Vec::clear);
+    }
+}
+
 impl Spec {
     /// Refuses flags that mean nothing for the specification.
     pub(super) fn new(arguments: &Arguments) -> Result<Self, Error> {
@@ -64,19 +72,25 @@ impl Spec {
             models: arguments.consistency_models.iter().map(model).collect::<Result<_, _>>()?,
             is_strict: arguments.strict,
         };
-        let has_anomalies = matches!(kind, Type::Transactions(_));
+        let has_anomalies = spec.has_anomalies();
         for (flag, is_given, applies) in [
             ("--initial", arguments.initial.is_some(), spec.has_registers()),
             ("--ignore-nil-reads", arguments.ignore_nil_reads, spec.has_registers()),
             ("--independent", arguments.independent, !has_anomalies),
             ("--sequential", arguments.sequential, !has_anomalies),
             ("--consistency-models", !spec.models.is_empty(), has_anomalies),
+            ("--strict", arguments.strict, kind == Type::Transactions(Kind::RwRegister)),
         ] {
             if is_given && !applies {
                 return Err(Error::Usage(format!("{flag} does not apply to --spec {name}")));
             }
         }
         Ok(spec)
+    }
+
+    /// Whether it looks for cycles of transactions.
+    pub(super) fn has_anomalies(&self) -> bool {
+        matches!(self.kind, Type::Transactions(_))
     }
 
     /// Whether it searches for an order of reads and writes of registers.

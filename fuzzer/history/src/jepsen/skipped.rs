@@ -1,0 +1,77 @@
+//! What a file says besides its history. It may show that a failure comes from how the file was read.
+
+use super::events::Field;
+use super::{Lines, Recorded, each_event};
+use crate::read::short;
+use crate::{History, Outcome};
+use rustc_hash::FxHashMap;
+use std::collections::BTreeSet;
+
+/// At most so many names of fields are kept.
+const FIELDS_MAX: usize = 10;
+
+/// The fields of operations' events that the history does not hold.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Skipped {
+    /// The first few names, but Jepsen's usual ones.
+    pub fields: BTreeSet<String>,
+    /// The first line whose `time` is less than the one before. An event with an `index` is in order, whatever its time.
+    pub backward: Option<u64>,
+    /// By event.
+    times: FxHashMap<u64, f64>,
+}
+
+impl Recorded<'_> {
+    /// Reads the text again for what was skipped.
+    pub fn skipped(&self) -> Skipped {
+        let operations = self.history.operations().iter();
+        let mut used: Vec<u64> =
+            operations.flat_map(|it| it.returned.into_iter().chain([it.invoked])).collect();
+        used.sort_unstable();
+        let (mut skipped, mut lines) = (Skipped::default(), Lines::new(self.text));
+        let (mut number, mut last) = (0, f64::NEG_INFINITY);
+        // The text was read before, so there is no error.
+        let _ = each_event(self.text, self.format, &mut |event| {
+            let line = lines.number(event.start);
+            number = if self.is_by_line { line } else { number + 1 };
+            if used.binary_search(&number).is_err() {
+                return Ok(());
+            }
+            let room = FIELDS_MAX - skipped.fields.len();
+            skipped.fields.extend(event.unknown.iter().take(room).map(|(name, _)| short(name)));
+            let time = event.get(Field::Time).filter(|_| event.get(Field::Index).is_none());
+            if let Some(time) = time.and_then(|time| time.parse().ok()) {
+                skipped.backward = skipped.backward.or((time < last).then_some(line));
+                skipped.times.insert(number, time);
+                last = time;
+            }
+            Ok(())
+        });
+        skipped
+    }
+}
+
+impl Skipped {
+    /// The history with its events in the order of their times. None if one has no time, or if the times contradict what a
+    /// client did.
+    pub fn sort_by_time(&self, history: &History) -> Option<History> {
+        let mut events = Vec::new();
+        for operation in history.operations() {
+            for number in operation.returned.into_iter().chain([operation.invoked]) {
+                events.push((*self.times.get(&number)?, number, operation));
+            }
+        }
+        events.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
+        let mut sorted = History::new();
+        for (_, number, it) in events {
+            if number == it.invoked {
+                sorted.invoke(it.process, it.function.clone(), it.key.clone(), it.argument.clone()).ok()?;
+            }
+            if number != it.invoked || it.outcome == Outcome::Unknown {
+                sorted.complete(it.process, it.outcome.clone()).ok()?;
+            }
+        }
+        Some(sorted)
+    }
+}
