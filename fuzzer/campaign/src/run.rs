@@ -191,6 +191,7 @@ pub(crate) fn run_plan<'a>(
     }
     let program = (options.audience != Audience::Test).then(|| session.name.clone());
     let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), session.style);
+    plan.steady.iter().for_each(|steady| steady.keep(&saver));
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));

@@ -3,6 +3,7 @@
 
 mod figures;
 
+use crate::brake::Brake;
 use crate::failures::{Saved, Saver, Slot};
 use crate::options::{Audience, Options, Start};
 use crate::plan::Plan;
@@ -19,6 +20,9 @@ use std::time::Duration;
 
 /// After a failure of the steady execution, the campaign looks so long for a short schedule.
 const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
+
+/// When the wall time is over, the step that is running gets so long to end. If it does not, a node may hang.
+const LAST_STEP: Duration = Duration::from_secs(2);
 
 /// What the steady execution is asked to do.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,11 +56,19 @@ pub struct Steady {
     setup: Setup,
     pub(crate) traffic: Traffic,
     took: Duration,
-    /// Whether the wall time or a signal ended it.
-    is_stopped: bool,
+    end: End,
     failure: Option<Failure>,
-    /// Whether its progress check could not tell.
-    is_inconclusive: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum End {
+    Complete,
+    /// Its progress check could not tell.
+    Inconclusive,
+    /// By the wall time or a signal.
+    Stopped,
+    /// By the wall time, in a step that did not end.
+    Stuck,
 }
 
 /// Runs the steady execution, then the campaign.
@@ -102,47 +114,84 @@ impl Steady {
         let choices = vec![Choice::Recover { core: whole_core(nodes) }];
         let watch = Watch { trace: true, ..Watch::default() };
         let mode = Mode { seed: mix(plan.search.seed), watch, misfit: Misfit::Skip };
-        let mut logger = Logger { session, logs: pace.logs, numbering, capturing: Capturing::default() };
         let (started, mut execution) = (Stopwatch::start(), Execution::default());
-        plan.brake.arm(Some(pace.patience));
+        let timer = Timer { brake: &plan.brake, started, patience: pace.patience, has_stopped: false };
+        let mut logger =
+            Logger { session, logs: pace.logs, numbering, capturing: Capturing::default(), timer };
+        plan.brake.arm(Some(pace.patience.saturating_add(LAST_STEP)));
         execute(&mut *run, mode, &choices, None, &mut logger, &mut Report::default(), &mut execution);
         let (is_stopped, took) = (plan.brake.has_cut(), started.elapsed());
         plan.brake.arm(None);
         let failure = execution.violation.filter(|_| !is_stopped);
         let failure = failure
             .map(|violation| Failure::as_captured(violation, choices, logger.capturing.capture(&*run)));
-        let is_inconclusive =
-            !is_stopped && execution.recovery.is_some_and(|it| it.end == RecoveryEnd::Inconclusive);
         let traffic = Traffic::take(&mut run.about().tally);
-        Ok(Self { pace, setup, traffic, took, is_stopped, failure, is_inconclusive })
+        // Nodes may take long to start.
+        let has_begun = traffic.requests.iter().any(|requests| requests.asked > 0);
+        let end = match execution.recovery.map(|it| it.end) {
+            _ if is_stopped && has_begun && !logger.timer.has_stopped && !interrupt::requested() => {
+                End::Stuck
+            }
+            _ if is_stopped => End::Stopped,
+            Some(RecoveryEnd::Inconclusive) => End::Inconclusive,
+            _ => End::Complete,
+        };
+        Ok(Self { pace, setup, traffic, took, end, failure })
     }
 
-    /// Whether fewer requests succeeded than must.
-    fn is_unavailable(&self) -> bool {
-        self.pace.availability.is_some_and(|least| self.failure.is_none() && self.share() < least)
+    fn is_stopped(&self) -> bool {
+        matches!(self.end, End::Stopped | End::Stuck)
     }
 
-    /// What it says of the target. Too few successes in a part of the execution decide nothing.
+    /// What a pass does not cover.
+    pub fn note(&self) -> Option<&'static str> {
+        self.is_stopped()
+            .then_some("the steady execution was stopped, so its final reads never ran or were not checked")
+    }
+
+    /// The share of requests that must succeed, if too few did or the execution was stopped before that could be judged.
+    fn unmet_availability(&self) -> Option<f64> {
+        let is_unmet = |least: &f64| self.share() < *least || (self.is_stopped() && *least > 0.0);
+        self.pace.availability.filter(|least| self.failure.is_none() && is_unmet(least))
+    }
+
+    /// What it says of the target. The successes in a part of the execution decide nothing.
     pub(crate) fn verdict(&self) -> Verdict {
-        match (self.is_unavailable(), self.is_stopped) {
+        match (self.unmet_availability().is_some(), self.is_stopped()) {
             _ if self.failure.is_some() => Verdict::Fail,
             (true, false) => Verdict::Fail,
             (true, true) => Verdict::Unknown,
+            (false, _) if self.end == End::Stuck => Verdict::Unknown,
             (false, _) => Verdict::Pass,
         }
     }
 
     /// What the summary of the campaign must repeat.
     pub(crate) fn problems(&self) -> impl Iterator<Item = String> {
-        let unavailable = self.pace.availability.filter(|_| self.is_unavailable()).map(|least| {
-            let part = if self.is_stopped { " before it was stopped" } else { "" };
+        let unavailable = self.unmet_availability().map(|least| {
+            let part = if self.is_stopped() { " before it was stopped, which decides nothing" } else { "" };
             format!(
                 "{:.4} of the requests succeeded{part}, and --availability asks for {least}",
                 self.share()
             )
         });
-        let inconclusive = self.is_inconclusive.then(|| "the progress check was inconclusive".to_owned());
+        let inconclusive = match self.end {
+            End::Complete | End::Stopped => None,
+            End::Inconclusive => Some("the progress check was inconclusive".to_owned()),
+            End::Stuck => Some(format!(
+                "it was stopped in a step that had lasted over {} s; a node may hang",
+                LAST_STEP.as_secs()
+            )),
+        };
         unavailable.into_iter().chain(inconclusive).map(|text| format!("steady execution: {text}"))
+    }
+
+    /// Writes its failure to a pending directory, in case the process is killed. [`report`](Self::report) tells of a full disk.
+    pub(crate) fn keep(&self, saver: &Saver<'_>) {
+        if let Some(failure) = &self.failure {
+            let saver = Saver { setup: &self.setup, ..*saver };
+            let _ = saver.keep_captured(&failure.violation, &failure.found, failure.capture());
+        }
     }
 
     /// Saves and shows its failure, unless the campaign has found the same in a schedule of its own.
@@ -153,18 +202,39 @@ impl Steady {
         audience: Audience,
         all: &mut Vec<Saved>,
     ) -> Result<(), Error> {
-        let is_new = |failure: &&Failure| {
-            !all.iter().any(|saved| saved.record.fingerprint == failure.fingerprint.to_string())
-        };
-        let Some(failure) = self.failure.as_ref().filter(is_new) else { return Ok(()) };
+        let Some(failure) = &self.failure else { return Ok(()) };
+        if all.iter().any(|saved| saved.record.fingerprint == failure.fingerprint.to_string()) {
+            saver.discard(&failure.violation);
+            return Ok(());
+        }
         let slot = Slot { number: all.len() + 1, is_first: true };
         let mut saved = Saver { setup: &self.setup, ..*saver }.save_at_once(failure, slot)?;
         let (text, problem) = (format!("{}\n", saved.text), saved.problem.take());
         all.push(saved);
+        if problem.is_none() {
+            saver.discard(&failure.violation);
+        }
         if audience == Audience::Terminal {
             session.out.styled(&text)?;
         }
         problem.map(Error::Write).map_or(Ok(()), Err)
+    }
+}
+
+/// Stops the execution between two steps, once its wall time is over.
+struct Timer<'a> {
+    brake: &'a Brake,
+    started: Stopwatch,
+    patience: Duration,
+    has_stopped: bool,
+}
+
+impl Timer<'_> {
+    fn after_step(&mut self) {
+        if self.started.elapsed() >= self.patience && !self.brake.has_cut() {
+            self.brake.limit(Duration::ZERO);
+            self.has_stopped = true;
+        }
     }
 }
 
@@ -174,6 +244,7 @@ struct Logger<'s, 'a> {
     logs: Logs,
     numbering: Numbering,
     capturing: Capturing,
+    timer: Timer<'s>,
 }
 
 impl Logger<'_, '_> {
@@ -193,10 +264,38 @@ impl Watcher for Logger<'_, '_> {
     fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.print(report);
         self.capturing.saw(step, run, report);
+        self.timer.after_step();
     }
 
     fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.print(report);
         self.capturing.saw_recovery(step, run, report);
+        self.timer.after_step();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Duration, End, Logs, Pace, Setup, Steady, Traffic, Verdict};
+    use misrule_world::{Contract, Settings};
+
+    #[test]
+    fn a_stopped_execution_passes_unless_it_leaves_a_question_open() {
+        for (end, availability, verdict) in [
+            (End::Complete, Some(0.9), Verdict::Pass),
+            (End::Stopped, None, Verdict::Pass),
+            (End::Stopped, Some(0.0), Verdict::Pass),
+            (End::Stopped, Some(0.9), Verdict::Unknown),
+            (End::Stuck, None, Verdict::Unknown),
+        ] {
+            let setup =
+                Setup { settings: Settings::default(), contract: Contract::default(), lenses: Vec::new() };
+            let took = Duration::ZERO;
+            let pace = Pace { seconds: 1, rate: 1.0, patience: took, availability, logs: Logs::default() };
+            let steady = Steady { pace, setup, traffic: Traffic::default(), took, end, failure: None };
+            assert_eq!(steady.verdict(), verdict, "{end:?}, {availability:?}");
+            assert_eq!(steady.problems().count(), usize::from(verdict == Verdict::Unknown));
+            assert_eq!(steady.note().is_some(), end != End::Complete);
+        }
     }
 }

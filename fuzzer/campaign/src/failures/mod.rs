@@ -137,9 +137,19 @@ impl<'a> Saver<'a> {
 
     /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was captured.
     pub(crate) fn keep_found(&self, found: &Found) -> Result<PathBuf, Error> {
-        let (origin, name) = (self.origin(&found.violation), Name::pending(&found.violation));
+        self.keep_captured(&found.violation, &found.choices, found.captured.as_ref())
+    }
+
+    /// The same, from its parts.
+    pub(crate) fn keep_captured(
+        &self,
+        violation: &Violation,
+        choices: &[Choice],
+        captured: Option<&Capture>,
+    ) -> Result<PathBuf, Error> {
+        let (origin, name) = (self.origin(violation), Name::pending(violation));
         let run = origin.open()?;
-        self.write(&name, &origin.files_found(&*run, &found.choices, found.captured.as_ref()))?;
+        self.write(&name, &origin.files_found(&*run, choices, captured))?;
         Ok(self.shown(&name, AS_FOUND))
     }
 

@@ -54,7 +54,7 @@ impl Steady {
         let (seconds, rate, operations) = (pace.seconds, pace.rate, grouped(self.operations()));
         let mut out =
             format!("steady      {seconds} s at {rate} requests/s without faults, in {took:.1} s\n");
-        if self.is_stopped {
+        if self.is_stopped() {
             let all = rate * f64::from(seconds as u32);
             let _ = writeln!(
                 out,
@@ -92,7 +92,7 @@ impl Steady {
         json!({
             "verdict": self.verdict().word_and_code().0,
             "property": self.failure.as_ref().map(|failure| &failure.violation.property),
-            "stopped": self.is_stopped,
+            "stopped": self.is_stopped(),
             "load_seconds": self.pace.seconds,
             "rate": self.pace.rate,
             "seconds": self.took.as_secs_f64(),

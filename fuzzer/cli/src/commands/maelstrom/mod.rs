@@ -58,7 +58,7 @@ fn test(flags: &Test, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = workloads()
         .find(|target| target.name == flags.workload)
         .ok_or_else(|| Error::unknown("workload", &flags.workload, workloads().map(|target| target.name)))?;
-    let Translation { words, pace, notes } = Translation::of(flags, target, &flags.names(session)?)?;
+    let Translation { words, pace, mut notes } = Translation::of(flags, target, &flags.names(session)?)?;
     for note in &notes {
         writeln!(session.err, "note: {note}")?;
     }
@@ -74,6 +74,10 @@ fn test(flags: &Test, session: &mut Session<'_>) -> Result<u8, Error> {
         Some(pace) => steady::run(session, target, &options, pace)?,
         None => misrule_campaign::run(session, target, &options)?,
     };
+    if let Some(note) = finished.plan.steady.as_ref().and_then(steady::Steady::note) {
+        writeln!(session.err, "note: {note}")?;
+        notes.push(note.to_owned());
+    }
     let steady = finished.plan.steady.as_ref().map(steady::Steady::json);
     fuzz::print_with(
         session,
