@@ -57,6 +57,9 @@ pub trait Exchange {
 
     /// Lets the next call try at once, however recently one has failed.
     fn retry(&mut self) {}
+
+    /// From now on, waits so long for a connection or an answer.
+    fn wait_at_most(&mut self, _time: std::time::Duration) {}
 }
 
 /// The campaign at a Redis server.

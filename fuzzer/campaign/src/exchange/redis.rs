@@ -196,6 +196,16 @@ impl Exchange for Redis {
     fn retry(&mut self) {
         self.lost = None;
     }
+
+    fn wait_at_most(&mut self, time: Duration) {
+        self.patience = time;
+        self.connection = self.connection.take().filter(|connection| {
+            connection
+                .set_read_timeout(Some(time))
+                .and_then(|()| connection.set_write_timeout(Some(time)))
+                .is_ok()
+        });
+    }
 }
 
 /// The server and the name of the campaign. No message repeats a part of the address: in a wrong one, the password can be

@@ -18,8 +18,11 @@ use std::time::Duration;
 const ASK_EVERY: Duration = Duration::from_millis(500);
 /// How often claims are renewed, and those of others looked at again.
 const CLAIM_EVERY: Duration = Duration::from_secs(10);
-/// How long the last upload is tried.
+/// How long the last upload is tried, if the campaign has that much time left.
 const UPLOAD_FOR: Duration = Duration::from_secs(30);
+/// The least and the most that it waits for one answer.
+const ANSWER_WITHIN: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
+const RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// What the claims of supervisors begin with. Their notes are statuses.
 const SUPERVISOR: &str = "supervisor-";
@@ -149,19 +152,24 @@ impl Store {
         }
     }
 
-    /// Keeps the failures that no stored result has, and uploads all that the server lacks. Says what to do if that fails.
+    /// Keeps the failures that no stored result has, and uploads all that the server lacks, trying for at most `time`. Says
+    /// what to do if that fails.
     pub(crate) fn finish(
         &mut self,
         tasks: &Tasks<'_>,
         failures: &[Failure],
         status: &Status,
         saver: &Saver<'_>,
+        time: Duration,
     ) -> Option<String> {
         self.keep_unfinished(failures.iter().filter(|failure| tasks.seen(failure.fingerprint) == 0));
         let since = Stopwatch::start();
+        let left = || time.min(UPLOAD_FOR).saturating_sub(since.elapsed());
         while self.exchanges.len() > 1 {
             let troubles = self.troubles.len();
             self.exchanges[1].retry();
+            // A command may wait twice: for a connection, and for its answer.
+            self.exchanges[1].wait_at_most((left() / 2).clamp(ANSWER_WITHIN.0, ANSWER_WITHIN.1));
             self.leave_others();
             self.even_out(tasks.next_place().generation);
             self.announce(status);
@@ -171,14 +179,14 @@ impl Store {
                     break;
                 }
             }
-            if since.elapsed() >= UPLOAD_FOR || interrupt::requested() {
+            if left() <= RETRY_AFTER || interrupt::requested() {
                 let (program, folder) =
                     (saver.program.unwrap_or("misrule"), quoted(&saver.folder.shown.display().to_string()));
                 return Some(format!(
                     "the server lacks the last results of this machine; upload them with `{program} fuzz --resume {folder} --join URL`"
                 ));
             }
-            pause(Duration::from_secs(1));
+            pause(RETRY_AFTER);
         }
         None
     }

@@ -15,6 +15,8 @@ use std::time::Duration;
 pub(super) const GRACE: Duration = Duration::from_secs(3);
 /// This long after the end, failures are saved without a replay.
 const REPLAY_UNTIL: Duration = Duration::from_millis(3_500);
+/// This long after the end, the last upload is given up.
+const UPLOAD_UNTIL: Duration = Duration::from_secs(4);
 /// How long a worker may take to answer a stop.
 const PATIENCE: Duration = Duration::from_secs(2);
 /// The same, once the end is longer ago than that.
@@ -47,6 +49,12 @@ impl Supervisor<'_, '_> {
     /// Whether there is no time left to replay a failure.
     pub(super) fn is_done_replaying(&self) -> bool {
         self.has_ended_for(REPLAY_UNTIL)
+    }
+
+    /// How long the last upload may be tried.
+    pub(super) fn time_to_upload(&self) -> Duration {
+        let left = self.ending.map_or(Duration::MAX, |since| UPLOAD_UNTIL.saturating_sub(since.elapsed()));
+        left.min(self.time_until(UPLOAD_UNTIL))
     }
 
     fn has_ended_for(&self, time: Duration) -> bool {

@@ -183,7 +183,10 @@ impl<'m, 's> Supervisor<'m, 's> {
         }
         let status = self.last_status(&outcome);
         let missing = match purpose {
-            Purpose::Search => self.store.finish(&self.tasks, &outcome.failures, &status, self.saver),
+            Purpose::Search => {
+                let time = self.time_to_upload();
+                self.store.finish(&self.tasks, &outcome.failures, &status, self.saver, time)
+            }
             Purpose::Pull => self.store.missing().filter(|_| !is_over),
         };
         self.warn_of_store();
