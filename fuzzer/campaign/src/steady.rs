@@ -15,14 +15,16 @@ use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::clean;
-use misrule_world::{Choice, Numbering, Report, Run, Setup, Target, Traffic, Watch, mix, whole_core};
+use misrule_world::{
+    Choice, ClientEvent, Numbering, Report, Run, Setup, Target, Traffic, Watch, mix, whole_core,
+};
 use std::time::Duration;
 
 /// After a failure of the steady execution, the campaign looks so long for a short schedule.
 const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
-/// When the wall time is over, the step that is running gets so long to end. If it does not, a node may hang.
-const LAST_STEP: Duration = Duration::from_secs(2);
+/// When the wall time is over, the nodes get so long for one more reply or step. If none comes, a node may hang.
+const LAST_REPLY: Duration = Duration::from_secs(2);
 
 /// What the steady execution is asked to do.
 #[derive(Clone, Debug, PartialEq)]
@@ -67,7 +69,7 @@ enum End {
     Inconclusive,
     /// By the wall time or a signal.
     Stopped,
-    /// By the wall time, in a step that did not end.
+    /// By the wall time, while no node replied or a step did not end.
     Stuck,
 }
 
@@ -115,10 +117,16 @@ impl Steady {
         let watch = Watch { trace: true, ..Watch::default() };
         let mode = Mode { seed: mix(plan.search.seed), watch, misfit: Misfit::Skip };
         let (started, mut execution) = (Stopwatch::start(), Execution::default());
-        let timer = Timer { brake: &plan.brake, started, patience: pace.patience, has_stopped: false };
+        let timer = Timer {
+            brake: &plan.brake,
+            started,
+            patience: pace.patience,
+            is_waiting: false,
+            has_stopped: false,
+        };
         let mut logger =
             Logger { session, logs: pace.logs, numbering, capturing: Capturing::default(), timer };
-        plan.brake.arm(Some(pace.patience.saturating_add(LAST_STEP)));
+        plan.brake.arm(Some(pace.patience.saturating_add(LAST_REPLY)));
         execute(&mut *run, mode, &choices, None, &mut logger, &mut Report::default(), &mut execution);
         let (is_stopped, took) = (plan.brake.has_cut(), started.elapsed());
         plan.brake.arm(None);
@@ -179,8 +187,8 @@ impl Steady {
             End::Complete | End::Stopped => None,
             End::Inconclusive => Some("the progress check was inconclusive".to_owned()),
             End::Stuck => Some(format!(
-                "it was stopped in a step that had lasted over {} s; a node may hang",
-                LAST_STEP.as_secs()
+                "it was stopped after over {} s without a reply; a node may hang",
+                LAST_REPLY.as_secs()
             )),
         };
         unavailable.into_iter().chain(inconclusive).map(|text| format!("steady execution: {text}"))
@@ -221,17 +229,23 @@ impl Steady {
     }
 }
 
-/// Stops the execution between two steps, once its wall time is over.
+/// Stops the execution between two steps, once its wall time is over and the nodes have shown that they still reply.
 struct Timer<'a> {
     brake: &'a Brake,
     started: Stopwatch,
     patience: Duration,
+    /// Whether a client has asked since the last reply to any.
+    is_waiting: bool,
     has_stopped: bool,
 }
 
 impl Timer<'_> {
-    fn after_step(&mut self) {
-        if self.started.elapsed() >= self.patience && !self.brake.has_cut() {
+    fn after_step(&mut self, report: &Report) {
+        let events = || report.trace.iter().flat_map(|told| &told.clients);
+        let has_reply = events().any(|event| matches!(event, ClientEvent::Answered { .. }));
+        let has_request = events().any(|event| matches!(event, ClientEvent::Asked { .. }));
+        self.is_waiting = !has_reply && (self.is_waiting || has_request);
+        if !self.is_waiting && self.started.elapsed() >= self.patience && !self.brake.has_cut() {
             self.brake.limit(Duration::ZERO);
             self.has_stopped = true;
         }
@@ -264,13 +278,13 @@ impl Watcher for Logger<'_, '_> {
     fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.print(report);
         self.capturing.saw(step, run, report);
-        self.timer.after_step();
+        self.timer.after_step(report);
     }
 
     fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.print(report);
         self.capturing.saw_recovery(step, run, report);
-        self.timer.after_step();
+        self.timer.after_step(report);
     }
 }
 
