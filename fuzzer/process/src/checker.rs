@@ -4,6 +4,7 @@ use crate::node::{Nodes, View};
 use crate::play::{AVAILABLE, Play};
 use crate::process::Fault;
 use crate::recovery::Director;
+use crate::settings::has_former_rules;
 use crate::workloads::Entry;
 use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
@@ -28,6 +29,10 @@ pub(crate) const PROPERTIES: [(&str, &str); 5] = [
     ("requests-are-answered", "Without faults, a node answers every request."),
     AVAILABLE,
 ];
+
+/// Clients hold back while more messages than this are in flight. A recovery delivers all that they lead to, which would take
+/// far longer than the execution itself.
+const BACKLOG_MAX: usize = 64;
 
 pub(crate) struct Promises {
     play: Rc<RefCell<Play>>,
@@ -85,6 +90,9 @@ impl Promises {
         let mut play = self.play.borrow_mut();
         if play.recovery.is_none() {
             play.oldest = oldest_in_flight(seen);
+            play.is_congested = self.entry.converges.is_some()
+                && !has_former_rules(&seen.system.settings)
+                && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
         self.undecided.note(play.workload.is_undecided());
         // An execution that the end of a campaign cuts short does not count.
@@ -142,18 +150,25 @@ impl Promises {
                 format!("{name} has not answered `init`: all nodes are idle, and no message is on its way");
             return Some(Violation::new("node", "node-starts", text));
         }
-        let hint =
-            if play.disturbed.is_none() { " (does the program flush its standard output?)" } else { "" };
+        let hint = if seen.views.iter().all(|view| view.replied.is_empty()) {
+            " (does the program flush its standard output?)"
+        } else {
+            ""
+        };
         let text = format!("{}: all nodes are idle, and no message is on its way{hint}", open?.unanswered());
         Some(Violation::new(checker, property, text))
     }
 }
 
+fn links(seen: &Seen<'_, Nodes>) -> impl Iterator<Item = (NodeId, NodeId)> {
+    let nodes = seen.views.len() as NodeId;
+    (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)))
+}
+
 /// When the oldest message was sent that is in flight.
 fn oldest_in_flight(seen: &Seen<'_, Nodes>) -> Option<Duration> {
-    let nodes = 0..seen.views.len() as NodeId;
-    let links = nodes.clone().flat_map(|from| nodes.clone().map(move |to| (from, to)));
-    let on_links = links.filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
+    let on_links =
+        links(seen).filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
     on_links.chain(bits(seen.up).filter_map(|node| seen.views[usize::from(node)].oldest)).min()
 }
 
@@ -171,7 +186,7 @@ impl Checker<Nodes> for Promises {
         }
         play.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
         if let Choice::Recover { .. } = seen.choice {
-            play.recovery = Some(Duration::ZERO);
+            (play.recovery, play.is_congested) = (Some(Duration::ZERO), false);
             self.director = RefCell::new(Some(Director::new(&play, self.entry.converges)));
         }
         drop(play);

@@ -36,6 +36,8 @@ pub(crate) struct Play {
     /// When the first fault happened.
     pub(crate) disturbed: Option<Duration>,
     pub(crate) has_crashed: bool,
+    /// Whether so many messages are in flight that clients hold back.
+    pub(crate) is_congested: bool,
     /// When the oldest message in flight was sent.
     pub(crate) oldest: Option<Duration>,
     /// When a timer last made a node write something.
@@ -81,6 +83,7 @@ impl Play {
             is_unwatched: false,
             disturbed: None,
             has_crashed: false,
+            is_congested: false,
             oldest: None,
             active: Duration::ZERO,
             recovery: None,
@@ -105,13 +108,16 @@ impl Play {
         Stamp { id: self.messages, sent, due: sent + self.pace.latency(self.messages) }
     }
 
-    /// The body of a client's request, unless the workload cannot say it or the node has not answered `init` yet.
+    /// The body of a client's request, unless it holds back, the workload cannot say it, or the node has not answered `init` yet.
     pub(crate) fn ask(&mut self, asked: Asked, is_ready: bool) -> Option<String> {
         if !is_ready {
             // Only the search can be so early. If the node never gets ready, no request succeeds.
             if self.recovery.is_none() {
                 self.counts.asked(asked.operation);
             }
+            return None;
+        }
+        if self.is_congested {
             return None;
         }
         let mut request = self.workload.ask(asked)?;

@@ -129,7 +129,7 @@ impl Supervisor<'_, '_> {
                 }
             }
             Some(Asked::Save(failure, slot)) => {
-                self.take_saved(&failure, self.saver.save_at_once(&failure, slot))
+                self.take_saved(&failure, self.saver.save_at_once(&failure, slot));
             }
             Some(Asked::Witness(_)) => self.warn_of_witness()?,
             None => {}

@@ -104,7 +104,7 @@ impl Drop for Node {
 /// What is seen of a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
-    replied: String,
+    pub(crate) replied: String,
     served: String,
     /// What the node has shown to a specification.
     shown: Option<Rc<Datum>>,
