@@ -123,10 +123,12 @@ def measure(row: Row, node: list[str], out: Path, options: argparse.Namespace) -
     watch(row, command, directory, options.cap)
     try:
         summary = json.loads((directory / "stdout").read_text())
-        row.verdict, row.executions, row.operations = summary["verdict"], summary["executions"], summary["calls"]["answered"]
+        # Calls that fail were never sent.
+        operations = summary["calls"]["answered"] - summary["calls"]["failed"]
+        row.verdict, row.executions, row.operations = summary["verdict"], summary["executions"], operations
     except (ValueError, KeyError):
         return row
-    row.rate = round(summary["calls"]["answered"] / row.wall, 2)
+    row.rate = round(operations / row.wall, 2)
     if summary["failures"]:
         row.property, row.reported = summary["failures"][0]["property"], row.wall
         row.found = row.found or row.wall

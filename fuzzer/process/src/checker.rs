@@ -181,8 +181,9 @@ impl Checker<Nodes> for Promises {
 
     fn after(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         let mut play = self.play.borrow_mut();
-        if seen.choice.kind().is_fault() && play.disturbed.is_none() {
-            play.disturbed = Some(play.clock.now());
+        if seen.choice.kind().is_fault() {
+            play.stirred = play.clock.now();
+            play.disturbed = play.disturbed.or(Some(play.stirred));
         }
         play.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
         if let Choice::Recover { .. } = seen.choice {

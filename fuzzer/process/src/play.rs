@@ -42,6 +42,8 @@ pub(crate) struct Play {
     pub(crate) oldest: Option<Duration>,
     /// When a timer last made a node write something.
     pub(crate) active: Duration,
+    /// When a timer of any node last did that, or a fault happened.
+    pub(crate) stirred: Duration,
     /// In a recovery, up to when the next `wait` lets time pass.
     pub(crate) recovery: Option<Duration>,
     /// How many messages have been sent.
@@ -86,6 +88,7 @@ impl Play {
             is_congested: false,
             oldest: None,
             active: Duration::ZERO,
+            stirred: Duration::ZERO,
             recovery: None,
             messages: 0,
             repeated: Repeated::default(),

@@ -9,6 +9,8 @@ use std::time::Duration;
 
 /// So many timers fire in one step at most. Programs that tick in silence would make it slow.
 const TIMERS_MAX: u32 = 24;
+/// Once timers have brought nothing for so long, and no fault has happened, only so many fire in one step.
+const CALM: (Duration, u32) = (Duration::from_secs(6), 3);
 /// A timer after which a node computes until it is paused counts as so many.
 const SPIN_COST: u32 = 6;
 
@@ -46,7 +48,8 @@ impl Node {
         let is_slow = all.iter().any(|process| process.borrow().needs_real_time());
         let latest = if is_slow { begun + play.pace.wait } else { Duration::MAX };
         let (mut cost, mut idle_until) = (0, None);
-        while cost < TIMERS_MAX && self.process.borrow().news().is_none() {
+        let most = if begun > play.stirred + CALM.0 { CALM.1 } else { TIMERS_MAX };
+        while cost < most && self.process.borrow().news().is_none() {
             let oldest = oldest(play);
             let horizon = play.pace.horizon(begun, oldest, play.active).min(latest).max(begun);
             let silent = all.iter().filter(|process| process.borrow().news().is_none());
@@ -58,6 +61,9 @@ impl Node {
         }
         if self.process.borrow().news().is_some() {
             play.active = play.clock.now();
+        }
+        if all.iter().any(|process| process.borrow().news().is_some()) {
+            play.stirred = play.clock.now();
         }
         play.keep_waiting(idle_until?.saturating_sub(begun));
         idle_until
