@@ -16,6 +16,7 @@ use std::time::Duration;
 pub(crate) const AVAILABLE: (&str, &str) =
     ("requests-succeed", "With availability=total, every request succeeds within 5 s, also in a partition.");
 
+#[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
 pub(crate) struct Play {
     pub(crate) workload: Box<dyn Workload>,
     pub(crate) services: Services,
