@@ -252,7 +252,8 @@ fn conclude<'a>(
     let idle = problems::decided_nothing(summary, plan.target)
         .filter(|_| purpose == Purpose::Search && !has_ended_early);
     let steady = steady.map_or(Verdict::Pass, Steady::verdict);
-    let is_in_doubt = idle.is_some()
+    // Other targets have always passed with the shortest `--time`, so for them it is a warning.
+    let is_in_doubt = (idle.is_some() && (plan.target.processes || plan.options.strict))
         || steady == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
