@@ -18,7 +18,6 @@ mod lines;
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
 mod linux;
 mod log;
-mod names;
 mod node;
 mod pace;
 mod play;
@@ -41,7 +40,6 @@ use linux as platform;
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, Setup, SetupError, Target, target};
-use names::Names;
 use node::Nodes;
 use play::Play;
 #[cfg(any(not(target_os = "linux"), misrule_portable))]
@@ -79,7 +77,7 @@ fn target_of(entry: &'static Entry) -> Target {
 fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), SetupError> {
     platform::check()?;
     let number = |name| setup.settings.integer(name);
-    let directory = Directory { names: Names::of(&setup.settings), nodes: number("nodes") as u8 };
+    let directory = Directory { names: settings::numbering(&setup.settings), nodes: number("nodes") as u8 };
     let vocabulary = node::vocabulary(entry, directory, number("clients") as u8);
     let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);

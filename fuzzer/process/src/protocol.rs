@@ -1,9 +1,8 @@
 //! The lines of Maelstrom's protocol.
 
-use crate::names::Names;
 use crate::process::Fault;
 use crate::services::SERVICES;
-use misrule_world::NodeId;
+use misrule_world::{NodeId, Numbering};
 use serde_json::Value;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
@@ -34,7 +33,7 @@ pub(crate) struct Said {
 /// The names of a cluster.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Directory {
-    pub(crate) names: Names,
+    pub(crate) names: Numbering,
     pub(crate) nodes: NodeId,
 }
 
@@ -49,8 +48,9 @@ impl Directory {
     }
 
     fn find(self, name: &str) -> Option<Address> {
+        let node = || self.names.node(name.strip_prefix('n')?.parse().ok()?);
         let client = || name.strip_prefix('c')?.parse::<u8>().ok();
-        (self.names.find(name, self.nodes).map(Address::Node))
+        (node().filter(|node| *node < self.nodes && self.names.name(*node) == name).map(Address::Node))
             .or_else(|| SERVICES.iter().position(|service| *service == name).map(Address::Service))
             .or_else(|| Some(client()?.checked_sub(1).map_or(Address::Starter, Address::Client)))
     }

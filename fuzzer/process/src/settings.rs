@@ -1,6 +1,6 @@
 //! The settings that all workloads have.
 
-use misrule_world::{Setting, Settings};
+use misrule_world::{Numbering, Setting, Settings};
 
 pub(crate) fn common() -> Vec<Setting> {
     vec![
@@ -46,6 +46,11 @@ pub(crate) fn common() -> Vec<Setting> {
             "1 gives requests and draws the meaning that they have in old schedules",
         ),
     ]
+}
+
+/// The names that nodes have in the protocol.
+pub(crate) fn numbering(settings: &Settings) -> Numbering {
+    if settings.word("names") == "n0" { Numbering::FromZero } else { Numbering::FromOne }
 }
 
 /// Whether requests and draws mean what they meant in schedules of version 0.1.0 of the targets.

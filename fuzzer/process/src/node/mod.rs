@@ -147,7 +147,7 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, clients: u8) -> Vo
         asks_once: true,
         ..Vocabulary::default()
     };
-    vocabulary.open_with(directory.names.0)
+    vocabulary.open_with(directory.names)
 }
 
 impl System for Nodes {

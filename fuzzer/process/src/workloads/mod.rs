@@ -10,8 +10,7 @@ mod topology;
 mod txn;
 mod unique_ids;
 
-use crate::names::Names;
-use misrule_world::{Answer, NodeId, Operation, Setting, Settings, Violation};
+use misrule_world::{Answer, NodeId, Numbering, Operation, Setting, Settings, Violation};
 use serde_json::Value;
 
 /// A workload as it is registered.
@@ -57,7 +56,7 @@ pub(crate) struct Asked {
     /// Position in the operations of the workload.
     pub(crate) operation: u8,
     pub(crate) argument: u32,
-    pub(crate) names: Names,
+    pub(crate) names: Numbering,
 }
 
 /// A client of Maelstrom talks to one node only. What is promised to it holds here for each pair of client and node.

@@ -1,8 +1,7 @@
 //! The neighbors that `broadcast` suggests to each node, in Maelstrom's order.
 
-use crate::names::Names;
-use crate::settings::has_former_rules;
-use misrule_world::{NodeId, Setting, Settings};
+use crate::settings::{has_former_rules, numbering};
+use misrule_world::{NodeId, Numbering, Setting, Settings};
 use serde_json::Value;
 
 pub(super) fn setting() -> Setting {
@@ -22,7 +21,7 @@ enum Shape {
 #[derive(Clone, Copy)]
 pub(super) struct Topology {
     shape: Shape,
-    names: Names,
+    names: Numbering,
     is_sorted: bool,
 }
 
@@ -36,7 +35,7 @@ impl Topology {
             "tree4" => Shape::Tree(4),
             _ => Shape::Tree(2),
         };
-        Self { shape, names: Names::of(settings), is_sorted: has_former_rules(settings) }
+        Self { shape, names: numbering(settings), is_sorted: has_former_rules(settings) }
     }
 
     fn neighbors(self, node: i32, nodes: i32) -> Vec<i32> {

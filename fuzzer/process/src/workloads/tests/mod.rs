@@ -4,14 +4,14 @@ mod kafka;
 mod txn;
 
 use super::{Asked, Reply, WORKLOADS, Workload};
-use crate::names::Names;
-use misrule_world::{Answer, Keyed, Settings};
+use crate::settings::numbering;
+use misrule_world::{Answer, Keyed, Numbering, Settings};
 use serde_json::{Value, json};
 
 struct Client {
     workload: Box<dyn Workload>,
     operations: Vec<&'static str>,
-    names: Names,
+    names: Numbering,
     /// The text of the last violation.
     text: String,
 }
@@ -30,7 +30,7 @@ impl Client {
         Self {
             workload: (entry.make)(&settings),
             operations,
-            names: Names::of(&settings),
+            names: numbering(&settings),
             text: String::new(),
         }
     }
