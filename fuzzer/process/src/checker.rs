@@ -10,8 +10,8 @@ use misrule_history::specifications::Cell;
 use misrule_models::{Key, NodeId, stable_hash};
 use misrule_world::histories::{Linearizable, Listener};
 use misrule_world::{
-    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Tally, Violation,
-    bits, cancel,
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Settings, Tally,
+    Violation, bits, cancel,
 };
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -41,8 +41,8 @@ pub(crate) struct Promises {
     /// The position of [`LENS`] among the lenses of this run.
     lens: Option<u8>,
     director: RefCell<Option<Director>>,
-    /// Whether a recovery begins with steady requests.
-    has_load: bool,
+    /// Whether clients hold back beyond [`BACKLOG_MAX`].
+    limits_backlog: bool,
     /// Executions in which the workload's checker has given up, and those in which misrule has stopped watching a node.
     undecided: Executions,
     unwatched: Executions,
@@ -66,12 +66,12 @@ impl Promises {
     pub(crate) fn new(
         play: Rc<RefCell<Play>>,
         entry: &'static Entry,
+        settings: &Settings,
         history: Option<Linearizable<Cell>>,
         lens: Option<u8>,
     ) -> Self {
-        let has_load = !play.borrow().pace.load.is_zero();
         Self {
-            has_load,
+            limits_backlog: entry.converges.is_some() && !has_former_rules(settings),
             play,
             entry,
             listener: Listener::new(history),
@@ -90,8 +90,7 @@ impl Promises {
         let mut play = self.play.borrow_mut();
         if play.recovery.is_none() {
             play.oldest = oldest_in_flight(seen);
-            play.is_congested = self.entry.converges.is_some()
-                && !has_former_rules(&seen.system.settings)
+            play.is_congested = self.limits_backlog
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
         self.undecided.note(play.workload.is_undecided());
@@ -196,7 +195,7 @@ impl Checker<Nodes> for Promises {
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Nodes>> {
-        (self.entry.converges.is_some() || self.has_load).then_some(self)
+        (self.entry.converges.is_some() || !self.play.borrow().pace.load.is_zero()).then_some(self)
     }
 
     fn reads_input(&self) -> bool {

@@ -82,7 +82,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), Setup
     let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
     let play = Rc::new(RefCell::new(Play::new(entry, &setup.settings)));
-    let checker = Promises::new(Rc::clone(&play), entry, history, lens);
+    let checker = Promises::new(Rc::clone(&play), entry, &setup.settings, history, lens);
     let nodes = Nodes {
         vocabulary,
         starter: Starter::new(Program::parse(setup.settings.word("node"))?),

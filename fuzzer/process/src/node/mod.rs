@@ -48,8 +48,9 @@ pub(crate) struct Nodes {
 pub(crate) struct Message {
     /// The sender that it names.
     from: Address,
-    /// Its body.
+    /// Its body as it was written, and as misrule has read it: null if it could not.
     text: Rc<str>,
+    body: Rc<Value>,
     kind: u8,
     pub(crate) stamp: Stamp,
 }
@@ -57,10 +58,7 @@ pub(crate) struct Message {
 impl fmt::Debug for Message {
     /// The body, as JSON with its fields in order.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match serde_json::from_str::<Value>(&self.text) {
-            Ok(body) => Display::fmt(&body, f),
-            Err(_) => f.write_str(&self.text),
-        }
+        if self.body.is_null() { f.write_str(&self.text) } else { Display::fmt(&self.body, f) }
     }
 }
 
@@ -185,7 +183,7 @@ impl System for Nodes {
     }
 
     fn message_datum(&self, message: &Message) -> Datum {
-        shown::message(&serde_json::from_str(&message.text).unwrap_or_default())
+        shown::message(&message.body)
     }
 
     fn view_datum(&self, view: &View) -> Datum {

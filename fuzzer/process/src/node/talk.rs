@@ -113,7 +113,9 @@ impl Node {
         let stamp = nodes.play.borrow_mut().stamp(is_server(&from) && to.as_ref().is_ok_and(is_server));
         let kind = || nodes.vocabulary.kind(body["type"].as_str().unwrap_or("untyped")).unwrap_or_default();
         match to {
-            Ok(Address::Node(to)) => cx.send(to, Message { from, text: text.into(), kind: kind(), stamp }),
+            Ok(Address::Node(to)) => {
+                cx.send(to, Message { from, text: text.into(), kind: kind(), body: body.into(), stamp });
+            }
             Ok(Address::Service(service)) => {
                 self.exchanges.request(service, Exchange { asker: from, body, stamp });
             }

@@ -28,8 +28,7 @@ impl Node {
             self.process.borrow_mut().wait(play.pace.wait)?;
         }
         let mut process = self.process.borrow_mut();
-        // No further timer fires here: this hands over a failure.
-        process.pass(Duration::ZERO)?;
+        process.take_failure()?;
         self.is_silent = process.written().is_empty();
         play.repeated.note(&mut self.situation, process.fired(), process.written());
         drop(process);

@@ -154,7 +154,7 @@ impl Process {
 
     /// Gives the node a line and waits until it has nothing to do any more.
     pub(crate) fn give(&mut self, line: &str) -> Result<(), Fault> {
-        self.failure.take().map_or(Ok(()), Err)?;
+        self.take_failure()?;
         self.unsent.extend_from_slice(line.as_bytes());
         self.write()?;
         self.traced.iter().for_each(Traced::unpark);

@@ -22,6 +22,11 @@ impl Process {
             let Some(due) = self.due().filter(|due| *due <= until) else { break };
             self.fire(due);
         }
+        self.take_failure()
+    }
+
+    /// Fails if something went wrong in a timer.
+    pub(crate) fn take_failure(&mut self) -> Result<(), Fault> {
         self.failure.take().map_or(Ok(()), Err)
     }
 
