@@ -64,12 +64,12 @@ impl Folder {
 
     fn make(session: &Session<'_>, shown: &Path, given: bool) -> Result<Self, Error> {
         let path = session.at(shown);
-        let problem = |text: String| Error::Usage(format!("output folder {}: {text}", shown.display()));
+        let problem = |text: String| unusable(shown, &text);
         if let Some(parent) = path.parent() {
             fs::create_dir_all(parent).map_err(|error| problem(error.to_string()))?;
         }
         fs::create_dir(&path).map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => problem("it exists; name one that does not".to_owned()),
+            ErrorKind::AlreadyExists => exists(shown),
             _ => problem(error.to_string()),
         })?;
         fs::create_dir(path.join(FAILURES)).map_err(|error| problem(error.to_string()))?;
@@ -144,4 +144,13 @@ pub(crate) fn directories(path: &Path) -> Vec<String> {
     let mut names: Vec<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
     names.sort();
     names
+}
+
+/// The error for an output folder that is there already.
+pub(crate) fn exists(shown: &Path) -> Error {
+    unusable(shown, "it exists; name one that does not")
+}
+
+fn unusable(shown: &Path, why: &str) -> Error {
+    Error::Usage(format!("output folder {}: {why}", shown.display()))
 }

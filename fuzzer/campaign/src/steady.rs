@@ -84,10 +84,7 @@ pub fn run<'a>(
     if let Start::Out(path) = &options.start
         && session.at(path).exists()
     {
-        return Err(Error::Usage(format!(
-            "output folder {}: it exists; name one that does not",
-            path.display()
-        )));
+        return Err(crate::folder::exists(path));
     }
     if session.program.is_some() {
         interrupt::install();

@@ -109,9 +109,24 @@ impl Failure {
         self.captured_minimized.as_ref().or(self.captured.as_ref())
     }
 
+    /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured.
+    pub fn examine_captured(
+        run: &mut dyn Run,
+        seed: u64,
+        violation: Violation,
+        found: Vec<Choice>,
+        captured: Option<Capture>,
+        budget: Budget,
+        goes_on: &mut GoesOn<'_>,
+    ) -> Self {
+        if captured.is_none() {
+            return Self::examine(run, seed, violation, found, budget, goes_on);
+        }
+        Self::as_captured(violation, found, captured).shortened(run, seed, budget, goes_on)
+    }
+
     /// Minimizes a [captured](Self::as_captured) failure. It stays as it is if it does not show again, or `budget` is none.
-    #[must_use]
-    pub fn shortened(self, run: &mut dyn Run, seed: u64, budget: Budget, goes_on: &mut GoesOn<'_>) -> Self {
+    fn shortened(self, run: &mut dyn Run, seed: u64, budget: Budget, goes_on: &mut GoesOn<'_>) -> Self {
         let mut may_go_on = budget != Budget::NONE;
         // One checker may hide another, and the nodes may need a second try.
         let minimized = [FULL, PLAIN].into_iter().find_map(|watch| {

@@ -190,16 +190,15 @@ impl Job {
                 let Found { violation, choices, captured, .. } = *found;
                 let (seed, budget) = (mix(campaign.options.seed), campaign.options.minimize);
                 let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
-                let failure = if captured.is_some() {
-                    Failure::as_captured(violation, choices, captured).shortened(
-                        &mut *run,
-                        seed,
-                        budget,
-                        &mut goes_on,
-                    )
-                } else {
-                    Failure::examine(&mut *run, seed, violation, choices, budget, &mut goes_on)
-                };
+                let failure = Failure::examine_captured(
+                    &mut *run,
+                    seed,
+                    violation,
+                    choices,
+                    captured,
+                    budget,
+                    &mut goes_on,
+                );
                 Ok(Done::Minimize(failure.into()))
             }
         }

@@ -148,17 +148,9 @@ fn shorten(
         can_write && in_time && !interrupt::requested()
     };
     // Only the steps of processes were kept.
-    let failure = if trace.steps.is_empty() {
-        Failure::examine(run, seed, violation, choices, Budget::default(), &mut goes_on)
-    } else {
-        let captured = Some(Capture::new(trace, run.about().vocabulary));
-        Failure::as_captured(violation, choices, captured).shortened(
-            run,
-            seed,
-            Budget::default(),
-            &mut goes_on,
-        )
-    };
+    let captured = (!trace.steps.is_empty()).then(|| Capture::new(trace, run.about().vocabulary));
+    let failure =
+        Failure::examine_captured(run, seed, violation, choices, captured, Budget::default(), &mut goes_on);
     minimizing.end(session);
     failure
 }

@@ -93,16 +93,25 @@ impl<'a> Recorded<'a> {
         if self.is_ambiguous && self.format == Format::Misrule {
             return (number as usize, read::column(self.text, number, field));
         }
-        let (mut lines, mut count, mut found) = (Lines::new(self.text), 0, self.text);
-        // The text was read before, so there is no error.
-        let _ = each_event(self.text, self.format, &mut |event| {
-            count = if self.is_by_line { lines.number(event.start) } else { count + 1 };
+        let mut found = self.text;
+        self.reread(|count, _, event| {
             if count == number {
                 found = Field::find(field).and_then(|field| event.get(field)).unwrap_or(event.start);
             }
-            Ok(())
         });
         position(self.text, found)
+    }
+
+    /// Visits each event of the text, with its number in the history and its line.
+    fn reread(&self, mut visit: impl FnMut(u64, u64, &Event<'a>)) {
+        let (mut lines, mut count) = (Lines::new(self.text), 0);
+        // The text was read before, so there is no error.
+        let _ = each_event(self.text, self.format, &mut |event| {
+            let line = lines.number(event.start);
+            count += 1;
+            visit(if self.is_by_line { line } else { count }, line, event);
+            Ok(())
+        });
     }
 }
 

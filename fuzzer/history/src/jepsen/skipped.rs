@@ -1,7 +1,7 @@
 //! What a file says besides its history. It may show that a failure comes from how the file was read.
 
+use super::Recorded;
 use super::events::Field;
-use super::{Lines, Recorded, each_event};
 use crate::read::short;
 use crate::{History, Outcome};
 use rustc_hash::FxHashMap;
@@ -29,14 +29,10 @@ impl Recorded<'_> {
         let mut used: Vec<u64> =
             operations.flat_map(|it| it.returned.into_iter().chain([it.invoked])).collect();
         used.sort_unstable();
-        let (mut skipped, mut lines) = (Skipped::default(), Lines::new(self.text));
-        let (mut number, mut last) = (0, f64::NEG_INFINITY);
-        // The text was read before, so there is no error.
-        let _ = each_event(self.text, self.format, &mut |event| {
-            let line = lines.number(event.start);
-            number = if self.is_by_line { line } else { number + 1 };
+        let (mut skipped, mut last) = (Skipped::default(), f64::NEG_INFINITY);
+        self.reread(|number, line, event| {
             if used.binary_search(&number).is_err() {
-                return Ok(());
+                return;
             }
             let room = FIELDS_MAX - skipped.fields.len();
             skipped.fields.extend(event.unknown.iter().take(room).map(|(name, _)| short(name)));
@@ -46,7 +42,6 @@ impl Recorded<'_> {
                 skipped.times.insert(number, time);
                 last = time;
             }
-            Ok(())
         });
         skipped
     }

@@ -123,7 +123,6 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 }
 
 /// The steps for each check, and the time for all.
-#[derive(Clone, Copy)]
 struct Budget {
     steps: u64,
     time: Duration,
