@@ -18,9 +18,9 @@ fn fuzz(program: &str, arguments: &str) -> Output {
 /// A short campaign passes: requests are answered, and every recovery comes to an end.
 fn passes(program: &str, arguments: &str) {
     let told =
-        json(&fuzz(program, &format!("{arguments} --faults none --steps 100 --steps-max 50 --strict")));
+        json(&fuzz(program, &format!("{arguments} --faults none --steps 150 --steps-max 50 --strict")));
     assert_eq!(told["verdict"], "pass", "{told:#}");
-    assert!(told["calls"]["answered"].as_u64() > Some(1), "{told:#}");
+    assert!(told["calls"]["answered"].as_u64() > Some(5), "{told:#}");
     assert!(
         arguments.starts_with("echo") || told["recovery"]["progressed"] == told["executions"],
         "{told:#}"

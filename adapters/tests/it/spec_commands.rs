@@ -228,12 +228,9 @@ fn a_slow_specification_is_no_hang_of_the_target() {
     let outlasts = |steps: u32| {
         let header = "misrule schedule 2\ntarget two-phase-commit 0.1.0\ncontract reorder\nseed 0";
         write(&folder, "long.schedule", &format!("{header}\ntail seed=1 steps={steps} faults=none\n"));
-        let said = json(&folder.run("regress long.schedule --spec tla/Map.tla --hang-after 1s --json"));
-        let result = &said["results"][0];
-        // On a fast machine, the first execution that lasts so long also reaches the limit of work.
-        let is_at_limit = result["text"].as_str().unwrap().ends_with("takes too much work");
-        assert!(result["outcome"] == "passes-as-recorded" || is_at_limit, "{said}");
-        is_at_limit || result["seconds"].as_f64().unwrap() > 1.2
+        let said = json(&folder.run("regress long.schedule --spec tla/Map.tla --hang-after 500ms --json"));
+        assert_eq!(said["results"][0]["outcome"], "passes-as-recorded", "{said}");
+        said["results"][0]["seconds"].as_f64().unwrap() > 0.6
     };
     assert!((0..12).map(|doublings| 200 << doublings).any(outlasts));
 }
