@@ -17,7 +17,7 @@ pub(crate) const MINIMIZE_FOR: Duration = Duration::from_secs(5);
 /// How long such a failure is replayed to confirm and explain it.
 pub const EXPLAIN_FOR: Duration = Duration::from_secs(3);
 
-/// The clock is read once in so many steps of nodes inside this process.
+/// The clock is read once in this many steps of nodes inside this process.
 const STEPS_BETWEEN: u32 = 32;
 
 /// Ends the executions of the runs that it holds. A new one is released, and ends none.

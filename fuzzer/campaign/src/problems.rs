@@ -86,7 +86,7 @@ pub(crate) fn decided_nothing(summary: &Summary, target: &Target) -> Option<Stri
     let why = if summary.executions == 0 {
         "no execution finished; give the campaign more time"
     } else if target.processes && recovery.inconclusive > 0 && recovery.progressed == 0 {
-        "no progress check came to an end"
+        "no progress check finished"
     } else {
         return None;
     };

@@ -20,10 +20,10 @@ use misrule_world::{
 };
 use std::time::Duration;
 
-/// After a failure of the steady execution, the campaign looks so long for a short schedule.
+/// After a failure of the steady execution, the campaign looks this long for a short schedule.
 const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
-/// When the wall time is over, the nodes get so long for one more reply or step. If none comes, a node may hang.
+/// When the wall time is over, the nodes get this long for one more reply or step. If none comes, a node may hang.
 const LAST_REPLY: Duration = Duration::from_secs(2);
 
 /// What the steady execution is asked to do.

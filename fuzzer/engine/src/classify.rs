@@ -111,7 +111,7 @@ pub(crate) fn of_processes(violation: &Violation) -> (Class, String) {
         Some(Source::Progress | Source::Rate) => {
             (Class::Unsure, "implementation, unless the nodes need longer than misrule waited")
         }
-        _ => (Class::Implementation, "the program of the nodes breaks the rule"),
+        _ => (Class::Implementation, "the nodes' program breaks the rule"),
     };
     (class, evidence.to_owned())
 }

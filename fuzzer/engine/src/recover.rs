@@ -425,7 +425,7 @@ impl Driver<'_> {
         self.stall_for(&format!("{} rounds", self.rounds))
     }
 
-    /// The failure of a core that has made no progress for so long.
+    /// The failure of a core that has made no progress for `time`.
     fn stall_for(&self, time: &str) -> Violation {
         let away = !self.core & whole_core(self.run.enabled().nodes);
         let numbering = self.run.about().vocabulary.numbering();

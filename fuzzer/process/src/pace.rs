@@ -3,11 +3,11 @@
 use misrule_world::{Settings, mix};
 use std::time::Duration;
 
-/// Maelstrom's clients give up after so long.
+/// Maelstrom's clients give up after this long.
 pub(crate) const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most that passes in one step while no message is in flight.
 const JUMP_MAX: Duration = Duration::from_secs(10);
-/// In a recovery a message takes at least so long, so that time passes while nodes keep talking.
+/// In a recovery a message takes at least this long, so that time passes while nodes keep talking.
 const LATENCY_MIN: Duration = Duration::from_micros(250);
 
 /// How the latencies of messages are distributed.

@@ -174,7 +174,7 @@ impl Play {
         }))
     }
 
-    /// So much time has passed with no message in flight. Clients lose their patience, unless a crash excuses the nodes.
+    /// Notes that `time` has passed with no message in flight. Requests time out, unless a node has crashed.
     pub(crate) fn keep_waiting(&mut self, time: Duration) {
         self.open.values_mut().for_each(|open| open.waited += time);
         let late = self.open.values().find(|open| open.waited > CLIENT_TIMEOUT && !self.has_crashed);

@@ -12,20 +12,20 @@ use misrule_world::{Choice, Core, Direction, Enabled, NodeId, Recovering, Rng, b
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Maelstrom waits so long before its final reads. In real time that would be too slow.
+/// Maelstrom waits this long before its final reads. In real time that would be too slow.
 const QUIET: Duration = Duration::from_secs(10);
 const QUIET_IN_REAL_TIME: Duration = Duration::from_millis(100);
-/// After a search, the quiet time also ends after so many steps for each node. Reads are repeated anyway.
+/// After a search, the quiet time also ends after this many steps for each node. Reads are repeated anyway.
 const QUIET_STEPS: u64 = 20;
 /// The least and the most time between two rounds of reads that show nothing new.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
-/// Nodes have stalled after the first of these times without progress, if they have also had so many steps, or no timer is set. Those
+/// Nodes have stalled after the first of these times without progress, if they have also had `PATIENCE_STEPS` steps, or no timer is set. Those
 /// that do little get up to the second.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(12), Duration::from_mins(5));
 const PATIENCE_STEPS: u64 = 600;
-/// After so many steps without a request of the steady load, a recovery is inconclusive.
+/// After this many steps without a request of the steady load, a recovery is inconclusive.
 const STEPS_MAX: u64 = 200_000;
-/// So many messages at the front of a link may overtake each other.
+/// This many messages at the front of a link may overtake each other.
 const REACH: usize = 32;
 
 pub(crate) struct Director {

@@ -16,7 +16,7 @@ pub struct Traffic {
     pub between_nodes: u64,
     /// Whether nodes ran in real time because simulated time was not available.
     pub real_time: bool,
-    /// Milliseconds until every read showed a value, each with the number of values that took so long.
+    /// Milliseconds until every read showed a value, each with the number of values that took that long.
     pub stable_after: Vec<(u64, u64)>,
 }
 

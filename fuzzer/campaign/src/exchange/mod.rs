@@ -58,7 +58,7 @@ pub trait Exchange {
     /// Lets the next call try at once, however recently one has failed.
     fn retry(&mut self) {}
 
-    /// From now on, waits so long for a connection or an answer.
+    /// From now on, waits this long for a connection or an answer.
     fn wait_at_most(&mut self, _time: std::time::Duration) {}
 }
 

@@ -15,7 +15,7 @@ fn ratio(part: u64, whole: u64) -> Option<f64> {
     (whole > 0).then(|| part as f64 / whole as f64)
 }
 
-/// The value below which so many percent lie, of values in order with their counts.
+/// The value below which this many percent lie, of values in order with their counts.
 fn quantile(counted: &[(u64, u64)], percent: u64) -> Option<u64> {
     let all: u64 = counted.iter().map(|(_, count)| count).sum();
     let (rank, mut seen) = ((all * percent / 100).min(all.checked_sub(1)?), 0);
@@ -76,9 +76,7 @@ impl Steady {
         }
         if let Some(Failure { violation, .. }) = &self.failure {
             let _ = writeln!(out, "failed      {}: {}", violation.property, clean(headline(violation)));
-            out.push_str(
-                "            the campaign looks a few seconds for a short schedule that fails too\n",
-            );
+            out.push_str("            the campaign will spend a few seconds looking for a shorter failure\n");
         }
         out
     }

@@ -28,7 +28,7 @@ impl Supervisor<'_, '_> {
         self.error.is_some() || interrupt::requested()
     }
 
-    /// How long it is until so long after the campaign's time.
+    /// The time left until `after` past the campaign's `--time`.
     pub(super) fn time_until(&self, after: Duration) -> Duration {
         self.plan
             .options

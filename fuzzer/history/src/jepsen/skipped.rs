@@ -7,7 +7,7 @@ use crate::{History, Outcome};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;
 
-/// At most so many names of fields are kept.
+/// At most this many field names are kept.
 const FIELDS_MAX: usize = 10;
 
 /// The fields of operations' events that the history does not hold.

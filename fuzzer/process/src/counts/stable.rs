@@ -36,7 +36,7 @@ impl Stable {
         }
     }
 
-    /// Milliseconds, each with the number of values that took so long. Values that the last read lacks are left out.
+    /// Milliseconds, each with the number of values that took that long. Values that the last read lacks are left out.
     pub(super) fn latencies(&self) -> Vec<(u64, u64)> {
         let mut counts = BTreeMap::new();
         for seen in self.0.values().filter(|seen| seen.present > seen.absent) {

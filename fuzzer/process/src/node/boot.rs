@@ -18,7 +18,7 @@ const START_MAX: Duration = Duration::from_secs(10);
 /// The time before a node starts again, and before it starts first. Programs make IDs and seeds of the time of their start.
 const RESTART: Duration = Duration::from_secs(1);
 const STAGGER: Duration = Duration::from_millis(1);
-/// So many messages to and from services are delivered while a node starts.
+/// At most this many messages to and from services are delivered while a node starts.
 const EXCHANGES_MAX: usize = 200;
 
 impl Nodes {

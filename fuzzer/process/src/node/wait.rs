@@ -7,11 +7,11 @@ use std::cell::RefCell;
 use std::rc::{Rc, Weak};
 use std::time::Duration;
 
-/// So many timers fire in one step at most. Programs that tick in silence would make it slow.
+/// At most this many timers fire in one step. Programs that tick in silence would make it slow.
 const TIMERS_MAX: u32 = 24;
-/// Once timers have brought nothing for so long, and no fault has happened, only so many fire in one step.
+/// After this long without a fault or any output from a timer, only this many fire in one step.
 const CALM: (Duration, u32) = (Duration::from_secs(6), 3);
-/// A timer after which a node computes until it is paused counts as so many.
+/// A timer after which a node computes until it is paused counts as this many.
 const SPIN_COST: u32 = 6;
 
 impl Node {

@@ -3,7 +3,7 @@
 use crate::shown::json_of;
 use misrule_world::goals::Line;
 
-/// Runtimes print the reason either before the stack or after it, so a long log keeps so many lines of each end.
+/// Runtimes print the reason either before the stack or after it, so a long log keeps this many lines of each end.
 const END_LINES: usize = 15;
 const LINE_CHARS: usize = 300;
 /// Words of the line that gives the reason, the surest first.

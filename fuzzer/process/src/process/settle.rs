@@ -10,11 +10,11 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// A node that computes or sleeps for so long without reading its input hangs.
+/// A node that computes or sleeps this long without reading its input hangs.
 const DEAF_MAX: Duration = Duration::from_secs(10);
-/// Before its first input it may compute for so long: the command may compile the program.
+/// Before its first input it may compute this long: the command may compile the program.
 const START_MAX: Duration = Duration::from_mins(2);
-/// After so long without sleep or enough CPU time for a verdict, the execution is inconclusive.
+/// After this long without sleep or enough CPU time for a verdict, the execution is inconclusive.
 const WATCH_MAX: Duration = Duration::from_mins(10);
 /// How long to wait at first before looking again, and at most.
 pub(super) const PAUSE: (Duration, Duration) = (Duration::from_micros(10), Duration::from_millis(1));

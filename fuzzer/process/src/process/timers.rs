@@ -61,7 +61,7 @@ impl Process {
         self.traced.as_ref().is_none_or(Traced::needs_real_time)
     }
 
-    /// Lets real time pass until something in the node has run by itself, at most for so long.
+    /// Lets real time pass until something in the node has run by itself, for `longest` at most.
     pub(crate) fn wait(&mut self, longest: Duration) -> Result<(), Fault> {
         self.sleep(longest, true)
     }

@@ -14,7 +14,7 @@ enum Shape {
     Grid,
     Line,
     Total,
-    /// With so many children for each node.
+    /// With this many children for each node.
     Tree(i32),
 }
 

@@ -24,11 +24,11 @@ use tracer::{Sleep, State, Thread};
 
 /// A sleep of at most this length is a nap: a part of what the thread is doing. Go takes seven while it panics.
 const NAP_MAX: Duration = Duration::from_millis(2);
-/// A thread that takes so many naps in one step polls. Go's monitor thread does.
+/// A thread that takes this many naps in one step polls. Go's monitor thread does.
 const NAPS_MAX: u8 = 16;
 /// A deadline further off than this is a program's way to say "never".
 const SLEEP_MAX: Duration = Duration::from_hours(1);
-/// Up to so many threads that are due wake one by one, so that they do not race.
+/// Up to this many threads that are due wake one by one, so that they do not race.
 const WAKES_IN_TURN: usize = 4;
 
 /// A program on a simulated clock, with all processes that it starts. They are killed when this is dropped.

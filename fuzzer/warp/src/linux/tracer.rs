@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// A sleep of at most this length only yields the processor, and returns at once.
 const YIELD_MAX: Duration = Duration::from_micros(5);
-/// A thread that has yielded or polled so often in a row waits for something. It is put to sleep.
+/// A thread that has yielded or polled this often in a row waits for something. It is put to sleep.
 const YIELDS_MAX: u8 = 20;
 /// In `orig_rax`: the kernel skips the call, and does not restart it.
 const NO_CALL: u64 = u64::MAX;

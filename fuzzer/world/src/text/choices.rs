@@ -182,7 +182,7 @@ impl<'a> Reader<'_, 'a> {
         format!("a node from {first} to {last}")
     }
 
-    /// The numbers of the first and the last of so many nodes.
+    /// The numbers of the first and the last of this many nodes.
     fn numbers(&self, nodes: NodeId) -> (u64, u64) {
         let first = u64::from(self.vocabulary.numbering().number(0));
         (first, (first + u64::from(nodes)).saturating_sub(1))

@@ -47,7 +47,7 @@ impl LastPolls {
         keys.into_iter().map(|key| (key, walk.next.get(&key).copied().unwrap_or(0))).collect()
     }
 
-    /// A poll from offset `from` returned so many messages, and the next is to begin at `next`.
+    /// A poll from offset `from` returned `count` messages, and the next is to begin at `next`.
     pub(super) fn polled(
         &mut self,
         node: NodeId,

@@ -17,7 +17,7 @@ const MODELS: &str = "consistency-models";
 const LENGTH: &str = "max-txn-length";
 const ISOLATION: &str = "isolation";
 
-/// Up to so many transactions, each reply is checked. Beyond, the history is checked when it has grown by an eighth.
+/// Up to this many transactions, each reply is checked. Beyond, the history is checked when it has grown by an eighth.
 const EACH_REPLY_MAX: usize = 128;
 /// How many steps a check may take for each transaction.
 const STEPS_MAX: u64 = 100_000;
