@@ -1,5 +1,6 @@
 //! The integration tests of this package, in one binary.
 
 mod http;
+mod labels;
 mod node;
 mod spec;

@@ -1,0 +1,217 @@
+//! Names for the packets of a connection, read from their bytes: the HTTP request or the RPC that they are a part of.
+//!
+//! Labels enter the trace hash, so a changed label needs new `tokio-rules`. Only traced executions make them, so this code must
+//! leave no mark on a node: it uses no `HashMap`, which would draw from the thread's random keys.
+
+mod hpack;
+mod http1;
+mod http2;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+
+/// A side gets no more labels once so many of its bytes have made no sense yet.
+const HELD_MAX: usize = 64 << 10;
+/// A connection remembers so many requests that wait for their reply.
+const OPEN_MAX: usize = 256;
+/// The longest name of a request.
+const NAME_MAX: usize = 60;
+/// A label names so many parts of its packet, and counts the others.
+const PARTS_MAX: usize = 3;
+
+/// Follows the connections of one execution.
+#[derive(Default)]
+pub(crate) struct Labels {
+    /// By their ends, the lesser first.
+    connections: BTreeMap<(SocketAddr, SocketAddr), Connection>,
+}
+
+#[derive(Default)]
+struct Connection {
+    sides: [Side; 2],
+    open: Open,
+}
+
+/// The names of the requests that wait for a reply.
+#[derive(Default)]
+struct Open {
+    in_order: VecDeque<String>,
+    by_stream: BTreeMap<u32, String>,
+}
+
+/// What one end sends.
+#[derive(Default)]
+struct Side {
+    protocol: Protocol,
+    /// The beginning of a piece that cannot be read yet.
+    held: Vec<u8>,
+    /// The rest of a piece that has been read.
+    rest: Option<Piece>,
+}
+
+#[derive(Default)]
+enum Protocol {
+    #[default]
+    Unseen,
+    Http1(http1::Reader),
+    Http2(Box<http2::Reader>),
+    Tls,
+    Other,
+}
+
+/// A record, a frame or a part of a message. It may be longer than the bytes that have come.
+#[derive(Clone)]
+struct Piece {
+    length: u64,
+    label: String,
+    about: About,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum About {
+    /// The connection itself. That is only worth a label in a packet with nothing else.
+    Connection,
+    /// A stream. Its last piece in a packet speaks for all.
+    Stream(u32),
+    Other,
+}
+
+/// Why there is no piece.
+enum Unread {
+    Incomplete,
+    Invalid,
+}
+
+impl Labels {
+    /// The label of the next packet from `from` to `to`, if its protocol is known.
+    pub(crate) fn see(&mut self, from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> Option<String> {
+        let Connection { sides, open } = self.connections.entry((from.min(to), from.max(to))).or_default();
+        label(&sides[usize::from(from > to)].read(bytes, open))
+    }
+
+    /// A new connection begins between these ends.
+    pub(crate) fn forget(&mut self, from: SocketAddr, to: SocketAddr) {
+        self.connections.remove(&(from.min(to), from.max(to)));
+    }
+}
+
+impl Side {
+    /// The pieces that these bytes belong to.
+    fn read(&mut self, bytes: &[u8], open: &mut Open) -> Vec<Piece> {
+        let (mut pieces, mut held) = (Vec::new(), std::mem::take(&mut self.held));
+        held.extend_from_slice(bytes);
+        let mut unread = &held[..];
+        while !unread.is_empty() {
+            match self.rest.take().map_or_else(|| self.protocol.next(unread, open), Ok) {
+                Ok(piece) => {
+                    let here = piece.length.min(unread.len() as u64);
+                    unread = &unread[here as usize..];
+                    self.rest =
+                        (here < piece.length).then(|| Piece { length: piece.length - here, ..piece.clone() });
+                    pieces.push(piece);
+                }
+                Err(Unread::Incomplete) if unread.len() <= HELD_MAX => {
+                    if let Protocol::Http2(_) = self.protocol {
+                        pieces.push(Piece::of_connection(0, "HTTP/2 partial frame"));
+                    }
+                    self.held = unread.to_vec();
+                    break;
+                }
+                Err(_) => {
+                    self.protocol = Protocol::Other;
+                    break;
+                }
+            }
+        }
+        pieces
+    }
+}
+
+impl Protocol {
+    /// The piece that these bytes begin with.
+    fn next(&mut self, bytes: &[u8], open: &mut Open) -> Result<Piece, Unread> {
+        match self {
+            Self::Unseen => {
+                *self = match bytes.first() {
+                    Some(20..=23) => tls_record(bytes).map(|_| Self::Tls)?,
+                    _ => http2::Reader::of(bytes)?.map_or_else(
+                        || Self::Http1(http1::Reader::Head),
+                        |reader| Self::Http2(Box::new(reader)),
+                    ),
+                };
+                self.next(bytes, open)
+            }
+            Self::Http1(reader) => reader.next(bytes, &mut open.in_order),
+            Self::Http2(reader) => reader.next(bytes, &mut open.by_stream),
+            Self::Tls => tls_record(bytes),
+            Self::Other => Err(Unread::Invalid),
+        }
+    }
+}
+
+/// RFC 8446, section 5.1. TLS 1.3 sends the encrypted end of its handshake as data.
+fn tls_record(bytes: &[u8]) -> Result<Piece, Unread> {
+    let [kind, major, minor, high, low] = *bytes.first_chunk().ok_or(Unread::Incomplete)?;
+    let label = match (kind, major, minor) {
+        (20 | 22, 3, ..=3) => "TLS handshake",
+        (21, 3, ..=3) => "TLS alert",
+        (23, 3, ..=3) => "TLS data",
+        _ => return Err(Unread::Invalid),
+    };
+    Ok(Piece::new(5 + u64::from(u16::from_be_bytes([high, low])), label))
+}
+
+impl Piece {
+    fn new(length: u64, label: impl Into<String>) -> Self {
+        Self { length, label: label.into(), about: About::Other }
+    }
+
+    fn of_connection(length: u64, label: &str) -> Self {
+        Self { about: About::Connection, ..Self::new(length, label) }
+    }
+}
+
+/// `kv.Store/Put + reply to kv.Store/Get`
+fn label(pieces: &[Piece]) -> Option<String> {
+    let has_more = pieces.iter().any(|piece| piece.about != About::Connection);
+    let last_of_stream: BTreeMap<u32, &str> = pieces
+        .iter()
+        .filter_map(
+            |piece| if let About::Stream(id) = piece.about { Some((id, &*piece.label)) } else { None },
+        )
+        .collect();
+    let mut parts: Vec<&str> = Vec::new();
+    for piece in pieces {
+        let part = match piece.about {
+            About::Connection if has_more => continue,
+            About::Stream(id) => last_of_stream[&id],
+            About::Connection | About::Other => &piece.label,
+        };
+        if !parts.contains(&part) {
+            parts.push(part);
+        }
+    }
+    let more =
+        if parts.len() > PARTS_MAX { format!(" + {} more", parts.len() - PARTS_MAX) } else { String::new() };
+    parts.truncate(PARTS_MAX);
+    (!parts.is_empty()).then(|| parts.join(" + ") + &more)
+}
+
+/// `GET /keys/k0`: without the query.
+fn request(method: &[u8], target: &[u8]) -> String {
+    let path = target.split(|byte| *byte == b'?').next().unwrap_or_default();
+    name(&[method, b" ", path].concat())
+}
+
+/// Bytes of a peer as short, printable text. It has no quote, since one follows the label in a trace.
+fn name(bytes: &[u8]) -> String {
+    let printable =
+        |byte: &u8| if matches!(byte, b' ' | b'!' | b'#'..=b'~') { char::from(*byte) } else { '?' };
+    let cut = if bytes.len() > NAME_MAX { "..." } else { "" };
+    bytes.iter().take(NAME_MAX).map(printable).chain(cut.chars()).collect()
+}
+
+/// `reply to GET /keys/k0`, with the status if it is no success.
+fn reply(request: &str, problem: Option<&str>) -> String {
+    problem.map_or_else(|| format!("reply to {request}"), |problem| format!("reply {problem} to {request}"))
+}
