@@ -169,6 +169,12 @@ impl Enabled {
         &self.links.last
     }
 
+    /// Whether the system says that [its calls are long](crate::System::has_long_calls).
+    #[doc(hidden)]
+    pub fn has_long_calls(&self) -> bool {
+        self.links.has_long_calls
+    }
+
     /// Whether `node` runs.
     pub fn is_up(&self, node: NodeId) -> bool {
         node < self.nodes && self.up & (1 << node) != 0

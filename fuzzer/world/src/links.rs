@@ -80,8 +80,10 @@ pub struct Links {
     receivers: u64,
     /// For `Enabled::last`. It is here because all fields of `Enabled` are public, so it cannot gain one.
     pub(crate) last: LastStep,
+    /// For `Enabled::has_long_calls`, likewise.
+    pub(crate) has_long_calls: bool,
 }
-crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last });
+crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last, has_long_calls });
 
 impl Links {
     /// Links between so many nodes that send so many kinds of messages.
@@ -95,6 +97,7 @@ impl Links {
             changed: vec![0; usize::from(nodes)],
             receivers: 0,
             last: LastStep::default(),
+            has_long_calls: false,
         }
     }
 

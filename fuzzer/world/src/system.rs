@@ -69,6 +69,13 @@ pub trait System: Sized + 'static {
     fn view_datum(&self, view: &Self::View) -> Datum {
         Datum::fields(view)
     }
+
+    /// Whether a client's call takes many steps, and a timer that fires early may end it without an answer. Strategies then give
+    /// calls time to finish. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    fn has_long_calls(&self) -> bool {
+        false
+    }
 }
 
 /// Why a node could not start.

@@ -97,6 +97,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
             bounds,
             made: Vec::new(),
         };
+        let mut enabled = Enabled::new(&vocabulary, contract);
+        enabled.links.has_long_calls = system.has_long_calls();
         Self {
             nodes: (0..nodes).map(|_| None).collect(),
             disks: (0..nodes).map(|_| Some(Box::new(Disk::new(contract.disk)))).collect(),
@@ -117,7 +119,7 @@ impl<S: System, J: Checker<S>> World<S, J> {
                 restarts: false,
             },
             clients: Clients::new(&vocabulary),
-            enabled: Enabled::new(&vocabulary, contract),
+            enabled,
             clock: Clock::new(vocabulary.nodes, contract.clock),
             watch: Watch::default(),
             input: None,
