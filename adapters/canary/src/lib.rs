@@ -138,6 +138,8 @@ impl System for PingPong {
 /// The checker: no count beyond the bound.
 struct Bound {
     lenses: LensSet<[View]>,
+    /// Whether such a count stands for a call that is not simulated.
+    is_unsupported: bool,
 }
 
 /// The lens `counts@impl`: the two counts, cut at twice the bound.
@@ -160,6 +162,10 @@ impl Checker<PingPong> for Bound {
             self.lenses.keys(seen.views, seen.touched, &mut report.keys);
         }
         if let Some(view) = seen.views.iter().find(|view| view.count > COUNT_MAX) {
+            if self.is_unsupported {
+                let text = "a node calls `fork` at its bound, which is not simulated";
+                report.violation = Some(misrule_world::unsupported(text.to_owned()));
+            }
             let text = format!("a node counts {}, more than {COUNT_MAX}", view.count);
             report.violation.get_or_insert(Violation::new("count", "count-bounded", text));
         }
@@ -186,6 +192,9 @@ const MISDEEDS: [(&str, Misdeed); 5] = [
 
 type Misdeed = fn();
 
+/// The one misdeed that leaves the process alone: the count beyond the bound is an error, and no failure.
+const UNSUPPORTED: &str = "calls-unsupported";
+
 fn deeper(depth: u64) -> u64 {
     let frame = std::hint::black_box([depth; 64]);
     if frame[0] == u64::MAX { 0 } else { deeper(frame[0] + 1) + frame[1] }
@@ -209,14 +218,14 @@ fn canary(name: &'static str, at_bound: AtBound) -> Target {
         }
         let word = setup.settings.word("misbehaves");
         let misdeed = MISDEEDS.iter().find(|(name, _)| *name == word).map(|(_, misdeed)| *misdeed);
-        Ok((PingPong::new(at_bound, misdeed), Bound { lenses }))
+        Ok((PingPong::new(at_bound, misdeed), Bound { lenses, is_unsupported: word == UNSUPPORTED }))
     })
     .version(env!("CARGO_PKG_VERSION"))
     .contract("reorder+loss+dup")
     .properties(&[("count-bounded", "No node counts beyond the bound.")])
     .setting(Setting::words(
         "misbehaves",
-        std::iter::once("no").chain(MISDEEDS.map(|(name, _)| name)).collect(),
+        std::iter::once("no").chain(MISDEEDS.map(|(name, _)| name)).chain([UNSUPPORTED]).collect(),
         "no",
         "what the target does to its process after some repeated messages",
     ))

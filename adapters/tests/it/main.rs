@@ -31,3 +31,4 @@ mod spec_commands;
 mod strategies;
 mod tidy;
 mod tla;
+mod unsupported;

@@ -202,7 +202,7 @@ impl Campaign {
     ///
     /// # Errors
     /// An option that the target does not take, a schedule or a specification that cannot be read, an evaluation error in the
-    /// specification, or a file that cannot be written.
+    /// specification, a call of a node that is not simulated, or a file that cannot be written.
     pub fn try_run(self) -> Result<CampaignResult, Error> {
         // Executions seed the random generators of their thread. Those of the test must stay random.
         let name = thread::current().name().unwrap_or("campaign").to_owned();

@@ -162,7 +162,7 @@ impl<'a> Plan<'a> {
     pub(crate) fn in_words(&self, folder: &Folder, corpus: usize) -> String {
         let (options, search) = (&self.options, &self.search);
         // Most settings of process targets are for Maelstrom's flags, and stay as they are.
-        let changed = resolve::changed(self.target, &self.setup.settings);
+        let changed = resolve::stated(self.target, &self.setup.settings);
         let is_shown =
             |it: &&(String, String)| !self.target.processes || it.0 == "nodes" || changed.contains(it);
         let settings: Vec<String> =

@@ -11,7 +11,7 @@ use misrule_host::session::Session;
 use misrule_report::{self as report, Style};
 use misrule_search::{Conformance, RecoveryWhen};
 use misrule_world::text::SpecLines;
-use misrule_world::{Choice, Settings};
+use misrule_world::{Choice, Settings, TOKIO_RULES};
 use std::path::Path;
 
 /// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to `result`.
@@ -27,7 +27,7 @@ pub(crate) fn replay(
         match schedules::header_of(&bytes)
             .map(|header| Settings::resolve(&plan.target.settings, &header.settings))
         {
-            Some(Ok(settings)) if settings != plan.setup.settings => continue,
+            Some(Ok(settings)) if !is_same_test(&settings, &plan.setup.settings) => continue,
             Some(Err(error)) => {
                 result.warnings.push(format!("{name} is not replayed: {error}"));
                 continue;
@@ -69,6 +69,11 @@ pub(crate) fn replay(
         });
     }
     Ok(())
+}
+
+/// Whether two settings differ at most in the rules of the simulation. A schedule keeps guarding its test under its own rules.
+fn is_same_test(one: &Settings, other: &Settings) -> bool {
+    one.iter().zip(other.iter()).all(|(one, other)| one == other || one.0 == TOKIO_RULES)
 }
 
 /// The comment that names the campaign's part that a header lacks.

@@ -10,7 +10,7 @@ use misrule_models::{at_model, model_lens_name};
 use misrule_search::{GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
-use misrule_world::{Contract, FaultProfile, Setting, Settings, Target};
+use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target};
 use std::path::Path;
 
 /// The target's settings with `given` over the defaults.
@@ -33,13 +33,13 @@ pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings,
     })
 }
 
-/// The settings that differ from the defaults, as headers of schedules name them.
-pub fn changed(target: &Target, settings: &Settings) -> Vec<(String, String)> {
+/// The settings that the header of a schedule states: those that differ from the defaults, and always [`TOKIO_RULES`].
+pub fn stated(target: &Target, settings: &Settings) -> Vec<(String, String)> {
     let default =
         |name: &str| target.settings.iter().find(|known| known.name == name).map(Setting::default_value);
     settings
         .iter()
-        .filter(|(name, value)| default(name).as_deref() != Some(value))
+        .filter(|(name, value)| *name == TOKIO_RULES || default(name).as_deref() != Some(value))
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
         .collect()
 }

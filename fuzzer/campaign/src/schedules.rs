@@ -155,12 +155,12 @@ pub struct Checked {
     pub replay: Replay,
     /// What differs from the header, for people.
     pub notes: Vec<String>,
-    /// An evaluation error of the specification. The verdict means nothing then.
+    /// An evaluation error of the specification, or a call that is not simulated. The verdict means nothing then.
     error: Option<Error>,
 }
 
 impl Checked {
-    /// Itself, unless the specification could not be evaluated.
+    /// Itself, unless the replay ended in an error.
     pub fn evaluated(mut self) -> Result<Self, Error> {
         self.error.take().map_or(Ok(self), Err)
     }
@@ -297,8 +297,7 @@ impl Loaded<'_> {
                 ));
             }
         }
-        let failed = self.spec.as_ref().zip(replay.violation.as_ref());
-        let error = failed.and_then(|(spec, violation)| spec.evaluated(violation).err());
+        let error = replay.violation.as_ref().and_then(|it| spec::evaluated(self.spec.as_ref(), it).err());
         Checked { verdict, code, replay, notes, error }
     }
 
@@ -350,7 +349,7 @@ pub fn header(target: &Target, setup: &Setup, seed: u64, expect: Expectation) ->
     Header {
         target: target.name.to_owned(),
         version: target.version.to_owned(),
-        settings: resolve::changed(target, &setup.settings),
+        settings: resolve::stated(target, &setup.settings),
         contract: setup.contract.to_string(),
         seed,
         expect,

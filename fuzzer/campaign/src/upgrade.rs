@@ -9,9 +9,10 @@ use crate::resolve;
 use misrule_engine::{Fingerprint, replay};
 use misrule_world::text::{Dialect, Written};
 use misrule_world::{
-    Comment, CommentPlace, Expectation, Header, Run, ScheduleFile, SettingKind, Settings, Setup, Target,
-    Violation, Watch, renamed,
+    Comment, CommentPlace, Expectation, Header, Run, ScheduleFile, SettingError, SettingKind, Settings,
+    Setup, TOKIO_RULES, Target, Violation, Watch, renamed,
 };
+use std::slice;
 
 /// The checker of the replica kit.
 const KIT: &str = "replication";
@@ -29,10 +30,17 @@ pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static st
     (is_former && settings.iter().all(is_known)).then_some(settings)
 }
 
-/// Adds the [`former_settings`] that a header does not give itself.
+/// Adds the [`former_settings`] that a header does not give itself, and the first [`TOKIO_RULES`] if it names none.
 pub(crate) fn add_former_settings(target: &Target, header: &mut Header) {
-    for (name, value) in former_settings(target, header).into_iter().flatten() {
-        if !header.settings.iter().any(|(given, _)| given.eq_ignore_ascii_case(name)) {
+    let former = former_settings(target, header).into_iter().flatten();
+    for (name, value) in former.chain([(TOKIO_RULES, "1")]) {
+        let Some(setting) = target.settings.iter().find(|known| known.name == name) else { continue };
+        // A name may be spelled in several ways.
+        let is_other = |given| {
+            let resolved = Settings::resolve(slice::from_ref(setting), slice::from_ref(given));
+            matches!(resolved, Err(SettingError::Unknown { .. }))
+        };
+        if header.settings.iter().all(is_other) {
             header.settings.push((name.to_owned(), value.to_owned()));
         }
     }
@@ -88,7 +96,7 @@ pub fn upgrade(target: &Target, setup: Setup, run: Box<dyn Run>, written: &Writt
     let mut upgraded = Upgraded { setup, run, file: written.file.clone(), origin };
     // Callers look settings up by their exact names.
     if recorded.settings.iter().any(|(name, _)| target.settings.iter().all(|known| known.name != name)) {
-        upgraded.file.header.settings = resolve::changed(target, &upgraded.setup.settings);
+        upgraded.file.header.settings = resolve::stated(target, &upgraded.setup.settings);
     }
     if dialect != Dialect::Counts && !target.processes {
         upgraded.convert(target, written);

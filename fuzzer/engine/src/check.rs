@@ -1,6 +1,6 @@
 //! `check`: executes a target twice and says where the two executions first differ.
 
-use crate::replay::{Step, replay};
+use crate::replay::{Replay, Step, replay};
 use misrule_world::text::choice_line;
 use misrule_world::{Choice, FaultProfile, Run, Schedule, Tail, Vocabulary, Watch, mix};
 
@@ -79,6 +79,35 @@ impl Schedules {
     pub fn lines(&self, run: &mut dyn Run, execution: u64) -> (Vec<Choice>, Vec<Vec<String>>) {
         lines(run, self.seed, &self.schedule(execution))
     }
+
+    /// As [`check`]. `goes_on` sees each execution before it is repeated, and can end the check there.
+    ///
+    /// # Errors
+    /// The first difference; what follows it was not run.
+    pub fn check(
+        &self,
+        one: &mut dyn Run,
+        other: &mut dyn Run,
+        executions: u64,
+        goes_on: &mut dyn FnMut(&Replay) -> bool,
+    ) -> Result<u64, Box<Difference>> {
+        let (seed, mut digest) = (self.seed, 0);
+        for execution in 1..=executions {
+            let first = replay(one, seed, &self.schedule(execution), WATCH, false, &mut |_, _| {});
+            if !goes_on(&first) {
+                break;
+            }
+            let explicit = Schedule { choices: first.choices, tail: None };
+            let second = replay(other, seed, &explicit, WATCH, false, &mut |_, _| {});
+            if first.trace_hash != second.trace_hash || first.violation != second.violation {
+                // Again with everything recorded, to find the first step that differs.
+                let (first, second) = (lines(one, seed, &explicit).1, lines(other, seed, &explicit).1);
+                return Err(Box::new(Difference::between(execution, explicit.choices, &first, &second)));
+            }
+            digest = mix(digest ^ u64::from_str_radix(&first.trace_hash, 16).unwrap_or(0));
+        }
+        Ok(digest)
+    }
 }
 
 fn lines(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> (Vec<Choice>, Vec<Vec<String>>) {
@@ -101,18 +130,5 @@ pub fn check(
     steps: u32,
     faults: FaultProfile,
 ) -> Result<u64, Box<Difference>> {
-    let schedules = Schedules { seed, steps, faults };
-    let mut digest = 0;
-    for execution in 1..=executions {
-        let first = replay(one, seed, &schedules.schedule(execution), WATCH, false, &mut |_, _| {});
-        let explicit = Schedule { choices: first.choices, tail: None };
-        let second = replay(other, seed, &explicit, WATCH, false, &mut |_, _| {});
-        if first.trace_hash != second.trace_hash || first.violation != second.violation {
-            // Again with everything recorded, to find the first step that differs.
-            let (first, second) = (lines(one, seed, &explicit).1, lines(other, seed, &explicit).1);
-            return Err(Box::new(Difference::between(execution, explicit.choices, &first, &second)));
-        }
-        digest = mix(digest ^ u64::from_str_radix(&first.trace_hash, 16).unwrap_or(0));
-    }
-    Ok(digest)
+    Schedules { seed, steps, faults }.check(one, other, executions, &mut |_| true)
 }

@@ -16,7 +16,7 @@ pub const UNKNOWN: u8 = 2;
 pub const DIVERGED: u8 = 3;
 /// Bad command line.
 pub const USAGE: u8 = 64;
-/// Bad input file, with position.
+/// Bad input file, with position; or a node made a call that is not simulated.
 pub const INPUT: u8 = 65;
 /// A file or a stream cannot be written: a full disk, a missing permission.
 pub const UNWRITTEN: u8 = 74;
@@ -34,7 +34,7 @@ Exit codes:
        check was inconclusive, or campaigns of an experiment were lost
     3  a replay diverged: the target is nondeterministic, or its code has changed
    64  bad command line
-   65  bad input file, with position
+   65  bad input file, with position; or a node made a call that is not simulated
    70  internal error, please report it
    74  a write failed; earlier results are kept
   130  interrupted, results saved";

@@ -16,7 +16,7 @@ pub enum CampaignError {
     /// No strategy of that name; nothing was run.
     #[error("unknown strategy `{0}`")]
     Strategy(String),
-    /// The mapping to a specification cannot be evaluated; the text has the position.
+    /// The mapping to a specification cannot be evaluated, or a node made a call that is not simulated. The text says where.
     #[error("{0}")]
     Mapping(String),
     /// A bug of misrule; what was found before is in the run's folder.

@@ -19,7 +19,7 @@ fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
     Some(Box::new(move |key| usize::from(key.lens) == lens && concerns_goal(key, &goal)))
 }
 
-/// Ends the campaign if the violation is an error of the mapping.
+/// Ends the campaign if the violation is an error, and no failure of the target.
 fn unless_error(violation: &Violation) -> Result<(), CampaignError> {
     error_of(violation).map_or(Ok(()), |text| Err(CampaignError::Mapping(text.to_owned())))
 }

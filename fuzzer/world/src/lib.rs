@@ -70,6 +70,8 @@ pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]
 pub use numbering::Numbering;
+#[doc(hidden)]
+pub use observe::unsupported;
 pub use panics::caught_panic;
 pub use profile::{FaultKind, FaultProfile, FaultWeights};
 pub use recovery::{CORE_NODES_MAX, Core, Direction, Recovering, Recovers, Recovery, Standing, whole_core};
@@ -77,6 +79,8 @@ pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use rng::{Rng, mix};
 pub use run::{About, FaultCount, Run, Snapshot};
 pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedule, ScheduleFile, Tail};
+#[doc(hidden)]
+pub use settings::TOKIO_RULES;
 pub use settings::{Setting, SettingError, SettingKind, Settings};
 pub use storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,

@@ -8,6 +8,10 @@ use std::fmt;
 /// The value of a setting that takes several words and has none.
 const NONE: &str = "none";
 
+/// The setting that numbers the rules by which a tokio service is simulated. Every schedule states it, even at its default:
+/// one that does not is from before the setting, and replays with 1.
+pub const TOKIO_RULES: &str = "tokio-rules";
+
 /// One setting of a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {

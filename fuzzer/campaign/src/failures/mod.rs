@@ -21,7 +21,7 @@ use crate::minimizing::Minimizing;
 use crate::plan::Plan;
 use crate::schedules::{self, Loaded};
 use crate::shown;
-use crate::spec::Spec;
+use crate::spec::{Spec, evaluated};
 use misrule_engine::{Attempts, Budget, Capture, Failure, Fingerprint, Replay, Source, replay_recorded};
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order};
@@ -128,8 +128,9 @@ impl<'a> Saver<'a> {
         }
     }
 
-    /// Writes one schedule of a pending failure. Returns its path as it is shown.
+    /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is an error.
     pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
+        evaluated(self.spec, violation)?;
         let (origin, name) = (self.origin(violation), Name::pending(violation));
         self.write(&name, &[(file, origin.text(&*origin.open()?, choices))])?;
         Ok(self.shown(&name, file))

@@ -81,7 +81,7 @@ pub(crate) enum Progress {
 pub(crate) enum Answer {
     /// The result of a job. If it was stopped, that is no function of the job.
     Done { done: Done, was_stopped: bool },
-    /// The job met an evaluation error of the specification.
+    /// The job met an evaluation error of the specification, or a call that is not simulated.
     NotEvaluated(String),
     /// The failure's directory, or why none could be made.
     Saved(Result<Box<Saved>, String>),

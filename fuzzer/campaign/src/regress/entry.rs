@@ -70,6 +70,8 @@ pub struct Tested {
     pub text: String,
     /// How long that took.
     pub seconds: f64,
+    /// The error that its replay ended in, such as a call that is not simulated.
+    pub error: Option<String>,
 }
 
 /// Replays a schedule. Calls `alive` now and then.
@@ -80,7 +82,7 @@ pub(crate) fn test(
     spec: Option<&Spec>,
     alive: &mut dyn FnMut(),
 ) -> Tested {
-    let watch = Stopwatch::start();
+    let (watch, mut ended_in) = (Stopwatch::start(), None);
     let (outcome, text) = match schedules::load_with(session, path, None, spec) {
         Ok(mut loaded) => {
             let has_processes = loaded.target.processes;
@@ -91,7 +93,10 @@ pub(crate) fn test(
             });
             match checked.evaluated() {
                 Ok(checked) => conclude(session, path, &mut loaded, &checked, update),
-                Err(error) => (Outcome::Unreadable, format!("{}: {error}", loaded.path)),
+                Err(error) => {
+                    ended_in = Some(error.to_string());
+                    (Outcome::Unreadable, format!("{}: {error}", loaded.path))
+                }
             }
         }
         Err(error) => match left_out(session, path) {
@@ -99,7 +104,13 @@ pub(crate) fn test(
             None => (Outcome::Unreadable, error.to_string()),
         },
     };
-    Tested { file: path.display().to_string(), outcome, text, seconds: watch.elapsed().as_secs_f64() }
+    Tested {
+        file: path.display().to_string(),
+        outcome,
+        text,
+        seconds: watch.elapsed().as_secs_f64(),
+        error: ended_in,
+    }
 }
 
 /// The outcome of a replay. With `update`, the header follows a fixed bug, and a specification whose change made no difference.
@@ -150,14 +161,14 @@ pub(super) fn died(session: &Session<'_>, path: &Path, violation: &Violation, se
         Ok(expect) => failing(&file, &expect, violation),
         Err(error) => (Outcome::Unreadable, error.to_string()),
     };
-    Tested { file, outcome, text, seconds }
+    Tested { file, outcome, text, seconds, error: None }
 }
 
 /// What to say of a schedule whose nodes are processes, and kept their worker waiting for too long.
 pub(super) fn too_slow(path: &Path, seconds: f64) -> Tested {
     let file = path.display().to_string();
     let text = format!("{file}: inconclusive: a step took too long for --hang-after");
-    Tested { file, outcome: Outcome::Unknown, text, seconds }
+    Tested { file, outcome: Outcome::Unknown, text, seconds, error: None }
 }
 
 fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {

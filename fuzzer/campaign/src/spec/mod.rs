@@ -186,11 +186,6 @@ impl Spec {
         Error::Input(with_path.unwrap_or_else(|| text.to_owned()))
     }
 
-    /// Refuses a violation that stands for an evaluation error: that is the mapping's fault, not the target's.
-    pub fn evaluated(&self, violation: &Violation) -> Result<(), Error> {
-        observe::error_of(violation).map_or(Ok(()), |text| Err(self.located(text)))
-    }
-
     /// Writes the user's files into one directory, and returns the flags that name the copy.
     pub fn copy_to(&self, directory: &Path) -> Result<Given, Error> {
         std::fs::create_dir_all(directory)?;
@@ -222,6 +217,16 @@ impl Names {
     fn all_in(&self, directory: &Path) -> Self {
         self.map(|path| directory.join(path.file_name().unwrap_or_default()).display().to_string())
     }
+}
+
+/// Refuses a violation that is no failure of the target: `spec` cannot be evaluated, or a node made a call that is not simulated.
+pub fn evaluated(spec: Option<&Spec>, violation: &Violation) -> Result<(), Error> {
+    observe::error_of(violation).map_or(Ok(()), |text| Err(error(spec, text)))
+}
+
+/// The error with the text of such a violation.
+pub(crate) fn error(spec: Option<&Spec>, text: &str) -> Error {
+    spec.map_or_else(|| Error::Input(text.to_owned()), |spec| spec.located(text))
 }
 
 /// The target, following `spec` if there is one.

@@ -166,7 +166,7 @@ impl Supervisor<'_, '_> {
                     _ => None,
                 };
                 let spec = entry.and_then(|entry| entry.spec.as_ref()).or(self.plan.spec());
-                self.check(Err(spec.map_or_else(|| Error::Input(text.clone()), |spec| spec.located(&text))));
+                self.check(Err(crate::spec::error(spec, &text)));
             }
             (Some(Asked::Save(failure, _)), Answer::Saved(saved)) => {
                 self.take_saved(&failure, saved.map(|saved| *saved).map_err(Error::Write));

@@ -10,6 +10,7 @@ use crate::numbers;
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use clap::Args;
+use misrule_campaign::spec::evaluated;
 use misrule_engine::{CrashCounts, CrashOptions, CrashReport, crash_states};
 use misrule_report::terminal::{self, grouped};
 use serde_json::{Value, json};
@@ -169,9 +170,7 @@ fn save(
         program: Some(&program),
         style: session.style,
     };
-    if let Some(spec) = saver.spec {
-        explored.broken.iter().try_for_each(|broken| spec.evaluated(&broken.violation))?;
-    }
+    explored.broken.iter().try_for_each(|broken| evaluated(saver.spec, &broken.violation))?;
     let mut failures = Vec::new();
     for (at, broken) in explored.broken.iter().enumerate() {
         let (run, violation, choices) = (&mut *loaded.run, &broken.violation, &broken.choices);

@@ -137,7 +137,7 @@ fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
     if *version != loaded.target.version {
         return Err(format!("written for {name} {version}; migrate it with a build of that version"));
     }
-    let replay = loaded.replay(false, &mut |_, _| {}).replay;
+    let replay = loaded.replay(false, &mut |_, _| {}).evaluated().map_err(|error| error.to_string())?.replay;
     let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
     let is_as_recorded = match &loaded.file.header.expect {
         Expectation::Fail { fingerprint, .. } => shown.as_ref() == Some(fingerprint),

@@ -71,6 +71,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
         return Ok(INTERRUPTED);
     }
+    if let Some(error) = tested.iter().find_map(|tested| tested.error.as_ref()) {
+        writeln!(session.err, "error: {error}")?;
+    }
     let has = |code: &u8| tested.iter().any(|tested| tested.outcome.word_and_code().1 == *code);
     Ok([INPUT, FOUND, DIVERGED, UNKNOWN].into_iter().find(has).unwrap_or(OK))
 }
@@ -86,7 +89,7 @@ fn counts(tested: &[Tested]) -> BTreeMap<&'static str, u64> {
 
 fn as_json(tested: &[Tested], seconds: f64) -> Value {
     let results = tested.iter().map(|tested| {
-        let Tested { file, outcome, text, seconds } = tested;
+        let Tested { file, outcome, text, seconds, .. } = tested;
         json!({ "file": file, "outcome": outcome.word_and_code().0, "text": text, "seconds": seconds })
     });
     json!({

@@ -152,7 +152,8 @@ fn replay_ending(
 ) -> Result<Option<(u8, Value)>, Error> {
     let tested =
         replay_all(session, &[PathBuf::from(&loaded.path)], Limits::default(), false, loaded.spec.as_ref())?;
-    let Some(Tested { outcome, text, .. }) = tested.first() else { return Ok(None) };
+    let Some(Tested { outcome, text, error, .. }) = tested.first() else { return Ok(None) };
+    error.clone().map_or(Ok(()), |text| Err(Error::Input(text)))?;
     let (verdict, code) = match outcome {
         Outcome::Fails => ("fail", FOUND),
         Outcome::FailsOtherwise => ("other", FOUND),

@@ -20,6 +20,7 @@ mod recovery;
 mod regress;
 mod replay;
 mod resolve;
+mod rules;
 #[cfg(feature = "tla")]
 mod tla_check;
 #[cfg(feature = "tla")]

@@ -1,6 +1,6 @@
 //! How names of lenses, strategies and settings are resolved.
 
-use crate::resolve::{changed, guidance, is_unfollowed, lenses, settings};
+use crate::resolve::{guidance, is_unfollowed, lenses, settings, stated};
 use crate::toy::toy;
 use misrule_host::exit::Error;
 use misrule_world::Target;
@@ -66,7 +66,7 @@ fn lenses_resolve_to_full_names() {
 fn headers_name_only_what_differs() {
     let target = toy();
     let given = |value: &str| [("bound".to_owned(), value.to_owned())];
-    assert!(changed(&target, &settings(&target, &given("4")).unwrap()).is_empty());
-    assert_eq!(changed(&target, &settings(&target, &given("7")).unwrap()), given("7"));
+    assert!(stated(&target, &settings(&target, &given("4")).unwrap()).is_empty());
+    assert_eq!(stated(&target, &settings(&target, &given("7")).unwrap()), given("7"));
     assert!(settings(&target, &given("x")).is_err());
 }

@@ -80,7 +80,9 @@ pub(super) fn second_opinion(
     let source = execution.violation.as_ref().and_then(Source::of);
     let opinion = if counts.refused > 0 {
         format!("the specification objects too, at step {}", run.enabled().last().number)
-    } else if source == Some(Source::SpecError) || !counts.out_of_bounds.is_empty() {
+    } else if execution.violation.as_ref().and_then(misrule_world::observe::error_of).is_some()
+        || !counts.out_of_bounds.is_empty()
+    {
         "the specification cannot follow these steps".to_owned()
     } else {
         "the specification has no objection".to_owned()

@@ -29,6 +29,9 @@ pub const ERROR: &str = "spec-error";
 /// The property that goes with [`ERROR`].
 pub const EVALUATES: &str = "mapping-evaluates";
 
+/// The checker and the property of an [`unsupported`] call.
+const UNSUPPORTED: (&str, &str) = ("unsupported", "calls-are-simulated");
+
 const SUFFIX: &str = "@spec";
 
 /// The [`ERROR`] with this text.
@@ -36,9 +39,17 @@ pub fn error(text: String) -> Violation {
     Violation::new(ERROR, EVALUATES, text)
 }
 
-/// What is wrong with the mapping, if the violation is an [`ERROR`].
+/// What a checker reports if a node makes a call that misrule cannot simulate. The text names the call and its caller. Like an
+/// [`ERROR`], it ends the command and is no failure of the target.
+#[doc(hidden)]
+pub fn unsupported(text: String) -> Violation {
+    Violation::new(UNSUPPORTED.0, UNSUPPORTED.1, text)
+}
+
+/// The text of a violation that is no failure of the target: an [`ERROR`], or a call that misrule cannot simulate.
 pub fn error_of(violation: &Violation) -> Option<&str> {
-    (violation.checker == ERROR && violation.property == EVALUATES).then_some(&violation.message)
+    let names = (violation.checker, violation.property.as_str());
+    [(ERROR, EVALUATES), UNSUPPORTED].contains(&names).then_some(&violation.message)
 }
 
 /// `view` for `view@spec`; `None` for a lens that is not the specification's.

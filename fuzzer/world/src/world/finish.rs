@@ -5,6 +5,7 @@ use super::violations::panic_violation;
 use crate::checker::{Checker, Seen};
 use crate::last_step::LastStep;
 use crate::links::Messages;
+use crate::observe::error_of;
 use crate::panics::{Unwound, guard};
 use crate::report::Report;
 use crate::system::System;
@@ -78,11 +79,14 @@ impl<S: System, J: Checker<S>> World<S, J> {
         self.enabled.links.end_step();
     }
 
-    /// A false `always!` hides other failures of the step, such as a panic that follows from it.
+    /// A false `always!` hides other failures of the step, such as a panic that follows from it. It hides no error:
+    /// then the node did not run as it would outside.
     #[inline(never)]
     fn take_goals(&mut self, report: &mut Report) {
         self.goals.count();
-        if let Some(broken) = goals::step::take_broken() {
+        if let Some(broken) = goals::step::take_broken()
+            && report.violation.as_ref().and_then(error_of).is_none()
+        {
             report.violation = Some(broken);
         }
     }

@@ -5,9 +5,9 @@ use super::finish::checker_failed;
 use crate::checker::Checker;
 use crate::choice::Choice;
 use crate::clients::{Answer, Call, ClientEvent};
-use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, events, kept};
+use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, error_of, events, kept};
 use crate::panics::guard;
-use crate::report::{Report, Watch};
+use crate::report::{Report, Violation, Watch};
 use crate::system::{Input, System};
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_interpose::CHECKER;
@@ -103,7 +103,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
     ) {
         let Some(mut observing) = self.observing.take() else { return };
         // A checker that has objected once may be in any state.
-        if observing.is_alone && !has_failed && report.violation.take().is_some() {
+        let is_failure = |violation: &mut Violation| error_of(violation).is_none();
+        if observing.is_alone && !has_failed && report.violation.take_if(is_failure).is_some() {
             self.is_silenced = true;
         }
         if let Some(positions) = &observing.positions {

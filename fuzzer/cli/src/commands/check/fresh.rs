@@ -1,7 +1,8 @@
 //! The same schedules in a fresh process.
 
 use super::Arguments;
-use crate::exit::{Error, OK};
+use super::hangs::{self, Hangs};
+use crate::exit::{Error, FOUND, OK};
 use crate::session::Session;
 use misrule_engine::{Difference, Schedules};
 use misrule_world::{Run, Target};
@@ -34,14 +35,19 @@ pub(super) fn compare(
     target: &Target,
     schedules: &Schedules,
     run: &mut dyn Run,
+    hangs: &Hangs,
 ) -> Result<Option<Difference>, Error> {
-    let Some(hashes) = ask(arguments, session, target, 0)? else { return Ok(None) };
+    let ask = |execution| {
+        hangs.rest();
+        ask(arguments, session, target, execution)
+    };
+    let Some(hashes) = ask(0)? else { return Ok(None) };
     for execution in 1..=arguments.executions {
         if hashes.get(execution as usize - 1) == Some(&schedules.hash(run, execution)) {
             continue;
         }
         let (choices, here) = schedules.lines(run, execution);
-        let there = ask(arguments, session, target, execution)?.unwrap_or_default();
+        let there = ask(execution)?.unwrap_or_default();
         let there: Vec<Vec<String>> =
             there.iter().map(|line| serde_json::from_str(line).unwrap_or_default()).collect();
         return Ok(Some(Difference::between(execution, choices, &here, &there)));
@@ -65,9 +71,14 @@ fn ask(
     command.args(arguments.contract.iter().map(|words| format!("--contract={words}")));
     command.args(arguments.set.iter().map(|(name, value)| format!("--set={name}={value}")));
     command.args(arguments.spec.given().words());
+    command.arg(format!("--hang-after={}ms", arguments.hang_after.as_millis()));
+    command.args(arguments.json.then_some("--json"));
     let output = command.output().map_err(|error| Error::Internal(format!("a fresh process: {error}")))?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
+        if let Some(report) = hangs::told_in(&text).filter(|_| output.status.code() == Some(FOUND.into())) {
+            hangs::exit(report);
+        }
         return Err(Error::Internal(format!("the fresh process ended with {}: {text}", output.status)));
     }
     Ok(Some(String::from_utf8_lossy(&output.stdout).lines().map(str::to_owned).collect()))

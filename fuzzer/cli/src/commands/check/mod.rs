@@ -1,6 +1,7 @@
 //! `check`, or `doctor`: whether a target is deterministic, in this process and in a fresh one, and what it asks the system for.
 
 mod fresh;
+mod hangs;
 mod sources;
 
 use super::{SpecFlags, word, write_json};
@@ -9,16 +10,18 @@ use crate::numbers;
 use crate::resolve;
 use crate::session::Session;
 use clap::Args;
-use misrule_campaign::spec::{Spec, attached};
-use misrule_engine::{Difference, Schedules, check, replay};
+use hangs::Hangs;
+use misrule_campaign::spec::{attached, evaluated};
+use misrule_engine::{Difference, Schedules};
 use misrule_interpose::{Asked, record, recorded};
-use misrule_world::{Run, Schedule, Setup, Tail, Target, Watch, mix};
+use misrule_world::{Run, Setup, Target};
 use serde_json::json;
+use std::time::Duration;
 
 /// Checks that a target is deterministic, and names the cause if it is not
 ///
 /// Runs random schedules twice in this process and once in a new one, and compares the traces. If they differ, it prints the
-/// first difference and its likely cause, and exits with 3.
+/// first difference and its likely cause, and exits with 3. If a step hangs, it names the step, and exits with 1.
 ///
 /// It also lists the target's calls to the operating system: random numbers, the time, files, threads and so on. misrule makes
 /// random numbers and the time deterministic. For the other calls, it says what to change.
@@ -47,6 +50,9 @@ pub(super) struct Arguments {
     /// Setting of the target, e.g. `nodes=5`; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
     set: Vec<(String, String)>,
+    /// Report a hang if a step takes longer than TIME
+    #[arg(long, value_name = "TIME", default_value = "20s", value_parser = numbers::patience)]
+    hang_after: Duration,
     #[command(flatten)]
     spec: SpecFlags,
     /// Print one JSON object
@@ -68,7 +74,8 @@ struct Differs {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
     let spec = arguments.spec.read(session)?;
-    let target = &attached(target, spec.as_ref(), &[])?;
+    let hangs = Hangs::watch(arguments, session, target);
+    let target = &hangs.watched(&attached(target, spec.as_ref(), &[])?);
     let settings = resolve::settings(target, &arguments.set)?;
     let contract = resolve::contract(target.contract, arguments.contract.as_deref())?;
     let faults = resolve::faults(session, &arguments.faults)?;
@@ -80,9 +87,6 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if let Some(execution) = arguments.fresh {
         return fresh::answer(execution, executions, &schedules, &mut *one, session);
     }
-    if let Some(spec) = &spec {
-        evaluate(spec, &mut *open(target, &setup)?, &schedules, executions)?;
-    }
     let mut other = open(target, &setup)?;
     record();
     if session.rewrite {
@@ -90,12 +94,18 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             "running {executions} schedules of {steps} steps, twice here and once in a new process"
         ))?;
     }
-    let checked = check(&mut *one, &mut *other, seed, executions, steps, faults);
+    // An error would end both executions alike, and so pass.
+    let mut error = None;
+    let checked = schedules.check(&mut *one, &mut *other, executions, &mut |first| {
+        error = first.violation.as_ref().and_then(|violation| evaluated(spec.as_ref(), violation).err());
+        error.is_none()
+    });
     let asked = recorded();
     let digest = checked.as_ref().ok().map(|hash| format!("{hash:016x}"));
-    let differs = match checked {
-        Err(found) => Ok(Some(("two executions in one process", *found))),
-        Ok(_) => fresh::compare(arguments, session, target, &schedules, &mut *one)
+    let differs = match (error, checked) {
+        (Some(error), _) => Err(error),
+        (None, Err(found)) => Ok(Some(("two executions in one process", *found))),
+        (None, Ok(_)) => fresh::compare(arguments, session, target, &schedules, &mut *one, &hangs)
             .map(|found| found.map(|found| ("this process and a fresh one", found))),
     };
     if session.rewrite {
@@ -105,18 +115,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let suspects = sources::suspects(&mut *one, seed, &found);
         Differs { between, found, suspects }
     });
+    drop(hangs);
     report(arguments, session, target, digest.as_deref(), &asked, differs.as_ref())
-}
-
-/// Refuses a specification that cannot be evaluated. It would end both executions alike, and so pass.
-fn evaluate(spec: &Spec, run: &mut dyn Run, schedules: &Schedules, executions: u64) -> Result<(), Error> {
-    let Schedules { seed, steps, faults } = *schedules;
-    let watch = Watch { keys: true, conformance: true, ..Watch::default() };
-    (1..=executions).try_for_each(|execution| {
-        let tail = Some(Tail { seed: mix(seed ^ execution), steps, faults });
-        let replay = replay(run, seed, &Schedule { choices: Vec::new(), tail }, watch, false, &mut |_, _| {});
-        replay.violation.map_or(Ok(()), |violation| spec.evaluated(&violation))
-    })
 }
 
 fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, Error> {

@@ -5,11 +5,11 @@ use super::{Explored, PICK};
 use crate::exit::Error;
 use crate::schedules::{self, Loaded};
 use crate::shown;
-use misrule_campaign::spec::{Spec, attached};
+use misrule_campaign::spec::{Spec, attached, evaluated};
 use misrule_engine::{Replay, replay_recorded};
 use misrule_host::choices::named;
 use misrule_report::{Failure, Step};
-use misrule_world::{Choice, Expectation, Header, Run, Schedule, Setup, Target, observe};
+use misrule_world::{Choice, Expectation, Header, Run, Schedule, Setup, Target, Violation, observe};
 
 /// An execution that grows choice by choice. It is replayed from its start each time.
 pub(super) struct Exploration {
@@ -112,6 +112,12 @@ impl Explored for Exploration {
 
     fn shown(&self) -> (Failure, Vec<Step>) {
         (self.report(), self.choices())
+    }
+
+    fn evaluated(&self) -> Result<(), Error> {
+        // An error of the mapping stays on the page, where the steps show what it could not read.
+        let is_unsupported = |violation: &&Violation| violation.checker != observe::ERROR;
+        self.replay.violation.iter().filter(is_unsupported).try_for_each(|it| evaluated(None, it))
     }
 
     fn file(&self) -> String {

@@ -67,6 +67,10 @@ trait Explored {
     fn shown(&self) -> (Failure, Vec<Step>);
     /// The steps as a file.
     fn file(&self) -> String;
+    /// Ends the command if a node has made a call that is not simulated.
+    fn evaluated(&self) -> Result<(), Error> {
+        Ok(())
+    }
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -80,6 +84,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     } else {
         Box::new(open(arguments, session)?)
     };
+    explored.evaluated()?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, arguments.port)).map_err(|error| {
         Error::Usage(format!("port {}: {error}; choose another with --port, or 0 for any", arguments.port))
     })?;
@@ -104,6 +109,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     for (request, reply) in asked {
         // A client may be gone when its answer is ready.
         let _ = reply.send(answer(&mut *explored, &request));
+        explored.evaluated()?;
     }
     Ok(OK)
 }
