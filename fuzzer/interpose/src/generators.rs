@@ -47,6 +47,11 @@ pub(crate) fn seed(seed: u64) {
     SEED.set(fastrand::get_seed());
 }
 
+/// Replaces this thread's count of hash maps.
+pub(crate) fn swap_maps(count: usize) -> usize {
+    MAPS.replace(count)
+}
+
 /// Whether one was used since.
 pub(crate) fn are_used() -> bool {
     MAPS.get() != 0 || fastrand::get_seed() != SEED.get()

@@ -11,12 +11,13 @@ pub const CHECKER: u8 = 64;
 const ANY_ENTROPY: u8 = u8::MAX;
 
 /// What the clock on the wall says at the start of an execution: 2026-01-01, in seconds since 1970.
-const DATE: u64 = 1_767_225_600;
+pub(crate) const DATE: u64 = 1_767_225_600;
 /// What the other clocks say then, in seconds. Programs subtract from it.
 const UPTIME: u64 = 86_400;
 /// Each look at a clock takes so many nanoseconds, so that nobody who waits for a moment waits for ever.
 const LOOK: u64 = 1_000;
 
+#[derive(Clone)]
 pub(crate) struct Here {
     /// The node whose code runs and 1; 0 for code of misrule.
     who: Cell<u8>,
@@ -124,19 +125,22 @@ pub(crate) fn without_trace(draw: impl FnOnce()) {
 }
 
 /// For the functions that replace libc's.
-#[cfg_attr(
-    not(all(
-        target_os = "linux",
-        target_env = "gnu",
-        not(target_feature = "crt-static"),
-        not(misrule_portable)
-    )),
-    expect(dead_code, reason = "nobody asks there")
-)]
 impl Here {
     /// Whether code of a node or a checker runs.
     pub(crate) fn is_inside(&self) -> bool {
         !matches!(self.who.get(), 0 | ANY_ENTROPY)
+    }
+
+    /// Continues where another thread of the execution has stopped.
+    pub(crate) fn copy(&self, other: &Self) {
+        self.who.swap(&other.who);
+        self.in_execution.swap(&other.in_execution);
+        self.is_used.swap(&other.is_used);
+        self.answered.swap(&other.answered);
+        self.seed.swap(&other.seed);
+        self.time.swap(&other.time);
+        self.waited.swap(&other.waited);
+        self.words.iter().zip(&other.words).for_each(|(own, other)| own.swap(other));
     }
 
     fn answers(&self) {
@@ -167,7 +171,12 @@ impl Here {
     pub(crate) fn clock(&self, on_wall: bool) -> Duration {
         self.wait(Duration::from_nanos(LOOK));
         let start = Duration::from_secs(if on_wall { DATE } else { UPTIME });
-        start + Duration::from_nanos(self.time.get().saturating_add(self.waited.get()))
+        start + self.elapsed()
+    }
+
+    /// The time since the start of the execution.
+    pub(crate) fn elapsed(&self) -> Duration {
+        Duration::from_nanos(self.time.get().saturating_add(self.waited.get()))
     }
 
     /// Lets time pass for the nodes.

@@ -3,7 +3,9 @@
 //! `HashMap`, `rand`, `uuid`, `Instant::now` and the like ask libc for entropy and for the time. This crate defines those
 //! functions of libc anew, and a program that links it calls them instead. While [code of a node](inside) runs, they answer
 //! with what depends on nothing but the schedule; everybody else gets what libc gives. What cannot be fixed, such as an open
-//! file, is done and [written down](record()) with its place in the code. A thread that a node wants to start is refused.
+//! file, is done and [written down](record()) with its place in the code. Threads and sockets are refused.
+//!
+//! A node may have a simulated [`kernel`] instead. Then its calls on sockets, files and threads go there.
 //!
 //! Much of what is random is drawn once and kept in a thread-local. So a whole execution goes through [`execution`], which
 //! starts a fresh thread where the thread-locals of this one may hold something already.
@@ -12,10 +14,21 @@
 //! replace. [`IS_ACTIVE`] is false elsewhere, and nothing is fixed or written down there.
 //!
 //! What no function of libc is called for escapes unseen: a `static` that survives an execution, an address, a time stamp
-//! counter, a system call in assembly (the crate `rustix` does that).
+//! counter, a system call in assembly (the crate `rustix` does that). The last is caught on x86-64, for a node with a kernel.
+
+#![cfg_attr(
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        not(target_feature = "crt-static"),
+        not(misrule_portable)
+    )),
+    allow(dead_code, reason = "only the functions that replace libc's use it")
+)]
 
 mod generators;
 mod here;
+pub mod kernel;
 #[cfg(all(
     target_os = "linux",
     target_env = "gnu",
@@ -24,6 +37,8 @@ mod here;
 ))]
 mod libc_calls;
 mod record;
+#[cfg(feature = "tokio")]
+pub mod runtime;
 mod thread;
 
 pub use here::{CHECKER, has_answered, in_execution, inside, outside, seed, set_time, with_any_entropy};
@@ -37,3 +52,16 @@ pub const IS_ACTIVE: bool = cfg!(all(
     not(target_feature = "crt-static"),
     not(misrule_portable)
 ));
+
+/// Says whether system calls that bypass libc are to be caught on this thread.
+fn trap_raw_calls(are_trapped: bool) {
+    #[cfg(all(
+        target_os = "linux",
+        target_env = "gnu",
+        target_arch = "x86_64",
+        not(target_feature = "crt-static"),
+        not(misrule_portable)
+    ))]
+    libc_calls::trap::set(are_trapped);
+    let _ = are_trapped;
+}

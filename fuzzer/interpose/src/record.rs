@@ -40,7 +40,7 @@ pub enum Kind {
     Thread,
     /// A file, or what is known of one.
     File,
-    /// A socket.
+    /// A socket, or the address of a name. It is refused.
     Network,
     /// An environment variable.
     Environment,
@@ -129,15 +129,6 @@ pub fn recorded() -> Vec<Asked> {
 }
 
 /// Writes down that a node calls a function of libc, which `call` stands for in Rust.
-#[cfg_attr(
-    not(all(
-        target_os = "linux",
-        target_env = "gnu",
-        not(target_feature = "crt-static"),
-        not(misrule_portable)
-    )),
-    expect(dead_code, reason = "nobody calls it there")
-)]
 #[inline]
 pub(crate) fn note(kind: Kind, function: &'static str, call: &'static str) {
     if IS_ON.get() {
@@ -213,7 +204,7 @@ fn frames(trace: &Backtrace, function: &str) -> Vec<Frame> {
         })
         .collect();
     let called =
-        frames.iter().rposition(|frame| frame.is_at("interpose/src/libc_calls.rs") || frame.name == function);
+        frames.iter().rposition(|frame| frame.is_at("interpose/src/libc_calls/") || frame.name == function);
     let frames = frames.into_iter().skip(called.map_or(0, |at| at + 1));
     let is_misrule = |frame: &Frame| {
         frame.is_at("interpose/src/here.rs")
@@ -237,6 +228,30 @@ fn told(kind: Kind, function: &str, call: &str, trace: &Backtrace) -> Asked {
     let mut callers = frames[sources..].iter().filter(|frame| !is_source(frame)).map(Frame::told);
     let place = callers.next().unwrap_or_else(|| "unknown".to_owned());
     Asked { kind, call, place, callers: callers.collect(), count: 1, is_often: false }
+}
+
+/// Who has called this function of libc: the place, and the first one above it that is in another crate.
+pub(crate) fn caller(function: &str) -> String {
+    const PASSES_ON: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_kernel"];
+    let frames = outside(|| frames(&Backtrace::new(), function));
+    let is_own = |frame: &&Frame| {
+        let package = frame.package();
+        let is_known = SOURCES.contains(&package) || PASSES_ON.contains(&package);
+        frame
+            .place
+            .as_ref()
+            .map_or(!is_known && frame.name.contains("::"), |place| !is_known || place.contains("/tests/"))
+    };
+    let mut own = frames.iter().filter(is_own);
+    let Some(first) = own.next() else {
+        return frames.first().map_or_else(|| "unknown code".to_owned(), Frame::told);
+    };
+    match own.find(|frame| frame.package() != first.package()) {
+        Some(above) if !above.told().contains("misrule") && above.package() != "kernel" => {
+            format!("{} (called by {})", first.told(), above.told())
+        }
+        _ => first.told(),
+    }
 }
 
 /// The path of a file of code from its crate's folder on, without machine, registry and version: `crate/src/file.rs`.

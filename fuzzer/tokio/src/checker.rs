@@ -56,6 +56,7 @@ fn violation(node: NodeId, view: &View) -> Option<Violation> {
             message: format!("n{} panicked at {place}: {message}", node + 1),
             detail: place.clone(),
         }),
+        Failure::Unsupported(text) => Some(misrule_world::unsupported(format!("n{} calls {text}", node + 1))),
         Failure::Ended(error) => {
             let text = format!("the service on n{} ended with an error: {error}", node + 1);
             Some(Violation::new("service", "service-runs", text))

@@ -98,9 +98,9 @@ impl Clients {
         crate::task::spawn_local(async move {
             // A client that sees an error does not know what became of its request.
             let Ok(answer) = asking.await else { return };
-            host::with(|host| match call {
-                Some(call) => host.answers.push((call, answer)),
-                None => host.recovered += u32::from(answer != Answer::Failed),
+            host::with(|process| match call {
+                Some(call) => process.answers.push((call, answer)),
+                None => process.recovered += u32::from(answer != Answer::Failed),
             });
         });
     }

@@ -1,45 +1,68 @@
-//! Runs a node's tasks until none can go on, and lets its clock move.
+//! Runs a node's tasks and threads until none can go on, and lets its clock move.
 //!
 //! Tokio's clock is paused. By itself it would run to the next timer whenever no task can go on. A hook that tokio calls
 //! just before that ends the step instead, or lets the clock run if the step is one of time.
 
 use crate::host::{self, Host};
+use misrule_interpose::IS_ACTIVE;
+use misrule_interpose::runtime::{self, Runtime};
+use misrule_kernel::{Rules, State};
+use misrule_world::{mix, outside};
 use std::future::poll_fn;
-use std::pin::pin;
-use std::task::{Poll, Waker};
+use std::pin::{Pin, pin};
+use std::sync::Once;
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
-use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
-use tokio::time::{Instant, sleep};
+use tokio::runtime::Builder;
+use tokio::time::{Instant, Sleep, sleep, sleep_until};
+
+/// Polls after which a node counts as busy: a task spins, and waits for the clock or for another step.
+const PATIENCE: u32 = 2_000;
+/// The same for a node that was busy in its last step, and the polls that a busy node gets while its clock moves.
+const BUSY_POLLS: u32 = 100;
 
 /// How far the clock runs in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Run {
     /// It stands still.
     Still,
-    /// To the next timer, but at most so far.
+    /// To the next timer, but at most this far.
     ToTimer(Duration),
-    /// So far, whatever fires on the way.
+    /// This far, whatever fires on the way.
     For(Duration),
 }
 
 /// When a step ends.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
 pub(crate) struct Park {
-    /// When the runtime was made.
+    /// The node's clock when it started, and tokio's.
+    started: Duration,
     origin: Option<Instant>,
     /// Where the clock was when the step began, and where it stops at the latest; `None` where it stands still.
     run: Option<(Instant, Instant)>,
     /// Whether the first timer ends the step.
     stops_at_timer: bool,
-    /// Whether a task has run in this step.
+    /// Whether a task or thread has run in this step.
     pub(crate) has_run: bool,
+    /// Whether tokio asks for events because it has no task to run.
+    is_idle: bool,
+    /// Polls in this step, and how many make it a busy one.
+    polls: u32,
+    patience: u32,
+    /// Stops the clock where a thread or a connection has its timeout.
+    alarm: Option<Pin<Box<Sleep>>>,
     is_over: bool,
     waker: Option<Waker>,
 }
 
 impl Park {
+    pub(crate) fn new(started: Duration) -> Self {
+        Self { started, ..Self::default() }
+    }
+
     /// No task can go on. Returns whether that ends the step.
-    fn rests(&mut self) -> bool {
+    fn rests(&self) -> bool {
         let Some((from, until)) = self.run else { return true };
         let now = Instant::now();
         // Tokio stops the clock at each multiple of 64 ms to sort its timers. Elsewhere a timer has fired, if perhaps for a task
@@ -49,56 +72,177 @@ impl Park {
     }
 }
 
-impl Host {
-    /// Lets the clocks of the standard library show the time of the node.
-    fn tell_time(&mut self) {
-        self.now = self.started + self.park.origin.map_or(Duration::ZERO, |origin| origin.elapsed());
-        misrule_world::set_time(self.now);
+/// Does what must happen once a process, outside of nodes.
+pub(crate) fn prepare() {
+    static ONCE: Once = Once::new();
+    // With its feature `signal`, tokio keeps a pair of sockets in a `static`. They must be real ones.
+    let first_runtime = || drop(Builder::new_current_thread().enable_all().build());
+    outside(|| {
+        ONCE.call_once(|| {
+            drop(std::thread::Builder::new().spawn(first_runtime).map(std::thread::JoinHandle::join))
+        })
+    });
+}
+
+/// A runtime for one node. Inside [`Host::enter`] only.
+#[expect(unexpected_cfgs, reason = "who builds with `tokio_unstable` says so to the compiler, not to Cargo")]
+pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
+    let mut builder = Builder::new_current_thread();
+    builder.enable_time().start_paused(true);
+    builder.on_thread_park(|| _ = host::current().inspect(|host| parks(host)));
+    builder.on_thread_unpark(|| _ = host::current().inspect(|host| tell_time(host)));
+    if IS_ACTIVE {
+        // No thread of the blocking pool is ever idle. With `parking_lot`, how one is woken depends on a `static`.
+        builder
+            .enable_io()
+            .thread_keep_alive(Duration::ZERO)
+            .on_thread_start(misrule_interpose::kernel::seed_thread);
+    }
+    #[cfg(tokio_unstable)]
+    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
+    let is_linux = host.machine.with(|state| state.rules()) == Rules::Linux;
+    if is_linux && runtime::is_controlled() {
+        // So `polls` runs between any two tasks.
+        builder.event_interval(1);
+        host.process().turns.are_needless = true;
+    }
+    Runtime::new(builder, (is_linux || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
+}
+
+/// Lets the kernel and the clocks of the standard library show the time of the node.
+fn tell_time(host: &Host) {
+    let now = {
+        let park = &host.process().park;
+        park.started + park.origin.map_or(Duration::ZERO, |origin| origin.elapsed())
+    };
+    host.machine.with(|state| state.set_now(now));
+    misrule_world::set_time(now);
+}
+
+/// Moves tokio's clock where it does not move by itself.
+fn advance(host: &Host, time: Duration) {
+    let _ = pin!(tokio::time::advance(time)).poll(&mut Context::from_waker(Waker::noop()));
+    tell_time(host);
+}
+
+/// Keeps tokio from moving its clock before it has asked again; with `ends` the step is over.
+fn interrupt(host: &Host, ends: bool) {
+    let waker = {
+        let park = &mut host.process().park;
+        park.is_over |= ends;
+        park.waker.clone()
+    };
+    waker.into_iter().for_each(Waker::wake);
+}
+
+/// Gives a task its turn, or runs a thread. Returns whether there was one.
+fn run_next(host: &Host) -> bool {
+    let position = |count| host.machine.with(|state| state.disorder.position(count));
+    let task = host.process().turns.pick(position);
+    let has_run = task.map(Waker::wake).is_some() || {
+        runtime::shuffle_closures(position);
+        host.machine.run_thread()
+    };
+    host.process().park.has_run |= has_run;
+    has_run
+}
+
+/// Tokio has no task to run.
+fn parks(host: &Host) {
+    host.process().park.is_idle = true;
+    if !IS_ACTIVE {
+        count_poll(host);
+    }
+    if host.machine.with(State::has_events) || run_next(host) {
+        return interrupt(host, false);
+    }
+    let deadline = host.machine.with(|state| state.deadline());
+    let rests = {
+        let park = &mut host.process().park;
+        let at = deadline
+            .zip(park.origin)
+            .and_then(|(deadline, origin)| origin.checked_add(deadline.saturating_sub(park.started)));
+        if let Some(at) = at.filter(|at| park.run.is_some_and(|(_, until)| *at < until)) {
+            let _ = park
+                .alarm
+                .insert(Box::pin(sleep_until(at)))
+                .as_mut()
+                .poll(&mut Context::from_waker(Waker::noop()));
+        }
+        park.rests()
+    };
+    if rests {
+        interrupt(host, true);
     }
 }
 
-/// A runtime for one node.
-#[expect(unexpected_cfgs, reason = "who builds with `tokio_unstable` says so to the compiler, not to Cargo")]
-pub(crate) fn runtime() -> std::io::Result<LocalRuntime> {
-    let mut builder = Builder::new_current_thread();
-    builder.enable_time().start_paused(true).on_thread_park(|| {
-        let waker = host::with(|host| {
-            let next = host.tasks.pick(&mut host.disorder);
-            host.park.has_run |= next.is_some();
-            next.or_else(|| {
-                host.park.is_over = host.park.rests();
-                if host.park.is_over { host.park.waker.take() } else { None }
-            })
-        });
-        waker.flatten().into_iter().for_each(Waker::wake);
-    });
-    builder.on_thread_unpark(|| {
-        host::with(Host::tell_time);
-    });
-    #[cfg(tokio_unstable)]
-    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    builder.build_local(LocalOptions::default())
+/// Tokio asks its epoll for events, and would wait this long.
+pub(crate) fn polls(host: &Host, idle: Option<Duration>) {
+    // Tokio's clock waits for the blocking pool, whose threads may wait for the clock.
+    if let Some(time) = idle.filter(|time| !time.is_zero()) {
+        advance(host, time);
+    }
+    let are_picked = {
+        let process = &mut *host.process();
+        process.park.has_run |= !std::mem::take(&mut process.park.is_idle) && process.turns.are_needless;
+        process.turns.are_needless
+    };
+    count_poll(host);
+    if are_picked && !host.machine.with(|state| state.disorder.is_calm()) {
+        // Threads run beside the tasks, not only when those rest.
+        if host.machine.with(|state| state.disorder.below(4)) == 1 && run_next(host) {
+            interrupt(host, false);
+        }
+        runtime::pick_task(|count| host.machine.with(|state| state.disorder.position(count)));
+    }
 }
 
-/// Does `act`, then runs tasks until none can go on, while the clock moves as told. Inside [`host::enter`] only.
-pub(crate) fn run(runtime: &LocalRuntime, run: Run, act: impl FnOnce()) {
+/// Ends a step whose tasks never rest. Such a node is not stuck: time passes, and messages reach it.
+fn count_poll(host: &Host) {
+    if host.machine.with(|state| state.is_dead()) {
+        return interrupt(host, true);
+    }
+    let (beyond, run, stops_at_timer) = {
+        let park = &mut host.process().park;
+        park.polls += 1;
+        (park.polls.saturating_sub(park.patience), park.run, park.stops_at_timer)
+    };
+    if beyond == 0 {
+        return;
+    }
+    run_next(host);
+    let mut ends = beyond >= BUSY_POLLS;
+    if let Some((from, until)) = run {
+        let slice =
+            if stops_at_timer { 1 } else { (until - from).as_millis().div_ceil(BUSY_POLLS.into()) as u64 };
+        advance(host, Duration::from_millis(slice).min(until - Instant::now()));
+        ends |= Instant::now() >= until;
+    }
+    interrupt(host, ends);
+}
+
+/// Does `act`, then runs tasks until none can go on, while the clock moves as told. Inside [`Host::enter`] only.
+pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) {
     // Tokio adds up how long tasks run, and starts to measure before they can tell the time: not from the clock of another node.
-    host::with(|host| misrule_world::set_time(host.now));
+    misrule_world::set_time(host.machine.with(|state| state.now()));
     runtime.block_on(async {
         let now = Instant::now();
         let length = match run {
             Run::Still => None,
             Run::ToTimer(most) | Run::For(most) => Some(most),
         };
-        host::with(|host| {
-            host.park = Park {
-                origin: host.park.origin.or(Some(now)),
+        {
+            let park = &mut host.process().park;
+            *park = Park {
+                started: park.started,
+                origin: park.origin.or(Some(now)),
                 run: length.map(|length| (now, now + length)),
                 stops_at_timer: matches!(run, Run::ToTimer(_)),
+                patience: if park.polls > park.patience { BUSY_POLLS } else { PATIENCE },
                 ..Park::default()
             };
-            host.tell_time();
-        });
+        }
+        tell_time(host);
         act();
         // Without any timer the thread would wait for ever.
         let mut limit = pin!(length.map(sleep));
@@ -108,11 +252,14 @@ pub(crate) fn run(runtime: &LocalRuntime, run: Run, act: impl FnOnce()) {
             {
                 let _ = limit.poll(cx);
             }
-            let is_over = host::with(|host| {
-                host.park.waker = Some(cx.waker().clone());
-                host.park.is_over
-            });
-            if is_over == Some(false) { Poll::Pending } else { Poll::Ready(()) }
+            let park = &mut host.process().park;
+            if park.is_over {
+                // They would keep the runtime alive.
+                (park.waker, park.alarm) = (None, None);
+                return Poll::Ready(());
+            }
+            park.waker = Some(cx.waker().clone());
+            Poll::Pending
         })
         .await;
     });

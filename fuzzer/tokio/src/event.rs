@@ -17,7 +17,7 @@ use std::fmt::Debug;
 /// ```
 pub fn event(name: &str, args: impl Debug) {
     // Code outside of nodes takes no actions.
-    if observe::is_followed() && host::with(|_| ()).is_some() {
+    if observe::is_followed() && host::current().is_some() {
         observe::event(name, || match Datum::debug(&args) {
             Datum::Sequence(args) => args,
             only => vec![only],

@@ -1,7 +1,10 @@
 //! Runs tokio services in the world of misrule.
 //!
-//! This crate is tokio, except for what does I/O or depends on other threads: [`net`], [`fs`], [`task::spawn`] and
-//! [`task::spawn_blocking`], and [`select!`]. A service uses it in the place of tokio.
+//! Describe a service with [`Service`]. On Linux with glibc it runs as it is: inside a node, libc's sockets, files and threads are
+//! simulated.
+//!
+//! Elsewhere a service uses this crate in the place of tokio. It is tokio, except for [`net`], [`fs`], [`task::spawn`],
+//! [`task::spawn_blocking`] and [`select!`], which call the same simulation directly.
 
 mod checker;
 mod clients;
@@ -9,6 +12,8 @@ mod clock;
 mod event;
 pub mod fs;
 mod host;
+mod labels;
+mod log;
 pub mod net;
 mod service;
 mod system;
@@ -41,5 +46,5 @@ macro_rules! select {
 /// Where [`select!`] begins: tokio takes it modulo the number of branches.
 #[doc(hidden)]
 pub fn __first_branch() -> u32 {
-    host::with(|host| host.disorder.below(64)).unwrap_or(0)
+    host::kernel(|state| state.disorder.below(64)).unwrap_or(0)
 }

@@ -4,9 +4,13 @@ use crate::checker::Watcher;
 use crate::clients::{Clients, Request};
 use crate::system::{Cluster, Main};
 use misrule_history::specifications::Named;
-use misrule_world::{Answer, Control, NodeId, Settings, SetupError, Target, target};
+use misrule_kernel::files::Shared;
+use misrule_world::{
+    Answer, Control, NodeId, Setting, Settings, SetupError, TOKIO_RULES, Target, outside, target,
+};
 use std::fmt::Display;
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// A tokio service under test.
@@ -20,6 +24,7 @@ pub struct Service {
     ask_again: bool,
     may_stay_down: u8,
     is_guided: bool,
+    reads: Vec<PathBuf>,
 }
 
 /// The lens over what services report.
@@ -107,7 +112,16 @@ impl Service {
             let main = main(node);
             Box::pin(async { main.await.error() })
         });
-        Self { name, nodes, main, clients: None, ask_again: false, may_stay_down: 0, is_guided: false }
+        Self {
+            name,
+            nodes,
+            main,
+            clients: None,
+            ask_again: false,
+            may_stay_down: 0,
+            is_guided: false,
+            reads: Vec::new(),
+        }
     }
 
     /// Adds clients, which ask for `operations`: some of `get`, `put`, `cas` and `delete`. What they see must be
@@ -148,9 +162,17 @@ impl Service {
         self
     }
 
+    /// Lets nodes read a real file or directory, such as their configuration or certificates. A relative path starts at the
+    /// working directory. Nodes cannot change it: what they write goes to their own disk.
+    #[must_use]
+    pub fn reads(mut self, path: impl Into<PathBuf>) -> Self {
+        self.reads.push(path.into());
+        self
+    }
+
     /// The target, for [`misrule::main`](https://docs.rs/misrule). Settings and bugs can be added to it.
     pub fn target(self) -> Target {
-        let Self { name, nodes, main, clients, ask_again, may_stay_down, is_guided } = self;
+        let Self { name, nodes, main, clients, ask_again, may_stay_down, is_guided, reads } = self;
         let clients = clients.map(|mut clients| {
             clients.ask_again = ask_again;
             clients
@@ -161,12 +183,14 @@ impl Service {
                 let text = "a tokio service needs connections: leave out what changes the contract `tcp`";
                 return Err(SetupError(text.to_owned()));
             }
-            let cluster = Cluster::new(nodes, Arc::clone(&main), clients.clone(), setup);
+            let shared = Arc::new(outside(|| shared(&reads))?);
+            let cluster = Cluster::new(nodes, Arc::clone(&main), clients.clone(), shared, setup);
             let lens = setup.lenses.iter().position(|lens| lens == REPORTED);
             let watcher = Watcher::new(&cluster, may_stay_down, lens.map(|lens| lens as u8));
             Ok((cluster, watcher))
         })
         .contract("tcp")
+        .setting(Setting::integer(TOKIO_RULES, 1, 2, 2, "1 replays the schedules of earlier releases"))
         .lenses(if is_guided { &[REPORTED] } else { &[] })
         .properties(&[("service-runs", "The service does not end with an error unless its disk fails.")])
         .controls(&[Control::Disk, Control::Draws]);
@@ -175,4 +199,13 @@ impl Service {
             None => target,
         }
     }
+}
+
+/// Each path as it was given, and as `canonicalize` returns it.
+fn shared(paths: &[PathBuf]) -> Result<Shared, SetupError> {
+    let real = paths.iter().map(|path| {
+        path.canonicalize()
+            .map_err(|error| SetupError(format!("nodes cannot read {}: {error}", path.display())))
+    });
+    Ok(Shared::new(real.collect::<Result<Vec<_>, _>>()?.into_iter().chain(paths.iter().cloned())))
 }

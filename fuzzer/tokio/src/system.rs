@@ -2,23 +2,27 @@
 
 use crate::clients::Clients;
 use crate::clock::{self, Run};
-use crate::host::{self, Disorder, Host, SharedHost};
-use crate::net::{KINDS, Packet};
+use crate::host::{self, Host};
+use crate::labels::Labels;
 use crate::service::Node;
-use crate::{fs, view::View};
+use crate::view::View;
+use misrule_interpose::runtime::Runtime;
+use misrule_kernel::files::Shared;
+use misrule_kernel::net::{Body, KINDS, Packet};
+use misrule_kernel::{Disorder, Rules, State};
 use misrule_world::{
-    BootError, Context, DrawName, Input, NodeId, Settings, Setup, System, Vocabulary, caught_panic,
+    BootError, Context, DrawName, Input, NodeId, Settings, Setup, System, TOKIO_RULES, Vocabulary,
+    caught_panic, log,
 };
 use std::cell::{Cell, RefCell};
 use std::pin::Pin;
-use std::rc::{Rc, Weak};
-use std::sync::Arc;
+use std::rc::Rc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
-use tokio::runtime::LocalRuntime;
 
 /// The clock of a node runs on.
 const CLOCK: u8 = 0;
-/// What has arrived late can be read.
+/// What has arrived late can be read, and threads that were held go on.
 const LATE: u8 = 0;
 /// The sync that has waited the longest is done.
 const SYNC: u8 = 1;
@@ -38,20 +42,23 @@ pub(crate) struct Cluster {
     main: Main,
     pub(crate) clients: Option<Clients>,
     settings: Arc<Settings>,
+    shared: Arc<Shared>,
+    rules: Rules,
     /// Whether the contract has a clock.
     has_clock: bool,
     /// Whether a recovery goes on.
     pub(crate) recovers: Rc<Cell<bool>>,
-    running: RefCell<Vec<Weak<RefCell<Host>>>>,
+    running: RefCell<Vec<Weak<Host>>>,
+    labels: RefCell<Labels>,
     /// The latest time that a clock has shown in this execution.
     latest: Cell<Duration>,
 }
 
 /// A running node.
 pub(crate) struct Server {
-    /// `None` once the service has ended. Dropped first: its tasks use the host.
-    runtime: Option<LocalRuntime>,
-    host: SharedHost,
+    /// `None` once the service has ended.
+    runtime: Option<Runtime>,
+    host: Arc<Host>,
     /// How often in a row the clock ran on and no timer was there.
     idle: u32,
     /// Steps of its clock in a recovery.
@@ -60,7 +67,14 @@ pub(crate) struct Server {
 }
 
 impl Cluster {
-    pub(crate) fn new(nodes: NodeId, main: Main, clients: Option<Clients>, setup: &Setup) -> Self {
+    pub(crate) fn new(
+        nodes: NodeId,
+        main: Main,
+        clients: Option<Clients>,
+        shared: Arc<Shared>,
+        setup: &Setup,
+    ) -> Self {
+        clock::prepare();
         let mut vocabulary = Vocabulary {
             nodes,
             kinds: KINDS.to_vec(),
@@ -81,6 +95,9 @@ impl Cluster {
             main,
             clients,
             settings: Arc::new(setup.settings.clone()),
+            shared,
+            rules: if setup.settings.integer(TOKIO_RULES) == 1 { Rules::First } else { Rules::Linux },
+            labels: RefCell::default(),
             has_clock: setup.contract.clock.within.is_some(),
             recovers: Rc::default(),
             running: RefCell::new((0..nodes).map(|_| Weak::new()).collect()),
@@ -92,7 +109,9 @@ impl Cluster {
     fn greet(&self, cx: &mut Context<Packet>) {
         for (node, host) in (0..).zip(&*self.running.borrow()) {
             let Some(host) = host.upgrade() else { continue };
-            host.borrow().network.awaited(cx.me()).for_each(|packet| cx.send(node, packet));
+            for packet in host.machine.with(|state| state.resets_from(cx.me())) {
+                cx.send(node, packet);
+            }
         }
     }
 
@@ -101,39 +120,73 @@ impl Cluster {
         let Some(host) = self.running.borrow().get(usize::from(node)).and_then(Weak::upgrade) else {
             return "a start".to_owned();
         };
-        let host = host.borrow();
+        let (sockets, has_syncs) = host.machine.with(|state| (state.socket_waits(), state.has_syncs()));
         let mut waits: Vec<String> =
-            host.network.waits().into_iter().map(|(what, times)| format!("{what} ({times} times)")).collect();
-        if !host.syncs.is_empty() {
+            sockets.into_iter().map(|(what, times)| format!("{what} ({times} times)")).collect();
+        if has_syncs {
             waits.push("a sync".to_owned());
         }
         if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") }
     }
+
+    /// Does one step of a node.
+    fn step(&self, server: &mut Server, run: Run, cx: &mut Context<Packet>, act: impl FnOnce(&Host)) {
+        // Destructors that panicked when a process died say nothing about this step.
+        let _ = caught_panic();
+        let (host, disorder) = (&server.host, cx.draw(DISORDER));
+        host.machine.with(|state| state.begin(disorder));
+        host.enter(|| match &server.runtime {
+            Some(runtime) => clock::run(host, runtime, run, || act(host)),
+            // The service has ended. Its machine still refuses connections.
+            None => act(host),
+        });
+        let caught = caught_panic();
+        let panic = host.machine.with(State::take_panic).or(caught);
+        let has_returned = host.process().ended.is_some();
+        let ends = panic.is_some() || has_returned;
+        server.view.update(host, panic);
+        if ends && server.runtime.is_some() {
+            host.enter(|| host.machine.finish());
+            host.machine.with(State::close_sockets);
+            server.kill();
+        }
+        server.host.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
+        server.host.machine.with(|state| {
+            state.sent().for_each(|(to, packet)| cx.send(to, self.labelled(packet)));
+            for (step, is_enabled) in [(LATE, state.has_late()), (SYNC, state.has_syncs())] {
+                if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
+            }
+            self.latest.set(self.latest.get().max(state.now()));
+        });
+    }
+
+    /// Names the request or reply in a packet, while a trace is recorded.
+    fn labelled(&self, mut packet: Packet) -> Packet {
+        if log::wanted() && self.rules == Rules::Linux {
+            match &packet.body {
+                Body::Connect => self.labels.borrow_mut().forget(packet.from, packet.to),
+                Body::Data(bytes) => {
+                    packet.label = self.labels.borrow_mut().see(packet.from, packet.to, bytes)
+                }
+                _ => {}
+            }
+        }
+        packet
+    }
 }
 
 impl Server {
-    /// Does one step of a node.
-    fn step(&mut self, run: Run, cx: &mut Context<Packet>, act: impl FnOnce()) {
-        // Destructors that panicked when a process died say nothing about this step.
-        let _ = caught_panic();
-        self.host.borrow_mut().begin(cx.draw(DISORDER));
-        host::enter(&self.host, || match &self.runtime {
-            Some(runtime) => clock::run(runtime, run, act),
-            // The service has ended. Its machine still refuses connections.
-            None => act(),
-        });
-        let panic = caught_panic();
-        if panic.is_some() || self.host.borrow().ended.is_some() {
-            // The process ends, and closes its sockets.
-            host::enter(&self.host, || drop(self.runtime.take()));
+    /// Ends the process: its tasks are dropped, and its threads end.
+    fn kill(&mut self) {
+        if let Some(runtime) = self.runtime.take() {
+            self.host.enter(|| self.host.machine.kill(|| runtime.shutdown_background()));
         }
-        let mut host = self.host.borrow_mut();
-        host.outbox.drain(..).for_each(|(to, packet)| cx.send(to, packet));
-        host.answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
-        for (step, is_enabled) in [(LATE, host.network.has_late()), (SYNC, !host.syncs.is_empty())] {
-            if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
-        }
-        self.view.update(&host, panic);
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        self.kill();
     }
 }
 
@@ -150,20 +203,25 @@ impl System for Cluster {
         let (number, nodes) = (cx.me(), cx.nodes());
         self.greet(cx);
         // A clock does not go back because its node starts again.
-        let started = if cx.restarts() { self.latest.get() } else { Duration::ZERO };
-        self.latest.set(started);
-        let host = Host::new(number, nodes, started, cx.disk(), cx.draw(SEED));
-        let host = Rc::new(RefCell::new(host));
-        self.running.borrow_mut()[usize::from(number)] = Rc::downgrade(&host);
-        let runtime = clock::runtime().map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
+        let now = if cx.restarts() { self.latest.get() } else { Duration::ZERO };
+        self.latest.set(now);
+        if number == 0 && !cx.restarts() {
+            self.labels.take();
+        }
+        let (seed, shared) = (cx.draw(SEED), Arc::clone(&self.shared));
+        let (rules, disk) = (self.rules, cx.disk());
+        let host = Host::new(misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now });
+        self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
+        let runtime = host.enter(|| clock::runtime(&host, seed));
+        let runtime = runtime.map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
         let mut server = Server { runtime: Some(runtime), host, idle: 0, ticks: 0, view: View::default() };
         let (main, node) =
             (Arc::clone(&self.main), Node { number, nodes, settings: Arc::clone(&self.settings) });
         cx.set_timer(CLOCK);
-        server.step(Run::Still, cx, || {
+        self.step(&mut server, Run::Still, cx, |_| {
             crate::task::spawn_local(async move {
                 let error = main(node).await;
-                host::with(|host| host.ended = Some(error.map_or(Ok(()), Err)));
+                host::with(|process| process.ended = Some(error.map_or(Ok(()), Err)));
             });
         });
         Ok(server)
@@ -173,10 +231,10 @@ impl System for Cluster {
         match input {
             Input::Message { from, message } => {
                 if let Some(sender) = self.running.borrow()[usize::from(from)].upgrade() {
-                    sender.borrow_mut().network.acknowledge(cx.me(), &message);
+                    sender.machine.with(|state| state.acknowledge(&message));
                 }
-                server.step(Run::Still, cx, || {
-                    host::with(|host| host.arrive(from, message));
+                self.step(server, Run::Still, cx, |host| {
+                    host.machine.with(|state| state.arrive(from, message))
                 });
             }
             Input::Timer(_) => {
@@ -190,31 +248,34 @@ impl System for Cluster {
                 } else {
                     Run::ToTimer(Duration::from_secs(1 << server.idle))
                 };
-                server.step(run, cx, || {});
-                let has_run = server.host.borrow().park.has_run;
+                self.step(server, run, cx, |_| {});
+                let has_run = server.host.process().park.has_run;
                 server.idle = if has_run { 0 } else { (server.idle + 1).min(16) };
             }
-            Input::Local(SYNC) => server.step(Run::Still, cx, fs::sync_next),
-            Input::Local(_) => server.step(Run::Still, cx, || {
-                host::with(Host::catch_up);
-            }),
+            Input::Local(SYNC) => {
+                self.step(server, Run::Still, cx, |host| _ = host.machine.with(State::sync_next))
+            }
+            Input::Local(_) => self.step(server, Run::Still, cx, |host| host.machine.with(State::catch_up)),
             Input::Request { operation, argument, call, .. } => {
                 let node = cx.me();
                 let clients = self.clients.as_ref().filter(|_| server.runtime.is_some());
-                server.step(Run::Still, cx, || {
+                self.step(server, Run::Still, cx, |_| {
                     if let Some(clients) = clients {
                         clients.spawn(node, operation, argument, call);
                     }
                 });
             }
         }
-        self.latest.set(self.latest.get().max(server.host.borrow().now));
     }
 
     fn view(&self, server: &Server, out: &mut View) {
         if server.view != *out {
             out.clone_from(&server.view);
         }
+    }
+
+    fn has_long_calls(&self) -> bool {
+        true
     }
 
     fn kind(&self, packet: &Packet) -> u8 {

@@ -1,10 +1,11 @@
 //! tokio's `task`, whose tasks run in an order that schedules choose.
 
 use crate::host;
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::ops::{Deref, DerefMut};
 use std::pin::pin;
-use std::task::Poll;
+use std::task::{Poll, Waker};
 
 pub use tokio::task::*;
 
@@ -20,7 +21,7 @@ where
     tokio::spawn(in_turn(task))
 }
 
-/// Runs the closure as a task: a node has one thread.
+/// Runs the closure as a task, so it must not wait for other tasks.
 ///
 /// # Panics
 /// Outside of a runtime.
@@ -33,7 +34,7 @@ where
     spawn(async { blocking() })
 }
 
-/// Runs the closure: a node has one thread.
+/// Runs the closure, which must not wait for tasks.
 pub fn block_in_place<F, R>(blocking: F) -> R
 where
     F: FnOnce() -> R,
@@ -97,14 +98,63 @@ impl<T> DerefMut for JoinSet<T> {
     }
 }
 
+/// The tasks of [`in_turn`] that can go on. They run one at a time, in an order that does not depend on who woke them.
+#[derive(Default)]
+pub(crate) struct Turns {
+    /// Whether tokio's own queue follows the schedule, so that no task needs a turn.
+    pub(crate) are_needless: bool,
+    ready: BTreeMap<u32, Waker>,
+    /// Whose turn it is.
+    turn: Option<u32>,
+    last: u32,
+    /// Tasks so far.
+    count: u32,
+}
+
+impl Turns {
+    /// Whether a task that was woken may run now. Otherwise it is woken when it may.
+    fn may_run(&mut self, task: u32, waker: &Waker) -> bool {
+        let may = self.turn.take_if(|turn| *turn == task).is_some();
+        if !may {
+            self.ready.insert(task, waker.clone());
+        }
+        may
+    }
+
+    /// Picks the task that runs next, and returns its waker. `skip` gets the number of ready tasks.
+    pub(crate) fn pick(&mut self, skip: impl FnOnce(usize) -> usize) -> Option<Waker> {
+        let behind = self.ready.range(self.last + 1..).chain(self.ready.range(..=self.last));
+        let task = *behind.map(|(task, _)| task).nth(skip(self.ready.len()))?;
+        (self.turn, self.last) = (Some(task), task);
+        self.ready.remove(&task)
+    }
+}
+
+/// A task among the [`Turns`].
+struct Number(u32);
+
+impl Drop for Number {
+    /// An aborted task must not be picked: waking it would wake nobody.
+    fn drop(&mut self) {
+        drop(host::with(|process| process.turns.ready.remove(&self.0)));
+    }
+}
+
 /// Lets a task run only when it is its turn.
 fn in_turn<F: Future>(task: F) -> impl Future<Output = F::Output> {
-    let number = host::with(|host| host.tasks.number());
+    let number = host::with(|process| {
+        process.turns.count += 1;
+        (!process.turns.are_needless).then(|| Number(process.turns.count))
+    });
     async move {
-        let mut task = pin!(task);
+        let (number, mut task) = (number.flatten(), pin!(task));
         poll_fn(|cx| {
-            let may_run = |number| host::with(|host| host.tasks.may_run(number, cx.waker()));
-            if number.and_then(may_run) == Some(false) { Poll::Pending } else { task.as_mut().poll(cx) }
+            let may_run = |number: &Number| host::with(|process| process.turns.may_run(number.0, cx.waker()));
+            if number.as_ref().and_then(may_run) == Some(false) {
+                Poll::Pending
+            } else {
+                task.as_mut().poll(cx)
+            }
         })
         .await
     }

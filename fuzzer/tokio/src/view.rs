@@ -1,8 +1,12 @@
 //! What reports, lenses and checkers see of a node.
 
 use crate::host::Host;
+use misrule_kernel::State;
 use misrule_models::Fields;
 use std::fmt::Display;
+
+/// How tokio's panic begins where `block_in_place` meets a runtime with one thread.
+const NEEDS_WORKERS: &str = "can call blocking only when running on the multi-threaded runtime";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct View {
@@ -22,23 +26,42 @@ pub(crate) enum Failure {
     Panicked(String, String),
     /// The service ended with an error.
     Ended(String),
+    /// It needs what misrule does not simulate. That is no failure of the service.
+    Unsupported(String),
 }
 
 impl View {
     /// Shows the node after a step.
     pub(crate) fn update(&mut self, host: &Host, panic: Option<(String, String)>) {
-        if self.reported != host.reported {
-            self.reported.clone_from(&host.reported);
+        let process = host.process();
+        if self.reported != process.reported {
+            self.reported.clone_from(&process.reported);
         }
-        self.recovered = host.recovered;
-        self.has_ended |= panic.is_some() || host.ended.is_some();
-        let failure = match (panic, &host.ended) {
-            (Some((place, message)), _) => Some(Failure::Panicked(place, message)),
-            (None, Some(Err(error))) => Some(Failure::Ended(error.clone())),
+        self.recovered = process.recovered;
+        self.has_ended |= panic.is_some() || process.ended.is_some();
+        let failure = host.machine.with(|state| match (state.refused(), panic, &process.ended) {
+            (Some(text), ..) => Some(Failure::Unsupported(text.to_owned())),
+            (_, Some((place, message)), _) if message.starts_with(NEEDS_WORKERS) => {
+                let advice = "misrule does not simulate a runtime with several workers; use `spawn_blocking`";
+                Some(Failure::Unsupported(format!("`block_in_place` in {place}: {advice}")))
+            }
+            // After an error of its disk a node does right to give up.
+            _ if state.has_disk_failed() => None,
+            (_, Some((place, message)), _) => Some(Failure::Panicked(place, with_hint(&message, state))),
+            (_, None, Some(Err(error))) => Some(Failure::Ended(with_hint(error, state))),
             _ => None,
-        };
-        // After an error of its disk a node does right to give up.
-        self.failure = self.failure.take().or(failure.filter(|_| !host.has_disk_failed));
+        });
+        self.failure = self.failure.take().or(failure);
+    }
+}
+
+/// Explains an error that may come from a real file which the node cannot see.
+fn with_hint(error: &str, state: &State) -> String {
+    match state.missing_path().filter(|_| error.contains("No such file")) {
+        Some(path) => {
+            format!("{error} (the node's disk has no `{path}`; `Service::reads` lets it read a real file)")
+        }
+        None => error.to_owned(),
     }
 }
 

@@ -24,6 +24,7 @@ mod keep;
 mod kinds;
 mod last_step;
 mod links;
+mod locals;
 pub mod log;
 mod names;
 mod numbering;
@@ -66,6 +67,8 @@ pub use former::*;
 pub use keep::{Keep, KeepError, KeepShape};
 pub use last_step::LastStep;
 pub use links::{Blocked, Link, Links, Messages};
+#[doc(hidden)]
+pub use locals::Locals;
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]

@@ -25,6 +25,10 @@ pub(crate) fn start() {
     LINES.set(Some(Vec::new()));
 }
 
+pub(crate) fn swap(other: &mut Option<Vec<String>>) {
+    *other = LINES.replace(other.take());
+}
+
 pub(crate) fn take() -> Vec<String> {
     LINES.take().unwrap_or_default()
 }

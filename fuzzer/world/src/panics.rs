@@ -14,6 +14,19 @@ thread_local! {
     static LAST: RefCell<Option<Place>> = const { RefCell::new(None) };
 }
 
+/// This module's part of [`crate::Locals`].
+#[derive(Default)]
+pub(crate) struct Locals {
+    inside: bool,
+    last: Option<Place>,
+}
+
+impl Locals {
+    pub(crate) fn swap(&mut self) {
+        *self = Self { inside: INSIDE.replace(self.inside), last: LAST.replace(self.last.take()) };
+    }
+}
+
 /// Whether our panic hook exists. Another test in the process may replace it at any time.
 static IS_INSTALLED: AtomicBool = AtomicBool::new(false);
 

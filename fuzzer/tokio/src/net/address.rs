@@ -1,7 +1,6 @@
 //! Names and addresses of nodes.
 
-use crate::host::{self, Host};
-use misrule_world::NodeId;
+use crate::host;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 
@@ -42,7 +41,7 @@ impl ToSocketAddrs for [SocketAddr] {
 
 impl ToSocketAddrs for (&str, u16) {
     fn resolve(&self) -> io::Result<Vec<SocketAddr>> {
-        let ip = self.0.parse().or_else(|_| host::io(|host| host.address_of(self.0)))?;
+        let ip = self.0.parse().or_else(|_| address_of(self.0))?;
         Ok(vec![SocketAddr::new(ip, self.1)])
     }
 }
@@ -77,42 +76,18 @@ impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
     }
 }
 
-/// The address of a node.
-pub(super) fn ip(node: NodeId) -> IpAddr {
-    Ipv4Addr::new(10, 0, 0, node + 1).into()
+fn address_of(name: &str) -> io::Result<IpAddr> {
+    let (found, nodes) = host::call(|state| Ok((state.addresses(name), state.nodes())))?;
+    let unknown = || {
+        io::Error::new(
+            ErrorKind::NotFound,
+            format!("no node has the name `{name}`; there are n1 to n{nodes}"),
+        )
+    };
+    found.first().copied().ok_or_else(unknown)
 }
 
-impl Host {
-    fn address_of(&self, name: &str) -> io::Result<IpAddr> {
-        if name == "localhost" {
-            return Ok(Ipv4Addr::LOCALHOST.into());
-        }
-        let number = name.strip_prefix('n').and_then(|number| number.parse().ok());
-        let known = number.filter(|number| (1..=self.nodes).contains(number));
-        known.map(|number| ip(number - 1)).ok_or_else(|| {
-            let text = format!("no node has the name `{name}`; there are n1 to n{}", self.nodes);
-            io::Error::new(ErrorKind::NotFound, text)
-        })
-    }
-
-    /// The node that has an address.
-    pub(super) fn node_at(&self, address: SocketAddr) -> io::Result<NodeId> {
-        let ip = address.ip().to_canonical();
-        if ip.is_loopback() || ip.is_unspecified() {
-            return Ok(self.me);
-        }
-        (0..self.nodes).find(|node| self::ip(*node) == ip).ok_or_else(|| {
-            let text = format!("no node has the address {ip}; they are 10.0.0.1 to 10.0.0.{}", self.nodes);
-            io::Error::new(ErrorKind::HostUnreachable, text)
-        })
-    }
-
-    /// The port to bind to at an address of this node; any free one for port 0.
-    pub(super) fn port_at(&mut self, address: SocketAddr) -> io::Result<u16> {
-        if self.node_at(address)? != self.me {
-            let text = format!("{address} is the address of another node");
-            return Err(io::Error::new(ErrorKind::AddrNotAvailable, text));
-        }
-        Ok(if address.port() == 0 { self.network.free_port() } else { address.port() })
-    }
+/// The first of the addresses.
+pub(super) fn first(address: &impl ToSocketAddrs) -> io::Result<SocketAddr> {
+    Ok(*address.resolve()?.first().ok_or(ErrorKind::InvalidInput)?)
 }

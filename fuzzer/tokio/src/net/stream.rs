@@ -1,40 +1,23 @@
 //! Connections.
 
-use super::address::{ToSocketAddrs, ip};
-use super::network::{Connection, Ends};
-use super::packet::Body;
-use crate::host;
+use super::address::ToSocketAddrs;
+use super::socket::{Socket, WOULD_BLOCK};
+use misrule_kernel::net::{Protocol, Readiness};
+use misrule_kernel::{Errno, State};
 use std::future::poll_fn;
-use std::io::{self, ErrorKind, Read};
-use std::net::SocketAddr;
+use std::io::{self, ErrorKind};
+use std::net::{Shutdown, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::timeout;
-
-/// As long as Linux tries.
-const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 
 /// A connection between two nodes, or within one.
 ///
 /// A crash of the peer is seen only by who sends afterwards: once the peer runs again, it resets the connection. Who waits for
 /// the answer to a request that had arrived before waits for ever.
 #[derive(Debug)]
-pub struct TcpStream {
-    pub(super) ends: Ends,
-}
-
-impl Drop for TcpStream {
-    fn drop(&mut self) {
-        host::with(|host| host.close(self.ends));
-    }
-}
-
-fn is_reset(connection: &Connection) -> io::Result<()> {
-    if connection.is_reset { Err(ErrorKind::ConnectionReset.into()) } else { Ok(()) }
-}
+pub struct TcpStream(pub(super) Socket);
 
 impl TcpStream {
     /// Connects to a node, such as `"n2:7000"`; the first address that accepts.
@@ -53,61 +36,35 @@ impl TcpStream {
     }
 
     async fn connect_to(address: SocketAddr) -> io::Result<Self> {
-        let stream = host::io(|host| {
-            let (port, peer) = (host.network.free_port(), host.node_at(address)?);
-            let ends = Ends { port, peer, peer_port: address.port() };
-            host.network.connections.insert(ends, Connection::default());
-            host.say(ends, Body::Connect);
-            Ok(Self { ends })
-        })?;
-        let is_open = poll_fn(|cx| {
-            stream.poll(|connection| {
-                if connection.is_reset {
-                    return Poll::Ready(Err(ErrorKind::ConnectionRefused.into()));
-                }
-                connection.writer = Some(cx.waker().clone());
-                if connection.is_open { Poll::Ready(Ok(())) } else { Poll::Pending }
-            })
-        });
-        timeout(CONNECTS_WITHIN, is_open).await??;
-        Ok(stream)
+        let socket = Socket::new(Protocol::Tcp, address)?;
+        let connect = |state: &mut State, id| {
+            let result = match state.connect(id, address) {
+                Err(Errno(libc::EINPROGRESS)) => state.connect(id, address),
+                result => result,
+            };
+            if result == Err(Errno(libc::EALREADY)) { Err(WOULD_BLOCK) } else { result }
+        };
+        poll_fn(|cx| socket.poll(cx, connect)).await?;
+        Ok(Self(socket))
     }
 
-    fn poll<R>(&self, act: impl FnOnce(&mut Connection) -> Poll<io::Result<R>>) -> Poll<io::Result<R>> {
-        host::poll_io(|host| match host.connection(self.ends) {
-            Ok(connection) => act(connection),
-            Err(error) => Poll::Ready(Err(error)),
-        })
-    }
-
-    /// Waits until there is something to read, or nothing more will come.
-    fn poll_readable(&self, cx: &Context<'_>) -> Poll<io::Result<()>> {
-        self.poll(|connection| {
-            is_reset(connection)?;
-            if !connection.received.is_empty() || connection.has_ended {
-                return Poll::Ready(Ok(()));
-            }
-            connection.reader = Some(cx.waker().clone());
-            Poll::Pending
-        })
+    async fn ready(&self, holds: fn(Readiness) -> bool) -> io::Result<()> {
+        let look = |state: &mut State, id| holds(state.readiness(id)).then_some(()).ok_or(WOULD_BLOCK);
+        poll_fn(|cx| self.0.poll(cx, look)).await
     }
 
     fn read_part(&self, cx: &Context<'_>, out: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        ready!(self.poll_readable(cx))?;
-        let read = self.try_read(out.initialize_unfilled())?;
-        out.advance(read);
-        Poll::Ready(Ok(()))
+        let read = self.0.poll(cx, |state, id| state.receive(id, out.initialize_unfilled(), false));
+        read.map_ok(|(count, _)| out.advance(count))
     }
 
+    fn write_part(&self, cx: &Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        self.0.poll(cx, |state, id| state.send(id, bytes, None))
+    }
+
+    /// As in tokio, it is no error if the connection has ended already.
     fn shut(&self) -> Poll<io::Result<()>> {
-        host::poll_io(|host| {
-            let connection = host.connection(self.ends)?;
-            let is_first = !std::mem::replace(&mut connection.is_shut, true) && !connection.is_reset;
-            if is_first {
-                host.say(self.ends, Body::Close);
-            }
-            Poll::Ready(Ok(()))
-        })
+        Poll::Ready(self.0.call(|state, id| state.shut_down(id, Shutdown::Write).or(Ok(()))))
     }
 
     /// Reads what is there; 0 bytes at the end.
@@ -115,49 +72,31 @@ impl TcpStream {
     /// # Errors
     /// `WouldBlock` if nothing is there yet; the connection is reset.
     pub fn try_read(&self, out: &mut [u8]) -> io::Result<usize> {
-        host::io(|host| {
-            let connection = host.connection(self.ends)?;
-            is_reset(connection)?;
-            match connection.received.read(out)? {
-                0 if !out.is_empty() && !connection.has_ended => Err(ErrorKind::WouldBlock.into()),
-                read => Ok(read),
-            }
-        })
+        self.0.call(|state, id| Ok(state.receive(id, out, false)?.0))
     }
 
-    /// Sends all bytes.
+    /// Sends as many bytes as fit.
     ///
     /// # Errors
-    /// The connection is reset, or this end is shut down.
+    /// `WouldBlock` if none fits; the connection is reset, or this end is shut down.
     pub fn try_write(&self, bytes: &[u8]) -> io::Result<usize> {
-        host::io(|host| {
-            let connection = host.connection(self.ends)?;
-            is_reset(connection)?;
-            if connection.is_shut {
-                return Err(ErrorKind::BrokenPipe.into());
-            }
-            if !bytes.is_empty() {
-                host.say(self.ends, Body::Data(bytes.to_vec()));
-            }
-            Ok(bytes.len())
-        })
+        self.0.call(|state, id| state.send(id, bytes, None))
     }
 
     /// Waits until there is something to read, or nothing more will come.
     ///
     /// # Errors
-    /// The connection is reset.
+    /// Outside of nodes.
     pub async fn readable(&self) -> io::Result<()> {
-        poll_fn(|cx| self.poll_readable(cx)).await
+        self.ready(|it| it.is_readable).await
     }
 
-    /// Returns at once: a connection takes any number of bytes.
+    /// Waits until a write would not block.
     ///
     /// # Errors
-    /// None.
-    #[expect(clippy::unused_async, reason = "as in tokio")]
+    /// Outside of nodes.
     pub async fn writable(&self) -> io::Result<()> {
-        Ok(())
+        self.ready(|it| it.is_writable).await
     }
 
     /// Reads without taking.
@@ -165,13 +104,7 @@ impl TcpStream {
     /// # Errors
     /// The connection is reset.
     pub async fn peek(&self, out: &mut [u8]) -> io::Result<usize> {
-        self.readable().await?;
-        host::io(|host| {
-            let received = &host.connection(self.ends)?.received;
-            let peeked = received.len().min(out.len());
-            received.iter().zip(&mut *out).for_each(|(byte, out)| *out = *byte);
-            Ok(peeked)
-        })
+        poll_fn(|cx| self.0.poll(cx, |state, id| Ok(state.receive(id, out, true)?.0))).await
     }
 
     /// The address of this end.
@@ -179,15 +112,15 @@ impl TcpStream {
     /// # Errors
     /// Outside of nodes.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        host::io(|host| Ok(SocketAddr::new(ip(host.me), self.ends.port)))
+        self.0.local_addr()
     }
 
     /// The address of the other end.
     ///
     /// # Errors
-    /// None.
+    /// The connection has ended.
     pub fn peer_addr(&self) -> io::Result<SocketAddr> {
-        Ok(self.ends.peer_address())
+        self.0.call(State::peer_address)
     }
 
     /// Does nothing: bytes written in one step travel together.
@@ -230,11 +163,11 @@ macro_rules! writes {
         impl AsyncWrite for $half {
             fn poll_write(
                 self: Pin<&mut Self>,
-                _: &mut Context<'_>,
+                cx: &mut Context<'_>,
                 bytes: &[u8],
             ) -> Poll<io::Result<usize>> {
                 let $it = &*self;
-                Poll::Ready($stream.try_write(bytes))
+                $stream.write_part(cx, bytes)
             }
 
             fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {

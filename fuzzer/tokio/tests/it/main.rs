@@ -1,6 +1,12 @@
 //! The integration tests of this package, in one binary.
 
+mod cases;
+#[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
+mod differential;
 mod http;
 mod labels;
 mod node;
 mod spec;
+#[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
+mod unmodified;
+mod world;

@@ -1,74 +1,18 @@
 //! What a node offers a service, each with a service of a few lines that panics with what it has seen.
 
+use crate::world::{CLOCK, SYNC, start};
 use misrule_testing::open;
 use misrule_tokio::fs::{self, File};
 use misrule_tokio::io::{AsyncReadExt, AsyncWriteExt};
 use misrule_tokio::net::{TcpListener, TcpStream, UdpSocket};
 use misrule_tokio::task::spawn_blocking;
 use misrule_tokio::time::{Duration, Instant, sleep, timeout};
-use misrule_tokio::{Ending, Node, Service, spawn};
-use misrule_world::{Choice, Keep, Report, Run, Watch};
+use misrule_tokio::{Service, spawn};
+use misrule_world::{Choice, Report, Watch};
 use std::future::pending;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
-
-const CLOCK: Choice = Choice::Timer { node: 0, timer: 0 };
-const SYNC: Choice = Choice::Local { node: 0, step: 1 };
-
-/// A service in its world.
-struct World {
-    run: Box<dyn Run>,
-    report: Report,
-}
-
-fn start<F, M>(nodes: u8, main: F) -> World
-where
-    F: Fn(Node) -> M + Send + Sync + 'static,
-    M: Future<Output: Ending> + 'static,
-{
-    let mut world = World {
-        run: open(&Service::new("test", nodes, main).target(), &[], "", &[]),
-        report: Report::default(),
-    };
-    world.run.reset(1, Watch::default(), &mut world.report);
-    world
-}
-
-impl World {
-    /// Executes a choice that must be possible.
-    fn step(&mut self, choice: Choice) {
-        self.run.step(choice, &mut self.report);
-        assert_eq!(self.report.effect, misrule_world::Effect::Applied, "{choice:?}");
-    }
-
-    /// Delivers messages, and what was late, until there are none or the service has failed.
-    fn deliver(&mut self) {
-        while self.report.violation.is_none() {
-            let enabled = self.run.enabled();
-            let pairs = (0..enabled.nodes).flat_map(|from| (0..enabled.nodes).map(move |to| (from, to)));
-            let mut open = pairs.filter(|(from, to)| enabled.deliverable[enabled.link(*from, *to)] > 0);
-            let message = open.next().and_then(|(from, to)| enabled.links.message(from, to, 0));
-            let late = (0..enabled.nodes).find(|node| enabled.locals[usize::from(*node)] & 1 != 0);
-            match (message, late) {
-                (Some(id), _) => self.step(Choice::Deliver(id)),
-                (None, Some(node)) => self.step(Choice::Local { node, step: 0 }),
-                (None, None) => break,
-            }
-        }
-    }
-
-    fn restart(&mut self, node: u8) {
-        self.step(Choice::Crash { node, keep: Keep::NONE });
-        self.step(Choice::Restart { node });
-    }
-
-    /// What the service panicked with, or its error.
-    fn said(&self) -> &str {
-        let message = self.report.violation.as_ref().map_or("nothing", |violation| &violation.message);
-        message.rsplit(": ").next().unwrap_or_default()
-    }
-}
 
 #[test]
 fn a_panic_that_tokio_catches_fails() {
@@ -298,6 +242,8 @@ fn only_what_was_synced_survives() {
         if let Ok(text) = fs::read_to_string("data/log").await {
             panic!("{text}");
         }
+        fs::create_dir_all("data").await?;
+        File::open(".").await?.sync_all().await?;
         let mut file = File::create("data/log").await?;
         file.write_all(b"kept").await?;
         file.sync_all().await?;
@@ -306,9 +252,7 @@ fn only_what_was_synced_survives() {
         assert_eq!(fs::read("data/log").await?, b"kept, lost");
         pending::<io::Result<()>>().await
     });
-    // The content, and the name in its folder.
-    world.step(SYNC);
-    world.step(SYNC);
+    world.settle();
     world.restart(0);
     assert_eq!(world.said(), "kept");
 }
@@ -327,11 +271,13 @@ fn a_crash_may_come_before_the_sync() {
 #[test]
 fn folders_have_files() {
     let world = start(1, |_| async {
+        fs::create_dir_all("data/sub").await?;
         for path in ["data/10:30", "data/sub/one", "data/sub/two", "other"] {
             fs::write(path, "").await?;
         }
         fs::rename("data/10:30", "data/sub/../10:31").await?;
-        assert_eq!(fs::rename("data/sub", "data/new").await.unwrap_err().kind(), ErrorKind::Unsupported);
+        fs::rename("data/sub", "data/new").await?;
+        assert!(fs::try_exists("data/new/two").await?);
         let (mut folder, mut found) = (fs::read_dir("data").await?, Vec::new());
         while let Some(entry) = folder.next_entry().await? {
             found.push(entry.path().display().to_string());
@@ -340,7 +286,7 @@ fn folders_have_files() {
         #[expect(unreachable_code, reason = "says what errors are")]
         io::Result::Ok(())
     });
-    assert_eq!(world.said(), "data/10:31 data/sub");
+    assert_eq!(world.said(), "data/10:31 data/new");
 }
 
 #[test]

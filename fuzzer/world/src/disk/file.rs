@@ -9,16 +9,7 @@ use crate::budget::{self, Budget};
 /// A file on a node's disk: a `Copy` value without content, good until the file is gone or the node starts again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskFile {
-    place: Place,
-}
-
-/// A name that files can have.
-fn checked(name: &str) -> Result<&str, DiskError> {
-    let bad = |c: char| c == '/' || c.is_whitespace() || c.is_control();
-    if matches!(name, "" | "." | "..") || name.len() > 255 || name.contains(bad) {
-        return Err(DiskError::BadName(name.chars().take(40).collect()));
-    }
-    Ok(name)
+    pub(super) place: Place,
 }
 
 fn failed(outcome: DiskOutcome) -> DiskError {
@@ -26,12 +17,22 @@ fn failed(outcome: DiskOutcome) -> DiskError {
 }
 
 impl DiskHandle {
+    /// Refuses a name that files cannot have.
+    fn check(self, name: &str) -> Result<(), DiskError> {
+        let bad = |c: char| c == '/' || c.is_whitespace() || c.is_control();
+        let is_bad = matches!(name, "" | "." | "..") || name.len() > 255 || name.contains(bad);
+        if is_bad && !self.takes_any_name {
+            return Err(DiskError::BadName(name.chars().take(40).collect()));
+        }
+        Ok(())
+    }
+
     /// Opens the file of that name.
     ///
     /// # Errors
     /// There is none; the name is bad; outside a step or after a crash point.
     pub fn open(self, name: &str) -> Result<DiskFile, DiskError> {
-        checked(name)?;
+        self.check(name)?;
         operate(Class::Look, |disk, _| disk.files.open(name)).map(|place| DiskFile { place })
     }
 
@@ -41,7 +42,7 @@ impl DiskHandle {
     /// There is one of that name; the name is bad; outside a step, after a crash point, or where a choice says
     /// so.
     pub fn create(self, name: &str) -> Result<DiskFile, DiskError> {
-        checked(name)?;
+        self.check(name)?;
         let place = operate(Class::Grow, |disk, outcome| {
             if let Some(outcome) = outcome {
                 return Err(failed(outcome));
@@ -71,8 +72,8 @@ impl DiskHandle {
     /// # Errors
     /// There is no file `from`; a name is bad; outside a step, after a crash point, or where a choice says so.
     pub fn rename(self, from: &str, to: &str) -> Result<(), DiskError> {
-        checked(from)?;
-        checked(to)?;
+        self.check(from)?;
+        self.check(to)?;
         operate(Class::Names, |disk, outcome| {
             if let Some(outcome) = outcome {
                 return Err(failed(outcome));
@@ -89,7 +90,7 @@ impl DiskHandle {
     /// # Errors
     /// As for [`rename`](Self::rename).
     pub fn remove(self, name: &str) -> Result<(), DiskError> {
-        checked(name)?;
+        self.check(name)?;
         operate(Class::Names, |disk, outcome| {
             if let Some(outcome) = outcome {
                 return Err(failed(outcome));
@@ -289,7 +290,7 @@ enum Metadata {
 
 impl Disk {
     /// Makes durable what `settle` selects, as the outcome has it; returns how many units it were.
-    fn settle(
+    pub(super) fn settle(
         &mut self,
         outcome: Option<DiskOutcome>,
         settle: impl FnOnce(&mut Files, bool) -> usize,

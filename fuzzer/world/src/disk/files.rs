@@ -2,7 +2,7 @@
 //!
 //! Each inode has two contents, as the node sees it and as it is durable; so have the names. An operation changes
 //! what the node sees at once and waits in `ops` until a sync applies it to what is durable. There is one
-//! directory. A file without a name, whose removal is durable, is gone, also for who holds a handle.
+//! directory. A file without a name, whose removal is durable, is gone, unless it is held.
 
 use super::outcome::DiskError;
 use super::units::{Unit, What};
@@ -61,9 +61,11 @@ struct Inode {
     durable: Vec<u8>,
     /// Which file this is: handles of former ones do not fit.
     generation: u32,
+    /// Whether it outlives its names.
+    is_held: bool,
 }
 
-crate::clone_in_place!(Inode { cached, durable, generation });
+crate::clone_in_place!(Inode { cached, durable, generation, is_held });
 
 /// An operation that is not durable.
 #[derive(Clone, Debug)]
@@ -148,7 +150,7 @@ impl Files {
         self.ops.clear();
         self.data.clear();
         (self.data_needed, self.units) = (0, 0);
-        self.reclaim();
+        self.release_all();
         // Every execution numbers files alike.
         self.free.clear();
         self.free.extend((0..self.inodes.len() as u32).rev());
@@ -362,13 +364,27 @@ impl Files {
         }
     }
 
+    pub(super) fn hold(&mut self, (inode, generation): Place, is_held: bool) {
+        if let Some(file) = self.inodes.get_mut(inode as usize).filter(|file| file.generation == generation) {
+            file.is_held = is_held;
+        }
+        if !is_held && self.names.iter().all(|(_, known)| *known != inode) {
+            self.reclaim();
+        }
+    }
+
+    fn release_all(&mut self) {
+        self.inodes.iter_mut().for_each(|file| file.is_held = false);
+        self.reclaim();
+    }
+
     /// Frees the inodes that no name stands for, now or in a pending operation.
     fn reclaim(&mut self) {
         for inode in 0..self.inodes.len() as u32 {
             let named = |names: &Names| names.iter().any(|(_, known)| *known == inode);
             let pending = || self.ops.iter().any(|op| op.is_name() && op.inode == inode);
-            let free = self.inodes[inode as usize].generation == 0;
-            if free || named(&self.names) || named(&self.durable_names) || pending() {
+            let Inode { generation, is_held, .. } = self.inodes[inode as usize];
+            if generation == 0 || is_held || named(&self.names) || named(&self.durable_names) || pending() {
                 continue;
             }
             let file = &mut self.inodes[inode as usize];
@@ -427,7 +443,7 @@ impl Files {
         self.data.clear();
         (self.data_needed, self.units) = (0, 0);
         self.names.clone_from(&self.durable_names);
-        self.reclaim();
+        self.release_all();
         self.bytes = 0;
         for file in self.inodes.iter_mut().filter(|file| file.generation != 0) {
             self.generation += 1;

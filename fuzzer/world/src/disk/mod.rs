@@ -11,6 +11,7 @@ mod files;
 mod log;
 mod outcome;
 mod states;
+mod tree;
 mod units;
 
 #[cfg(test)]
@@ -157,10 +158,16 @@ thread_local! {
 
 /// Runs `call` with `slot` as the current disk.
 pub(crate) fn enter<R>(slot: &mut Option<Box<Disk>>, call: impl FnOnce() -> R) -> R {
-    CURRENT.with(|current| std::mem::swap(&mut *current.borrow_mut(), slot));
+    swap(slot);
     let result = call();
-    CURRENT.with(|current| std::mem::swap(&mut *current.borrow_mut(), slot));
+    swap(slot);
     result
+}
+
+/// Exchanges the current disk with another.
+#[inline]
+pub(crate) fn swap(slot: &mut Option<Box<Disk>>) {
+    CURRENT.with(|current| std::mem::swap(&mut *current.borrow_mut(), slot));
 }
 
 /// Whether the node that runs has passed its crash point.
@@ -172,10 +179,12 @@ pub(crate) fn has_crashed() -> bool {
 
 /// A node's way to its disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct DiskHandle(());
+pub struct DiskHandle {
+    takes_any_name: bool,
+}
 
 impl DiskHandle {
-    pub(crate) const CURRENT: Self = Self(());
+    pub(crate) const CURRENT: Self = Self { takes_any_name: false };
 
     /// Appends a record to the log. It survives a crash once [`sync`](Self::sync) returned, or earlier where the
     /// contract says so.

@@ -1,4 +1,4 @@
-//! What the code under test has said in this step. A step never leaves its thread, so thread-locals hold it.
+//! What the code under test has said in this step.
 
 use super::{ALWAYS, Kind, id, property};
 use crate::report::Violation;
@@ -36,6 +36,26 @@ thread_local! {
     /// The first invariant that was false.
     static BROKEN: RefCell<Option<Violation>> = const { RefCell::new(None) };
     static IS_MUTED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// This module's part of [`crate::Locals`].
+#[derive(Default)]
+pub(crate) struct Locals {
+    any: bool,
+    hits: Vec<Hit>,
+    broken: Option<Violation>,
+    is_muted: bool,
+}
+
+impl Locals {
+    pub(crate) fn swap(&mut self) {
+        *self = Self {
+            any: ANY.replace(self.any),
+            hits: HITS.replace(std::mem::take(&mut self.hits)),
+            broken: BROKEN.replace(self.broken.take()),
+            is_muted: IS_MUTED.replace(self.is_muted),
+        };
+    }
 }
 
 pub(super) fn listen() {

@@ -1,4 +1,4 @@
-//! What a node says that it has done. A step never leaves its thread, so thread-locals hold it.
+//! What a node says that it has done.
 
 use super::Datum;
 use crate::goals::step::is_listening;
@@ -19,6 +19,26 @@ thread_local! {
     static EVENTS: RefCell<Vec<Event>> = const { RefCell::new(Vec::new()) };
     static MALFORMED: RefCell<Option<String>> = const { RefCell::new(None) };
     static LOST: Cell<Option<&'static str>> = const { Cell::new(None) };
+}
+
+/// This module's part of [`crate::Locals`].
+#[derive(Default)]
+pub(crate) struct Locals {
+    is_followed: bool,
+    events: Vec<Event>,
+    malformed: Option<String>,
+    lost: Option<&'static str>,
+}
+
+impl Locals {
+    pub(crate) fn swap(&mut self) {
+        *self = Self {
+            is_followed: IS_FOLLOWED.replace(self.is_followed),
+            events: EVENTS.replace(std::mem::take(&mut self.events)),
+            malformed: MALFORMED.replace(self.malformed.take()),
+            lost: LOST.replace(self.lost),
+        };
+    }
 }
 
 /// Whether a specification follows the call that runs on this thread.

@@ -1,0 +1,185 @@
+//! System calls as values without pointers. Flags, options and error numbers are Linux's.
+
+use super::Thread;
+use std::ffi::CString;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+/// A file descriptor.
+pub type Fd = i32;
+
+/// Descriptors from here on are simulated. Linux gives out none this high.
+pub const FIRST_FD: Fd = 1 << 30;
+
+/// Why a call has no result.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Error {
+    /// It fails with this `errno`.
+    Code(i32),
+    /// It is not simulated. The text completes "misrule does not simulate".
+    Unsupported(&'static str),
+    /// The real system is to answer, for this path if there is one.
+    Real(Option<CString>),
+}
+
+/// A call. Its result is what the system call returns, and whatever it writes to a `&mut`.
+#[expect(missing_docs, reason = "fields are the arguments of the system call")]
+pub enum Call<'a> {
+    /// One on a descriptor of any kind.
+    Descriptor(Fd, OnDescriptor<'a>),
+    /// One on a socket.
+    Socket(Fd, OnSocket<'a>),
+    /// One on a path.
+    Path(Place<'a>, OnPath<'a>),
+    /// One about threads.
+    Thread(OnThread),
+    /// `socket`.
+    NewSocket { domain: i32, kind: i32, protocol: i32 },
+    /// `eventfd`.
+    NewCounter { count: u32, flags: i32 },
+    /// `epoll_create1`.
+    NewEpoll,
+    /// `epoll_ctl`.
+    Watch { epoll: Fd, operation: i32, fd: Fd, event: Event },
+    /// `epoll_wait`.
+    Events { epoll: Fd, out: &'a mut Vec<Event>, room: usize, timeout: Option<Duration> },
+    /// `poll`.
+    Poll { files: &'a mut [Polled], timeout: Option<Duration> },
+    /// `getaddrinfo`.
+    Addresses { name: &'a str, out: &'a mut Vec<IpAddr> },
+    /// `gethostname`.
+    HostName(&'a mut String),
+}
+
+/// A call on a descriptor of any kind.
+#[expect(missing_docs, reason = "fields are the arguments of the system call")]
+pub enum OnDescriptor<'a> {
+    /// `read`, `pread`.
+    Read { out: &'a mut [u8], at: Option<u64> },
+    /// `write`, `pwrite`.
+    Write { bytes: &'a [u8], at: Option<u64> },
+    /// `close`.
+    Close,
+    /// `fcntl`.
+    Control { command: i32, value: i32 },
+    /// `ioctl(FIONBIO)`.
+    SetNonblocking(bool),
+    /// `lseek`.
+    Seek { by: i64, from: i32 },
+    /// `fsync`, `fdatasync`.
+    Sync { with_metadata: bool },
+    /// `ftruncate`.
+    SetLen(u64),
+    /// `fallocate`.
+    Extend(u64),
+    /// `flock`.
+    Lock(i32),
+    /// `fstat`.
+    Status(&'a mut Status),
+    /// `getdents`, for all entries.
+    List(&'a mut Vec<(Vec<u8>, Status)>),
+}
+
+/// A call on a socket.
+#[expect(missing_docs, reason = "fields are the arguments of the system call")]
+pub enum OnSocket<'a> {
+    /// `bind`.
+    Bind(SocketAddr),
+    /// `listen`.
+    Listen,
+    /// `accept4`.
+    Accept { peer: &'a mut Option<SocketAddr>, flags: i32 },
+    /// `connect`.
+    Connect(SocketAddr),
+    /// `getsockname`.
+    Local(&'a mut Option<SocketAddr>),
+    /// `getpeername`.
+    Peer(&'a mut Option<SocketAddr>),
+    /// `setsockopt`.
+    Set { level: i32, name: i32, value: &'a [u8] },
+    /// `getsockopt`.
+    Get { level: i32, name: i32, value: &'a mut Vec<u8> },
+    /// `shutdown`.
+    Shutdown(i32),
+    /// `sendto`.
+    Send { bytes: &'a [u8], to: Option<SocketAddr>, flags: i32 },
+    /// `recvfrom`.
+    Receive { out: &'a mut [u8], from: &'a mut Option<SocketAddr>, flags: i32 },
+}
+
+/// A path, relative to an open directory or else to the working directory.
+#[derive(Clone, Copy, Debug)]
+pub struct Place<'a> {
+    /// The directory.
+    pub at: Option<Fd>,
+    /// The path.
+    pub path: &'a [u8],
+}
+
+/// A call on a path.
+#[expect(missing_docs, reason = "fields are the arguments of the system call")]
+pub enum OnPath<'a> {
+    /// `open`, with its flags.
+    Open(i32),
+    /// `stat`.
+    Status(&'a mut Status),
+    /// `realpath`.
+    Absolute(&'a mut Vec<u8>),
+    /// `mkdir`.
+    MakeDirectory,
+    /// `unlink`, `rmdir`.
+    Remove { is_directory: bool },
+    /// `renameat2`.
+    Rename { to: Place<'a>, replaces: bool },
+    /// `chmod`, `utimensat`: permissions and times are not kept.
+    Touch,
+}
+
+/// A call about threads. A wait returns 0, or fails with `ETIMEDOUT`.
+#[expect(missing_docs, reason = "fields are the arguments of the system call")]
+pub enum OnThread {
+    /// `pthread_create` has made this one, which has not run yet.
+    Started(Thread),
+    /// `pthread_join`, for the thread with that [`Thread::id`].
+    Join(usize),
+    /// `nanosleep`.
+    Sleep(Duration),
+    /// `FUTEX_WAIT`, for the word at that address.
+    Wait { word: usize, timeout: Option<Duration> },
+    /// `FUTEX_WAKE`.
+    Wake { word: usize, count: usize },
+}
+
+/// An `epoll_event`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Event {
+    /// `EPOLLIN` and the like.
+    pub events: u32,
+    /// The caller's word.
+    pub data: u64,
+}
+
+/// A `pollfd`.
+#[derive(Clone, Copy, Debug)]
+#[repr(C)]
+pub struct Polled {
+    /// Ignored if negative.
+    pub fd: Fd,
+    /// What the caller waits for.
+    pub wanted: i16,
+    /// What is so.
+    pub found: i16,
+}
+
+/// What `stat` says.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Status {
+    /// The type and the permissions.
+    pub mode: u32,
+    /// Bytes.
+    pub len: u64,
+    /// The inode number.
+    pub inode: u64,
+    /// How many names it has.
+    pub links: u32,
+}

@@ -1,0 +1,131 @@
+//! The threads of a node. They are real, since each needs its own stack and thread-locals, but only one runs at a time.
+
+use super::Kernel;
+use crate::here::{HERE, Here, outside};
+use crate::{generators, record};
+use std::cell::RefCell;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+
+/// A thread of a node. It runs only inside [`Thread::resume`].
+#[derive(Clone)]
+pub struct Thread {
+    pub(crate) id: usize,
+    pub(crate) turn: Arc<Turn>,
+}
+
+/// Says whether a thread runs, or the one that has resumed it.
+#[derive(Default)]
+pub(crate) struct Turn {
+    state: Mutex<(Phase, Option<Carried>)>,
+    changed: Condvar,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Phase {
+    #[default]
+    Suspended,
+    Runs,
+    Ended,
+}
+
+/// This crate's thread-locals, on their way to the thread that continues.
+struct Carried {
+    here: Here,
+    notes: Option<record::Notes>,
+    maps: usize,
+}
+
+impl Carried {
+    fn take(kernel: &dyn Kernel) -> Self {
+        kernel.swap_locals();
+        Self { here: HERE.with(Here::clone), notes: record::swap(None), maps: generators::swap_maps(0) }
+    }
+
+    fn put(self, kernel: &dyn Kernel) {
+        HERE.with(|here| here.copy(&self.here));
+        record::swap(self.notes);
+        generators::swap_maps(self.maps);
+        kernel.swap_locals();
+    }
+}
+
+impl Turn {
+    fn give(&self, phase: Phase, carried: Option<Carried>) {
+        outside(|| {
+            *self.state.lock().unwrap_or_else(PoisonError::into_inner) = (phase, carried);
+            self.changed.notify_one();
+        });
+    }
+
+    /// Waits until `phase` is over.
+    fn wait(&self, phase: Phase) -> (Phase, Option<Carried>) {
+        outside(|| {
+            let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+            let waited = self.changed.wait_while(state, |state| state.0 == phase);
+            let mut state = waited.unwrap_or_else(PoisonError::into_inner);
+            (state.0, state.1.take())
+        })
+    }
+
+    /// The whole life of a new thread.
+    pub(crate) fn live(self: Arc<Self>, kernel: &Arc<dyn Kernel>, run: &mut dyn FnMut()) {
+        // The first thread-local is dropped last, so the others' destructors run while the node still waits.
+        OWN.set(Some(Own { turn: Arc::clone(&self), last: None }));
+        self.continue_with(&**kernel);
+        super::with(kernel, || Arc::clone(kernel).on_thread(run));
+        let last = Carried::take(&**kernel);
+        OWN.with_borrow_mut(|own| own.as_mut().map(|own| own.last = Some(last)));
+    }
+
+    fn continue_with(&self, kernel: &dyn Kernel) {
+        if let (_, Some(carried)) = self.wait(Phase::Suspended) {
+            carried.put(kernel);
+        }
+    }
+}
+
+/// A thread's own end of its turn.
+struct Own {
+    turn: Arc<Turn>,
+    last: Option<Carried>,
+}
+
+impl Drop for Own {
+    fn drop(&mut self) {
+        self.turn.give(Phase::Ended, self.last.take());
+    }
+}
+
+thread_local! {
+    static OWN: RefCell<Option<Own>> = const { RefCell::new(None) };
+}
+
+impl Thread {
+    /// Its `pthread_t`.
+    pub fn id(&self) -> usize {
+        self.id
+    }
+
+    /// Runs the thread until it calls [`suspend`] or ends. Returns whether it has ended; do not resume it then.
+    pub fn resume(&self, kernel: &dyn Kernel) -> bool {
+        self.turn.give(Phase::Runs, Some(Carried::take(kernel)));
+        let (phase, carried) = self.turn.wait(Phase::Runs);
+        if let Some(carried) = carried {
+            carried.put(kernel);
+        }
+        phase == Phase::Ended
+    }
+}
+
+/// Returns from [`Thread::resume`], and continues at the next one. It does nothing on other threads.
+pub fn suspend(kernel: &dyn Kernel) {
+    if let Some(turn) = OWN.with_borrow(|own| own.as_ref().map(|own| Arc::clone(&own.turn))) {
+        turn.give(Phase::Suspended, Some(Carried::take(kernel)));
+        turn.continue_with(kernel);
+    }
+}
+
+/// Seeds the generators that would look at this thread's id. Call it first on a new thread, once Rust has set the thread up.
+pub fn seed_thread() {
+    fastrand::seed(HERE.with(Here::entropy));
+}

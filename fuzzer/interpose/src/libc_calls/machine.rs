@@ -1,0 +1,140 @@
+//! Entropy, clocks, and what else a process learns of its machine.
+
+use super::{answer, ask, room};
+use crate::here::Here;
+use crate::kernel::{self, Call, Error};
+use crate::record::{Kind, note};
+use libc::{c_char, c_int, c_uint, c_void, clockid_t, pid_t, size_t, ssize_t, time_t, timespec, timeval};
+use std::ptr;
+
+/// What nodes see as the number of their process.
+const PROCESS: pid_t = 1_000;
+
+/// The processors that a node with a kernel sees, as a mask.
+const PROCESSORS: u8 = 0b11;
+
+replace! {
+    fn getrandom(buffer: *mut c_void, length: size_t, flags: c_uint) -> ssize_t, |here, next| {
+        // SAFETY: the caller says that this many bytes are there.
+        if unsafe { fill(here, "getrandom", buffer, length) } { length.cast_signed() } else { next() }
+    };
+    fn getentropy(buffer: *mut c_void, length: size_t) -> c_int, |here, next| {
+        // SAFETY: the caller says that this many bytes are there.
+        if unsafe { fill(here, "getentropy", buffer, length) } { 0 } else { next() }
+    };
+    fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int, |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        let on_wall = matches!(clock, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI);
+        note(Kind::Clock, "clock_gettime", if on_wall { "SystemTime::now" } else { "Instant::now" });
+        let now = here.clock(on_wall);
+        // SAFETY: the caller says that there is room for it.
+        unsafe { time.write(timespec { tv_sec: now.as_secs().cast_signed(), tv_nsec: now.subsec_nanos().into() }) };
+        0
+    };
+    fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_int, |here, next| {
+        if !here.is_inside() || time.is_null() {
+            return next();
+        }
+        note(Kind::Clock, "gettimeofday", "gettimeofday");
+        let now = here.clock(true);
+        // SAFETY: the caller says that there is room for it.
+        unsafe { time.write(timeval { tv_sec: now.as_secs().cast_signed(), tv_usec: now.subsec_micros().into() }) };
+        0
+    };
+    fn time(time: *mut time_t) -> time_t, |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        note(Kind::Clock, "time", "time");
+        let now = here.clock(true).as_secs().cast_signed();
+        if !time.is_null() {
+            // SAFETY: the caller says that there is room for it.
+            unsafe { time.write(now) };
+        }
+        now
+    };
+    fn getpid() -> pid_t, |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        note(Kind::Process, "getpid", "process::id");
+        PROCESS
+    };
+    fn getenv(name: *const c_char) -> *mut c_char, |here, next| {
+        // SAFETY: the caller passes a string.
+        if kernel::is_present() && unsafe { std::ffi::CStr::from_ptr(name) } == c"TMPDIR" {
+            // The simulated disk has `/tmp` and no other.
+            return ptr::null_mut();
+        }
+        watch(here, Kind::Environment, "getenv", "env::var");
+        next()
+    };
+    fn gethostname(name: *mut c_char, length: size_t) -> c_int, |here, next| {
+        if !kernel::is_present() {
+            watch(here, Kind::Machine, "gethostname", "gethostname");
+            return next();
+        }
+        // SAFETY: the caller says that this many bytes are there.
+        answer("gethostname", || host_name(unsafe { room(name.cast(), length) })).unwrap_or(-1)
+    };
+    fn sched_getaffinity(process: pid_t, size: size_t, set: *mut c_void) -> c_int, |here, next| {
+        if !kernel::is_present() {
+            watch(here, Kind::Machine, "sched_getaffinity", "thread::available_parallelism");
+            return next();
+        }
+        // SAFETY: the caller says that this many bytes are there.
+        let mask = unsafe { room(set, size) };
+        mask.fill(0);
+        mask.iter_mut().take(1).for_each(|first| *first = PROCESSORS);
+        0
+    };
+    // No signal comes to a node, and its handlers must not take those of misrule.
+    fn sigaction(signal: c_int, new: *const c_void, old: *mut libc::sigaction) -> c_int, |_here, next| {
+        if !kernel::is_present() {
+            return next();
+        }
+        if !old.is_null() {
+            // SAFETY: the caller says that there is room for it. Zeros mean the default action.
+            unsafe { old.write_bytes(0, 1) };
+        }
+        0
+    };
+}
+
+/// Records a call that a node makes to the real system.
+fn watch(here: &Here, kind: Kind, function: &'static str, call: &'static str) {
+    if here.is_inside() {
+        note(kind, function, call);
+    }
+}
+
+fn host_name(out: &mut [u8]) -> Result<usize, Error> {
+    let mut name = String::new();
+    ask(Call::HostName(&mut name))?;
+    name.push('\0');
+    out.get_mut(..name.len()).ok_or(Error::Code(libc::ENAMETOOLONG))?.copy_from_slice(name.as_bytes());
+    Ok(0)
+}
+
+/// Fills a buffer with fixed entropy and returns true, or leaves it alone where real entropy is wanted.
+///
+/// # Safety
+/// There must be room for this many bytes.
+pub(super) unsafe fn fill(here: &Here, function: &'static str, buffer: *mut c_void, length: usize) -> bool {
+    if !here.fixes_entropy() {
+        return false;
+    }
+    // The crate `getrandom` asks for no bytes once in a process, to see whether there is such a call.
+    if here.is_inside() && length > 0 {
+        note(Kind::Entropy, function, function);
+    }
+    for at in (0..length).step_by(size_of::<u64>()) {
+        let bytes = here.entropy().to_le_bytes();
+        let count = bytes.len().min(length - at);
+        // SAFETY: `at` and `count` bytes behind it are below the length.
+        unsafe { ptr::copy_nonoverlapping(bytes.as_ptr(), buffer.cast::<u8>().add(at), count) };
+    }
+    true
+}

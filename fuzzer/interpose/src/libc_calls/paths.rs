@@ -1,0 +1,261 @@
+//! Calls on paths and directories.
+
+use super::descriptors::{on, status};
+use super::{ask, is_simulated, room};
+use crate::here::DATE;
+use crate::kernel::{self, Call, Error, OnDescriptor, OnPath, Place, Status};
+use libc::{AT_FDCWD, DIR, c_char, c_int, c_uint, c_void, dirent64, mode_t, off_t, size_t, ssize_t};
+use std::ffi::CStr;
+use std::ptr;
+
+simulate! {
+    open | open64: (path: *const c_char, flags: c_int, mode: mode_t) -> c_int, {
+        reads path as "File::open", if kernel::is_present() => at(AT_FDCWD, path, OnPath::Open(flags))
+    }
+    openat | openat64: (folder: c_int, path: *const c_char, flags: c_int, mode: mode_t) -> c_int, {
+        reads path as "File::open", if kernel::is_present() => at(folder, path, OnPath::Open(flags))
+    }
+    statx: (folder: c_int, path: *const c_char, flags: c_int, mask: c_uint, out: *mut libc::statx) -> c_int, {
+        reads path as "fs::metadata", if kernel::is_present() && !path.is_null() => put_statx(status_at(folder, path)?, out)
+    }
+    // Libc has had these as functions only since 2.33, so they go to Linux directly.
+    fstatat | fstatat64: (folder: c_int, path: *const c_char, out: *mut libc::stat, flags: c_int) -> c_int, {
+        reads path as "fs::metadata", else libc::syscall(libc::SYS_newfstatat, folder, path, out, flags) as c_int,
+        if kernel::is_present() => put_stat(status_at(folder, path)?, out)
+    }
+    stat | stat64: (path: *const c_char, out: *mut libc::stat) -> c_int, {
+        reads path as "fs::metadata", else fstatat(AT_FDCWD, path, out, 0),
+        if kernel::is_present() => put_stat(status_at(AT_FDCWD, path)?, out)
+    }
+    lstat | lstat64: (path: *const c_char, out: *mut libc::stat) -> c_int, {
+        reads path as "fs::metadata", else fstatat(AT_FDCWD, path, out, libc::AT_SYMLINK_NOFOLLOW),
+        if kernel::is_present() => put_stat(status_at(AT_FDCWD, path)?, out)
+    }
+    fstat | fstat64: (fd: c_int, out: *mut libc::stat) -> c_int, {
+        else libc::syscall(libc::SYS_fstat, fd, out) as c_int, if is_simulated(fd) => put_stat(status(fd)?, out)
+    }
+    access: (path: *const c_char, mode: c_int) -> c_int, {
+        reads path as "access", if kernel::is_present() => status_at(AT_FDCWD, path).map(|_| 0)
+    }
+    readlink: (path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
+        reads path as "fs::read_link", if kernel::is_present() => status_at(AT_FDCWD, path).and(Err(Error::Code(libc::EINVAL)))
+    }
+    // Before libc 2.36, `dlsym` finds an old `realpath` that takes no null.
+    realpath: (path: *const c_char, out: *mut c_char) -> *mut c_char, {
+        reads path as "fs::canonicalize", else real_path(path, out),
+        if kernel::is_present() => absolute(path, out, libc::PATH_MAX as usize)
+    }
+    getcwd: (out: *mut c_char, count: size_t) -> *mut c_char, { if kernel::is_present() => absolute(c".".as_ptr(), out, count) }
+
+    mkdir: (path: *const c_char, mode: mode_t) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::MakeDirectory) }
+    mkdirat: (folder: c_int, path: *const c_char, mode: mode_t) -> c_int, {
+        if kernel::is_present() => at(folder, path, OnPath::MakeDirectory)
+    }
+    rmdir: (path: *const c_char) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Remove { is_directory: true }) }
+    unlink: (path: *const c_char) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Remove { is_directory: false }) }
+    unlinkat: (folder: c_int, path: *const c_char, flags: c_int) -> c_int, {
+        if kernel::is_present() => at(folder, path, OnPath::Remove { is_directory: flags & libc::AT_REMOVEDIR != 0 })
+    }
+    rename: (path: *const c_char, to: *const c_char) -> c_int, { if kernel::is_present() => moved(AT_FDCWD, path, AT_FDCWD, to, 0) }
+    renameat: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char) -> c_int, {
+        if kernel::is_present() => moved(folder, path, into, to, 0)
+    }
+    renameat2: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_uint) -> c_int, {
+        if kernel::is_present() => moved(folder, path, into, to, flags)
+    }
+    chmod: (path: *const c_char, mode: mode_t) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch) }
+    truncate | truncate64: (path: *const c_char, len: off_t) -> c_int, {
+        if kernel::is_present() => {
+            let fd = at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY))? as c_int;
+            on(fd, OnDescriptor::SetLen(len.unsigned_abs())).and(on(fd, OnDescriptor::Close))
+        }
+    }
+
+    opendir: (path: *const c_char) -> *mut DIR, {
+        reads path as "fs::read_dir",
+        if kernel::is_present() => Listing::open(at(AT_FDCWD, path, OnPath::Open(libc::O_DIRECTORY))? as c_int)
+    }
+    fdopendir: (fd: c_int) -> *mut DIR, { if is_simulated(fd) => Listing::open(fd) }
+    readdir | readdir64: (folder: *mut DIR) -> *mut dirent64, {
+        if Listing::is(folder) => Ok((*folder.cast::<Listing>()).next().expose_provenance())
+    }
+    closedir: (folder: *mut DIR) -> c_int, {
+        if Listing::is(folder) => on(Box::from_raw(folder.cast::<Listing>()).fd, OnDescriptor::Close).or(Ok(0))
+    }
+
+    // These would reach real files.
+    link | symlink: (path: *const c_char, to: *const c_char) -> c_int, { if kernel::is_present() => Err(LINKS) }
+    linkat: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_int) -> c_int, {
+        if kernel::is_present() => Err(LINKS)
+    }
+    symlinkat: (path: *const c_char, into: c_int, to: *const c_char) -> c_int, { if kernel::is_present() => Err(LINKS) }
+    chdir: (path: *const c_char) -> c_int, { if kernel::is_present() => Err(Error::Unsupported("another working directory")) }
+    chown | lchown: (path: *const c_char, user: c_uint, group: c_uint) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
+    }
+    statfs | statfs64 | statvfs | statvfs64: (path: *const c_char, out: *mut c_void) -> c_int, {
+        if kernel::is_present() => Err(Error::Unsupported("the size of a file system"))
+    }
+    fopen | fopen64: (path: *const c_char, mode: *const c_char) -> *mut c_void, {
+        reads path as "fopen", if kernel::is_present() => match status_at(AT_FDCWD, path) {
+            Err(other) if CStr::from_ptr(mode).to_bytes().iter().all(|letter| b"rbe".contains(letter)) => Err(other),
+            _ => Err(STREAMS),
+        }
+    }
+    remove | mkstemp | mkstemp64: (path: *const c_char) -> c_int, { if kernel::is_present() => Err(STREAMS) }
+    creat | creat64: (path: *const c_char, mode: mode_t) -> c_int, {
+        if kernel::is_present() => at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC))
+    }
+}
+
+const LINKS: Error = Error::Unsupported("links");
+const STREAMS: Error = Error::Unsupported("the files of C's standard library");
+
+/// # Safety
+/// The path must be a string that outlives the result.
+unsafe fn place<'a>(folder: c_int, path: *const c_char) -> Place<'a> {
+    // SAFETY: as the caller says.
+    let path = unsafe { CStr::from_ptr(path) }.to_bytes();
+    Place { at: Some(folder).filter(|folder| *folder != AT_FDCWD && !path.starts_with(b"/")), path }
+}
+
+/// # Safety
+/// The path must be a string.
+unsafe fn at(folder: c_int, path: *const c_char, call: OnPath<'_>) -> Result<usize, Error> {
+    // SAFETY: as the caller says.
+    ask(Call::Path(unsafe { place(folder, path) }, call))
+}
+
+/// # Safety
+/// The paths must be strings.
+unsafe fn moved(
+    folder: c_int,
+    path: *const c_char,
+    into: c_int,
+    to: *const c_char,
+    flags: c_uint,
+) -> Result<usize, Error> {
+    if flags & !libc::RENAME_NOREPLACE != 0 {
+        return Err(Error::Unsupported("swapping two names"));
+    }
+    // SAFETY: as the caller says.
+    unsafe { at(folder, path, OnPath::Rename { to: place(into, to), replaces: flags == 0 }) }
+}
+
+/// An empty path stands for the descriptor itself.
+///
+/// # Safety
+/// The path must be a string.
+unsafe fn status_at(folder: c_int, path: *const c_char) -> Result<Status, Error> {
+    // SAFETY: as the caller says.
+    let place = unsafe { place(folder, path) };
+    if let (Some(fd), []) = (place.at, place.path) {
+        return if is_simulated(fd) { status(fd) } else { Err(Error::Real(None)) };
+    }
+    let mut status = Status::default();
+    ask(Call::Path(place, OnPath::Status(&mut status)))?;
+    Ok(status)
+}
+
+const BLOCK: u32 = 4096;
+
+/// # Safety
+/// There must be room for the result.
+#[expect(clippy::unnecessary_wraps, reason = "it ends a call")]
+unsafe fn put_stat(status: Status, out: *mut libc::stat) -> Result<usize, Error> {
+    // SAFETY: as the caller says; zeros are valid in every field.
+    let out = unsafe {
+        out.write_bytes(0, 1);
+        &mut *out
+    };
+    (out.st_mode, out.st_ino, out.st_nlink) = (status.mode, status.inode, status.links.into());
+    (out.st_size, out.st_blocks) = (status.len.cast_signed(), status.len.div_ceil(512).cast_signed());
+    out.st_blksize = BLOCK.cast_signed().into();
+    [out.st_atime, out.st_mtime, out.st_ctime] = [DATE.cast_signed(); 3];
+    Ok(0)
+}
+
+/// # Safety
+/// There must be room for the result.
+#[expect(clippy::unnecessary_wraps, reason = "it ends a call")]
+unsafe fn put_statx(status: Status, out: *mut libc::statx) -> Result<usize, Error> {
+    // SAFETY: as the caller says; zeros are valid in every field.
+    let out = unsafe {
+        out.write_bytes(0, 1);
+        &mut *out
+    };
+    (out.stx_mask, out.stx_blksize) = (libc::STATX_BASIC_STATS | libc::STATX_BTIME, BLOCK);
+    (out.stx_mode, out.stx_ino, out.stx_nlink) = (status.mode as u16, status.inode, status.links);
+    (out.stx_size, out.stx_blocks) = (status.len, status.len.div_ceil(512));
+    for time in [&mut out.stx_atime, &mut out.stx_btime, &mut out.stx_ctime, &mut out.stx_mtime] {
+        time.tv_sec = DATE.cast_signed();
+    }
+    Ok(0)
+}
+
+/// Writes the absolute form of a path to `out`, or to a new block if that is null.
+///
+/// # Safety
+/// The path must be a string, and `out` null or this large.
+unsafe fn absolute(path: *const c_char, out: *mut c_char, count: usize) -> Result<usize, Error> {
+    let mut whole = Vec::new();
+    // SAFETY: as the caller says, and the text ends with a null byte.
+    unsafe {
+        at(AT_FDCWD, path, OnPath::Absolute(&mut whole))?;
+        whole.push(0);
+        if out.is_null() {
+            return Ok(libc::strdup(whole.as_ptr().cast()).expose_provenance());
+        }
+        let start = room(out.cast(), count).get_mut(..whole.len()).ok_or(Error::Code(libc::ERANGE))?;
+        start.copy_from_slice(&whole);
+    }
+    Ok(out.expose_provenance())
+}
+
+/// Libc's `realpath`.
+///
+/// # Safety
+/// As for that.
+unsafe fn real_path(path: *const c_char, out: *mut c_char) -> *mut c_char {
+    if out.is_null() {
+        next!(canonicalize_file_name(path: *const c_char) -> *mut c_char)
+    } else {
+        next!(realpath(path: *const c_char, out: *mut c_char) -> *mut c_char)
+    }
+}
+
+/// A `DIR` of the simulated disk. Like libc's it begins with its descriptor, so `dirfd` works on both.
+#[repr(C)]
+struct Listing {
+    fd: c_int,
+    left: std::vec::IntoIter<(Vec<u8>, Status)>,
+    last: dirent64,
+}
+
+impl Listing {
+    fn open(fd: c_int) -> Result<usize, Error> {
+        let mut entries = Vec::new();
+        on(fd, OnDescriptor::List(&mut entries))?;
+        // SAFETY: zeros are valid in every field.
+        let listing = Self { fd, left: entries.into_iter(), last: unsafe { std::mem::zeroed() } };
+        Ok(Box::into_raw(Box::new(listing)).expose_provenance())
+    }
+
+    /// # Safety
+    /// The pointer must be null, or an open `DIR` of either kind.
+    unsafe fn is(folder: *mut DIR) -> bool {
+        // SAFETY: as the caller says.
+        !folder.is_null() && is_simulated(unsafe { libc::dirfd(folder) })
+    }
+
+    fn next(&mut self) -> *mut dirent64 {
+        let Some((name, status)) = self.left.next() else { return ptr::null_mut() };
+        let last = &mut self.last;
+        // The type is the upper four bits of the mode.
+        (last.d_ino, last.d_type) = (status.inode, (status.mode >> 12) as u8);
+        last.d_reclen = size_of::<dirent64>() as u16;
+        last.d_name.fill(0);
+        last.d_name.iter_mut().zip(name).for_each(|(out, byte)| *out = c_char::from_ne_bytes([byte]));
+        last
+    }
+}

@@ -1,0 +1,237 @@
+//! Sockets and name lookup. A node never gets a real socket: without a kernel it gets none.
+
+use super::descriptors::{gather, scatter};
+use super::{ask, bytes, is_simulated, room};
+use crate::here::{HERE, Here};
+use crate::kernel::{self, Call, Error, OnSocket};
+use crate::record::{Kind, note};
+use libc::{
+    addrinfo, c_char, c_int, c_uint, c_void, msghdr, size_t, sockaddr_in, sockaddr_in6, socklen_t, ssize_t,
+};
+use std::ffi::CStr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+simulate! {
+    socket: (domain: c_int, kind: c_int, protocol: c_int) -> c_int, {
+        if is_inside() => has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
+    }
+    bind: (fd: c_int, at: *const c_void, length: socklen_t) -> c_int, {
+        if is_simulated(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
+    }
+    listen: (fd: c_int, backlog: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnSocket::Listen) }
+    accept: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
+        if is_simulated(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags: 0 }))
+    }
+    accept4: (fd: c_int, out: *mut c_void, length: *mut socklen_t, flags: c_int) -> c_int, {
+        if is_simulated(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags }))
+    }
+    connect: (fd: c_int, to: *const c_void, length: socklen_t) -> c_int, {
+        if is_simulated(fd) => on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
+    }
+    getsockname: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
+        if is_simulated(fd) => with_address(out, length, |local| on(fd, OnSocket::Local(local)))
+    }
+    getpeername: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
+        if is_simulated(fd) => with_address(out, length, |peer| on(fd, OnSocket::Peer(peer)))
+    }
+    setsockopt: (fd: c_int, level: c_int, name: c_int, value: *const c_void, length: socklen_t) -> c_int, {
+        if is_simulated(fd) => on(fd, OnSocket::Set { level, name, value: bytes(value, length as usize) })
+    }
+    getsockopt: (fd: c_int, level: c_int, name: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
+        if is_simulated(fd) => {
+            let mut value = Vec::new();
+            on(fd, OnSocket::Get { level, name, value: &mut value })?;
+            value.truncate(length.read() as usize);
+            put(&value, out, length);
+            Ok(0)
+        }
+    }
+    shutdown: (fd: c_int, how: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnSocket::Shutdown(how)) }
+    send: (fd: c_int, from: *const c_void, count: size_t, flags: c_int) -> ssize_t, {
+        if is_simulated(fd) => send_to(fd, bytes(from, count), &[], flags)
+    }
+    sendto: (fd: c_int, from: *const c_void, count: size_t, flags: c_int, to: *const c_void, length: socklen_t) -> ssize_t, {
+        if is_simulated(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
+    }
+    sendmsg: (fd: c_int, message: *const msghdr, flags: c_int) -> ssize_t, {
+        if is_simulated(fd) => {
+            let message = &*message;
+            if message.msg_controllen > 0 {
+                return Err(Error::Unsupported("control messages"));
+            }
+            let to = bytes(message.msg_name, message.msg_namelen as usize);
+            send_to(fd, &gather(message.msg_iov, message.msg_iovlen as u64), to, flags)
+        }
+    }
+    recv: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int) -> ssize_t, {
+        if is_simulated(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
+    }
+    recvfrom: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t) -> ssize_t, {
+        if is_simulated(fd) => {
+            with_address(name, length, |from| on(fd, OnSocket::Receive { out: room(out, count), from, flags }))
+        }
+    }
+    recvmsg: (fd: c_int, message: *mut msghdr, flags: c_int) -> ssize_t, {
+        if is_simulated(fd) => {
+            let message = &mut *message;
+            (message.msg_controllen, message.msg_flags) = (0, 0);
+            scatter(message.msg_iov, message.msg_iovlen as u64, |out| {
+                let count = out.len();
+                let whole = with_address(message.msg_name, &raw mut message.msg_namelen, |from| {
+                    on(fd, OnSocket::Receive { out, from, flags: flags | libc::MSG_TRUNC })
+                })?;
+                message.msg_flags = if whole > count { libc::MSG_TRUNC } else { 0 };
+                Ok(if flags & libc::MSG_TRUNC == 0 { whole.min(count) } else { whole })
+            })
+        }
+    }
+    sendmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int) -> c_int, {
+        if is_simulated(fd) => Err(Error::Unsupported("batches of datagrams"))
+    }
+    recvmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int, timeout: *mut c_void) -> c_int, {
+        if is_simulated(fd) => Err(Error::Unsupported("batches of datagrams"))
+    }
+    socketpair: (domain: c_int, kind: c_int, protocol: c_int, ends: *mut c_int) -> c_int, {
+        if kernel::is_present() => Err(Error::Unsupported("Unix sockets"))
+    }
+
+    // Libc opens sockets of its own for these.
+    gethostbyname: (name: *const c_char) -> *mut c_void, { if is_inside() => only_getaddrinfo("gethostbyname") }
+    getifaddrs: (out: *mut c_void) -> c_int, {
+        if is_inside() => has_kernel("getifaddrs", "getifaddrs").and(Err(Error::Unsupported("network interfaces")))
+    }
+    getnameinfo: (
+        at: *const c_void, length: socklen_t, host: *mut c_char, host_room: socklen_t, port: *mut c_char,
+        port_room: socklen_t, flags: c_int
+    ) -> c_int, { if is_inside() && flags & libc::NI_NUMERICHOST == 0 => only_getaddrinfo("getnameinfo") }
+}
+
+replace! {
+    fn getaddrinfo(name: *const c_char, port: *const c_char, hints: *const addrinfo, out: *mut *mut addrinfo) -> c_int,
+    |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        // SAFETY: the caller passes null or a string for the first two, null or hints, and a place for the list.
+        unsafe {
+            let text = |text: *const c_char| (!text.is_null()).then(|| CStr::from_ptr(text).to_string_lossy());
+            let (family, kind) = hints.as_ref().map_or((0, 0), |hints| (hints.ai_family, hints.ai_socktype));
+            let Ok(port) = text(port).map_or(Ok(0), |port| port.parse()) else { return libc::EAI_SERVICE };
+            let passive = hints.as_ref().is_some_and(|hints| hints.ai_flags & libc::AI_PASSIVE != 0);
+            let name = text(name).unwrap_or(if passive { "0.0.0.0" } else { "localhost" }.into());
+            let found = addresses(&name, family).into_iter().rev();
+            out.write(found.fold(std::ptr::null_mut(), |next, ip| entry((ip, port).into(), kind, next)));
+            if out.read().is_null() { libc::EAI_NONAME } else { 0 }
+        }
+    };
+}
+
+fn is_inside() -> bool {
+    HERE.with(Here::is_inside)
+}
+
+/// Refuses a node without a kernel.
+fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
+    if kernel::is_present() {
+        return Ok(());
+    }
+    note(Kind::Network, function, call);
+    Err(Error::Code(libc::EPERM))
+}
+
+fn only_getaddrinfo(function: &'static str) -> Result<usize, Error> {
+    has_kernel(function, function).and(Err(Error::Unsupported("name lookup other than `getaddrinfo`")))
+}
+
+fn on(fd: c_int, call: OnSocket<'_>) -> Result<usize, Error> {
+    ask(Call::Socket(fd, call))
+}
+
+fn send_to(fd: c_int, bytes: &[u8], to: &[u8], flags: c_int) -> Result<usize, Error> {
+    let to = if to.is_empty() { None } else { Some(address(to)?) };
+    on(fd, OnSocket::Send { bytes, to, flags })
+}
+
+/// The addresses of a name in one family. If any family will do, IPv6 comes up only for a name without IPv4.
+fn addresses(name: &str, family: c_int) -> Vec<IpAddr> {
+    let mut found = Vec::new();
+    if has_kernel("getaddrinfo", "a name lookup").is_ok() {
+        let _ = super::answer::<c_int>("getaddrinfo", || ask(Call::Addresses { name, out: &mut found }));
+    }
+    let is_v4 =
+        if family == libc::AF_UNSPEC { found.iter().any(IpAddr::is_ipv4) } else { family == libc::AF_INET };
+    found.retain(|ip| ip.is_ipv4() == is_v4 || family == libc::AF_UNSPEC && ip.is_loopback());
+    found
+}
+
+/// An entry of a list that libc's `freeaddrinfo` frees: as in its own, one block holds the entry and its address.
+fn entry(address: SocketAddr, kind: c_int, next: *mut addrinfo) -> *mut addrinfo {
+    let raw = raw_address(address);
+    // SAFETY: zeros are a valid entry, and the block has room for the address behind it.
+    unsafe {
+        let block = libc::calloc(1, size_of::<addrinfo>() + raw.len()).cast::<addrinfo>();
+        let Some(entry) = block.as_mut() else { return next };
+        room(block.add(1).cast(), raw.len()).copy_from_slice(&raw);
+        entry.ai_family = if address.is_ipv4() { libc::AF_INET } else { libc::AF_INET6 };
+        entry.ai_socktype = if kind == 0 { libc::SOCK_STREAM } else { kind };
+        (entry.ai_addr, entry.ai_addrlen, entry.ai_next) =
+            (block.add(1).cast(), raw.len() as socklen_t, next);
+        block
+    }
+}
+
+/// Reads a `sockaddr`.
+fn address(raw: &[u8]) -> Result<SocketAddr, Error> {
+    fn field<const N: usize>(raw: &[u8], at: usize) -> Result<[u8; N], Error> {
+        raw.get(at..).and_then(<[u8]>::first_chunk).copied().ok_or(Error::Code(libc::EINVAL))
+    }
+    let ip = match c_int::from(u16::from_ne_bytes(field(raw, 0)?)) {
+        libc::AF_INET => IpAddr::from(Ipv4Addr::from(field::<4>(raw, 4)?)),
+        libc::AF_INET6 => IpAddr::from(Ipv6Addr::from(field::<16>(raw, 8)?)),
+        _ => return Err(Error::Code(libc::EAFNOSUPPORT)),
+    };
+    Ok(SocketAddr::new(ip, u16::from_be_bytes(field(raw, 2)?)))
+}
+
+/// The bytes of a `sockaddr`.
+fn raw_address(address: SocketAddr) -> Vec<u8> {
+    let (family, size, at, ip) = match address.ip() {
+        IpAddr::V4(ip) => (libc::AF_INET, size_of::<sockaddr_in>(), 4, ip.octets().to_vec()),
+        IpAddr::V6(ip) => (libc::AF_INET6, size_of::<sockaddr_in6>(), 8, ip.octets().to_vec()),
+    };
+    let mut raw = vec![0; size];
+    raw[..2].copy_from_slice(&(family.unsigned_abs() as u16).to_ne_bytes());
+    raw[2..4].copy_from_slice(&address.port().to_be_bytes());
+    raw[at..at + ip.len()].copy_from_slice(&ip);
+    raw
+}
+
+/// Makes a call that may give an address, and hands that to the caller.
+///
+/// # Safety
+/// As for [`put`].
+unsafe fn with_address(
+    out: *mut c_void,
+    length: *mut socklen_t,
+    call: impl FnOnce(&mut Option<SocketAddr>) -> Result<usize, Error>,
+) -> Result<usize, Error> {
+    let mut address = None;
+    let result = call(&mut address)?;
+    // SAFETY: as the caller says.
+    unsafe { put(&address.map(raw_address).unwrap_or_default(), out, length) };
+    Ok(result)
+}
+
+/// Writes as much of a value as fits, and its whole length.
+///
+/// # Safety
+/// `out` must be null, or have room for `*length` bytes.
+unsafe fn put(value: &[u8], out: *mut c_void, length: *mut socklen_t) {
+    if !out.is_null() {
+        // SAFETY: as the caller says.
+        unsafe {
+            let fits = value.len().min(length.replace(value.len() as socklen_t) as usize);
+            room(out, fits).copy_from_slice(&value[..fits]);
+        }
+    }
+}

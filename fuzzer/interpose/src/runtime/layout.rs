@@ -1,0 +1,152 @@
+//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong guess is no fault.
+
+use super::{Closure, Runtime, Task, pick_task};
+use crate::here::outside;
+use std::collections::VecDeque;
+use std::fs::File;
+use std::hint::black_box;
+use std::mem::MaybeUninit;
+use std::os::unix::fs::FileExt;
+use std::sync::{Arc, Barrier, Mutex, OnceLock};
+use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
+use tokio::task::JoinHandle;
+
+const WORD: usize = size_of::<usize>();
+/// Tasks in a queue that is searched for.
+const ENTRIES: usize = 5;
+/// How far behind a pointer a queue is looked for, in words.
+const REACH: usize = 256;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Layout {
+    /// The offset of the generator in a `Builder`.
+    pub(super) seed: usize,
+    pub(super) tasks: Path,
+    pub(super) closures: Path,
+}
+
+/// The offset of a pointer in a `LocalRuntime`, and that of a queue behind the pointer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Path {
+    pub(super) pointer: usize,
+    pub(super) offset: usize,
+}
+
+pub(super) fn found() -> Option<Layout> {
+    static FOUND: OnceLock<Option<Layout>> = OnceLock::new();
+    // On another thread, since this one may be inside a runtime or hold an execution's thread-locals.
+    let find = || std::thread::Builder::new().spawn(find).ok()?.join().ok()?;
+    outside(|| *FOUND.get_or_init(|| crate::IS_ACTIVE.then(find).flatten()))
+}
+
+fn find() -> Option<Layout> {
+    let memory = Memory(File::open("/proc/self/mem").ok()?);
+    let once = || Some(Layout { seed: memory.seed()?, tasks: memory.tasks()?, closures: memory.closures()? });
+    let layout = once().filter(|layout| once() == Some(*layout))?;
+    let (first, again, other) = (tried(layout, 2)?, tried(layout, 2)?, tried(layout, 4)?);
+    (first == again && first.0 != other.0 && first.1 == [2, 1, 0]).then_some(layout)
+}
+
+/// The draws of a runtime with this seed, and the order of three tasks of which the last is picked.
+fn tried(layout: Layout, seed: u64) -> Option<([u32; 4], Vec<usize>)> {
+    let runtime = Runtime::with_layout(Some(layout), Builder::new_current_thread(), Some(seed)).ok()?;
+    let order = Arc::new(Mutex::new(Vec::new()));
+    let draws = runtime.block_on(async {
+        let tasks = [0, 1, 2].map(|number| {
+            let order = Arc::clone(&order);
+            tokio::spawn(async move { order.lock().map(|mut order| order.push(number)).is_ok() })
+        });
+        pick_task(|count| count - 1);
+        for task in tasks {
+            task.await.ok()?;
+        }
+        Some([u32::MAX; 4].map(tokio::macros::support::thread_rng_n))
+    })?;
+    Some((draws, order.lock().ok()?.clone()))
+}
+
+struct Memory(File);
+
+impl Memory {
+    /// At most this many words; fewer where the memory ends.
+    fn words(&self, address: usize, count: usize) -> Vec<usize> {
+        let mut bytes = vec![0; count * WORD];
+        let read = self.0.read_at(&mut bytes, address as u64).unwrap_or(0);
+        bytes[..read].as_chunks().0.iter().map(|word| usize::from_ne_bytes(*word)).collect()
+    }
+
+    fn of<T>(&self, value: &T) -> Vec<usize> {
+        self.words(black_box(std::ptr::from_ref(value)).expose_provenance(), size_of::<T>() / WORD)
+    }
+
+    /// Building a runtime draws from the builder's generator, and changes nothing else in it.
+    fn seed(&self) -> Option<usize> {
+        let mut builder = Builder::new_current_thread();
+        let mut changed = Vec::new();
+        for _ in 0..4 {
+            let bytes = |builder: &Builder| self.of(builder).into_iter().flat_map(usize::to_ne_bytes);
+            let before = bytes(&builder);
+            builder.build_local(LocalOptions::default()).ok()?;
+            changed.extend(
+                before
+                    .zip(bytes(&builder))
+                    .enumerate()
+                    .filter(|(_, (old, new))| old != new)
+                    .map(|(at, _)| at),
+            );
+        }
+        let (first, last) = (*changed.iter().min()?, *changed.iter().max()?);
+        (last - first + 1 == size_of::<u64>()).then_some(first)
+    }
+
+    fn tasks(&self) -> Option<Path> {
+        let runtime = Builder::new_current_thread().build_local(LocalOptions::default()).ok()?;
+        // While it runs, the pointer is elsewhere.
+        let pointers = self.of::<LocalRuntime>(&runtime);
+        runtime.block_on(async {
+            self.queue::<{ size_of::<Task>() / WORD }>(
+                &pointers,
+                &[(); ENTRIES].map(|()| tokio::spawn(async {})),
+            )
+        })
+    }
+
+    fn closures(&self) -> Option<Path> {
+        let searched = Arc::new(Barrier::new(2));
+        let waits = Arc::clone(&searched);
+        let mut builder = Builder::new_current_thread();
+        builder.max_blocking_threads(1).on_thread_start(move || _ = waits.wait());
+        let runtime = builder.build_local(LocalOptions::default()).ok()?;
+        let path = self.queue::<{ size_of::<Closure>() / WORD }>(
+            &self.of(&runtime),
+            &[(); ENTRIES].map(|()| runtime.spawn_blocking(|| ())),
+        );
+        searched.wait();
+        path
+    }
+
+    /// The `VecDeque` that holds exactly these tasks, behind the nearest of the pointers.
+    fn queue<const WIDTH: usize>(&self, pointers: &[usize], tasks: &[JoinHandle<()>]) -> Option<Path> {
+        // One of our own shows which word is which.
+        let mut own = VecDeque::with_capacity(2 * ENTRIES);
+        own.extend([[MaybeUninit::<usize>::uninit(); WIDTH]; ENTRIES]);
+        let words = self.of(&own);
+        let position = |value: usize| words.iter().position(|word| *word == value);
+        let (len, head) = (position(ENTRIES)?, position(0)?);
+        let (buffer, capacity) = (position(own.as_slices().0.as_ptr().addr())?, position(own.capacity())?);
+        let holds_tasks = |buffer: usize| {
+            let entries = self.words(buffer, ENTRIES * WIDTH);
+            let holds =
+                |(entry, task): (&[usize], _)| self.of(task).first().is_some_and(|task| entry.contains(task));
+            entries.len() == ENTRIES * WIDTH && entries.chunks(WIDTH).zip(tasks).all(holds)
+        };
+        let is_queue = |it: &[usize]| {
+            (it[len], it[head]) == (ENTRIES, 0) && it[capacity] >= ENTRIES && holds_tasks(it[buffer])
+        };
+        let paths = pointers.iter().enumerate().filter_map(|(at, pointer)| {
+            let offset = self.words(*pointer, REACH).windows(words.len()).position(is_queue)?;
+            Some(Path { pointer: at * WORD, offset: offset * WORD })
+        });
+        paths.min_by_key(|path| path.offset)
+    }
+}

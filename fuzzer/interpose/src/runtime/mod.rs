@@ -1,0 +1,120 @@
+//! A tokio runtime whose random generator can be seeded, and whose queues can be reordered.
+//!
+//! Tokio has no stable way to do the first and no way at all to do the second, so this module writes to its memory. It assumes
+//! no layout: [`layout`] finds the three places once a process by experiment, and tries them. If it cannot, as with a tokio that
+//! keeps them otherwise, the runtime is an ordinary one.
+
+mod layout;
+
+use layout::{Layout, Path};
+use std::cell::Cell;
+use std::collections::VecDeque;
+use std::io;
+use std::mem::MaybeUninit;
+use std::ptr;
+use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
+
+/// An entry of the run queue: a pointer to the task.
+type Task = [MaybeUninit<usize>; 1];
+/// An entry of the blocking pool's queue: a pointer to the task, and a flag.
+type Closure = [MaybeUninit<usize>; 2];
+
+/// The addresses of a runtime's two queues, which do not move while it lives.
+#[derive(Clone, Copy)]
+struct Queues {
+    tasks: usize,
+    closures: usize,
+}
+
+thread_local! {
+    /// Those of the runtime that is in [`Runtime::block_on`].
+    static RUNNING: Cell<Option<Queues>> = const { Cell::new(None) };
+}
+
+/// A runtime on the current thread.
+pub struct Runtime {
+    runtime: LocalRuntime,
+    queues: Option<Queues>,
+}
+
+/// Whether runtimes can be seeded and reordered. The first call runs a few on another thread.
+pub fn is_controlled() -> bool {
+    layout::found().is_some()
+}
+
+impl Runtime {
+    /// Builds a runtime. `select!` and `watch` draw from `seed`, if there is one.
+    ///
+    /// # Errors
+    /// Those of tokio's builder.
+    pub fn new(builder: Builder, seed: Option<u64>) -> io::Result<Self> {
+        Self::with_layout(layout::found(), builder, seed)
+    }
+
+    fn with_layout(layout: Option<Layout>, mut builder: Builder, seed: Option<u64>) -> io::Result<Self> {
+        if let Some((layout, seed)) = layout.zip(seed) {
+            // SAFETY: these bytes of every builder are the two `u32` of its generator, which may hold anything.
+            unsafe { (&raw mut builder).byte_add(layout.seed).cast::<u64>().write_unaligned(seed | 1) };
+        }
+        let runtime = builder.build_local(LocalOptions::default())?;
+        // SAFETY: this word of every runtime that is not running is a pointer.
+        let address = |path: Path| unsafe {
+            (&raw const runtime).byte_add(path.pointer).cast::<*const u8>().read().expose_provenance()
+                + path.offset
+        };
+        let queues =
+            layout.map(|layout| Queues { tasks: address(layout.tasks), closures: address(layout.closures) });
+        Ok(Self { runtime, queues })
+    }
+
+    /// As in tokio. Meanwhile the functions of this module reorder this runtime's queues.
+    pub fn block_on<F: Future>(&self, future: F) -> F::Output {
+        struct Restore(Option<Queues>);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                RUNNING.set(self.0);
+            }
+        }
+        let _restore = Restore(RUNNING.replace(self.queues));
+        self.runtime.block_on(future)
+    }
+
+    /// Drops all tasks, without waiting for the blocking pool.
+    pub fn shutdown_background(self) {
+        self.runtime.shutdown_background();
+    }
+}
+
+/// Lets one of the tasks that are ready run next. `pick` gets their number, if there are several.
+pub fn pick_task(pick: impl FnOnce(usize) -> usize) {
+    if let Some(queues) = RUNNING.get() {
+        // SAFETY: only this thread uses the run queue, and tokio calls no other code while it borrows it.
+        unsafe { swap::<Task>(queues.tasks, 0, pick) };
+    }
+}
+
+/// Shuffles the closures that wait for the blocking pool. `pick` gets a bound. It does nothing outside of nodes with a
+/// [kernel](crate::kernel), where the threads of the pool run at the same time.
+pub fn shuffle_closures(mut pick: impl FnMut(usize) -> usize) {
+    if let Some(queues) = RUNNING.get().filter(|_| crate::kernel::is_present()) {
+        // SAFETY: the node's other threads are suspended in system calls, which tokio does not make while it borrows the queue.
+        (0..).take_while(|at| unsafe { swap::<Closure>(queues.closures, *at, &mut pick) }).for_each(drop);
+    }
+}
+
+/// Swaps an entry with itself or a later one. Returns whether there is a later one.
+///
+/// # Safety
+/// There must be a `VecDeque` of entries like `T` at the address, which nobody else uses meanwhile.
+unsafe fn swap<T>(address: usize, at: usize, pick: impl FnOnce(usize) -> usize) -> bool {
+    let queue = ptr::with_exposed_provenance_mut::<VecDeque<T>>(address);
+    // SAFETY: as the caller says. No reference lives while `pick` runs.
+    unsafe {
+        let left = (*queue).len().saturating_sub(at);
+        if left > 1 {
+            let other = at + pick(left);
+            (*queue).swap(at, other);
+        }
+        left > 1
+    }
+}

@@ -1,0 +1,172 @@
+//! Calls that any descriptor takes.
+
+use super::{Answer, Object, WOULD_BLOCK};
+use crate::files::{FileId, Lock};
+use crate::machine::Machine;
+use crate::state::{Errno, State};
+use crate::threads::Until;
+use libc::{EINVAL, ENOTDIR, ESPIPE};
+use misrule_interpose::kernel::{Error, Fd, OnDescriptor, OnSocket, Status};
+use std::io::SeekFrom;
+use std::task::{Poll, Waker};
+use std::time::Duration;
+
+/// How often a thread that waits for a file's lock tries again.
+const LOCK_TRIES_EVERY: Duration = Duration::from_millis(10);
+
+impl Machine {
+    pub(super) fn on_descriptor(&self, fd: Fd, call: OnDescriptor<'_>) -> Answer {
+        match (self.with(|state| state.descriptors.object(fd))?, call) {
+            (_, OnDescriptor::Close) => Ok(self.with(|state| state.close(fd)).map(|()| 0)?),
+            (object, OnDescriptor::Control { command, value }) => {
+                self.with(|state| control(state, fd, object, command, value))
+            }
+            (_, OnDescriptor::SetNonblocking(is_nonblocking)) => self.with(|state| {
+                state.descriptors.description(fd)?.is_nonblocking = is_nonblocking;
+                Ok(0)
+            }),
+            (Object::File(id), call) => self.on_file(id, call),
+            (object, OnDescriptor::Status(out)) => {
+                let kind = if let Object::Socket(_) = object { libc::S_IFSOCK } else { libc::S_IFCHR };
+                *out = Status { mode: kind | 0o666, links: 1, ..Status::default() };
+                Ok(0)
+            }
+            (Object::Socket(_), OnDescriptor::Read { out: [], .. }) => Ok(0),
+            (Object::Socket(_), OnDescriptor::Read { out, at: None }) => {
+                self.on_socket(fd, OnSocket::Receive { out, from: &mut None, flags: 0 })
+            }
+            (Object::Socket(_), OnDescriptor::Write { bytes, at: None }) => {
+                self.on_socket(fd, OnSocket::Send { bytes, to: None, flags: 0 })
+            }
+            (Object::Counter(first), OnDescriptor::Read { out, at: None }) => {
+                let out = out.first_chunk_mut().ok_or(Errno(EINVAL))?;
+                let take = |state: &mut State| {
+                    state.descriptors.counters.insert(first, 0).filter(|count| *count > 0)
+                };
+                *out = self
+                    .retry((fd, libc::POLLIN), None, |state| take(state).ok_or(WOULD_BLOCK))?
+                    .to_ne_bytes();
+                Ok(out.len())
+            }
+            (Object::Counter(first), OnDescriptor::Write { bytes, at: None }) => self.with(|state| {
+                let more = u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?);
+                state
+                    .descriptors
+                    .counters
+                    .entry(first)
+                    .and_modify(|count| *count = count.saturating_add(more));
+                state.descriptors.changed(Object::Counter(first));
+                Ok(size_of::<u64>())
+            }),
+            (Object::Random, OnDescriptor::Read { out, .. }) => self.with(|state| {
+                out.fill_with(|| state.descriptors.random.next() as u8);
+                Ok(out.len())
+            }),
+            (_, OnDescriptor::Seek { .. } | OnDescriptor::Read { .. } | OnDescriptor::Write { .. }) => {
+                Err(Error::Code(ESPIPE))
+            }
+            (_, OnDescriptor::List(_)) => Err(Error::Code(ENOTDIR)),
+            _ => Err(Error::Code(EINVAL)),
+        }
+    }
+
+    fn on_file(&self, id: FileId, call: OnDescriptor<'_>) -> Answer {
+        match call {
+            OnDescriptor::Read { out, at } => {
+                self.preempt();
+                return Ok(self.with(|state| state.read(id, out, at))?);
+            }
+            OnDescriptor::Write { bytes, at } => {
+                self.preempt();
+                let count = self.with(|state| state.write(id, bytes, at))?;
+                if self.with(|state| state.mode(id).is_ok_and(|mode| mode.syncs)) {
+                    self.sync(id, false)?;
+                }
+                return Ok(count);
+            }
+            OnDescriptor::Seek { by, from } => {
+                let to = match from {
+                    libc::SEEK_SET => SeekFrom::Start(by.cast_unsigned()),
+                    libc::SEEK_CUR => SeekFrom::Current(by),
+                    libc::SEEK_END => SeekFrom::End(by),
+                    _ => return Err(Error::Code(EINVAL)),
+                };
+                return Ok(self.with(|state| state.seek(id, to))? as usize);
+            }
+            OnDescriptor::Sync { with_metadata } => self.sync(id, with_metadata)?,
+            OnDescriptor::SetLen(len) => self.with(|state| state.set_len(id, len))?,
+            OnDescriptor::Extend(len) => {
+                self.with(
+                    |state| if state.file_status(id)?.len < len { state.set_len(id, len) } else { Ok(()) },
+                )?;
+            }
+            OnDescriptor::Lock(operation) => self.lock(id, operation)?,
+            OnDescriptor::Status(out) => *out = self.with(|state| state.file_status(id))?,
+            OnDescriptor::List(out) => *out = self.with(|state| state.list(id))?,
+            OnDescriptor::Close | OnDescriptor::Control { .. } | OnDescriptor::SetNonblocking(_) => {}
+        }
+        Ok(0)
+    }
+
+    /// The main thread cannot wait for a later step, so its syncs are done at once.
+    fn sync(&self, id: FileId, with_metadata: bool) -> Result<(), Errno> {
+        if self.is_on_main_thread() {
+            return self.with(|state| state.sync(id, with_metadata));
+        }
+        let ticket = self.with(|state| state.ask_for_sync(id, with_metadata))?;
+        self.wait(Until::Synced(ticket), None);
+        // Without a result the process is gone.
+        if let Poll::Ready(result) = self.with(|state| state.poll_sync(ticket, Waker::noop())) {
+            result
+        } else {
+            Ok(())
+        }
+    }
+
+    fn lock(&self, id: FileId, operation: i32) -> Result<(), Error> {
+        let lock = match operation & !libc::LOCK_NB {
+            libc::LOCK_SH => Some(Lock::Shared),
+            libc::LOCK_EX => Some(Lock::Exclusive),
+            libc::LOCK_UN => None,
+            _ => return Err(Error::Code(EINVAL)),
+        };
+        loop {
+            match self.with(|state| state.lock(id, lock)) {
+                Err(WOULD_BLOCK) if operation & libc::LOCK_NB == 0 && self.is_on_main_thread() => {
+                    return Err(Error::Unsupported("waiting for a file's lock on the runtime's thread"));
+                }
+                Err(WOULD_BLOCK) if operation & libc::LOCK_NB == 0 && !self.with(|state| state.is_dead) => {
+                    self.wait(Until::Deadline, Some(LOCK_TRIES_EVERY));
+                }
+                result => return Ok(result?),
+            }
+        }
+    }
+}
+
+/// `fcntl`.
+fn control(state: &mut State, fd: Fd, object: Object, command: i32, value: i32) -> Answer {
+    let mode = if let Object::File(id) = object { Some(*state.mode(id)?) } else { None };
+    let when = |holds: bool, flag: i32| if holds { flag.unsigned_abs() as usize } else { 0 };
+    match command {
+        libc::F_DUPFD | libc::F_DUPFD_CLOEXEC => Ok(state.descriptors.add(object, false)),
+        libc::F_GETFL => {
+            let (reads, writes, appends) =
+                mode.map_or((true, true, false), |it| (it.reads, it.writes, it.appends));
+            let access = when(writes, if reads { libc::O_RDWR } else { libc::O_WRONLY });
+            Ok(access
+                | when(appends, libc::O_APPEND)
+                | when(state.descriptors.description(fd)?.is_nonblocking, libc::O_NONBLOCK))
+        }
+        libc::F_SETFL => {
+            state.descriptors.description(fd)?.is_nonblocking = value & libc::O_NONBLOCK != 0;
+            if let Object::File(id) = object {
+                state.mode(id)?.appends = value & libc::O_APPEND != 0;
+            }
+            Ok(0)
+        }
+        // These locks keep other processes out, and a node has one.
+        libc::F_SETFD | libc::F_SETLK | libc::F_SETLKW => Ok(0),
+        _ => Err(Error::Unsupported("this command of `fcntl`")),
+    }
+}

@@ -1,0 +1,145 @@
+//! `epoll` and `poll`.
+
+use super::table::{Descriptors, Object};
+use crate::state::{Errno, Result, State, fail};
+use libc::{EEXIST, EINVAL, ENOENT, EPERM};
+use misrule_interpose::kernel::{Event, FIRST_FD, Fd, Polled};
+use std::collections::{BTreeMap, VecDeque};
+
+// `poll` has the same values.
+const IN: u32 = libc::EPOLLIN.cast_unsigned();
+const OUT: u32 = libc::EPOLLOUT.cast_unsigned();
+const ERROR: u32 = libc::EPOLLERR.cast_unsigned();
+const HUNG_UP: u32 = libc::EPOLLHUP.cast_unsigned();
+const ENDED: u32 = libc::EPOLLRDHUP.cast_unsigned();
+const EDGE: u32 = libc::EPOLLET.cast_unsigned();
+const ONCE: u32 = libc::EPOLLONESHOT.cast_unsigned();
+
+/// One object may be watched through each of its descriptors.
+type Key = (Object, Fd);
+
+#[derive(Default)]
+pub(super) struct Epoll {
+    watched: BTreeMap<Key, Event>,
+    /// Those that have changed since they were last reported, in that order.
+    changed: VecDeque<Key>,
+}
+
+impl Epoll {
+    pub(super) fn forget(&mut self, object: Object) {
+        self.watched.extract_if((object, 0)..=(object, Fd::MAX), |_, _| true).for_each(drop);
+        self.changed.retain(|key| key.0 != object);
+    }
+
+    fn touch(&mut self, object: Object) {
+        for (key, _) in self.watched.range((object, 0)..=(object, Fd::MAX)) {
+            if !self.changed.contains(key) {
+                self.changed.push_back(*key);
+            }
+        }
+    }
+}
+
+impl Descriptors {
+    /// Tells the epolls that watch an object.
+    pub(crate) fn changed(&mut self, object: Object) {
+        self.epolls.values_mut().for_each(|epoll| epoll.touch(object));
+    }
+
+    /// The first descriptor of an epoll.
+    pub(super) fn epoll(&self, fd: Fd) -> Result<Fd> {
+        if let Object::Epoll(first) = self.object(fd)? { Ok(first) } else { fail(EINVAL) }
+    }
+}
+
+impl State {
+    /// `epoll_ctl`.
+    pub(super) fn control_epoll(
+        &mut self,
+        epoll: Fd,
+        operation: i32,
+        fd: Fd,
+        mut event: Event,
+    ) -> Result<()> {
+        let first = self.descriptors.epoll(epoll)?;
+        // A real descriptor, such as the one on which tokio hears of signals, is never ready.
+        if fd < FIRST_FD {
+            return Ok(());
+        }
+        let key = (self.descriptors.object(fd)?, fd);
+        let epoll = self.descriptors.epolls.get_mut(&first).ok_or(Errno(EINVAL))?;
+        match (operation, epoll.watched.contains_key(&key)) {
+            _ if matches!(key.0, Object::File(_) | Object::Random | Object::Epoll(_)) => return fail(EPERM),
+            (libc::EPOLL_CTL_ADD, true) => return fail(EEXIST),
+            (libc::EPOLL_CTL_MOD | libc::EPOLL_CTL_DEL, false) => return fail(ENOENT),
+            (libc::EPOLL_CTL_DEL, true) => {
+                epoll.watched.remove(&key);
+                epoll.changed.retain(|known| *known != key);
+            }
+            (libc::EPOLL_CTL_ADD | libc::EPOLL_CTL_MOD, _) => {
+                event.events |= ERROR | HUNG_UP;
+                epoll.watched.insert(key, event);
+                epoll.touch(key.0);
+            }
+            _ => return fail(EINVAL),
+        }
+        Ok(())
+    }
+
+    /// `epoll_wait`, without the wait.
+    pub(super) fn take_events(&mut self, first: Fd, out: &mut Vec<Event>, room: usize) {
+        let Some(mut epoll) = self.descriptors.epolls.get_mut(&first).map(std::mem::take) else { return };
+        let mut again = Vec::new();
+        while out.len() < room
+            && let Some(key) = epoll.changed.remove(self.disorder.position(epoll.changed.len()))
+            && let Some(watched) = epoll.watched.get_mut(&key)
+        {
+            let events = self.events_of(key.0) & watched.events;
+            if events == 0 {
+                continue;
+            }
+            out.push(Event { events, data: watched.data });
+            match watched.events & (ONCE | EDGE) {
+                0 => again.push(key),
+                EDGE => {}
+                _ => watched.events = 0,
+            }
+        }
+        epoll.changed.extend(again);
+        self.descriptors.epolls.insert(first, epoll);
+    }
+
+    fn has_ready(&self, first: Fd) -> bool {
+        let Some(epoll) = self.descriptors.epolls.get(&first) else { return false };
+        epoll.changed.iter().any(|key| self.events_of(key.0) & epoll.watched[key].events != 0)
+    }
+
+    pub(crate) fn runtime_has_events(&self) -> bool {
+        self.descriptors.of_runtime.is_some_and(|first| self.has_ready(first))
+    }
+
+    fn events_of(&self, object: Object) -> u32 {
+        let when = |holds: bool, flag: u32| if holds { flag } else { 0 };
+        match object {
+            Object::Socket(id) => {
+                let it = self.readiness(id);
+                let both = when(it.is_readable, IN) | when(it.is_writable, OUT);
+                both | when(it.has_ended, ENDED) | when(it.has_hung_up, HUNG_UP) | when(it.has_error, ERROR)
+            }
+            Object::Counter(first) => when(self.descriptors.counters.get(&first) > Some(&0), IN) | OUT,
+            Object::Epoll(first) => when(self.has_ready(first), IN),
+            Object::File(_) | Object::Random => IN | OUT,
+        }
+    }
+
+    /// What `poll` finds for one descriptor.
+    pub(crate) fn polled(&self, file: Polled) -> i16 {
+        match self.descriptors.object(file.fd) {
+            Ok(object) => {
+                (self.events_of(object) as u16).cast_signed() & (file.wanted | libc::POLLERR | libc::POLLHUP)
+            }
+            Err(_) if file.fd < FIRST_FD => 0,
+            Err(_) => libc::POLLNVAL,
+        }
+    }
+}

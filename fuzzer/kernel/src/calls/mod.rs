@@ -1,0 +1,129 @@
+//! The system calls of Linux: descriptors, flags and blocking on top of [`State`].
+
+mod descriptors;
+mod epoll;
+mod options;
+mod paths;
+mod sockets;
+mod table;
+
+use crate::machine::{Machine, Waited};
+use crate::state::{Errno, State};
+use crate::threads::Until;
+use epoll::Epoll;
+use misrule_interpose::kernel::{Call, Error, Event, Fd, OnDescriptor, Polled};
+use misrule_world::log;
+use std::time::Duration;
+pub(crate) use table::{Descriptors, Object};
+
+type Answer = Result<usize, Error>;
+
+const WOULD_BLOCK: Errno = Errno(libc::EAGAIN);
+
+impl From<Errno> for Error {
+    fn from(error: Errno) -> Self {
+        Self::Code(error.0)
+    }
+}
+
+impl Machine {
+    pub(crate) fn answer(&self, call: Call<'_>) -> Answer {
+        match call {
+            Call::Descriptor(libc::STDOUT_FILENO, OnDescriptor::Write { bytes, .. }) => {
+                if log::wanted() {
+                    let text = self.with(|state| state.descriptors.whole_lines(bytes));
+                    text.lines().for_each(|line| log::line(format_args!("{line}")));
+                }
+                Ok(bytes.len())
+            }
+            Call::Descriptor(fd, call) => self.on_descriptor(fd, call),
+            Call::Socket(fd, call) => self.on_socket(fd, call),
+            Call::Path(place, call) => self.on_path(place, call),
+            Call::Thread(call) => self.on_thread_call(call),
+            Call::NewSocket { domain, kind, protocol } => self.new_socket(domain, kind, protocol),
+            Call::NewCounter { flags, .. } if flags & libc::EFD_SEMAPHORE != 0 => {
+                Err(Error::Unsupported("an eventfd as a semaphore"))
+            }
+            Call::NewCounter { count, flags } => self.with(|State { descriptors: table, .. }| {
+                table.counters.insert(table.next(), count.into());
+                Ok(table.add(Object::Counter(table.next()), flags & libc::EFD_NONBLOCK != 0))
+            }),
+            Call::NewEpoll => self.with(|State { descriptors: table, .. }| {
+                table.of_runtime = table.of_runtime.or(Some(table.next()));
+                table.epolls.insert(table.next(), Epoll::default());
+                Ok(table.add(Object::Epoll(table.next()), false))
+            }),
+            Call::Watch { epoll, operation, fd, event } => {
+                Ok(self.with(|state| state.control_epoll(epoll, operation, fd, event)).map(|()| 0)?)
+            }
+            Call::Events { epoll, out, room, timeout } => self.events(epoll, out, room, timeout),
+            Call::Poll { files, timeout } => self.poll(files, timeout),
+            Call::Addresses { name, out } => Ok(self.with(|state| *out = state.addresses(name))).map(|()| 0),
+            Call::HostName(name) => Ok(self.with(|state| *name = format!("n{}", state.me + 1))).map(|()| 0),
+        }
+    }
+
+    fn events(&self, epoll: Fd, out: &mut Vec<Event>, room: usize, timeout: Option<Duration>) -> Answer {
+        let (first, is_of_runtime) = self.with(|state| {
+            let first = state.descriptors.epoll(epoll)?;
+            state.take_events(first, out, room);
+            Ok::<_, Errno>((first, state.descriptors.of_runtime == Some(first)))
+        })?;
+        if is_of_runtime {
+            self.hooks.polls(timeout.filter(|_| out.is_empty()));
+        } else if out.is_empty()
+            && self.block(&[Polled { fd: epoll, wanted: libc::POLLIN, found: 0 }], timeout)?
+        {
+            self.with(|state| state.take_events(first, out, room));
+        }
+        Ok(out.len())
+    }
+
+    fn poll(&self, files: &mut [Polled], timeout: Option<Duration>) -> Answer {
+        let look = |files: &mut [Polled]| {
+            self.with(|state| files.iter_mut().for_each(|file| file.found = state.polled(*file)));
+            files.iter().filter(|file| file.found != 0).count()
+        };
+        if look(files) == 0 {
+            self.block(files, timeout)?;
+        }
+        Ok(look(files))
+    }
+
+    /// Waits until one of the descriptors is ready. Returns false if the time is up first.
+    fn block(&self, files: &[Polled], timeout: Option<Duration>) -> Result<bool, Error> {
+        if timeout == Some(Duration::ZERO) {
+            return Ok(false);
+        }
+        match self.wait(Until::Ready(files.to_vec()), timeout) {
+            Waited::Met => Ok(true),
+            Waited::Expired if self.with(|state| state.is_dead) => Err(Error::Code(libc::EBADF)),
+            Waited::Expired => Ok(false),
+            Waited::Stuck => Err(Error::Unsupported(
+                "waiting for a blocking socket on the runtime's thread; use `spawn_blocking`",
+            )),
+        }
+    }
+
+    /// Makes a call, and makes it again whenever the descriptor gets ready, unless that is nonblocking.
+    fn retry<R>(
+        &self,
+        (fd, wanted): (Fd, i16),
+        timeout: Option<Duration>,
+        mut call: impl FnMut(&mut State) -> Result<R, Errno>,
+    ) -> Result<R, Error> {
+        loop {
+            match self.with(&mut call) {
+                Err(WOULD_BLOCK)
+                    if self.blocks(fd) && self.block(&[Polled { fd, wanted, found: 0 }], timeout)? => {}
+                result => return Ok(result?),
+            }
+        }
+    }
+
+    fn blocks(&self, fd: Fd) -> bool {
+        self.with(|state| {
+            state.descriptors.description(fd).is_ok_and(|description| !description.is_nonblocking)
+        })
+    }
+}

@@ -1,0 +1,87 @@
+//! Calls that take a path.
+
+use super::{Answer, Object};
+use crate::files::{Mode, Place};
+use crate::machine::Machine;
+use crate::state::{Errno, State};
+use misrule_interpose::kernel::{self, Error, FIRST_FD, OnPath};
+use std::ffi::{CString, OsStr};
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
+
+impl Machine {
+    pub(super) fn on_path(&self, given: kernel::Place<'_>, call: OnPath<'_>) -> Answer {
+        let only_reads = match call {
+            OnPath::Open(flags) => flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) == 0,
+            OnPath::Status(_) | OnPath::Absolute(_) => true,
+            _ => false,
+        };
+        match (given.at, given.path, &call) {
+            (Some(..FIRST_FD), ..) if only_reads => return Err(Error::Real(None)),
+            (_, b"/dev/null" | b"/dev/zero" | b"/dev/stdout" | b"/dev/stderr", OnPath::Open(_)) => {
+                return Err(Error::Real(None));
+            }
+            (_, b"/dev/urandom" | b"/dev/random", OnPath::Open(_)) => {
+                return Ok(self.with(|state| state.descriptors.add(Object::Random, false)));
+            }
+            _ => self.preempt(),
+        }
+        self.with(|state| match on_own_path(state, given, call) {
+            Err(Error::Code(libc::ENOENT)) if only_reads && given.at.is_none() => {
+                let real = state.files.shared.real(OsStr::from_bytes(given.path).as_ref());
+                let Some(real) = real.and_then(|real| CString::new(real.into_os_string().into_vec()).ok())
+                else {
+                    state.files.missing = Some(String::from_utf8_lossy(given.path).into_owned());
+                    return Err(Error::Code(libc::ENOENT));
+                };
+                Err(Error::Real(Some(real)))
+            }
+            answer => answer,
+        })
+    }
+}
+
+fn on_own_path(state: &mut State, given: kernel::Place<'_>, call: OnPath<'_>) -> Answer {
+    let at = place(state, given)?;
+    match call {
+        OnPath::Open(flags) if flags & libc::O_TMPFILE == libc::O_TMPFILE => {
+            return Err(Error::Code(libc::EOPNOTSUPP));
+        }
+        OnPath::Open(flags) => {
+            let id = state.open(at, mode(flags))?;
+            return Ok(state.descriptors.add(Object::File(id), flags & libc::O_NONBLOCK != 0));
+        }
+        OnPath::Status(out) => *out = state.status(at)?,
+        OnPath::Absolute(out) => *out = state.absolute(at)?,
+        OnPath::MakeDirectory => state.make_directory(at)?,
+        OnPath::Remove { is_directory: true } => state.remove_directory(at)?,
+        OnPath::Remove { is_directory: false } => state.remove_file(at)?,
+        OnPath::Rename { to, replaces } => state.rename(at, place(state, to)?, replaces)?,
+        OnPath::Touch => _ = state.status(at)?,
+    }
+    Ok(0)
+}
+
+fn place<'a>(state: &State, kernel::Place { at, path }: kernel::Place<'a>) -> Result<Place<'a>, Errno> {
+    let at = match at.map(|fd| (fd, state.descriptors.object(fd))) {
+        None => None,
+        Some((..FIRST_FD, _)) => return Err(Errno(libc::EROFS)),
+        Some((_, object)) => {
+            Some(if let Object::File(id) = object? { id } else { return Err(Errno(libc::ENOTDIR)) })
+        }
+    };
+    Ok(Place { at, path })
+}
+
+fn mode(flags: i32) -> Mode {
+    let has = |flag: i32| flags & flag != 0;
+    Mode {
+        reads: flags & libc::O_ACCMODE != libc::O_WRONLY,
+        writes: flags & libc::O_ACCMODE != libc::O_RDONLY,
+        appends: has(libc::O_APPEND),
+        truncates: has(libc::O_TRUNC),
+        creates: has(libc::O_CREAT),
+        is_exclusive: has(libc::O_EXCL),
+        is_directory: has(libc::O_DIRECTORY),
+        syncs: has(libc::O_DSYNC),
+    }
+}

@@ -1,0 +1,115 @@
+//! File descriptors, and what they stand for.
+
+use super::epoll::Epoll;
+use crate::files::FileId;
+use crate::net::SocketId;
+use crate::state::{Errno, Result, State};
+use misrule_interpose::kernel::{FIRST_FD, Fd};
+use misrule_world::{NodeId, Rng};
+use std::collections::BTreeMap;
+
+/// Descriptors of one node, so that one which a `static` takes to another node is closed there.
+const FDS_PER_NODE: Fd = 1 << 24;
+
+/// What a descriptor stands for. Copies of a descriptor share it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Object {
+    Socket(SocketId),
+    File(FileId),
+    /// An epoll, by its first descriptor.
+    Epoll(Fd),
+    /// An eventfd, by its first descriptor.
+    Counter(Fd),
+    /// `/dev/urandom`.
+    Random,
+}
+
+pub(super) struct Description {
+    descriptors: u32,
+    pub(super) is_nonblocking: bool,
+}
+
+pub(crate) struct Descriptors {
+    open: BTreeMap<Fd, Object>,
+    descriptions: BTreeMap<Object, Description>,
+    last: Fd,
+    pub(super) epolls: BTreeMap<Fd, Epoll>,
+    pub(super) counters: BTreeMap<Fd, u64>,
+    /// The first epoll is that of the node's runtime.
+    pub(super) of_runtime: Option<Fd>,
+    pub(super) random: Rng,
+    /// The last line on standard output, until it ends.
+    output: Vec<u8>,
+}
+
+impl Descriptors {
+    pub(crate) fn new(node: NodeId, seed: u32) -> Self {
+        Self {
+            open: BTreeMap::new(),
+            descriptions: BTreeMap::new(),
+            last: FIRST_FD + Fd::from(node) * FDS_PER_NODE,
+            epolls: BTreeMap::new(),
+            counters: BTreeMap::new(),
+            of_runtime: None,
+            random: Rng::new(seed.into()),
+            output: Vec::new(),
+        }
+    }
+
+    /// The number that the next descriptor gets. None is used twice.
+    pub(super) fn next(&self) -> Fd {
+        self.last + 1
+    }
+
+    /// A new descriptor, or a copy of one.
+    pub(super) fn add(&mut self, object: Object, is_nonblocking: bool) -> usize {
+        self.last += 1;
+        self.open.insert(self.last, object);
+        self.descriptions
+            .entry(object)
+            .or_insert(Description { descriptors: 0, is_nonblocking })
+            .descriptors += 1;
+        self.last.unsigned_abs() as usize
+    }
+
+    /// Takes bytes for standard output, and returns the lines that they complete.
+    pub(super) fn whole_lines(&mut self, bytes: &[u8]) -> String {
+        let (ended, rest) =
+            bytes.split_at(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1));
+        let lines =
+            if ended.is_empty() { Vec::new() } else { [&std::mem::take(&mut self.output), ended].concat() };
+        self.output.extend(rest);
+        String::from_utf8_lossy(&lines).into_owned()
+    }
+
+    pub(super) fn object(&self, fd: Fd) -> Result<Object> {
+        self.open.get(&fd).copied().ok_or(Errno(libc::EBADF))
+    }
+
+    pub(super) fn description(&mut self, fd: Fd) -> Result<&mut Description> {
+        let object = self.object(fd)?;
+        self.descriptions.get_mut(&object).ok_or(Errno(libc::EBADF))
+    }
+}
+
+impl State {
+    pub(super) fn close(&mut self, fd: Fd) -> Result<()> {
+        let table = &mut self.descriptors;
+        let (object, description) = (table.object(fd)?, table.description(fd)?);
+        description.descriptors -= 1;
+        let is_last = description.descriptors == 0;
+        table.open.remove(&fd);
+        if is_last {
+            table.descriptions.remove(&object);
+            table.epolls.values_mut().for_each(|epoll| _ = epoll.forget(object));
+            match object {
+                Object::Socket(id) => self.close_socket(id),
+                Object::File(id) => self.close_file(id),
+                Object::Epoll(first) => _ = table.epolls.remove(&first),
+                Object::Counter(first) => _ = table.counters.remove(&first),
+                Object::Random => {}
+            }
+        }
+        Ok(())
+    }
+}

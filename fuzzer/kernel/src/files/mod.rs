@@ -1,0 +1,127 @@
+//! Files and directories on the node's disk. There are no links, owners, permissions or times.
+
+mod names;
+mod open;
+mod paths;
+mod shared;
+mod syncs;
+mod tree;
+
+use crate::state::{Errno, Result, State, fail};
+use misrule_interpose::kernel::Status;
+use misrule_world::{DiskError, DiskHandle};
+use open::Open;
+pub use open::{FileId, Lock, Mode};
+pub use paths::Place;
+pub use shared::Shared;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use syncs::Syncs;
+pub use syncs::Ticket;
+use tree::{Inode, Tree};
+
+/// The types of `stat`, with the permissions that everything has.
+const FILE: u32 = 0o100_644;
+const DIRECTORY: u32 = 0o040_755;
+
+/// Changes that seem to succeed once the process is gone. An error could make a destructor panic while its thread unwinds.
+const PRETENDED_MAX: u32 = 1_000;
+
+/// Whether `stat` describes a directory.
+pub fn is_directory(status: Status) -> bool {
+    status.mode == DIRECTORY
+}
+
+pub(crate) struct Files {
+    disk: DiskHandle,
+    pub(crate) shared: Arc<Shared>,
+    tree: Option<Tree>,
+    open: BTreeMap<FileId, Open>,
+    count: u32,
+    syncs: Syncs,
+    has_failed: bool,
+    pretended: u32,
+    /// The last path that was opened in this step and was not there.
+    pub(crate) missing: Option<String>,
+}
+
+impl Files {
+    pub(crate) fn new(disk: DiskHandle, shared: Arc<Shared>) -> Self {
+        Self {
+            disk: disk.with_any_name(),
+            shared,
+            tree: None,
+            open: BTreeMap::new(),
+            count: 0,
+            syncs: Syncs::default(),
+            has_failed: false,
+            pretended: 0,
+            missing: None,
+        }
+    }
+}
+
+impl State {
+    /// Whether a file operation has failed: a service that gives up after that does right.
+    pub fn has_disk_failed(&self) -> bool {
+        self.files.has_failed
+    }
+
+    /// The last path that was opened in this step and was not there.
+    pub fn missing_path(&self) -> Option<&str> {
+        self.files.missing.as_deref()
+    }
+
+    fn on_disk<R>(&mut self, act: impl FnOnce(DiskHandle) -> std::result::Result<R, DiskError>) -> Result<R> {
+        if self.is_dead {
+            return fail(libc::EIO);
+        }
+        act(self.files.disk).map_err(|error| {
+            self.is_dead = matches!(error, DiskError::Crashed | DiskError::OutsideStep(_));
+            self.files.has_failed = true;
+            Errno(if matches!(error, DiskError::NoSpace | DiskError::Short { .. }) {
+                libc::ENOSPC
+            } else {
+                libc::EIO
+            })
+        })
+    }
+
+    /// The same for a change.
+    fn change(&mut self, act: impl FnOnce(DiskHandle) -> std::result::Result<(), DiskError>) -> Result<()> {
+        let result = self.on_disk(act);
+        self.files.pretended += u32::from(self.is_dead);
+        if self.is_dead && self.files.pretended <= PRETENDED_MAX { Ok(()) } else { result }
+    }
+
+    fn tree(&mut self) -> Result<&mut Tree> {
+        if self.files.tree.is_none() {
+            let files = self.on_disk(|disk| {
+                let mut names = Vec::new();
+                disk.list(|name| names.push(name.to_owned()))?;
+                names
+                    .into_iter()
+                    .map(|name| disk.open(&name).map(|file| (name, file)))
+                    .collect::<std::result::Result<Vec<_>, _>>()
+            })?;
+            let (tree, hidden) = Tree::read(&files, self.rules);
+            for name in hidden {
+                self.change(|disk| disk.remove(name))?;
+            }
+            self.files.tree = Some(tree);
+        }
+        self.files.tree.as_mut().ok_or(Errno(libc::EIO))
+    }
+
+    fn status_of(&mut self, inode: Inode) -> Result<Status> {
+        let item = &self.tree()?.items[inode];
+        let (file, links) = (item.file.filter(|_| item.directory.is_none()), item.is_linked.into());
+        let len = file.map_or(Ok(4096), |file| self.on_disk(|_| file.len()))?;
+        Ok(Status {
+            mode: if file.is_some() { FILE } else { DIRECTORY },
+            len,
+            inode: inode as u64 + 1,
+            links,
+        })
+    }
+}

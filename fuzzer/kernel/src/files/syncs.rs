@@ -1,0 +1,95 @@
+//! Syncs. One that a task or thread waits for takes a step of its own, so that the node may crash or do other things first.
+
+use super::Files;
+use super::names::{Entry, escape};
+use super::open::FileId;
+use super::tree::{Inode, ROOT};
+use crate::state::{Result, Rules, State};
+use misrule_world::DiskError;
+use std::collections::{BTreeMap, VecDeque};
+use std::task::{Poll, Waker};
+
+/// A sync that was asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Ticket(u32);
+
+struct Asked {
+    ticket: Ticket,
+    inode: Inode,
+    with_metadata: bool,
+    waker: Option<Waker>,
+}
+
+#[derive(Default)]
+pub(super) struct Syncs {
+    waiting: VecDeque<Asked>,
+    done: BTreeMap<Ticket, Result<()>>,
+    count: u32,
+}
+
+impl Files {
+    pub(crate) fn is_synced(&self, ticket: Ticket) -> bool {
+        self.syncs.done.contains_key(&ticket)
+    }
+}
+
+#[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
+impl State {
+    /// `fsync` or `fdatasync`, at once.
+    pub fn sync(&mut self, id: FileId, with_metadata: bool) -> Result<()> {
+        let inode = self.opened(id)?.inode;
+        self.sync_inode(inode, with_metadata)
+    }
+
+    /// The same, at a later [`sync_next`](Self::sync_next).
+    pub fn ask_for_sync(&mut self, id: FileId, with_metadata: bool) -> Result<Ticket> {
+        let inode = self.opened(id)?.inode;
+        let syncs = &mut self.files.syncs;
+        syncs.count += 1;
+        let ticket = Ticket(syncs.count);
+        syncs.waiting.push_back(Asked { ticket, inode, with_metadata, waker: None });
+        Ok(ticket)
+    }
+
+    /// Takes the result of a sync, or wakes a task when it is there.
+    pub fn poll_sync(&mut self, ticket: Ticket, waker: &Waker) -> Poll<Result<()>> {
+        let syncs = &mut self.files.syncs;
+        if let Some(asked) = syncs.waiting.iter_mut().find(|asked| asked.ticket == ticket) {
+            self.wakes.extend(asked.waker.replace(waker.clone()).filter(|old| !old.will_wake(waker)));
+        }
+        syncs.done.remove(&ticket).map_or(Poll::Pending, Poll::Ready)
+    }
+
+    /// Whether a sync waits for its step.
+    pub fn has_syncs(&self) -> bool {
+        !self.files.syncs.waiting.is_empty()
+    }
+
+    /// Does the sync that has waited the longest. Returns whether there was one.
+    pub fn sync_next(&mut self) -> bool {
+        let Some(asked) = self.files.syncs.waiting.pop_front() else { return false };
+        let result = self.sync_inode(asked.inode, asked.with_metadata);
+        self.files.syncs.done.insert(asked.ticket, result);
+        self.wakes.extend(asked.waker);
+        true
+    }
+
+    fn sync_inode(&mut self, inode: Inode, with_metadata: bool) -> Result<()> {
+        let (rules, tree) = (self.rules, self.tree()?);
+        let (file, id) =
+            (tree.items[inode].file, tree.directory(inode).ok().map(|directory| directory.id.clone()));
+        let shown = if inode == ROOT { "/".to_owned() } else { escape(&tree.path(inode)) };
+        self.change(|disk| {
+            let synced = match (id, file) {
+                (None, Some(file)) if with_metadata => file.sync_all(),
+                (None, Some(file)) => file.sync_data(),
+                (Some(id), _) if rules == Rules::Linux => {
+                    disk.sync_names(&shown, file, |name| Entry::parse(name).parent == id)
+                }
+                _ => disk.sync_dir(),
+            };
+            // The file was closed and removed meanwhile.
+            if synced == Err(DiskError::NotFound) { Ok(()) } else { synced }
+        })
+    }
+}

@@ -1,0 +1,238 @@
+//! A node's kernel as its threads share it. They take turns: the main thread resumes one, and waits until it stops.
+
+#![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "nodes have no threads there"))]
+
+use crate::state::{Setup, State};
+use crate::threads::{Until, Waiting};
+use misrule_interpose::kernel::{self, Call, Error, Kernel, OnThread};
+use misrule_world::{Locals, caught_panic};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+use std::task::Waker;
+use std::time::Duration;
+
+/// Turns that the threads of a process get to end in, once it is gone.
+const LAST_TURNS: usize = 2_000;
+
+/// Threads that may outlive their nodes in one process. They are never resumed, and keep their memory.
+const LEFT_MAX: usize = 1_000;
+
+/// Each such thread, by the futex that it waits for.
+static LEFT: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
+
+const OUTLIVES: Error =
+    Error::Unsupported("threads that outlive their node, such as those of a pool in a `static`");
+
+/// The runtime on a node's main thread.
+pub trait Hooks: Send + Sync {
+    /// It asks its epoll for events. If there are none, it would wait this long.
+    fn polls(&self, idle: Option<Duration>);
+
+    /// Runs a new thread of the node, from its start to its end.
+    fn on_thread(&self, run: &mut dyn FnMut());
+}
+
+/// The kernel of a running node.
+pub struct Machine {
+    state: Mutex<State>,
+    locals: Mutex<Locals>,
+    pub(crate) hooks: Box<dyn Hooks>,
+}
+
+/// How a wait has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Waited {
+    Met,
+    /// The time is up, or the process is gone.
+    Expired,
+    /// The main thread waits for what only a later step could bring.
+    Stuck,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    match mutex.try_lock() {
+        Ok(guard) => guard,
+        // A step's budget unwinds from inside the disk.
+        Err(TryLockError::Poisoned(poisoned)) => poisoned.into_inner(),
+        Err(TryLockError::WouldBlock) => panic!("the kernel of a node has called itself"),
+    }
+}
+
+impl Machine {
+    /// A node that has just started.
+    pub fn new(setup: Setup, hooks: Box<dyn Hooks>) -> Arc<Self> {
+        Arc::new(Self { state: Mutex::new(State::new(setup)), locals: Mutex::default(), hooks })
+    }
+
+    /// Runs code of the node: its calls to libc come here.
+    pub fn enter<R>(self: &Arc<Self>, run: impl FnOnce() -> R) -> R {
+        kernel::with(&(Arc::clone(self) as Arc<dyn Kernel>), run)
+    }
+
+    /// Asks or changes the state. `act` must run no code of the node.
+    pub fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
+        let mut state = lock(&self.state);
+        let result = act(&mut state);
+        let wakes = std::mem::take(&mut state.wakes);
+        drop(state);
+        // A waker may drop a task, and with it sockets.
+        wakes.into_iter().for_each(Waker::wake);
+        result
+    }
+
+    /// Runs one of the other threads until it waits or ends. Returns whether any could run. On the main thread only.
+    pub fn run_thread(&self) -> bool {
+        let Some(thread) = self.with(State::pick_thread) else { return false };
+        thread.resume(self);
+        self.with(|state| state.threads.running = None);
+        true
+    }
+
+    /// Lets the threads finish what they can, as a runtime does when `main` returns.
+    pub fn finish(&self) {
+        (0..LAST_TURNS)
+            .take_while(|_| self.run_thread() || self.with(|state| state.hurry(Some(Duration::ZERO))))
+            .count();
+    }
+
+    /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside [`enter`](Self::enter) only.
+    pub fn kill(&self, drop: impl FnOnce()) {
+        self.with(|state| state.is_dead = true);
+        drop();
+        (0..LAST_TURNS).take_while(|_| self.run_thread()).count();
+        let left = self.with(|state| std::mem::take(&mut state.threads.waiting));
+        if !left.is_empty() {
+            let word =
+                |waiting: &Waiting| if let Until::Word(word) = waiting.until { Some(word) } else { None };
+            with_left(|all| all.extend(left.iter().map(word)));
+        }
+    }
+
+    pub(crate) fn is_on_main_thread(&self) -> bool {
+        self.with(|state| state.threads.running.is_none())
+    }
+
+    /// Holds the current thread.
+    pub(crate) fn wait(&self, until: Until, timeout: Option<Duration>) -> Waited {
+        let (running, now) = self.with(|state| (state.threads.running.clone(), state.now));
+        let deadline = timeout.map(|timeout| now.saturating_add(timeout));
+        let Some(thread) = running else { return self.wait_in_step(&until, deadline) };
+        self.with(|state| state.threads.waiting.push_back(Waiting { thread, until, deadline }));
+        kernel::suspend(self);
+        if self.with(|state| state.threads.is_met) { Waited::Met } else { Waited::Expired }
+    }
+
+    /// The step cannot end while the main thread waits, so all that could end the wait happens at once.
+    fn wait_in_step(&self, until: &Until, deadline: Option<Duration>) -> Waited {
+        let word = if let Until::Word(word) = until { Some(*word) } else { None };
+        self.with(|state| state.threads.main_word = word);
+        let is_over = |state: &mut State| state.threads.main_word != word || state.has_happened(until);
+        while !self.with(is_over) {
+            if !self.run_thread() && !self.with(|state| state.hurry(deadline)) {
+                self.with(|state| state.threads.main_word = None);
+                return Waited::Stuck;
+            }
+        }
+        Waited::Met
+    }
+
+    /// Lets the schedule run something else before the current thread continues.
+    pub(crate) fn preempt(&self) {
+        match self.with(|state| if state.threads.running.is_some() { state.disorder.below(4) } else { 0 }) {
+            1 => self.wait(Until::Now, None),
+            2 => self.wait(Until::Late, None),
+            _ => Waited::Met,
+        };
+    }
+
+    pub(crate) fn on_thread_call(&self, call: OnThread) -> Result<usize, Error> {
+        let (until, timeout) = match call {
+            OnThread::Started(thread) => {
+                let waiting = Waiting { thread, until: Until::Now, deadline: None };
+                self.with(|state| state.threads.waiting.push_back(waiting));
+                return if with_left(|all| all.len() > LEFT_MAX) { Err(OUTLIVES) } else { Ok(0) };
+            }
+            OnThread::Wake { word, count } => {
+                let woken = self.with(|state| state.threads.wake(word, count));
+                return if woken == 0 && with_left(|all| all.contains(&Some(word))) {
+                    Err(OUTLIVES)
+                } else {
+                    Ok(woken)
+                };
+            }
+            OnThread::Sleep(_) if self.is_on_main_thread() => return Err(Error::Real(None)),
+            OnThread::Sleep(time) => {
+                self.wait(Until::Deadline, Some(time));
+                // The error ends a thread that sleeps in a loop: the standard library panics.
+                let ends = self.with(|state| state.is_dead) && !std::thread::panicking();
+                return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
+            }
+            OnThread::Join(id) => (Until::Ended(id), None),
+            OnThread::Wait { word, timeout } => (Until::Word(word), timeout),
+        };
+        match self.wait(until.clone(), timeout) {
+            Waited::Met => Ok(0),
+            Waited::Expired => Err(Error::Code(libc::ETIMEDOUT)),
+            Waited::Stuck if self.with(State::give_up_for_network) => {
+                self.wait(until, timeout);
+                Err(Error::Unsupported(
+                    "blocking the runtime's thread on another thread that waits for the network",
+                ))
+            }
+            Waited::Stuck => Err(Error::Real(None)),
+        }
+    }
+}
+
+fn with_left<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
+    misrule_world::outside(|| act(&mut LEFT.lock().unwrap_or_else(PoisonError::into_inner)))
+}
+
+impl State {
+    /// Does one thing that would have taken a step of its own. Returns whether there was any.
+    fn hurry(&mut self, deadline: Option<Duration>) -> bool {
+        if self.has_late() {
+            self.catch_up();
+            return true;
+        }
+        if self.sync_next() {
+            return true;
+        }
+        let first = self.threads.deadline().filter(|first| deadline.is_none_or(|own| *first < own));
+        let waiting =
+            self.threads.waiting.iter_mut().find(|waiting| first.is_some() && waiting.deadline == first);
+        waiting.map(|waiting| waiting.deadline = Some(Duration::ZERO)).is_some()
+    }
+
+    /// Ends the process if one of its threads waits for a descriptor, so that the main thread gets free.
+    fn give_up_for_network(&mut self) -> bool {
+        let waits = self.threads.waiting.iter().any(|waiting| matches!(waiting.until, Until::Ready(_)));
+        self.is_dead |= waits;
+        waits
+    }
+}
+
+impl Kernel for Machine {
+    fn call(&self, call: Call<'_>) -> Result<usize, Error> {
+        #[cfg(target_os = "linux")]
+        return self.answer(call);
+        #[cfg(not(target_os = "linux"))]
+        (drop(call), Err(Error::Real(None))).1
+    }
+
+    fn refuse(&self, text: String) {
+        self.with(|state| _ = state.refused.get_or_insert(text));
+    }
+
+    fn unwound(&self) {
+        let panic = caught_panic();
+        self.with(|state| (state.is_dead, state.panic) = (true, state.panic.take().or(panic)));
+    }
+
+    fn on_thread(self: Arc<Self>, run: &mut dyn FnMut()) {
+        self.hooks.on_thread(run);
+    }
+
+    fn swap_locals(&self) {
+        lock(&self.locals).swap();
+    }
+}

@@ -1,0 +1,157 @@
+//! Sockets. What nodes send each other are messages of the world; what a node sends to itself arrives at once.
+
+mod address;
+mod arrive;
+mod packet;
+mod socket;
+mod tcp;
+mod udp;
+
+use crate::state::{Errno, Result, State};
+pub use address::Family;
+use misrule_world::{NodeId, mix};
+pub use packet::{Body, KINDS, Packet};
+pub use socket::{Options, Protocol, Readiness};
+use socket::{Role, Socket};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::task::Waker;
+use std::time::Duration;
+#[cfg(target_os = "linux")]
+pub(crate) use tcp::SEND_BUFFER;
+
+/// Ports for clients begin here.
+const EPHEMERAL: u16 = 32_768;
+
+/// A socket of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SocketId(u32);
+
+/// The two ends of a connection, this node's first.
+type Ends = (SocketAddr, SocketAddr);
+
+/// The sockets of a node. Their addresses are never IPv4 mapped to IPv6.
+#[derive(Default)]
+pub(crate) struct Network {
+    sockets: BTreeMap<SocketId, Socket>,
+    count: u32,
+    /// Each socket that has a port.
+    ports: BTreeSet<(u16, SocketId)>,
+    connections: BTreeMap<Ends, SocketId>,
+    /// When those that connect give up.
+    connecting: BTreeMap<SocketId, Duration>,
+    /// Connections with bytes that have arrived and cannot be read yet.
+    late_streams: BTreeSet<Ends>,
+    /// Datagrams that have arrived and wait for later ones.
+    late_datagrams: Vec<Packet>,
+    outbox: Vec<(NodeId, Packet)>,
+    last_port: u16,
+}
+
+impl Network {
+    pub(crate) fn new(seed: u32) -> Self {
+        // As after a real start, so that the ports of the last one are not used again at once.
+        Self { last_port: EPHEMERAL + (mix(seed.into()) % 16_384) as u16, ..Self::default() }
+    }
+
+    pub(crate) fn has_late(&self) -> bool {
+        !self.late_streams.is_empty() || !self.late_datagrams.is_empty()
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        // Later sockets mostly connect later, but not always.
+        self.connecting.values().min().copied()
+    }
+
+    fn add(&mut self, socket: Socket) -> SocketId {
+        self.count += 1;
+        let id = SocketId(self.count);
+        self.ports.extend(socket.local.map(|local| (local.port(), id)));
+        self.sockets.insert(id, socket);
+        id
+    }
+
+    fn get(&mut self, id: SocketId) -> Result<&mut Socket> {
+        self.sockets.get_mut(&id).ok_or(Errno(libc::EBADF))
+    }
+
+    fn at_port(&self, port: u16) -> impl Iterator<Item = (SocketId, &Socket)> {
+        let ids = self.ports.range((port, SocketId(0))..=(port, SocketId(u32::MAX)));
+        ids.map(|(_, id)| (*id, &self.sockets[id]))
+    }
+
+    fn free_port(&mut self) -> Result<u16> {
+        for _ in EPHEMERAL..=u16::MAX {
+            self.last_port = self.last_port.checked_add(1).unwrap_or(EPHEMERAL);
+            if self.at_port(self.last_port).next().is_none() {
+                return Ok(self.last_port);
+            }
+        }
+        Err(Errno(libc::EADDRNOTAVAIL))
+    }
+}
+
+impl State {
+    /// Takes the packets for other nodes.
+    pub fn sent(&mut self) -> impl Iterator<Item = (NodeId, Packet)> {
+        self.net.outbox.drain(..)
+    }
+
+    /// Wakes a task at the socket's next change.
+    pub fn watch(&mut self, id: SocketId, waker: &Waker) {
+        if let Ok(socket) = self.net.get(id)
+            && !socket.wakers.iter().any(|known| known.will_wake(waker))
+        {
+            socket.wakers.push(waker.clone());
+        }
+    }
+
+    /// Closes all sockets, as at the end of a process.
+    pub fn close_sockets(&mut self) {
+        while let Some(id) = self.net.sockets.keys().next().copied() {
+            self.close_socket(id);
+        }
+    }
+
+    /// What the node's sockets wait for, and how many of them.
+    pub fn socket_waits(&self) -> BTreeMap<String, u32> {
+        let mut waits = BTreeMap::new();
+        for ((_, peer), id) in &self.net.connections {
+            let (Role::Stream(stream), Some(node)) = (&self.net.sockets[id].role, self.node_at(peer.ip()))
+            else {
+                continue;
+            };
+            if let Some(what) = stream.waits_for().filter(|_| peer.port() < EPHEMERAL) {
+                *waits.entry(format!("{what} n{}:{}", node + 1, peer.port())).or_default() += 1;
+            }
+        }
+        waits
+    }
+
+    /// Tells those that wait for a socket.
+    fn changed(&mut self, id: SocketId) {
+        if let Ok(socket) = self.net.get(id) {
+            self.wakes.append(&mut socket.wakers);
+            #[cfg(target_os = "linux")]
+            self.descriptors.changed(crate::calls::Object::Socket(id));
+        }
+    }
+
+    /// Sends a packet. Bytes that follow others in the same step go with them.
+    fn transmit(&mut self, (from, to): Ends, body: Body) {
+        let Some(node) = self.node_at(to.ip()) else { return };
+        if node == self.me {
+            return self.arrive(self.me, Packet::new(from, to, body));
+        }
+        if let (Body::Data(more), Some((_, last))) = (&body, self.net.outbox.last_mut())
+            && (last.from, last.to) == (from, to)
+            && let Body::Data(bytes) = &mut last.body
+        {
+            return bytes.extend_from_slice(more);
+        }
+        if let Some(stream) = self.stream_at((from, to)) {
+            stream.unacknowledged += 1;
+        }
+        self.net.outbox.push((node, Packet::new(from, to, body)));
+    }
+}

@@ -1,0 +1,89 @@
+//! What nodes send each other.
+
+use std::fmt;
+use std::net::SocketAddr;
+
+/// A packet between two sockets.
+#[derive(Clone)]
+pub struct Packet {
+    /// Its source.
+    pub from: SocketAddr,
+    /// Its destination.
+    pub to: SocketAddr,
+    /// What it says.
+    pub body: Body,
+    /// What people see in place of its kind and its bytes.
+    pub label: Option<String>,
+}
+
+/// What a packet says.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Body {
+    /// Asks for a connection.
+    Connect,
+    /// Grants it.
+    Accept,
+    /// Bytes of a connection.
+    Data(Vec<u8>),
+    /// The sender has nothing more to say.
+    Close,
+    /// The sender has no such connection, or no longer.
+    Reset,
+    /// A datagram.
+    Datagram {
+        /// Its content.
+        bytes: Vec<u8>,
+        /// Whether its socket is connected, and so hears of a closed port.
+        is_connected: bool,
+    },
+    /// The sender has read this many more bytes.
+    Window(usize),
+    /// A datagram has met a closed port.
+    Unreachable,
+}
+
+/// The kinds of packets, in the order of [`Packet::kind`].
+pub const KINDS: [&str; 8] =
+    ["Connect", "Accept", "Data", "Close", "Reset", "Datagram", "Window", "Unreachable"];
+
+impl Packet {
+    pub(super) fn new(from: SocketAddr, to: SocketAddr, body: Body) -> Self {
+        Self { from, to, body, label: None }
+    }
+
+    /// A position in [`KINDS`].
+    pub fn kind(&self) -> u8 {
+        match self.body {
+            Body::Connect => 0,
+            Body::Accept => 1,
+            Body::Data(_) => 2,
+            Body::Close => 3,
+            Body::Reset => 4,
+            Body::Datagram { .. } => 5,
+            Body::Window(_) => 6,
+            Body::Unreachable => 7,
+        }
+    }
+}
+
+/// Bytes of a packet that people see.
+const SHOWN: usize = 80;
+
+impl fmt::Debug for Packet {
+    /// `Data "SET x 1\n", port 32769 to 7000`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.label.as_deref().unwrap_or(KINDS[usize::from(self.kind())]))?;
+        match &self.body {
+            Body::Data(bytes) if self.label.is_some() => write!(f, " ({} bytes)", bytes.len())?,
+            Body::Data(bytes) | Body::Datagram { bytes, .. } => {
+                write!(f, " \"{}\"", bytes[..bytes.len().min(SHOWN)].escape_ascii())?;
+                if bytes.len() > SHOWN {
+                    write!(f, "... ({} bytes)", bytes.len())?;
+                }
+            }
+            Body::Window(bytes) => write!(f, " +{bytes}")?,
+            _ => {}
+        }
+        write!(f, ", port {} to {}", self.from.port(), self.to.port())
+    }
+}

@@ -1,0 +1,327 @@
+//! What sockets of both protocols have in common.
+
+use super::address::{Family, is_broadcast};
+use super::tcp::{Phase, Stream};
+use super::udp::Datagrams;
+use super::{Body, SocketId};
+use crate::state::{Errno, Result, State, fail};
+use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
+use std::collections::{BTreeMap, VecDeque};
+use std::net::{IpAddr, Shutdown, SocketAddr};
+use std::task::Waker;
+use std::time::Duration;
+
+/// The protocol of a socket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Protocol {
+    /// TCP.
+    Tcp,
+    /// UDP.
+    Udp,
+}
+
+/// The options of a socket. An accepted one starts with those of its listener.
+#[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a socket option")]
+pub struct Options {
+    /// `SO_REUSEADDR`.
+    pub reuses_address: bool,
+    /// `SO_REUSEPORT`.
+    pub reuses_port: bool,
+    /// `IPV6_V6ONLY`.
+    pub is_only_v6: bool,
+    /// `SO_KEEPALIVE`.
+    pub keeps_alive: bool,
+    /// `SO_BROADCAST`.
+    pub broadcasts: bool,
+    /// `SO_LINGER`, in seconds. With 0, closing resets the connection.
+    pub linger: Option<i32>,
+    /// `SO_SNDBUF`, if it was set.
+    pub send_buffer: Option<usize>,
+    /// `SO_RCVTIMEO`.
+    pub read_timeout: Option<Duration>,
+    /// `SO_SNDTIMEO`.
+    pub write_timeout: Option<Duration>,
+    /// Those that change nothing here, by level and name.
+    pub others: BTreeMap<(i32, i32), i32>,
+}
+
+/// What can be done with a socket now, as `poll` says it.
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of `poll`")]
+pub struct Readiness {
+    /// `POLLIN`.
+    pub is_readable: bool,
+    /// `POLLOUT`.
+    pub is_writable: bool,
+    /// `POLLRDHUP`.
+    pub has_ended: bool,
+    /// `POLLHUP`.
+    pub has_hung_up: bool,
+    /// `POLLERR`.
+    pub has_error: bool,
+}
+
+pub(super) struct Socket {
+    pub(super) family: Family,
+    pub(super) local: Option<SocketAddr>,
+    pub(super) peer: Option<SocketAddr>,
+    pub(super) options: Options,
+    /// The next call reports it.
+    pub(super) error: Option<Errno>,
+    pub(super) is_read_shut: bool,
+    pub(super) is_write_shut: bool,
+    pub(super) wakers: Vec<Waker>,
+    pub(super) role: Role,
+}
+
+pub(super) enum Role {
+    /// TCP, neither connected nor listening.
+    Fresh,
+    /// With the connections that wait to be accepted.
+    Listening(VecDeque<SocketId>),
+    Stream(Stream),
+    Datagrams(Datagrams),
+}
+
+impl Socket {
+    pub(super) fn new(family: Family, role: Role) -> Self {
+        Self {
+            family,
+            local: None,
+            peer: None,
+            options: Options::default(),
+            error: None,
+            is_read_shut: false,
+            is_write_shut: false,
+            wakers: Vec::new(),
+            role,
+        }
+    }
+
+    pub(super) fn protocol(&self) -> Protocol {
+        if let Role::Datagrams(_) = self.role { Protocol::Udp } else { Protocol::Tcp }
+    }
+
+    /// Whether this socket, bound to `bound`, gets what is sent to `ip`.
+    pub(super) fn covers(&self, bound: IpAddr, ip: IpAddr) -> bool {
+        let has_family = Family::of(bound) == Family::of(ip) || bound.is_ipv6() && !self.options.is_only_v6;
+        bound == ip || bound.is_unspecified() && has_family
+    }
+
+    pub(super) fn take_error(&mut self) -> Result<()> {
+        self.error.take().map_or(Ok(()), Err)
+    }
+
+    /// An address as this socket's owner sees it.
+    pub(super) fn shown(&self, address: SocketAddr) -> SocketAddr {
+        match (self.family, address.ip()) {
+            (Family::V6, IpAddr::V4(ip)) => (ip.to_ipv6_mapped(), address.port()).into(),
+            _ => address,
+        }
+    }
+
+    /// An address that this socket's owner has given.
+    fn given(&self, address: SocketAddr) -> Result<SocketAddr> {
+        match (self.family, Family::of(address.ip())) {
+            (Family::V4, Family::V6) => fail(EAFNOSUPPORT),
+            (Family::V6, Family::V4) if self.protocol() == Protocol::Tcp => fail(EINVAL),
+            _ => Ok(SocketAddr::new(address.ip().to_canonical(), address.port())),
+        }
+    }
+}
+
+#[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
+impl State {
+    /// `socket`.
+    pub fn new_socket(&mut self, protocol: Protocol, family: Family) -> SocketId {
+        let role =
+            if protocol == Protocol::Udp { Role::Datagrams(Datagrams::default()) } else { Role::Fresh };
+        self.net.add(Socket::new(family, role))
+    }
+
+    /// The protocol and the family of a socket.
+    pub fn kind_of(&mut self, id: SocketId) -> Result<(Protocol, Family)> {
+        self.net.get(id).map(|socket| (socket.protocol(), socket.family))
+    }
+
+    /// Its options.
+    pub fn options(&mut self, id: SocketId) -> Result<&mut Options> {
+        Ok(&mut self.net.get(id)?.options)
+    }
+
+    /// `SO_ERROR`.
+    pub fn take_error(&mut self, id: SocketId) -> Result<()> {
+        self.net.get(id)?.take_error()
+    }
+
+    /// `bind`.
+    pub fn bind(&mut self, id: SocketId, address: SocketAddr) -> Result<()> {
+        let socket = self.net.get(id)?;
+        if (socket.family, Family::of(address.ip())) == (Family::V6, Family::V4) {
+            return fail(EINVAL);
+        }
+        let (mut address, is_bound) = (socket.given(address)?, socket.local.is_some());
+        if self.node_at(address.ip()) != Some(self.me) && !is_broadcast(address.ip()) {
+            return fail(EADDRNOTAVAIL);
+        }
+        if is_bound {
+            return fail(EINVAL);
+        }
+        if address.port() == 0 {
+            address.set_port(self.net.free_port()?);
+        }
+        self.check_port(id, address)?;
+        self.net.get(id)?.local = Some(address);
+        self.net.ports.insert((address.port(), id));
+        Ok(())
+    }
+
+    /// Fails if another socket keeps this one from having the address.
+    pub(super) fn check_port(&self, id: SocketId, address: SocketAddr) -> Result<()> {
+        let own = &self.net.sockets[&id];
+        let is_in_the_way = |(other_id, other): (SocketId, &Socket)| {
+            let bound = other.local.map_or(address.ip(), |local| local.ip());
+            let overlaps = own.covers(address.ip(), bound) || other.covers(bound, address.ip());
+            let listens = matches!(other.role, Role::Listening(_));
+            let shares = own.options.reuses_address && other.options.reuses_address && !listens
+                || own.options.reuses_port && other.options.reuses_port;
+            other_id != id && other.protocol() == own.protocol() && overlaps && !shares
+        };
+        if self.net.at_port(address.port()).any(is_in_the_way) { fail(EADDRINUSE) } else { Ok(()) }
+    }
+
+    /// The address of a socket, which gets a port if it has none.
+    pub(super) fn bound(&mut self, id: SocketId) -> Result<SocketAddr> {
+        if let Socket { local: None, family, .. } = *self.net.get(id)? {
+            self.bind(id, SocketAddr::new(family.any(), 0))?;
+        }
+        self.net.get(id)?.local.ok_or(Errno(EINVAL))
+    }
+
+    /// The two ends of what a socket sends to an address.
+    pub(super) fn route(&mut self, id: SocketId, to: SocketAddr) -> Result<(SocketAddr, SocketAddr)> {
+        let socket = self.net.get(id)?;
+        let mut to = socket.given(to)?;
+        let family = Family::of(to.ip());
+        if family == Family::V4 && socket.options.is_only_v6 {
+            return fail(ENETUNREACH);
+        }
+        if to.ip().is_unspecified() {
+            to.set_ip(family.loopback());
+        }
+        let mut from = self.bound(id)?;
+        if from.ip().is_unspecified() {
+            from.set_ip(if to.ip().is_loopback() { family.loopback() } else { self.own_address(family) });
+        }
+        match (Family::of(from.ip()) == family, from.ip().is_loopback()) {
+            (false, _) => fail(ENETUNREACH),
+            (true, true) if self.node_at(to.ip()) != Some(self.me) => fail(EINVAL),
+            (true, _) => Ok((from, to)),
+        }
+    }
+
+    /// `getsockname`.
+    pub fn local_address(&mut self, id: SocketId) -> Result<SocketAddr> {
+        let socket = self.net.get(id)?;
+        Ok(socket.shown(socket.local.unwrap_or(SocketAddr::new(socket.family.any(), 0))))
+    }
+
+    /// `getpeername`.
+    pub fn peer_address(&mut self, id: SocketId) -> Result<SocketAddr> {
+        let socket = self.net.get(id)?;
+        let is_gone = matches!(&socket.role, Role::Stream(stream) if stream.phase != Phase::Open);
+        socket.peer.filter(|_| !is_gone).map(|peer| socket.shown(peer)).ok_or(Errno(ENOTCONN))
+    }
+
+    /// `connect`. For TCP it fails with `EINPROGRESS`; ask again for the outcome.
+    pub fn connect(&mut self, id: SocketId, to: SocketAddr) -> Result<()> {
+        match self.net.get(id)?.protocol() {
+            Protocol::Tcp => self.connect_stream(id, to),
+            Protocol::Udp => self.connect_datagrams(id, to),
+        }
+    }
+
+    /// `sendto`. Returns how many bytes were taken.
+    pub fn send(&mut self, id: SocketId, bytes: &[u8], to: Option<SocketAddr>) -> Result<usize> {
+        match self.net.get(id)?.protocol() {
+            Protocol::Tcp => self.send_bytes(id, bytes),
+            Protocol::Udp => self.send_datagram(id, bytes, to),
+        }
+    }
+
+    /// `recvfrom`. Of a datagram it returns the sender and the whole length, which may be more than fits.
+    pub fn receive(
+        &mut self,
+        id: SocketId,
+        out: &mut [u8],
+        peeks: bool,
+    ) -> Result<(usize, Option<SocketAddr>)> {
+        match self.net.get(id)?.protocol() {
+            Protocol::Tcp => Ok((self.receive_bytes(id, out, peeks)?, None)),
+            Protocol::Udp => self.receive_datagram(id, out, peeks),
+        }
+    }
+
+    /// `shutdown`.
+    pub fn shut_down(&mut self, id: SocketId, how: Shutdown) -> Result<()> {
+        let socket = self.net.get(id)?;
+        let is_connected = match &socket.role {
+            Role::Listening(_) if how == Shutdown::Write => return Ok(()),
+            Role::Listening(_) => return self.stop_listening(id),
+            Role::Stream(stream) => stream.phase == Phase::Open,
+            Role::Fresh | Role::Datagrams(_) => socket.peer.is_some(),
+        };
+        let closes = how != Shutdown::Read && !socket.is_write_shut;
+        socket.is_read_shut |= how != Shutdown::Write;
+        socket.is_write_shut |= closes;
+        if let (Role::Stream(stream), Some(ends)) = (&mut socket.role, socket.local.zip(socket.peer))
+            && closes
+            && is_connected
+        {
+            stream.phase = if stream.has_ended { Phase::Closed } else { Phase::Open };
+            self.transmit(ends, Body::Close);
+        }
+        self.changed(id);
+        if is_connected { Ok(()) } else { fail(ENOTCONN) }
+    }
+
+    /// `close`.
+    pub fn close_socket(&mut self, id: SocketId) {
+        let _ = self.stop_listening(id);
+        let Some(socket) = self.net.sockets.remove(&id) else { return };
+        socket.local.map(|local| self.net.ports.remove(&(local.port(), id)));
+        if let (Role::Stream(stream), Some(ends)) = (&socket.role, socket.local.zip(socket.peer)) {
+            self.forget(id, ends);
+            match stream.phase {
+                Phase::Closed => {}
+                // The peer must not think that everything was read.
+                _ if stream.has_unread() || socket.options.linger == Some(0) => {
+                    self.transmit(ends, Body::Reset)
+                }
+                _ if !socket.is_write_shut => self.transmit(ends, Body::Close),
+                _ => {}
+            }
+        }
+    }
+
+    /// `poll`.
+    pub fn readiness(&self, id: SocketId) -> Readiness {
+        let Some(socket) = self.net.sockets.get(&id) else { return Readiness::default() };
+        let (has_ended, has_error) = (socket.is_read_shut, socket.error.is_some());
+        let has_hung_up = has_ended && socket.is_write_shut;
+        let (is_readable, is_writable, has_hung_up) = match &socket.role {
+            Role::Listening(queue) => {
+                return Readiness { is_readable: !queue.is_empty(), ..Readiness::default() };
+            }
+            Role::Fresh => (false, true, true),
+            Role::Stream(stream) if stream.phase == Phase::Connecting => (false, false, false),
+            Role::Stream(stream) => {
+                let has_room = self.room(socket, stream) > 0;
+                (!stream.received.is_empty(), has_room || socket.is_write_shut, has_hung_up)
+            }
+            Role::Datagrams(datagrams) => (!datagrams.is_empty(), true, has_hung_up),
+        };
+        Readiness { is_readable: is_readable || has_ended, is_writable, has_ended, has_hung_up, has_error }
+    }
+}

@@ -1,0 +1,245 @@
+//! TCP as its user sees it. Links keep order and lose nothing, so there are no sequence numbers.
+
+use super::socket::{Role, Socket};
+use super::{Body, Ends, SocketId};
+use crate::state::{Errno, Result, Rules, State, fail};
+use libc::{
+    EAGAIN, EALREADY, ECONNABORTED, EHOSTUNREACH, EINPROGRESS, EINVAL, EISCONN, ENOTCONN, EOPNOTSUPP, EPIPE,
+};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+/// As long as Linux tries.
+const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
+
+/// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
+pub(crate) const SEND_BUFFER: usize = 1 << 20;
+
+/// What a receiver holds besides. It tells the sender whenever it has read half as much.
+const RECEIVE_WINDOW: usize = 64 << 10;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Phase {
+    #[default]
+    Connecting,
+    Open,
+    /// Reset, timed out, or shut down from both ends.
+    Closed,
+}
+
+/// One end of a connection.
+#[derive(Default)]
+pub(super) struct Stream {
+    pub(super) phase: Phase,
+    /// Whether `connect` has said that it is connected.
+    pub(super) is_announced: bool,
+    pub(super) received: VecDeque<u8>,
+    /// Bytes that have arrived and cannot be read yet.
+    pub(super) late: Vec<u8>,
+    /// The peer has nothing more to say.
+    pub(super) has_ended: bool,
+    /// Packets that have not reached the peer: this node would send them again.
+    pub(super) unacknowledged: u32,
+    /// Bytes sent that the peer has not said it has read.
+    pub(super) in_flight: usize,
+    /// Bytes read that the peer has not been told of.
+    untold: usize,
+    /// Whether the last call was a write, or a read that got nothing.
+    expects: bool,
+}
+
+impl Stream {
+    pub(super) fn accepted() -> Self {
+        Self { phase: Phase::Open, is_announced: true, ..Self::default() }
+    }
+
+    pub(super) fn has_unread(&self) -> bool {
+        !self.received.is_empty() || !self.late.is_empty()
+    }
+
+    pub(super) fn waits_for(&self) -> Option<&'static str> {
+        match self.phase {
+            Phase::Connecting => Some("a connection to"),
+            Phase::Open if self.expects => Some("data from"),
+            _ => None,
+        }
+    }
+}
+
+#[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
+impl State {
+    /// `listen`. The backlog has no limit.
+    pub fn listen(&mut self, id: SocketId) -> Result<()> {
+        match self.net.get(id)?.role {
+            Role::Fresh => {}
+            Role::Listening(_) => return Ok(()),
+            Role::Stream(_) => return fail(EINVAL),
+            Role::Datagrams(_) => return fail(EOPNOTSUPP),
+        }
+        let address = self.bound(id)?;
+        self.check_port(id, address)?;
+        self.net.get(id)?.role = Role::Listening(VecDeque::new());
+        Ok(())
+    }
+
+    /// Whether a socket listens.
+    pub fn listens(&mut self, id: SocketId) -> bool {
+        self.net.get(id).is_ok_and(|socket| matches!(socket.role, Role::Listening(_)))
+    }
+
+    /// Resets the connections that nobody has accepted.
+    pub(super) fn stop_listening(&mut self, id: SocketId) -> Result<()> {
+        let role = &mut self.net.get(id)?.role;
+        let Role::Listening(queue) = role else { return Ok(()) };
+        let queue = std::mem::take(queue);
+        *role = Role::Fresh;
+        for waiting in queue {
+            self.options(waiting)?.linger = Some(0);
+            self.close_socket(waiting);
+        }
+        self.changed(id);
+        Ok(())
+    }
+
+    /// `accept`.
+    pub fn accept(&mut self, id: SocketId) -> Result<(SocketId, SocketAddr)> {
+        let accepted = match &mut self.net.get(id)?.role {
+            Role::Listening(queue) => queue.pop_front().ok_or(Errno(EAGAIN))?,
+            Role::Datagrams(_) => return fail(EOPNOTSUPP),
+            _ => return fail(EINVAL),
+        };
+        let socket = self.net.get(accepted)?;
+        Ok((accepted, socket.shown(socket.peer.ok_or(Errno(ECONNABORTED))?)))
+    }
+
+    pub(super) fn connect_stream(&mut self, id: SocketId, to: SocketAddr) -> Result<()> {
+        let socket = self.net.get(id)?;
+        match &mut socket.role {
+            Role::Fresh => {}
+            Role::Stream(Stream { is_announced: false, phase: Phase::Connecting, .. }) => {
+                return fail(EALREADY);
+            }
+            Role::Stream(stream @ Stream { is_announced: false, phase: Phase::Open, .. }) => {
+                stream.is_announced = true;
+                return Ok(());
+            }
+            Role::Stream(Stream { is_announced: false, .. }) => {
+                let error = socket.take_error().and(fail(ECONNABORTED));
+                (socket.role, socket.is_read_shut, socket.is_write_shut) = (Role::Fresh, false, false);
+                if let Some(ends) = socket.local.zip(socket.peer.take()) {
+                    self.forget(id, ends);
+                }
+                return error;
+            }
+            _ => return fail(EISCONN),
+        }
+        let ends = self.route(id, to)?;
+        if self.node_at(ends.1.ip()).is_none() {
+            return fail(EHOSTUNREACH);
+        }
+        if self.net.connections.contains_key(&ends) {
+            return fail(libc::EADDRNOTAVAIL);
+        }
+        let socket = self.net.get(id)?;
+        (socket.local, socket.peer, socket.role) =
+            (Some(ends.0), Some(ends.1), Role::Stream(Stream::default()));
+        (socket.is_read_shut, socket.is_write_shut) = (false, false);
+        self.net.connections.insert(ends, id);
+        self.net.connecting.insert(id, self.now + CONNECTS_WITHIN);
+        self.transmit(ends, Body::Connect);
+        fail(EINPROGRESS)
+    }
+
+    pub(crate) fn expire_connects(&mut self) {
+        let now = self.now;
+        let expired: Vec<_> = self.net.connecting.extract_if(.., |_, deadline| *deadline <= now).collect();
+        for (id, _) in expired {
+            self.abort(id, libc::ETIMEDOUT);
+        }
+    }
+
+    /// Ends a connection with an error. What has arrived can still be read.
+    pub(super) fn abort(&mut self, id: SocketId, error: i32) {
+        self.net.connecting.remove(&id);
+        if let Ok(socket) = self.net.get(id)
+            && let Role::Stream(stream) = &mut socket.role
+        {
+            stream.phase = Phase::Closed;
+            (socket.error, socket.is_read_shut, socket.is_write_shut) = (Some(Errno(error)), true, true);
+        }
+        self.changed(id);
+    }
+
+    /// Packets for these ends no longer go to this socket.
+    pub(super) fn forget(&mut self, id: SocketId, ends: Ends) {
+        self.net.connecting.remove(&id);
+        if self.net.connections.get(&ends) == Some(&id) {
+            self.net.connections.remove(&ends);
+            self.net.late_streams.remove(&ends);
+        }
+    }
+
+    pub(super) fn stream_at(&mut self, ends: Ends) -> Option<&mut Stream> {
+        let id = *self.net.connections.get(&ends)?;
+        if let Role::Stream(stream) = &mut self.net.get(id).ok()?.role { Some(stream) } else { None }
+    }
+
+    /// How many bytes a connection takes now.
+    pub(super) fn room(&self, socket: &Socket, stream: &Stream) -> usize {
+        match self.rules {
+            Rules::First => usize::MAX,
+            Rules::Linux => (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW)
+                .saturating_sub(stream.in_flight),
+        }
+    }
+
+    pub(super) fn send_bytes(&mut self, id: SocketId, bytes: &[u8]) -> Result<usize> {
+        self.take_error(id)?;
+        let socket = &self.net.sockets[&id];
+        let (Role::Stream(stream), Some(ends), false) =
+            (&socket.role, socket.local.zip(socket.peer), socket.is_write_shut)
+        else {
+            return fail(EPIPE);
+        };
+        let count = bytes.len().min(self.room(socket, stream));
+        if stream.phase == Phase::Connecting || count == 0 && !bytes.is_empty() {
+            return fail(EAGAIN);
+        }
+        if let Some(stream) = self.stream_at(ends).filter(|_| count > 0) {
+            (stream.in_flight, stream.expects) = (stream.in_flight + count, true);
+            self.transmit(ends, Body::Data(bytes[..count].to_vec()));
+        }
+        Ok(count)
+    }
+
+    pub(super) fn receive_bytes(&mut self, id: SocketId, out: &mut [u8], peeks: bool) -> Result<usize> {
+        let socket = self.net.get(id)?;
+        let stream = match &mut socket.role {
+            Role::Stream(stream) => stream,
+            Role::Fresh if socket.is_read_shut => return Ok(0),
+            _ => return fail(ENOTCONN),
+        };
+        stream.expects = stream.received.is_empty();
+        if stream.received.is_empty() {
+            if stream.has_ended {
+                return Ok(0);
+            }
+            socket.take_error()?;
+            return if socket.is_read_shut { Ok(0) } else { fail(EAGAIN) };
+        }
+        let count = out.len().min(stream.received.len());
+        out[..count].copy_from_slice(&stream.received.make_contiguous()[..count]);
+        if peeks {
+            return Ok(count);
+        }
+        stream.received.drain(..count);
+        stream.untold += count;
+        let tells = stream.untold >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
+        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| tells && self.rules == Rules::Linux) {
+            let read = std::mem::take(&mut stream.untold);
+            self.transmit(ends, Body::Window(read));
+        }
+        Ok(count)
+    }
+}

@@ -1,0 +1,137 @@
+//! UDP. Between nodes a datagram may be lost, come twice, or be overtaken; inside a node it is not.
+
+use super::address::is_broadcast;
+use super::socket::{Role, Socket};
+use super::{Body, Ends, Packet, SocketId};
+use crate::state::{Errno, Result, Rules, State, fail};
+use libc::{EACCES, EAGAIN, EBADF, ECONNREFUSED, EDESTADDRREQ, EINVAL, EMSGSIZE, EPIPE};
+use std::collections::VecDeque;
+use std::net::SocketAddr;
+
+/// Bytes that a socket holds before it drops datagrams, as on Linux.
+const RECEIVE_BUFFER: usize = 212_992;
+
+/// The datagrams that wait in a socket, with their senders.
+#[derive(Default)]
+pub(super) struct Datagrams {
+    queue: VecDeque<(SocketAddr, Vec<u8>)>,
+    bytes: usize,
+}
+
+impl Datagrams {
+    pub(super) fn is_empty(&self) -> bool {
+        self.queue.is_empty()
+    }
+}
+
+impl State {
+    pub(super) fn connect_datagrams(&mut self, id: SocketId, to: SocketAddr) -> Result<()> {
+        let (from, to) = self.route(id, to)?;
+        let socket = self.net.get(id)?;
+        (socket.local, socket.peer) = (Some(from), Some(to));
+        Ok(())
+    }
+
+    pub(super) fn send_datagram(
+        &mut self,
+        id: SocketId,
+        bytes: &[u8],
+        to: Option<SocketAddr>,
+    ) -> Result<usize> {
+        // Linux picks a port before it looks at the rest.
+        self.bound(id)?;
+        let to = to.or(self.net.get(id)?.peer).ok_or(Errno(EDESTADDRREQ))?;
+        if to.port() == 0 {
+            return fail(EINVAL);
+        }
+        let (from, to) = self.route(id, to)?;
+        if bytes.len() > if to.is_ipv4() { 65_507 } else { 65_527 } {
+            return fail(EMSGSIZE);
+        }
+        let socket = self.net.get(id)?;
+        socket.take_error()?;
+        if socket.is_write_shut {
+            return fail(EPIPE);
+        }
+        let (is_connected, broadcasts) = (socket.peer == Some(to), socket.options.broadcasts);
+        let body = Body::Datagram {
+            bytes: bytes.to_vec(),
+            is_connected: is_connected && self.rules == Rules::Linux,
+        };
+        if !is_broadcast(to.ip()) {
+            self.transmit((from, to), body);
+        } else if broadcasts {
+            let (packet, me) = (Packet::new(from, to, body), self.me);
+            self.net
+                .outbox
+                .extend((0..self.nodes).filter(|node| *node != me).map(|node| (node, packet.clone())));
+            self.take_datagram(packet);
+        } else {
+            return fail(EACCES);
+        }
+        Ok(bytes.len())
+    }
+
+    pub(super) fn receive_datagram(
+        &mut self,
+        id: SocketId,
+        out: &mut [u8],
+        peeks: bool,
+    ) -> Result<(usize, Option<SocketAddr>)> {
+        let socket = self.net.get(id)?;
+        socket.take_error()?;
+        let Role::Datagrams(datagrams) = &mut socket.role else { return fail(EBADF) };
+        let (from, bytes) = datagrams.queue.front().ok_or(Errno(EAGAIN))?;
+        let (from, len, fits) = (*from, bytes.len(), bytes.len().min(out.len()));
+        out[..fits].copy_from_slice(&bytes[..fits]);
+        if !peeks {
+            datagrams.queue.pop_front();
+            datagrams.bytes -= len;
+        }
+        Ok((len, Some(socket.shown(from))))
+    }
+
+    pub(super) fn arrive_datagram(&mut self, packet: Packet) {
+        match self.disorder.below(8) {
+            1 => {}
+            2 => self.net.late_datagrams.push(packet),
+            3 => {
+                self.take_datagram(packet.clone());
+                self.take_datagram(packet);
+            }
+            _ => self.take_datagram(packet),
+        }
+    }
+
+    pub(super) fn take_datagram(&mut self, Packet { from, to, body, .. }: Packet) {
+        let Body::Datagram { bytes, is_connected } = body else { return };
+        let hears = |socket: &Socket| {
+            matches!(socket.role, Role::Datagrams(_)) && socket.peer.is_none_or(|peer| peer == from)
+        };
+        let Some(id) = self.receiver(to, hears) else {
+            if is_connected {
+                self.transmit((to, from), Body::Unreachable);
+            }
+            return;
+        };
+        if let Ok(Socket { role: Role::Datagrams(datagrams), .. }) = self.net.get(id)
+            && datagrams.bytes < RECEIVE_BUFFER
+        {
+            datagrams.bytes += bytes.len();
+            datagrams.queue.push_back((from, bytes));
+            self.changed(id);
+        }
+    }
+
+    /// The peer of a connected socket has no socket at its port.
+    pub(super) fn refuse_datagrams(&mut self, (local, peer): Ends) {
+        let is_sender =
+            |socket: &Socket| matches!(socket.role, Role::Datagrams(_)) && socket.peer == Some(peer);
+        if let Some(id) = self.receiver(local, is_sender)
+            && let Ok(socket) = self.net.get(id)
+        {
+            socket.error = Some(Errno(ECONNREFUSED));
+            self.changed(id);
+        }
+    }
+}

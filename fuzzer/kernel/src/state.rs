@@ -1,0 +1,167 @@
+//! Everything that a node's kernel knows.
+
+use crate::disorder::Disorder;
+use crate::files::{Files, Shared};
+use crate::net::Network;
+use crate::threads::Threads;
+use misrule_world::{DiskHandle, NodeId};
+use std::io;
+use std::sync::Arc;
+use std::task::Waker;
+use std::time::Duration;
+
+/// An error number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Errno(pub i32);
+
+impl From<Errno> for io::Error {
+    fn from(error: Errno) -> Self {
+        Self::from_raw_os_error(error.0)
+    }
+}
+
+pub(crate) type Result<T> = std::result::Result<T, Errno>;
+
+/// Fails with this error number.
+pub(crate) fn fail<T>(number: i32) -> Result<T> {
+    Err(Errno(number))
+}
+
+/// Which rules a node follows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rules {
+    /// Those that schedules of earlier releases need: a directory is only a part of its files' names, and a connection takes any
+    /// number of bytes.
+    First,
+    /// Those of Linux.
+    Linux,
+}
+
+/// What a node starts with.
+pub struct Setup {
+    /// The node.
+    pub me: NodeId,
+    /// How many nodes there are.
+    pub nodes: NodeId,
+    /// Its rules.
+    pub rules: Rules,
+    /// Its disk.
+    pub disk: DiskHandle,
+    /// The real files that it may read.
+    pub shared: Arc<Shared>,
+    /// Picks its first port for clients.
+    pub seed: u32,
+    /// Its clock.
+    pub now: Duration,
+}
+
+/// The sockets, files and threads of a node. No method blocks: one that would fails with `EAGAIN`.
+pub struct State {
+    pub(crate) me: NodeId,
+    pub(crate) nodes: NodeId,
+    pub(crate) rules: Rules,
+    pub(crate) now: Duration,
+    /// The choices inside this step.
+    pub disorder: Disorder,
+    pub(crate) net: Network,
+    pub(crate) files: Files,
+    pub(crate) threads: Threads,
+    #[cfg(target_os = "linux")]
+    pub(crate) descriptors: crate::calls::Descriptors,
+    /// Tasks to be woken once the state is free.
+    pub(crate) wakes: Vec<Waker>,
+    /// Whether the process is gone. Its code may still run, until its tasks are dropped and its threads have ended.
+    pub(crate) is_dead: bool,
+    pub(crate) refused: Option<String>,
+    /// The place and message of a panic inside a call.
+    pub(crate) panic: Option<(String, String)>,
+}
+
+impl State {
+    pub(crate) fn new(setup: Setup) -> Self {
+        let Setup { me, nodes, rules, disk, shared, seed, now } = setup;
+        Self {
+            me,
+            nodes,
+            rules,
+            now,
+            disorder: Disorder::default(),
+            net: Network::new(seed),
+            files: Files::new(disk, shared),
+            threads: Threads::default(),
+            #[cfg(target_os = "linux")]
+            descriptors: crate::calls::Descriptors::new(me, seed),
+            wakes: Vec::new(),
+            is_dead: false,
+            refused: None,
+            panic: None,
+        }
+    }
+
+    /// Begins a step with this draw for its [`Disorder`].
+    pub fn begin(&mut self, disorder: u32) {
+        self.disorder = Disorder::new(disorder);
+        self.files.missing = None;
+    }
+
+    /// The node's rules.
+    pub fn rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// How many nodes there are.
+    pub fn nodes(&self) -> NodeId {
+        self.nodes
+    }
+
+    /// The node's clock.
+    pub fn now(&self) -> Duration {
+        self.now
+    }
+
+    /// Moves the node's clock.
+    pub fn set_now(&mut self, now: Duration) {
+        if std::mem::replace(&mut self.now, now) != now {
+            self.expire_connects();
+        }
+    }
+
+    /// The next time at which a thread or a connection stops waiting.
+    pub fn deadline(&self) -> Option<Duration> {
+        self.threads.deadline().into_iter().chain(self.net.deadline()).min()
+    }
+
+    /// Whether something is held back that [`catch_up`](Self::catch_up) would let go: bytes, datagrams or threads.
+    pub fn has_late(&self) -> bool {
+        self.net.has_late() || self.threads.has_late()
+    }
+
+    /// Lets go of all that is held back.
+    pub fn catch_up(&mut self) {
+        self.deliver_late();
+        self.threads.release_late();
+    }
+
+    /// Whether the runtime's own epoll has events for it.
+    pub fn has_events(&mut self) -> bool {
+        #[cfg(target_os = "linux")]
+        return self.runtime_has_events();
+        #[cfg(not(target_os = "linux"))]
+        false
+    }
+
+    /// Whether the node has passed its crash point, or cannot go on for another reason.
+    pub fn is_dead(&self) -> bool {
+        self.is_dead
+    }
+
+    /// The first call that was not simulated, with its caller.
+    pub fn refused(&self) -> Option<&str> {
+        self.refused.as_deref()
+    }
+
+    /// Takes the place and message of a panic inside a call, such as that of a step's budget.
+    pub fn take_panic(&mut self) -> Option<(String, String)> {
+        self.panic.take()
+    }
+}

@@ -1,0 +1,105 @@
+//! The threads that a node has besides its main one, and what each waits for.
+
+#![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "nodes have no threads there"))]
+
+use crate::files::Ticket;
+use crate::state::State;
+use misrule_interpose::kernel::{Polled, Thread};
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// What a thread waits for.
+#[derive(Clone, Debug)]
+pub(crate) enum Until {
+    /// Nothing: it can run.
+    Now,
+    /// The next [`State::catch_up`].
+    Late,
+    /// A wake of the futex at this address.
+    Word(usize),
+    /// The end of the thread with this id.
+    Ended(usize),
+    /// A sync.
+    Synced(Ticket),
+    /// One of these descriptors.
+    Ready(Vec<Polled>),
+    /// Only its deadline.
+    Deadline,
+}
+
+pub(crate) struct Waiting {
+    pub(crate) thread: Thread,
+    pub(crate) until: Until,
+    pub(crate) deadline: Option<Duration>,
+}
+
+#[derive(Default)]
+pub(crate) struct Threads {
+    /// In the order in which they stopped.
+    pub(crate) waiting: VecDeque<Waiting>,
+    /// The one that runs, unless that is the main thread.
+    pub(crate) running: Option<Thread>,
+    /// Whether that one was resumed because what it waited for has happened.
+    pub(crate) is_met: bool,
+    /// The futex that the main thread waits for.
+    pub(crate) main_word: Option<usize>,
+}
+
+impl Threads {
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.waiting.iter().filter_map(|waiting| waiting.deadline).min()
+    }
+
+    pub(crate) fn has_late(&self) -> bool {
+        self.waiting.iter().any(|waiting| matches!(waiting.until, Until::Late))
+    }
+
+    pub(crate) fn release_late(&mut self) {
+        let late = self.waiting.iter_mut().filter(|waiting| matches!(waiting.until, Until::Late));
+        late.for_each(|waiting| waiting.until = Until::Now);
+    }
+
+    /// Wakes at most `count` of those that wait for a futex, and returns how many.
+    pub(crate) fn wake(&mut self, word: usize, count: usize) -> usize {
+        let main = usize::from(self.main_word.take_if(|known| *known == word && count > 0).is_some());
+        let waits = |waiting: &&mut Waiting| matches!(waiting.until, Until::Word(known) if known == word);
+        let woken = self.waiting.iter_mut().filter(waits).take(count - main);
+        main + woken.map(|waiting| waiting.until = Until::Now).count()
+    }
+}
+
+impl State {
+    /// Whether what a thread waits for has happened. A futex is woken, not looked at.
+    pub(crate) fn has_happened(&mut self, until: &Until) -> bool {
+        match until {
+            Until::Now => true,
+            Until::Late | Until::Word(_) | Until::Deadline => false,
+            Until::Ended(id) => self.threads.waiting.iter().all(|waiting| waiting.thread.id() != *id),
+            Until::Synced(ticket) => self.files.is_synced(*ticket),
+            #[cfg(target_os = "linux")]
+            Until::Ready(files) => files.iter().any(|file| self.polled(*file) != 0),
+            #[cfg(not(target_os = "linux"))]
+            Until::Ready(_) => false,
+        }
+    }
+
+    /// Makes one of the threads that can run the running one, and returns it.
+    pub(crate) fn pick_thread(&mut self) -> Option<Thread> {
+        let mut able = Vec::new();
+        for at in 0..self.threads.waiting.len() {
+            let Waiting { until, deadline, .. } = &self.threads.waiting[at];
+            let (until, deadline) = (until.clone(), *deadline);
+            // In a process that is gone, only other threads are still worth waiting for.
+            let gives_up =
+                self.is_dead && (deadline.is_some() || !matches!(until, Until::Word(_) | Until::Ended(_)));
+            let is_met = self.has_happened(&until);
+            if is_met || gives_up || deadline.is_some_and(|deadline| deadline <= self.now) {
+                able.push((at, is_met));
+            }
+        }
+        let (at, is_met) = *able.get(self.disorder.position(able.len()))?;
+        let thread = self.threads.waiting.remove(at)?.thread;
+        (self.threads.running, self.threads.is_met) = (Some(thread.clone()), is_met);
+        Some(thread)
+    }
+}

@@ -1,0 +1,76 @@
+//! A socket of the kernel, as tasks use it.
+
+use crate::host;
+use misrule_kernel::net::{Family, Protocol, SocketId};
+use misrule_kernel::{Errno, Rules, State};
+use std::io::{self, ErrorKind};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::task::{Context, Poll};
+
+pub(super) const WOULD_BLOCK: Errno = Errno(libc::EAGAIN);
+
+/// Closed when dropped.
+#[derive(Debug)]
+pub(super) struct Socket(pub(super) SocketId);
+
+impl Drop for Socket {
+    fn drop(&mut self) {
+        host::kernel(|state| state.close_socket(self.0));
+    }
+}
+
+impl Socket {
+    /// A socket for the family of that address.
+    pub(super) fn new(protocol: Protocol, address: SocketAddr) -> io::Result<Self> {
+        host::call(|state| Ok(state.new_socket(protocol, Family::of(address.ip())))).map(Self)
+    }
+
+    pub(super) fn bound(protocol: Protocol, mut address: SocketAddr) -> io::Result<Self> {
+        // Under the first rules other nodes reach a socket at any address.
+        if host::call(|state| Ok(state.rules()))? == Rules::First {
+            address.set_ip(Ipv4Addr::UNSPECIFIED.into());
+        }
+        let socket = Self::new(protocol, address)?;
+        socket.call(|state, id| {
+            state.options(id)?.reuses_address = protocol == Protocol::Tcp;
+            state.bind(id, address)
+        })?;
+        Ok(socket)
+    }
+
+    pub(super) fn call<R>(
+        &self,
+        act: impl FnOnce(&mut State, SocketId) -> Result<R, Errno>,
+    ) -> io::Result<R> {
+        host::call(|state| act(state, self.0))
+    }
+
+    /// Makes a call, or wakes the task when it is worth another try.
+    pub(super) fn poll<R>(
+        &self,
+        cx: &Context<'_>,
+        act: impl FnOnce(&mut State, SocketId) -> Result<R, Errno>,
+    ) -> Poll<io::Result<R>> {
+        let result = self.call(|state, id| {
+            act(state, id).inspect_err(|error| {
+                if *error == WOULD_BLOCK {
+                    state.watch(id, cx.waker());
+                }
+            })
+        });
+        match result {
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Poll::Pending,
+            result => Poll::Ready(result),
+        }
+    }
+
+    pub(super) fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.call(|state, id| {
+            let mut address = state.local_address(id)?;
+            if state.rules() == Rules::First {
+                address.set_ip(state.own_address(Family::V4));
+            }
+            Ok(address)
+        })
+    }
+}

@@ -1,0 +1,52 @@
+//! Services that use tokio and the standard library as they are.
+
+#![expect(clippy::disallowed_methods, reason = "services have clocks and threads")]
+
+mod files;
+mod sockets;
+mod tasks;
+
+use crate::world::{World, start};
+use misrule_world::Watch;
+use misrule_world::observe::error_of;
+
+/// The error with which a command would end.
+fn error(world: &World) -> &str {
+    world.report.violation.as_ref().and_then(error_of).unwrap_or("no error")
+}
+
+#[test]
+fn a_call_that_is_not_simulated_is_an_error_with_its_name_and_caller() {
+    type Call = fn() -> bool;
+    let calls: [(Call, &str, &str); 5] = [
+        (|| std::os::unix::net::UnixStream::connect("socket").is_ok(), "`socket`", "Unix sockets"),
+        (|| std::fs::hard_link("a", "b").is_ok(), "`linkat`", "links"),
+        (|| std::io::pipe().is_ok(), "`pipe2`", "pipes"),
+        (|| std::process::Command::new("true").spawn().is_ok(), "`posix_spawnp`", "processes"),
+        (|| std::net::TcpStream::connect("n2:7").is_ok(), "`connect`", "`spawn_blocking`"),
+    ];
+    for (call, name, what) in calls {
+        // Whether the service ignores the error or panics makes no difference.
+        for panics in [false, true] {
+            let world = start(2, move |_| async move { assert!(call() || !panics) });
+            let text = error(&world);
+            assert!(text.starts_with(&format!("n1 calls {name} in ")) && text.ends_with(what), "{text}");
+            assert!(text.contains("unmodified"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn tracing_and_standard_output_are_in_the_log() {
+    let mut world = start(1, |_| async {
+        tracing::info!(target: "store", key = 3, "stored");
+        tracing::debug!("too much");
+        tokio::task::spawn_blocking(|| tracing::warn!(target: "disk", "slow")).await.unwrap();
+        std::io::Write::write_all(&mut std::io::stdout(), b"two\nlines\n").unwrap();
+    });
+    world.run.reset(1, Watch { trace: true, ..Watch::default() }, &mut world.report);
+    assert_eq!(
+        world.report.trace.unwrap().log,
+        ["INFO store: stored key=3", "WARN disk: slow", "two", "lines"]
+    );
+}

@@ -1,0 +1,174 @@
+//! The order of tasks, and threads.
+
+use super::error;
+use crate::world::{CLOCK, Seen, start, watched};
+use misrule_tokio::{Ending, Node};
+use std::collections::BTreeSet;
+use std::future::pending;
+use std::sync::{Arc, mpsc};
+use std::time::{Duration, Instant};
+use tokio::task::spawn_blocking;
+
+/// What a service sees with each of a hundred seeds, the same twice.
+fn outcomes<M: Future<Output: Ending> + 'static>(main: fn(Node, Seen) -> M) -> BTreeSet<String> {
+    let (mut world, seen) = watched(1, main);
+    let mut outcome = |seed| {
+        seen.take();
+        world.reset(seed);
+        world.settle();
+        seen.take().concat()
+    };
+    let first: Vec<_> = (0..100).map(&mut outcome).collect();
+    assert_eq!(first, (0..100).map(outcome).collect::<Vec<_>>());
+    first.into_iter().collect()
+}
+
+#[test]
+fn tokios_own_tasks_run_in_any_order() {
+    let seen = outcomes(|_, seen| async move {
+        for name in ["a", "b", "c"] {
+            let seen = seen.clone();
+            tokio::spawn(async move { seen.add(name) });
+        }
+        pending::<()>().await;
+    });
+    assert_eq!(seen, ["abc", "acb", "bac", "bca", "cab", "cba"].map(String::from).into());
+}
+
+#[test]
+fn blocking_closures_run_in_any_order() {
+    let seen = outcomes(|_, seen| async move {
+        for name in ["a", "b"] {
+            let seen = seen.clone();
+            spawn_blocking(move || seen.add(name));
+        }
+        pending::<()>().await;
+    });
+    assert_eq!(seen, ["ab", "ba"].map(String::from).into());
+}
+
+#[test]
+fn tokios_own_select_follows_the_seed() {
+    let seen = outcomes(|_, seen| async move {
+        for _ in 0..2 {
+            tokio::select! {
+                () = async {} => seen.add("a"),
+                () = async {} => seen.add("b"),
+            }
+        }
+    });
+    assert_eq!(seen, ["aa", "ab", "ba", "bb"].map(String::from).into());
+}
+
+#[test]
+fn two_closures_may_race_between_a_read_and_a_write() {
+    let seen = outcomes(|_, seen| async move {
+        std::fs::write("count", "0")?;
+        let add = || {
+            let count: u8 = std::fs::read_to_string("count")?.parse().unwrap_or(0);
+            std::fs::write("count", (count + 1).to_string())
+        };
+        for added in [spawn_blocking(add), spawn_blocking(add)] {
+            added.await??;
+        }
+        seen.add(std::fs::read_to_string("count")?);
+        std::io::Result::Ok(())
+    });
+    assert_eq!(seen, ["1", "2"].map(String::from).into());
+}
+
+#[test]
+fn a_thread_sleeps_on_the_clock_of_its_node() {
+    let (mut world, seen) = watched(1, |_, seen| async move {
+        let (began, other) = (Instant::now(), seen.clone());
+        let slow = spawn_blocking(move || {
+            std::thread::sleep(Duration::from_millis(300));
+            other.add(format!("thread {}", began.elapsed().as_millis()));
+        });
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        seen.add(format!("task {}", began.elapsed().as_millis()));
+        slow.await.unwrap();
+    });
+    assert_eq!(seen.take(), [""; 0]);
+    world.step(CLOCK);
+    world.step(CLOCK);
+    assert_eq!(seen.take(), ["task 100", "thread 300"]);
+}
+
+#[test]
+fn threads_and_tasks_talk_over_channels() {
+    let (mut world, seen) = watched(1, |_, seen| async move {
+        let (ask, asked) = mpsc::channel::<tokio::sync::oneshot::Sender<u8>>();
+        let worker = std::thread::spawn(move || asked.into_iter().map(|answer| answer.send(7)).count());
+        let (answer, answered) = tokio::sync::oneshot::channel();
+        ask.send(answer).unwrap();
+        seen.add(answered.await.unwrap().to_string());
+        drop(ask);
+        seen.add(worker.join().unwrap().to_string());
+    });
+    world.settle();
+    assert_eq!(seen.take(), ["7", "1"]);
+}
+
+#[test]
+fn a_panic_on_a_thread_fails() {
+    let world = start(1, |_| async {
+        spawn_blocking(|| panic!("broken"));
+        pending::<()>().await;
+    });
+    assert_eq!(world.said(), "broken");
+}
+
+#[test]
+fn a_crash_ends_all_threads() {
+    let alive = Arc::new(());
+    let held = Arc::downgrade(&alive);
+    let mut world = start(1, move |_| {
+        let [first, second, third] = [(); 3].map(|()| held.upgrade());
+        async move {
+            let (_keeps, waits) = mpsc::channel::<()>();
+            spawn_blocking(move || (waits.recv(), first));
+            std::thread::spawn(move || {
+                (std::net::TcpListener::bind("0.0.0.0:7").unwrap().accept().is_ok(), second)
+            });
+            std::thread::spawn(move || {
+                while third.is_some() {
+                    std::thread::sleep(Duration::from_secs(1));
+                }
+            });
+            pending::<()>().await;
+        }
+    });
+    for _ in 0..3 {
+        world.restart(0);
+        world.step(CLOCK);
+        assert_eq!((Arc::strong_count(&alive), world.said()), (4, "nothing"));
+    }
+    drop(world);
+    assert_eq!(Arc::strong_count(&alive), 1);
+}
+
+#[test]
+fn a_thread_in_a_static_is_an_error() {
+    static JOBS: std::sync::LazyLock<mpsc::Sender<()>> = std::sync::LazyLock::new(|| {
+        let (jobs, taken) = mpsc::channel();
+        std::thread::spawn(move || taken.into_iter().count());
+        jobs
+    });
+    let mut world = start(1, |_| async {
+        JOBS.send(()).unwrap();
+        pending::<()>().await;
+    });
+    world.restart(0);
+    assert!(error(&world).contains("threads that outlive their node"), "{}", error(&world));
+}
+
+#[test]
+fn blocking_the_runtime_on_the_network_is_an_error_and_no_hang() {
+    let world = start(2, |_| async {
+        let (answer, answered) = mpsc::channel();
+        std::thread::spawn(move || answer.send(std::net::TcpStream::connect("n2:7").is_ok()));
+        answered.recv().map(drop)
+    });
+    assert!(error(&world).ends_with("that waits for the network"), "{}", error(&world));
+}

@@ -1,0 +1,72 @@
+//! What a file system with directories needs of the disk, whose own names are flat. For misrule's other crates.
+
+use super::files::{Op, OpKind};
+use super::outcome::{Class, DiskError};
+use super::{CURRENT, DiskFile, DiskHandle, DiskOperation, operate};
+use crate::storage::Namespace;
+use std::collections::BTreeSet;
+
+#[doc(hidden)]
+impl DiskHandle {
+    /// The same disk, without the rules for names.
+    #[must_use]
+    pub fn with_any_name(self) -> Self {
+        Self { takes_any_name: true }
+    }
+
+    /// Syncs one directory: makes the names durable that `is_inside` picks, and what the contract takes along. `own` is the
+    /// file that stands for the directory in its parent.
+    ///
+    /// # Errors
+    /// As for [`sync_dir`](Self::sync_dir).
+    pub fn sync_names(
+        self,
+        shown: &str,
+        own: Option<DiskFile>,
+        is_inside: impl Fn(&str) -> bool,
+    ) -> Result<(), DiskError> {
+        operate(Class::Sync, |disk, outcome| {
+            let contract = disk.contract.names;
+            let chosen = with_earlier(disk.files.ops(), |op| match contract {
+                Namespace::Journalled => true,
+                Namespace::WithFile if own.is_some_and(|own| own.place.0 == op.inode) => true,
+                Namespace::WithFile | Namespace::DirSync => names(op).any(&is_inside),
+            });
+            let durable = disk
+                .settle(outcome, |files, durable| files.settle(durable, |op| chosen.contains(&op.number)))?;
+            disk.note_with(DiskOperation::SyncDir { durable }, |_| {
+                format!("sync directory {shown}: {durable} durable")
+            });
+            Ok(())
+        })
+    }
+}
+
+#[doc(hidden)]
+impl DiskFile {
+    /// Says whether the file outlives its names, until the node stops.
+    pub fn hold(self, is_held: bool) {
+        CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.hold(self.place, is_held)));
+    }
+}
+
+fn names(op: &Op) -> impl Iterator<Item = &str> {
+    let (first, second) = match &op.kind {
+        OpKind::Create(name) | OpKind::Remove(name) => (Some(name), None),
+        OpKind::Rename(from, to) => (Some(from), Some(to)),
+        OpKind::Write { .. } | OpKind::SetLen(_) => (None, None),
+    };
+    first.into_iter().chain(second).map(String::as_str)
+}
+
+/// The numbers of the chosen operations on names, and of earlier ones on the same names: those would undo them later.
+fn with_earlier(ops: &[Op], is_chosen: impl Fn(&Op) -> bool) -> BTreeSet<u64> {
+    let (mut numbers, mut touched) = (BTreeSet::new(), BTreeSet::new());
+    for op in ops.iter().rev().filter(|op| op.is_name()) {
+        if is_chosen(op) || names(op).any(|name| touched.contains(name)) {
+            numbers.insert(op.number);
+            touched.extend(names(op));
+        }
+    }
+    numbers
+}

@@ -1,0 +1,25 @@
+//! Moves a step to another thread of the same node.
+
+use crate::disk::{self, Disk};
+use crate::{goals, log, observe, panics};
+
+/// What a step keeps in thread-locals: the disk, log lines, panics, goals and events.
+#[derive(Default)]
+pub struct Locals {
+    disk: Option<Box<Disk>>,
+    log: Option<Vec<String>>,
+    panics: panics::Locals,
+    goals: goals::step::Locals,
+    events: observe::events::Locals,
+}
+
+impl Locals {
+    /// Exchanges these with the current thread's. The thread that stops calls it, and then the one that continues.
+    pub fn swap(&mut self) {
+        disk::swap(&mut self.disk);
+        log::swap(&mut self.log);
+        self.panics.swap();
+        self.goals.swap();
+        self.events.swap();
+    }
+}
