@@ -7,19 +7,25 @@ use misrule_engine::{Drawer, Execution};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
+/// Where [calls are long](Enabled::has_long_calls), each execution makes timers and abandoned calls so many times rarer while there
+/// is something else to do. At their usual weight, a timer ends nearly every call.
+const RARER: [u32; 4] = [1, 8, 32, 32];
+
 /// The strong random walk.
 pub(super) struct Random {
     drawer: Drawer,
     lengths: Vec<u32>,
     shares: EqualShares,
     fresh: bool,
+    /// While messages or local steps wait, one of so many timers and abandoned calls that are drawn happens.
+    rarer: u32,
 }
 
 impl Random {
     pub(super) fn new(faults: FaultProfile, steps_max: u32) -> Self {
         let lengths = lengths(steps_max);
         let shares = EqualShares::new(lengths.len());
-        Self { drawer: Drawer::new(faults), lengths, shares, fresh: true }
+        Self { drawer: Drawer::new(faults), lengths, shares, fresh: true, rarer: 1 }
     }
 
     /// A choice of that kind, if one is enabled.
@@ -32,6 +38,9 @@ impl Random {
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         if std::mem::take(&mut self.fresh) {
             self.drawer.reset(enabled, rng);
+            if enabled.has_long_calls() {
+                self.rarer = RARER[rng.below(RARER.len() as u32) as usize];
+            }
         }
     }
 }
@@ -46,7 +55,14 @@ impl Strategy for Random {
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice> {
         let enabled = run.enabled();
         self.begin(enabled, rng);
-        self.drawer.pick(enabled, rng)
+        loop {
+            let choice = self.drawer.pick(enabled, rng)?;
+            let is_early = matches!(choice, Choice::Timer { .. } | Choice::Abandon { .. })
+                && enabled.waiting + enabled.locals_enabled > 0;
+            if self.rarer == 1 || !is_early || rng.chance(1, self.rarer) {
+                return Some(choice);
+            }
+        }
     }
 
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()> {

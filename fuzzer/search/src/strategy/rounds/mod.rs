@@ -9,6 +9,7 @@ mod connections;
 mod disks;
 mod messages;
 mod parameters;
+mod patience;
 mod steering;
 
 use super::{Plan, Strategy};
@@ -20,6 +21,7 @@ use messages::Messages;
 use misrule_engine::{Drawer, Execution, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
 use parameters::{Chance, Parameters};
+use patience::Patience;
 use std::ops::ControlFlow;
 use steering::Calm;
 
@@ -67,6 +69,8 @@ pub(crate) struct Rounds {
     connections: Connections,
     messages: Messages,
     clients: Clients,
+    /// Only where calls are long.
+    patience: Option<Patience>,
     disks: Disks,
     actor: NodeId,
     /// The node whose code ran last.
@@ -92,6 +96,7 @@ impl Rounds {
             connections: Connections::default(),
             messages: Messages::default(),
             clients: Clients::default(),
+            patience: None,
             disks: Disks::default(),
             actor: 0,
             last: 0,
@@ -112,6 +117,9 @@ impl Rounds {
             return Some(choice);
         }
         self.clients.observe(enabled, rng);
+        if let Some(patience) = &mut self.patience {
+            patience.observe(enabled);
+        }
         self.disks.observe(enabled);
         loop {
             if let Some(choice) = self.drawer.rest(enabled) {
@@ -134,6 +142,7 @@ impl Rounds {
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         self.drawer.reset(enabled, rng);
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
+        self.patience = enabled.has_long_calls().then(|| Patience::new(rng));
         self.connections.open(false, enabled);
         self.messages.begin(enabled);
         self.disks.begin();
@@ -147,12 +156,14 @@ impl Rounds {
 
     /// Goes on to the next stage; `None` after the last round.
     fn next_stage(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
+        let has_more = matches!(self.stage, Stage::DeliverMore) && self.has_more_requests(rng);
         (self.stage, self.left) = match self.stage {
             Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
                 (Stage::Restart, enabled.nodes.into())
             }
             Stage::Restart => {
+                self.patience.iter_mut().for_each(Patience::begin_round);
                 self.pick_actor(enabled, rng);
                 self.connect(enabled, rng);
                 self.messages.begin_round(&self.parameters, enabled, rng);
@@ -167,7 +178,7 @@ impl Rounds {
                 (Stage::Deliver, DELIVERIES_MAX)
             }
             Stage::Timer(..) => (Stage::Deliver, few(rng)),
-            Stage::DeliverMore if !self.parameters.more_requests.hits(rng) => {
+            Stage::DeliverMore if !has_more => {
                 let crashes =
                     self.calm.rounds == 0 && self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
                 if crashes && self.parameters.outage.hits(rng) {
@@ -180,9 +191,17 @@ impl Rounds {
                 self.clients.guess = self.actor;
                 (Stage::Request, rng.below(self.parameters.requests + 1))
             }
+            Stage::Request if self.patience.as_ref().is_some_and(|it| it.finish.hits(rng)) => {
+                (Stage::DeliverMore, DELIVERIES_MAX)
+            }
             Stage::Request => (Stage::DeliverMore, few(rng)),
         };
         Some(())
+    }
+
+    /// Whether more requests follow in this round.
+    fn has_more_requests(&mut self, rng: &mut Rng) -> bool {
+        self.patience.as_mut().is_some_and(|it| it.goes_on(rng)) || self.parameters.more_requests.hits(rng)
     }
 
     /// Whether a fault happens that has this chance in the default profile. Another profile scales the chance by the fault's weight.
@@ -277,10 +296,20 @@ impl Rounds {
         if happens { self.drawer.of_kind(fault, enabled, rng) } else { None }
     }
 
-    /// A request or a retry. If all clients wait, an operator asks or a client retries or gives up.
+    /// A request or a retry. If all clients wait, an operator asks or a client retries or gives up. Where calls are long, a client
+    /// does that only when its patience has run out.
     fn request(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if enabled.clients_waiting != 0 && !enabled.asks_once && self.parameters.retry.hits(rng) {
             self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng)
+        } else if let Some(patience) = &self.patience {
+            let Some(client) = patience.overdue(enabled) else {
+                return self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng);
+            };
+            if !enabled.asks_once && !self.parameters.give_up.hits(rng) {
+                return rng.bit_of(enabled.up).map(|node| Choice::Retry { node, client });
+            }
+            self.left += 1;
+            Some(Choice::Abandon { client })
         } else if enabled.clients > 0 && enabled.clients_free() == 0 {
             if enabled.operators != 0
                 && rng.chance(1, 2)

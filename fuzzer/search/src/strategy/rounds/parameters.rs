@@ -107,6 +107,6 @@ fn seldom(value: u32, rng: &mut Rng) -> u32 {
     one_of([0, 0, 0, 0, 0, 0, 0, value], rng)
 }
 
-fn one_of<const N: usize>(values: [u32; N], rng: &mut Rng) -> u32 {
+pub(super) fn one_of<const N: usize>(values: [u32; N], rng: &mut Rng) -> u32 {
     values[rng.below(N as u32) as usize]
 }

@@ -45,6 +45,9 @@ impl Rounds {
     pub(crate) fn redraw(&mut self, enabled: &Enabled, rng: &mut Rng) {
         self.drawer.reset(enabled, rng);
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
+        if let Some(patience) = &mut self.patience {
+            patience.redraw(rng);
+        }
     }
 
     /// Forgets the choice that had to come next.
