@@ -27,6 +27,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) 
         node: told.node.or(step.choice.and_then(|choice| choice.node())),
         choice: step.choice.map_or_else(|| "start".to_owned(), |made| choice(made, step.sent_at, vocabulary)),
         typed: step.choice.map(|made| misrule_host::choices::named(made, step.sent_at, vocabulary)),
+        label: None,
         effects: told.effects.clone(),
         changes,
         model: told.model.iter().map(|change| field(None, change)).collect(),
@@ -36,6 +37,7 @@ pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) 
         recovery: step.recovery,
         from_n0: numbering == Numbering::FromZero,
     }
+    .labelled(told.effects.first())
 }
 
 fn field(node: Option<String>, change: &Change) -> Field {

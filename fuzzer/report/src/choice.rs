@@ -58,7 +58,7 @@ pub struct Link {
 pub struct Sent {
     /// Its link.
     pub link: Link,
-    /// Its kind: `Vote`.
+    /// Its kind, `Vote`, or its label if it has one.
     pub kind: String,
     /// The step that sent it, if known.
     pub step: Option<usize>,

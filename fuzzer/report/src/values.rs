@@ -111,6 +111,9 @@ pub struct Step {
     /// The choice itself. The start, a model's actions and the steps of a `trace.jsonl` have only their text.
     #[serde(skip)]
     pub typed: Option<Choice>,
+    /// The [label](Self::labelled) of its message.
+    #[serde(skip)]
+    pub label: Option<String>,
     /// Input, sends, disk operations and draws, a line each.
     pub effects: Vec<String>,
     /// Fields of the implementation that changed.
@@ -146,9 +149,28 @@ impl Step {
         self.node.map_or_else(|| "-".to_owned(), |node| self.name_of(node))
     }
 
-    /// The choice as tables show it: a step of a recovery is marked with `~`.
+    /// The choice as tables show it: a step of a recovery is marked with `~`, and a label follows.
     pub fn shown_choice(&self) -> String {
-        if self.recovery { format!("~ {}", self.choice) } else { self.choice.clone() }
+        let label = self.label.as_ref().map_or_else(String::new, |label| format!(" ({label})"));
+        format!("{}{}{label}", if self.recovery { "~ " } else { "" }, self.choice)
+    }
+
+    /// The step, with its message called by the label in this effect of that message, if it has one. The packet of a tokio
+    /// service has: `got 1->2 kv.Store/Put (48 bytes), port 32769 to 7000`. Traces keep messages only as text.
+    #[must_use]
+    pub fn labelled(mut self, effect: Option<&String>) -> Self {
+        let label = effect.and_then(|effect| {
+            let (text, _) = effect.splitn(3, ' ').nth(2)?.rsplit_once(" bytes), port ")?;
+            text.rsplit_once(" (").map(|(label, _)| label).filter(|label| !label.contains('"'))
+        });
+        if let Some(label) = label
+            && let Some(Choice::Deliver(sent) | Choice::Drop(sent) | Choice::Duplicate(sent)) =
+                &mut self.typed
+        {
+            label.clone_into(&mut sent.kind);
+            self.label = Some(label.to_owned());
+        }
+        self
     }
 
     /// The step as a line of `trace.jsonl` and in the output of `--json`. A node has the number of its name there.
@@ -229,5 +251,25 @@ impl Field {
     /// A field that changed from `before` to `after`.
     pub fn new(name: impl Into<String>, before: impl Into<String>, after: impl Into<String>) -> Self {
         Self { name: name.into(), before: before.into(), after: after.into() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Choice, Step};
+    use crate::choice::sent;
+    use crate::words::event;
+
+    #[test]
+    fn a_label_stands_for_the_kind_except_in_the_schedule_line() {
+        let (choice, typed) =
+            ("deliver 1->2 Data@7".to_owned(), Some(Choice::Deliver(sent(0, 1, "Data", 7))));
+        let plain = Step { choice, typed, ..Step::default() };
+        let with = |effect: &str| plain.clone().labelled(Some(&effect.to_owned()));
+        let step = with("got 1->2 reply to GET /a (b) (9 bytes), port 80 to 32769");
+        assert_eq!(event(&step), "gets reply to GET /a (b)@7 from n1");
+        assert_eq!(step.shown_choice(), "deliver 1->2 Data@7 (reply to GET /a (b))");
+        assert_eq!(step.json()["choice"], "deliver 1->2 Data@7");
+        assert_eq!(with("got 1->2 Data \"PUT k0\"... (99 bytes), port 80 to 32769"), plain);
     }
 }

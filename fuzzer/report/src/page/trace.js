@@ -44,7 +44,8 @@ function followMessages(step) {
   const bodies = step.effects.filter(line => line.startsWith("sent ") && !/ \(lost: link is \w+\)$/.test(line));
   step.sent.forEach((message, at) => {
     const body = (bodies[at] || "").replace(/^sent \S+ /, "");
-    const kind = (/^\w+/.exec(body) || ["message"])[0];
+    const label = /^([^"]+) \(\d+ bytes\), port /.exec(body);
+    const kind = label ? label[1] : (/^\w+/.exec(body) || ["message"])[0];
     messages.set(keyOf(message), { from: message.from + 1, to: message.to + 1, sent: step, taken: null, kind, body });
   });
 }

@@ -72,13 +72,19 @@ impl Exploration {
             waiting.find(|(other, _)| *other == message).map(|(_, step)| step)
         };
         let vocabulary = self.run.about().vocabulary;
+        // Connections lose nothing, so the effects of a step list the same packets as its messages.
+        let sending = |choice: &Choice| {
+            let sender = self.replay.trace.steps.get(sent_at(choice)? as usize)?;
+            let at = sender.sent.iter().position(|id| Some(*id) == choice.message())?;
+            sender.told.effects.iter().filter(|line| line.starts_with("sent ")).nth(at)
+        };
         let step = |choice: &Choice| Step {
             typed: Some(named(*choice, sent_at(choice), vocabulary)),
             choice: shown::choice(*choice, sent_at(choice), vocabulary),
             from_n0: vocabulary.numbering() == misrule_world::Numbering::FromZero,
             ..Step::default()
         };
-        self.offered.iter().map(step).collect()
+        self.offered.iter().map(|choice| step(choice).labelled(sending(choice))).collect()
     }
 
     fn report(&self) -> Failure {
