@@ -34,7 +34,7 @@ thread_local! {
     static LOCAL_COUNTER: cell::Cell<u64> = const { cell::Cell::new(0) };
 }
 
-const SOURCES: [Source; 20] = [
+const SOURCES: [Source; 21] = [
     ("hash-map", || hash((0..9).map(|key| (key, key)).collect::<HashMap<u8, u8>>())),
     ("rand-0.8", || rand::random::<u32>().into()),
     ("rand-0.9", || rand_0_9::random::<u32>().into()),
@@ -54,6 +54,7 @@ const SOURCES: [Source; 20] = [
     ("file", || hash(fs::read("/proc/sys/kernel/random/uuid").ok())),
     ("file-time", || hash(fs::metadata("/proc/self/stat").and_then(|file| file.modified()).ok())),
     ("socket", || hash(net::UdpSocket::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).ok())),
+    ("name", || hash(net::ToSocketAddrs::to_socket_addrs("localhost:7").is_ok())),
     ("environment", || hash(env::var("MISRULE_TEST"))),
     ("processors", || hash(thread::available_parallelism().ok())),
     ("static-counter", || COUNTER.fetch_add(1, Ordering::Relaxed)),

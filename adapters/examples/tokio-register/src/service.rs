@@ -1,7 +1,7 @@
 //! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tokio service. It has a planted
 //! bug; look for `BUG`.
 
-// Without misrule, this line would be `use tokio::{fs, net};`.
+// These work on every system. On Linux with glibc, `use tokio::{fs, net};` does too.
 use misrule_tokio::{fs, net};
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -103,6 +103,8 @@ impl Node {
             // A crash leaves the old file or the new one.
             let mut file = fs::File::create("new").await?;
             file.write_all(format!("{} {}", version.0, version.1).as_bytes()).await?;
+            // Only this reports the error of a write.
+            file.flush().await?;
             file.sync_all().await?;
             fs::rename("new", key).await?;
             fs::File::open(".").await?.sync_all().await?;

@@ -65,12 +65,14 @@ fn seeded_generators_are_fixed() {
     }
 }
 
-/// These two are the same in each execution, since both fail.
+/// These are the same in each execution, since they fail.
 #[test]
-fn threads_and_processes_are_refused() {
+fn threads_processes_and_the_network_are_refused() {
     for (source, call, text) in [
         ("thread", "thread::spawn", "thread::spawn("),
         ("process", "Command::spawn", "process::Command::new"),
+        ("socket", "a socket", "net::UdpSocket::bind"),
+        ("name", "a name lookup", "net::ToSocketAddrs::to_socket_addrs"),
     ] {
         let checked = check(source);
         assert_eq!(checked["verdict"], "pass", "{source}: {checked:#}");
@@ -81,13 +83,9 @@ fn threads_and_processes_are_refused() {
 
 #[test]
 fn what_differs_is_named_with_its_call() {
-    for (source, call, text) in
-        [("file", "File::open", "fs::read("), ("socket", "a socket", "net::UdpSocket::bind")]
-    {
-        let checked = check(source);
-        assert_eq!(checked["verdict"], "diverged", "{source}: {checked:#}");
-        find(&checked["difference"]["causes"], call, text);
-    }
+    let checked = check("file");
+    assert_eq!(checked["verdict"], "diverged", "{checked:#}");
+    find(&checked["difference"]["causes"], "File::open", "fs::read(");
 }
 
 /// The machine or the moment decides whether these differ here.

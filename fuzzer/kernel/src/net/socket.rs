@@ -186,7 +186,8 @@ impl State {
             let listens = matches!(other.role, Role::Listening(_));
             let shares = own.options.reuses_address && other.options.reuses_address && !listens
                 || own.options.reuses_port && other.options.reuses_port;
-            other_id != id && other.protocol() == own.protocol() && overlaps && !shares
+            let has_ended = matches!(&other.role, Role::Stream(stream) if stream.phase == Phase::Closed);
+            other_id != id && !has_ended && other.protocol() == own.protocol() && overlaps && !shares
         };
         if self.net.at_port(address.port()).any(is_in_the_way) { fail(EADDRINUSE) } else { Ok(()) }
     }
@@ -215,6 +216,7 @@ impl State {
             from.set_ip(if to.ip().is_loopback() { family.loopback() } else { self.own_address(family) });
         }
         match (Family::of(from.ip()) == family, from.ip().is_loopback()) {
+            (false, _) if family == Family::V6 => fail(EAFNOSUPPORT),
             (false, _) => fail(ENETUNREACH),
             (true, true) if self.node_at(to.ip()) != Some(self.me) => fail(EINVAL),
             (true, _) => Ok((from, to)),

@@ -42,9 +42,18 @@ where
     F: Fn(Node, Seen) -> M + Send + Sync + 'static,
     M: Future<Output: Ending> + 'static,
 {
+    watched_under("", nodes, main)
+}
+
+/// The same under a contract.
+pub(crate) fn watched_under<F, M>(contract: &str, nodes: u8, main: F) -> (World, Seen)
+where
+    F: Fn(Node, Seen) -> M + Send + Sync + 'static,
+    M: Future<Output: Ending> + 'static,
+{
     let seen = Seen::default();
     let shared = seen.clone();
-    (start(nodes, move |node| main(node, shared.clone())), seen)
+    (World::of(Service::new("test", nodes, move |node| main(node, shared.clone())), contract), seen)
 }
 
 impl World {

@@ -15,7 +15,7 @@ fn advice(kind: Kind) -> &'static str {
         Kind::Sleep => "fixed: returns at once, and the clocks move on",
         Kind::Thread => "refused: nodes have no threads. Run tasks with misrule-executor",
         Kind::File => "not fixed: keep files on `cx.disk()`, and read others before the target is made",
-        Kind::Network => "not fixed: send messages with `cx.send`",
+        Kind::Network => "refused: nodes have no real sockets. Send messages with `cx.send`",
         Kind::Environment => "not fixed: read it before the target is made, or make it a setting",
         Kind::Machine => "not fixed: make it a setting",
     }

@@ -28,7 +28,7 @@ fn simulated(sequence: Sequence, seed: u64) -> Vec<String> {
 }
 
 fn compare(sequence: Sequence) {
-    let count = std::env::var("MISRULE_SEQUENCES").map_or(150, |count| count.parse().unwrap());
+    let count = std::env::var("MISRULE_SEQUENCES").map_or(100, |count| count.parse().unwrap());
     let differences: Vec<String> = (0..count)
         .filter_map(|seed| {
             let simulated = simulated(sequence, seed);

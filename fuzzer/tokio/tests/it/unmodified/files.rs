@@ -1,6 +1,6 @@
 //! Files, and what a crash leaves of them.
 
-use crate::world::{Seen, World, start, watched};
+use crate::world::{World, start, watched, watched_under};
 use misrule_tokio::Service;
 use misrule_world::{Choice, DiskOutcome, Keep, Rng};
 use std::fs::{self, File};
@@ -60,7 +60,7 @@ fn each_directory_has_its_own_sync() {
 
 #[test]
 fn any_crash_leaves_a_tree_that_can_be_used() {
-    let (mut world, seen) = watched(1, |_, seen| async move {
+    let (mut world, seen) = watched_under("posix-min", 1, |_, seen| async move {
         let before = tree(".".as_ref());
         let mut rng = Rng::new(File::open("/dev/urandom")?.bytes().next().unwrap()?.into());
         let path = |rng: &mut Rng| ["a", "b", "a/a", "a/b", "b/a"][rng.below(5) as usize];
@@ -135,19 +135,9 @@ fn a_sync_does_not_report_the_error_of_a_write() {
         }};
     }
     for is_unmodified in [true, false] {
-        let seen = Seen::default();
-        let shared = seen.clone();
-        let service = Service::new("test", 1, move |_| {
-            let seen = shared.clone();
-            async move {
-                if is_unmodified {
-                    write_with!(tokio::fs, seen)
-                } else {
-                    write_with!(misrule_tokio::fs, seen)
-                }
-            }
+        let (mut world, seen) = watched_under("media=no-space", 1, move |_, seen| async move {
+            if is_unmodified { write_with!(tokio::fs, seen) } else { write_with!(misrule_tokio::fs, seen) }
         });
-        let mut world = World::of(service, "media=no-space");
         world.settle();
         world.step(Choice::Draw { node: 0, name: 1, value: 0 });
         world.step(Choice::Disk { node: 0, outcome: DiskOutcome::NoSpace, at: 1 });
