@@ -9,6 +9,7 @@ mod udp;
 
 use crate::state::{Errno, Result, State};
 pub use address::Family;
+pub use tcp::CONNECTS_WITHIN;
 use misrule_world::{NodeId, mix};
 pub use packet::{Body, KINDS, Packet};
 pub use socket::{Options, Protocol, Readiness};

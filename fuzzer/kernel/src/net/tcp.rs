@@ -10,8 +10,8 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// As long as Linux tries.
-const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
+/// As long as Linux tries. Under the first rules the caller keeps this time.
+pub const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 
 /// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
 pub(crate) const SEND_BUFFER: usize = 1 << 20;
@@ -146,7 +146,9 @@ impl State {
             (Some(ends.0), Some(ends.1), Role::Stream(Stream::default()));
         (socket.is_read_shut, socket.is_write_shut) = (false, false);
         self.net.connections.insert(ends, id);
-        self.net.connecting.insert(id, self.now + CONNECTS_WITHIN);
+        if self.rules == Rules::Linux {
+            self.net.connecting.insert(id, self.now + CONNECTS_WITHIN);
+        }
         self.transmit(ends, Body::Connect);
         fail(EINPROGRESS)
     }

@@ -2,8 +2,8 @@
 
 use super::address::ToSocketAddrs;
 use super::socket::{Socket, WOULD_BLOCK};
-use misrule_kernel::net::{Protocol, Readiness};
-use misrule_kernel::{Errno, State};
+use misrule_kernel::net::{CONNECTS_WITHIN, Protocol, Readiness};
+use misrule_kernel::{Errno, Rules, State};
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
 use std::net::{Shutdown, SocketAddr};
@@ -11,6 +11,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::timeout;
 
 /// A connection between two nodes, or within one.
 ///
@@ -44,7 +45,11 @@ impl TcpStream {
             };
             if result == Err(Errno(libc::EALREADY)) { Err(WOULD_BLOCK) } else { result }
         };
-        poll_fn(|cx| socket.poll(cx, connect)).await?;
+        let connected = poll_fn(|cx| socket.poll(cx, connect));
+        match socket.call(|state, _| Ok(state.rules()))? {
+            Rules::First => timeout(CONNECTS_WITHIN, connected).await??,
+            Rules::Linux => connected.await?,
+        }
         Ok(Self(socket))
     }
 
