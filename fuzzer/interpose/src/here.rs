@@ -11,7 +11,7 @@ pub const CHECKER: u8 = 64;
 const ANY_ENTROPY: u8 = u8::MAX;
 
 /// What the clock on the wall says at the start of an execution: 2026-01-01, in seconds since 1970.
-pub(crate) const DATE: u64 = 1_767_225_600;
+pub const DATE: u64 = 1_767_225_600;
 /// What the other clocks say then, in seconds. Programs subtract from it.
 const UPTIME: u64 = 86_400;
 /// Each look at a clock takes so many nanoseconds, so that nobody who waits for a moment waits for ever.
@@ -129,6 +129,11 @@ impl Here {
     /// Whether code of a node or a checker runs.
     pub(crate) fn is_inside(&self) -> bool {
         !matches!(self.who.get(), 0 | ANY_ENTROPY)
+    }
+
+    /// Whether code of a node runs.
+    pub(crate) fn is_node(&self) -> bool {
+        (1..=CHECKER).contains(&self.who.get())
     }
 
     /// Continues where another thread of the execution has stopped.

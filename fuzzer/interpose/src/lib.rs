@@ -41,7 +41,9 @@ mod record;
 pub mod runtime;
 mod thread;
 
-pub use here::{CHECKER, has_answered, in_execution, inside, outside, seed, set_time, with_any_entropy};
+pub use here::{
+    CHECKER, DATE, has_answered, in_execution, inside, outside, seed, set_time, with_any_entropy,
+};
 pub use record::{Asked, Kind, normalized, record, recorded};
 pub use thread::{KeepAlive, execution, lend};
 

@@ -131,7 +131,8 @@ pub fn recorded() -> Vec<Asked> {
 /// Writes down that a node calls a function of libc, which `call` stands for in Rust.
 #[inline]
 pub(crate) fn note(kind: Kind, function: &'static str, call: &'static str) {
-    if IS_ON.get() {
+    // A kernel's clock follows the schedule, so there is nothing to tell.
+    if IS_ON.get() && !(matches!(kind, Kind::Clock | Kind::Sleep) && crate::kernel::is_present()) {
         // Calls made while recording are not the node's.
         outside(|| NOTES.with_borrow_mut(|notes| write_down(notes.as_mut(), kind, function, call)));
     }

@@ -79,8 +79,8 @@ pub(crate) fn prepare() {
     let first_runtime = || drop(Builder::new_current_thread().enable_all().build());
     outside(|| {
         ONCE.call_once(|| {
-            drop(std::thread::Builder::new().spawn(first_runtime).map(std::thread::JoinHandle::join))
-        })
+            drop(std::thread::Builder::new().spawn(first_runtime).map(std::thread::JoinHandle::join));
+        });
     });
 }
 

@@ -5,6 +5,7 @@ use crate::log;
 use crate::task::Turns;
 use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
 use misrule_world::{Answer, Call};
+use std::any::Any;
 use std::cell::RefCell;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -25,6 +26,8 @@ pub(crate) struct Process {
     pub(crate) reported: Vec<(&'static str, String)>,
     /// How the service ended, if it has: with an error, or without one.
     pub(crate) ended: Option<Result<(), String>>,
+    /// The values of [`per_node`].
+    pub(crate) kept: Vec<Arc<dyn Any + Send + Sync>>,
     pub(crate) park: Park,
     pub(crate) turns: Turns,
 }
@@ -117,4 +120,16 @@ pub fn report(name: &'static str, value: impl ToString) {
         Some((_, last)) => *last = value,
         None => reported.push((name, value)),
     }
+}
+
+/// The node's value of this type, made at its first use after each start. Keep a client's connection pool here, since a `static`
+/// would outlive the node: `per_node(reqwest::Client::new)`. Outside of misrule it makes a new value each time.
+pub fn per_node<T: Clone + Send + Sync + 'static>(make: impl FnOnce() -> T) -> T {
+    let known = with(|process| process.kept.iter().find_map(|kept| Arc::clone(kept).downcast::<T>().ok()));
+    let value = known.flatten().unwrap_or_else(|| {
+        let value = Arc::new(make());
+        with(|process| process.kept.push(value.clone()));
+        value
+    });
+    T::clone(&value)
 }

@@ -27,7 +27,7 @@ pub use tokio::*;
 
 pub use clients::Request;
 pub use event::event;
-pub use host::report;
+pub use host::{per_node, report};
 pub use misrule_world::Answer;
 pub use service::{Ending, Node, Service};
 pub use task::spawn;

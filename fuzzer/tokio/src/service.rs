@@ -12,6 +12,7 @@ use std::fmt::Display;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// A tokio service under test.
 ///
@@ -25,7 +26,12 @@ pub struct Service {
     may_stay_down: u8,
     is_guided: bool,
     reads: Vec<PathBuf>,
+    /// How long after the usual date the clocks start.
+    delay: Duration,
 }
+
+/// A hundred years: clocks count nanoseconds in 64 bits.
+const DELAY_MAX: Duration = Duration::from_hours(100 * 365 * 24);
 
 /// The lens over what services report.
 const REPORTED: &str = "reported@impl";
@@ -121,6 +127,7 @@ impl Service {
             may_stay_down: 0,
             is_guided: false,
             reads: Vec::new(),
+            delay: Duration::ZERO,
         }
     }
 
@@ -170,9 +177,22 @@ impl Service {
         self
     }
 
+    /// Starts the clocks on a later day than 2026-01-01, such as `"2027-03-01"`: one on which the service's certificates are valid.
+    ///
+    /// # Panics
+    /// If that is no date, or an earlier one: an error of the adapter.
+    #[must_use]
+    pub fn starts_on(mut self, day: &str) -> Self {
+        let usual = UNIX_EPOCH + Duration::from_secs(misrule_interpose::DATE);
+        let time = humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok();
+        let delay = time.and_then(|time| time.duration_since(usual).ok()).filter(|delay| *delay < DELAY_MAX);
+        self.delay = delay.unwrap_or_else(|| panic!("`{day}` is no day from 2026-01-01 to 2125-01-01"));
+        self
+    }
+
     /// The target, for [`misrule::main`](https://docs.rs/misrule). Settings and bugs can be added to it.
     pub fn target(self) -> Target {
-        let Self { name, nodes, main, clients, ask_again, may_stay_down, is_guided, reads } = self;
+        let Self { name, nodes, main, clients, ask_again, may_stay_down, is_guided, reads, delay } = self;
         let clients = clients.map(|mut clients| {
             clients.ask_again = ask_again;
             clients
@@ -184,7 +204,7 @@ impl Service {
                 return Err(SetupError(text.to_owned()));
             }
             let shared = Arc::new(outside(|| shared(&reads))?);
-            let cluster = Cluster::new(nodes, Arc::clone(&main), clients.clone(), shared, setup);
+            let cluster = Cluster::new(nodes, Arc::clone(&main), clients.clone(), shared, delay, setup);
             let lens = setup.lenses.iter().position(|lens| lens == REPORTED);
             let watcher = Watcher::new(&cluster, may_stay_down, lens.map(|lens| lens as u8));
             Ok((cluster, watcher))

@@ -50,6 +50,8 @@ pub(crate) struct Cluster {
     pub(crate) recovers: Rc<Cell<bool>>,
     running: RefCell<Vec<Weak<Host>>>,
     labels: RefCell<Labels>,
+    /// The time at the start of an execution.
+    first: Duration,
     /// The latest time that a clock has shown in this execution.
     latest: Cell<Duration>,
 }
@@ -72,6 +74,7 @@ impl Cluster {
         main: Main,
         clients: Option<Clients>,
         shared: Arc<Shared>,
+        first: Duration,
         setup: &Setup,
     ) -> Self {
         clock::prepare();
@@ -101,6 +104,7 @@ impl Cluster {
             has_clock: setup.contract.clock.within.is_some(),
             recovers: Rc::default(),
             running: RefCell::new((0..nodes).map(|_| Weak::new()).collect()),
+            first,
             latest: Cell::default(),
         }
     }
@@ -166,7 +170,7 @@ impl Cluster {
             match &packet.body {
                 Body::Connect => self.labels.borrow_mut().forget(packet.from, packet.to),
                 Body::Data(bytes) => {
-                    packet.label = self.labels.borrow_mut().see(packet.from, packet.to, bytes)
+                    packet.label = self.labels.borrow_mut().see(packet.from, packet.to, bytes);
                 }
                 _ => {}
             }
@@ -179,7 +183,13 @@ impl Server {
     /// Ends the process: its tasks are dropped, and its threads end.
     fn kill(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            self.host.enter(|| self.host.machine.kill(|| runtime.shutdown_background()));
+            let kept = std::mem::take(&mut self.host.process().kept);
+            self.host.enter(|| {
+                self.host.machine.kill(|| {
+                    runtime.shutdown_background();
+                    drop(kept);
+                })
+            });
         }
     }
 }
@@ -203,7 +213,7 @@ impl System for Cluster {
         let (number, nodes) = (cx.me(), cx.nodes());
         self.greet(cx);
         // A clock does not go back because its node starts again.
-        let now = if cx.restarts() { self.latest.get() } else { Duration::ZERO };
+        let now = if cx.restarts() { self.latest.get() } else { self.first };
         self.latest.set(now);
         if number == 0 && !cx.restarts() {
             self.labels.take();
@@ -212,6 +222,10 @@ impl System for Cluster {
         let (rules, disk) = (self.rules, cx.disk());
         let host = Host::new(misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now });
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
+        // Tokio reads the clock when it makes a runtime.
+        if self.rules == Rules::Linux {
+            misrule_world::set_time(now);
+        }
         let runtime = host.enter(|| clock::runtime(&host, seed));
         let runtime = runtime.map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
         let mut server = Server { runtime: Some(runtime), host, idle: 0, ticks: 0, view: View::default() };
@@ -234,7 +248,7 @@ impl System for Cluster {
                     sender.machine.with(|state| state.acknowledge(&message));
                 }
                 self.step(server, Run::Still, cx, |host| {
-                    host.machine.with(|state| state.arrive(from, message))
+                    host.machine.with(|state| state.arrive(from, message));
                 });
             }
             Input::Timer(_) => {
@@ -250,10 +264,12 @@ impl System for Cluster {
                 };
                 self.step(server, run, cx, |_| {});
                 let has_run = server.host.process().park.has_run;
-                server.idle = if has_run { 0 } else { (server.idle + 1).min(16) };
+                // After a long silence an `interval` makes up for every tick, so the silence stays near a minute.
+                let most = if self.rules == Rules::First { 16 } else { 6 };
+                server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
             }
             Input::Local(SYNC) => {
-                self.step(server, Run::Still, cx, |host| _ = host.machine.with(State::sync_next))
+                self.step(server, Run::Still, cx, |host| _ = host.machine.with(State::sync_next));
             }
             Input::Local(_) => self.step(server, Run::Still, cx, |host| host.machine.with(State::catch_up)),
             Input::Request { operation, argument, call, .. } => {

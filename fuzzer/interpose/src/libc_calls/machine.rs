@@ -64,8 +64,7 @@ replace! {
     };
     fn getenv(name: *const c_char) -> *mut c_char, |here, next| {
         // SAFETY: the caller passes a string.
-        if kernel::is_present() && unsafe { std::ffi::CStr::from_ptr(name) } == c"TMPDIR" {
-            // The simulated disk has `/tmp` and no other.
+        if kernel::is_present() && is_unset(unsafe { std::ffi::CStr::from_ptr(name) }.to_bytes()) {
             return ptr::null_mut();
         }
         watch(here, Kind::Environment, "getenv", "env::var");
@@ -108,6 +107,11 @@ fn watch(here: &Here, kind: Kind, function: &'static str, call: &'static str) {
     if here.is_inside() {
         note(kind, function, call);
     }
+}
+
+/// The variables that a node with a kernel does not see. Its disk has `/tmp` and no other, and misrule sets up its runtime.
+fn is_unset(name: &[u8]) -> bool {
+    matches!(name, b"TMPDIR" | b"RUST_MIN_STACK") || name.starts_with(b"TOKIO_")
 }
 
 fn host_name(out: &mut [u8]) -> Result<usize, Error> {

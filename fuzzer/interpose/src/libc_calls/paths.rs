@@ -1,8 +1,8 @@
 //! Calls on paths and directories.
 
 use super::descriptors::{on, status};
-use super::{ask, is_simulated, room};
-use crate::here::DATE;
+use super::{Returned, ask, is_simulated, room};
+use crate::DATE;
 use crate::kernel::{self, Call, Error, OnDescriptor, OnPath, Place, Status};
 use libc::{AT_FDCWD, DIR, c_char, c_int, c_uint, c_void, dirent64, mode_t, off_t, size_t, ssize_t};
 use std::ffi::CStr;
@@ -66,14 +66,14 @@ simulate! {
     chmod: (path: *const c_char, mode: mode_t) -> c_int, { if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch) }
     truncate | truncate64: (path: *const c_char, len: off_t) -> c_int, {
         if kernel::is_present() => {
-            let fd = at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY))? as c_int;
+            let fd = c_int::of(at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY))?);
             on(fd, OnDescriptor::SetLen(len.unsigned_abs())).and(on(fd, OnDescriptor::Close))
         }
     }
 
     opendir: (path: *const c_char) -> *mut DIR, {
         reads path as "fs::read_dir",
-        if kernel::is_present() => Listing::open(at(AT_FDCWD, path, OnPath::Open(libc::O_DIRECTORY))? as c_int)
+        if kernel::is_present() => Listing::open(c_int::of(at(AT_FDCWD, path, OnPath::Open(libc::O_DIRECTORY))?))
     }
     fdopendir: (fd: c_int) -> *mut DIR, { if is_simulated(fd) => Listing::open(fd) }
     readdir | readdir64: (folder: *mut DIR) -> *mut dirent64, {

@@ -43,7 +43,9 @@ unsafe fn by_number(here: &Here, number: c_long, all: [c_long; 6]) -> Option<c_l
         if number == libc::SYS_futex {
             return threads::futex(here, all[0] as _, all[1] as _, all[2] as _, all[3] as _);
         }
-        forward! { number, all; SYS_socket => socket(0 1 2), }
+        if here.is_node() {
+            forward! { number, all; SYS_socket => socket(0 1 2), }
+        }
         if !kernel::is_present() {
             return None;
         }

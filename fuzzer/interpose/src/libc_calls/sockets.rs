@@ -13,7 +13,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 simulate! {
     socket: (domain: c_int, kind: c_int, protocol: c_int) -> c_int, {
-        if is_inside() => has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
+        if is_node() => has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
     }
     bind: (fd: c_int, at: *const c_void, length: socklen_t) -> c_int, {
         if is_simulated(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
@@ -26,7 +26,10 @@ simulate! {
         if is_simulated(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags }))
     }
     connect: (fd: c_int, to: *const c_void, length: socklen_t) -> c_int, {
-        if is_simulated(fd) => on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
+        if is_simulated(fd) || is_node() => {
+            is_own(fd, "connect")?;
+            on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
+        }
     }
     getsockname: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
         if is_simulated(fd) => with_address(out, length, |local| on(fd, OnSocket::Local(local)))
@@ -51,7 +54,10 @@ simulate! {
         if is_simulated(fd) => send_to(fd, bytes(from, count), &[], flags)
     }
     sendto: (fd: c_int, from: *const c_void, count: size_t, flags: c_int, to: *const c_void, length: socklen_t) -> ssize_t, {
-        if is_simulated(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
+        if is_simulated(fd) || is_node() && length > 0 => {
+            is_own(fd, "sendto")?;
+            send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
+        }
     }
     sendmsg: (fd: c_int, message: *const msghdr, flags: c_int) -> ssize_t, {
         if is_simulated(fd) => {
@@ -96,20 +102,20 @@ simulate! {
     }
 
     // Libc opens sockets of its own for these.
-    gethostbyname: (name: *const c_char) -> *mut c_void, { if is_inside() => only_getaddrinfo("gethostbyname") }
+    gethostbyname: (name: *const c_char) -> *mut c_void, { if is_node() => only_getaddrinfo("gethostbyname") }
     getifaddrs: (out: *mut c_void) -> c_int, {
-        if is_inside() => has_kernel("getifaddrs", "getifaddrs").and(Err(Error::Unsupported("network interfaces")))
+        if is_node() => has_kernel("getifaddrs", "getifaddrs").and(Err(Error::Unsupported("network interfaces")))
     }
     getnameinfo: (
         at: *const c_void, length: socklen_t, host: *mut c_char, host_room: socklen_t, port: *mut c_char,
         port_room: socklen_t, flags: c_int
-    ) -> c_int, { if is_inside() && flags & libc::NI_NUMERICHOST == 0 => only_getaddrinfo("getnameinfo") }
+    ) -> c_int, { if is_node() && flags & libc::NI_NUMERICHOST == 0 => only_getaddrinfo("getnameinfo") }
 }
 
 replace! {
     fn getaddrinfo(name: *const c_char, port: *const c_char, hints: *const addrinfo, out: *mut *mut addrinfo) -> c_int,
     |here, next| {
-        if !here.is_inside() {
+        if !here.is_node() {
             return next();
         }
         // SAFETY: the caller passes null or a string for the first two, null or hints, and a place for the list.
@@ -126,8 +132,8 @@ replace! {
     };
 }
 
-fn is_inside() -> bool {
-    HERE.with(Here::is_inside)
+fn is_node() -> bool {
+    HERE.with(Here::is_node)
 }
 
 /// Refuses a node without a kernel.
@@ -137,6 +143,14 @@ fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
     }
     note(Kind::Network, function, call);
     Err(Error::Code(libc::EPERM))
+}
+
+/// Refuses a real socket, which was made outside the node.
+fn is_own(fd: c_int, function: &'static str) -> Result<(), Error> {
+    if is_simulated(fd) {
+        return Ok(());
+    }
+    has_kernel(function, "a socket").and(Err(Error::Unsupported("sockets that were made outside the node")))
 }
 
 fn only_getaddrinfo(function: &'static str) -> Result<usize, Error> {

@@ -97,8 +97,11 @@ pub fn pick_task(pick: impl FnOnce(usize) -> usize) {
 /// [kernel](crate::kernel), where the threads of the pool run at the same time.
 pub fn shuffle_closures(mut pick: impl FnMut(usize) -> usize) {
     if let Some(queues) = RUNNING.get().filter(|_| crate::kernel::is_present()) {
+        let mut at = 0;
         // SAFETY: the node's other threads are suspended in system calls, which tokio does not make while it borrows the queue.
-        (0..).take_while(|at| unsafe { swap::<Closure>(queues.closures, *at, &mut pick) }).for_each(drop);
+        while unsafe { swap::<Closure>(queues.closures, at, &mut pick) } {
+            at += 1;
+        }
     }
 }
 

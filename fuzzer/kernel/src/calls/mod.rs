@@ -58,8 +58,14 @@ impl Machine {
             }
             Call::Events { epoll, out, room, timeout } => self.events(epoll, out, room, timeout),
             Call::Poll { files, timeout } => self.poll(files, timeout),
-            Call::Addresses { name, out } => Ok(self.with(|state| *out = state.addresses(name))).map(|()| 0),
-            Call::HostName(name) => Ok(self.with(|state| *name = format!("n{}", state.me + 1))).map(|()| 0),
+            Call::Addresses { name, out } => {
+                *out = self.with(|state| state.addresses(name));
+                Ok(0)
+            }
+            Call::HostName(name) => {
+                *name = self.with(|state| format!("n{}", state.me + 1));
+                Ok(0)
+            }
         }
     }
 

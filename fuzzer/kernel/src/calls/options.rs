@@ -66,10 +66,10 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
     match name {
         (SOL_SOCKET, libc::SO_LINGER) => options.linger = (int(0)? != 0).then_some(int(1)?),
         (SOL_SOCKET, libc::SO_RCVTIMEO) => {
-            options.read_timeout = Some(time()?).filter(|time| !time.is_zero())
+            options.read_timeout = Some(time()?).filter(|time| !time.is_zero());
         }
         (SOL_SOCKET, libc::SO_SNDTIMEO) => {
-            options.write_timeout = Some(time()?).filter(|time| !time.is_zero())
+            options.write_timeout = Some(time()?).filter(|time| !time.is_zero());
         }
         (SOL_SOCKET, libc::SO_SNDBUF) => options.send_buffer = Some(buffer(4_608)?.unsigned_abs() as usize),
         (SOL_SOCKET, libc::SO_RCVBUF) => _ = options.others.insert(name, buffer(2_304)?),

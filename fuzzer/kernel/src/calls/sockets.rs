@@ -78,10 +78,10 @@ impl Machine {
             OnSocket::Local(out) => *out = Some(self.with(|state| state.local_address(id))?),
             OnSocket::Peer(out) => *out = Some(self.with(|state| state.peer_address(id))?),
             OnSocket::Set { level, name, value } => {
-                self.with(|state| options::set(state, id, (level, name), value))?
+                self.with(|state| options::set(state, id, (level, name), value))?;
             }
             OnSocket::Get { level, name, value } => {
-                *value = self.with(|state| options::get(state, id, (level, name)))?
+                *value = self.with(|state| options::get(state, id, (level, name)))?;
             }
             OnSocket::Shutdown(how) => {
                 let all = [

@@ -101,7 +101,7 @@ impl State {
         table.open.remove(&fd);
         if is_last {
             table.descriptions.remove(&object);
-            table.epolls.values_mut().for_each(|epoll| _ = epoll.forget(object));
+            table.epolls.values_mut().for_each(|epoll| epoll.forget(object));
             match object {
                 Object::Socket(id) => self.close_socket(id),
                 Object::File(id) => self.close_file(id),

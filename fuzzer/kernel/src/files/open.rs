@@ -107,10 +107,11 @@ impl State {
         let (file, mut start, mut count) = (self.content(id)?, at.unwrap_or(position), bytes.len());
         self.change(|_| {
             start = if appends { file.len()? } else { start };
-            file.write_at(start, bytes).or_else(|error| match error {
-                DiskError::Short { done: done @ 1.. } => Ok(count = done),
-                other => Err(other),
-            })
+            match file.write_at(start, bytes) {
+                Err(DiskError::Short { done: done @ 1.. }) => count = done,
+                other => other?,
+            }
+            Ok(())
         })?;
         self.files.has_failed |= count < bytes.len();
         self.opened(id)?.position = if at.is_none() { start + count as u64 } else { position };

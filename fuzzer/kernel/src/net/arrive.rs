@@ -55,7 +55,7 @@ impl State {
         at: std::net::SocketAddr,
         fits: impl Fn(&Socket) -> bool,
     ) -> Option<SocketId> {
-        let able = self.net.at_port(at.port()).filter_map(|(id, socket)| {
+        let able = self.net.at_port(at.port(), false).filter_map(|(id, socket)| {
             let bound = socket.local?.ip();
             (fits(socket) && socket.covers(bound, at.ip())).then_some((
                 socket.peer.is_none(),

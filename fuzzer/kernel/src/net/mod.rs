@@ -9,7 +9,6 @@ mod udp;
 
 use crate::state::{Errno, Result, State};
 pub use address::Family;
-pub use tcp::CONNECTS_WITHIN;
 use misrule_world::{NodeId, mix};
 pub use packet::{Body, KINDS, Packet};
 pub use socket::{Options, Protocol, Readiness};
@@ -18,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::task::Waker;
 use std::time::Duration;
+pub use tcp::CONNECTS_WITHIN;
 #[cfg(target_os = "linux")]
 pub(crate) use tcp::SEND_BUFFER;
 
@@ -36,8 +36,8 @@ type Ends = (SocketAddr, SocketAddr);
 pub(crate) struct Network {
     sockets: BTreeMap<SocketId, Socket>,
     count: u32,
-    /// Each socket that has a port.
-    ports: BTreeSet<(u16, SocketId)>,
+    /// Each socket that has a port, and whether it has that from its listener.
+    ports: BTreeSet<(u16, bool, SocketId)>,
     connections: BTreeMap<Ends, SocketId>,
     /// When those that connect give up.
     connecting: BTreeMap<SocketId, Duration>,
@@ -60,14 +60,13 @@ impl Network {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        // Later sockets mostly connect later, but not always.
         self.connecting.values().min().copied()
     }
 
     fn add(&mut self, socket: Socket) -> SocketId {
         self.count += 1;
         let id = SocketId(self.count);
-        self.ports.extend(socket.local.map(|local| (local.port(), id)));
+        self.ports.extend(socket.local.map(|local| (local.port(), true, id)));
         self.sockets.insert(id, socket);
         id
     }
@@ -76,15 +75,15 @@ impl Network {
         self.sockets.get_mut(&id).ok_or(Errno(libc::EBADF))
     }
 
-    fn at_port(&self, port: u16) -> impl Iterator<Item = (SocketId, &Socket)> {
-        let ids = self.ports.range((port, SocketId(0))..=(port, SocketId(u32::MAX)));
-        ids.map(|(_, id)| (*id, &self.sockets[id]))
+    fn at_port(&self, port: u16, with_accepted: bool) -> impl Iterator<Item = (SocketId, &Socket)> {
+        let ids = self.ports.range((port, false, SocketId(0))..=(port, with_accepted, SocketId(u32::MAX)));
+        ids.map(|(.., id)| (*id, &self.sockets[id]))
     }
 
     fn free_port(&mut self) -> Result<u16> {
         for _ in EPHEMERAL..=u16::MAX {
             self.last_port = self.last_port.checked_add(1).unwrap_or(EPHEMERAL);
-            if self.at_port(self.last_port).next().is_none() {
+            if self.at_port(self.last_port, true).next().is_none() {
                 return Ok(self.last_port);
             }
         }

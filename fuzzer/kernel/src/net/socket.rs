@@ -173,7 +173,7 @@ impl State {
         }
         self.check_port(id, address)?;
         self.net.get(id)?.local = Some(address);
-        self.net.ports.insert((address.port(), id));
+        self.net.ports.insert((address.port(), false, id));
         Ok(())
     }
 
@@ -189,7 +189,7 @@ impl State {
             let has_ended = matches!(&other.role, Role::Stream(stream) if stream.phase == Phase::Closed);
             other_id != id && !has_ended && other.protocol() == own.protocol() && overlaps && !shares
         };
-        if self.net.at_port(address.port()).any(is_in_the_way) { fail(EADDRINUSE) } else { Ok(()) }
+        if self.net.at_port(address.port(), true).any(is_in_the_way) { fail(EADDRINUSE) } else { Ok(()) }
     }
 
     /// The address of a socket, which gets a port if it has none.
@@ -292,14 +292,17 @@ impl State {
     pub fn close_socket(&mut self, id: SocketId) {
         let _ = self.stop_listening(id);
         let Some(socket) = self.net.sockets.remove(&id) else { return };
-        socket.local.map(|local| self.net.ports.remove(&(local.port(), id)));
+        if let Some(port) = socket.local.map(|local| local.port()) {
+            self.net.ports.remove(&(port, false, id));
+            self.net.ports.remove(&(port, true, id));
+        }
         if let (Role::Stream(stream), Some(ends)) = (&socket.role, socket.local.zip(socket.peer)) {
             self.forget(id, ends);
             match stream.phase {
                 Phase::Closed => {}
                 // The peer must not think that everything was read.
                 _ if stream.has_unread() || socket.options.linger == Some(0) => {
-                    self.transmit(ends, Body::Reset)
+                    self.transmit(ends, Body::Reset);
                 }
                 _ if !socket.is_write_shut => self.transmit(ends, Body::Close),
                 _ => {}

@@ -1,5 +1,7 @@
 //! The integration tests of this package, in one binary.
 
+#![expect(clippy::unwrap_used, reason = "tests")]
+
 mod cases;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod differential;

@@ -352,3 +352,15 @@ fn select_begins_with_any_branch_that_the_schedule_chooses() {
     assert!(once.contains(&"first".to_owned()) && once.contains(&"second".to_owned()));
     assert_eq!(once, (0..50).map(said).collect::<Vec<_>>());
 }
+
+#[test]
+fn a_value_per_node_lasts_until_the_node_stops() {
+    let (mut world, seen) = crate::world::watched(2, |node, seen| async move {
+        let make = || Arc::new(std::sync::atomic::AtomicU32::new(0));
+        let count = || misrule_tokio::per_node(make).fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        seen.add(format!("{} {} {}", node.name(), count(), count()));
+        pending::<()>().await;
+    });
+    world.restart(0);
+    assert_eq!(seen.take(), ["n1 0 1", "n2 0 1", "n1 0 1"]);
+}

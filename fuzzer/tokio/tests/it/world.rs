@@ -31,6 +31,10 @@ impl Seen {
         self.0.lock().unwrap().push(line.into());
     }
 
+    pub(crate) fn add_all(&self, lines: impl IntoIterator<Item = String>) {
+        self.0.lock().unwrap().extend(lines);
+    }
+
     pub(crate) fn take(&self) -> Vec<String> {
         std::mem::take(&mut self.0.lock().unwrap())
     }

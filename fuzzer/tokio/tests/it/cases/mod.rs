@@ -129,12 +129,8 @@ fn in_nodes(case: &'static str, is_unmodified: bool) {
         match (node.number(), is_unmodified) {
             (0, true) => drop(own::server(case, "10.0.0.1", PORTS).await),
             (0, false) => drop(ours::server(case, "n1", PORTS).await),
-            (_, true) => {
-                own::client(case, "n1", PORTS, "".into()).await.into_iter().for_each(|line| seen.add(line))
-            }
-            (_, false) => {
-                ours::client(case, "n1", PORTS, "".into()).await.into_iter().for_each(|line| seen.add(line))
-            }
+            (_, true) => seen.add_all(own::client(case, "n1", PORTS, "".into()).await),
+            (_, false) => seen.add_all(ours::client(case, "n1", PORTS, "".into()).await),
         }
         std::future::pending::<()>().await;
     });

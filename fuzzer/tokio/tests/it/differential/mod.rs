@@ -20,7 +20,7 @@ fn show<T: Debug>(result: io::Result<T>) -> String {
 fn simulated(sequence: Sequence, seed: u64) -> Vec<String> {
     let (mut world, seen) = watched(1, move |_, seen| async move {
         tokio::time::sleep(Duration::from_millis(1)).await;
-        sequence(seed, Duration::ZERO).into_iter().for_each(|line| seen.add(line));
+        seen.add_all(sequence(seed, Duration::ZERO));
     });
     world.tick(0);
     assert_eq!(world.report.violation, None);

@@ -138,7 +138,9 @@ impl Sockets {
         let (target, is_udp) = (self.target(local(socket).is_ipv6()), self.kind == Type::DGRAM);
         // Linux lets a UDP socket with an IPv6 address turn to IPv4, with a stale source. That is not simulated.
         let family = |address: SocketAddr| address.ip().to_canonical().is_ipv4();
-        let fits = |to: &SockAddr| local(socket).ip().is_unspecified() || to.as_socket().map(family) == Some(family(local(socket)));
+        let fits = |to: &SockAddr| {
+            local(socket).ip().is_unspecified() || to.as_socket().map(family) == Some(family(local(socket)))
+        };
         match (self.rng.below(18), target.filter(fits)) {
             (0..3, Some(to)) if is_udp => {
                 let count = [0, 65_507, 65_508, 65_528].get(self.rng.below(30) as usize).copied();

@@ -62,7 +62,9 @@ fn each_directory_has_its_own_sync() {
 fn any_crash_leaves_a_tree_that_can_be_used() {
     let (mut world, seen) = watched_under("posix-min", 1, |_, seen| async move {
         let before = tree(".".as_ref());
-        let mut rng = Rng::new(File::open("/dev/urandom")?.bytes().next().unwrap()?.into());
+        let mut seed = [0; 8];
+        File::open("/dev/urandom")?.read_exact(&mut seed)?;
+        let mut rng = Rng::new(u64::from_le_bytes(seed));
         let path = |rng: &mut Rng| ["a", "b", "a/a", "a/b", "b/a"][rng.below(5) as usize];
         for _ in 0..12 {
             let (first, second) = (path(&mut rng), path(&mut rng));
@@ -114,9 +116,9 @@ fn a_crash_may_come_while_tokio_syncs() {
             pending::<io::Result<()>>().await
         });
         if syncs {
-            world.settle()
+            world.settle();
         } else {
-            world.deliver()
+            world.deliver();
         }
         world.restart(0);
         assert_eq!(seen.take(), ["", left]);

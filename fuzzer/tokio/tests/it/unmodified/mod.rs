@@ -50,3 +50,31 @@ fn tracing_and_standard_output_are_in_the_log() {
         ["INFO store: stored key=3", "WARN disk: slow", "two", "lines"]
     );
 }
+
+#[test]
+fn block_in_place_is_an_error() {
+    let world = start(1, |_| async { tokio::task::block_in_place(|| ()) });
+    assert!(
+        error(&world).starts_with("n1 calls `block_in_place` in tokio/tests/it/unmodified/"),
+        "{}",
+        error(&world)
+    );
+}
+
+#[test]
+fn the_clocks_start_on_the_day_that_the_adapter_names() {
+    let today = |_| async { Err::<(), _>(humantime::format_rfc3339_seconds(std::time::SystemTime::now())) };
+    let mut world = World::of(misrule_tokio::Service::new("test", 1, today).starts_on("2027-03-01"), "");
+    assert_eq!(world.said(), "2027-03-01T00:00:00Z");
+    world.reset(2);
+    assert_eq!(world.said(), "2027-03-01T00:00:00Z");
+}
+
+/// tokio keeps the sockets for signals in a `static`.
+#[test]
+fn a_service_may_wait_for_a_signal() {
+    let mut world = start(2, |_| tokio::signal::ctrl_c());
+    world.restart(0);
+    world.tick(0);
+    assert_eq!(world.said(), "nothing");
+}

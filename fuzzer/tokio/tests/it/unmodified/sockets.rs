@@ -91,6 +91,16 @@ fn nothing_outside_the_world_can_be_reached() {
 }
 
 #[test]
+fn a_socket_from_outside_the_node_is_an_error() {
+    let real = std::sync::Arc::new(std::net::UdpSocket::bind("127.0.0.1:0").unwrap());
+    let (at, shared) = (real.local_addr().unwrap(), real.clone());
+    let world = start(1, move |_| std::future::ready(shared.send_to(b"escaped", at).map(drop)));
+    assert!(super::error(&world).ends_with("made outside the node"), "{}", super::error(&world));
+    real.set_nonblocking(true).unwrap();
+    assert_eq!(real.recv(&mut []).unwrap_err().kind(), io::ErrorKind::WouldBlock);
+}
+
+#[test]
 fn a_connect_that_nobody_answers_times_out() {
     let mut world = start(2, |node| async move {
         let began = tokio::time::Instant::now();

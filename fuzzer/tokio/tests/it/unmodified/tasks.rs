@@ -99,7 +99,8 @@ fn a_thread_sleeps_on_the_clock_of_its_node() {
 fn threads_and_tasks_talk_over_channels() {
     let (mut world, seen) = watched(1, |_, seen| async move {
         let (ask, asked) = mpsc::channel::<tokio::sync::oneshot::Sender<u8>>();
-        let worker = std::thread::spawn(move || asked.into_iter().map(|answer| answer.send(7)).count());
+        let worker =
+            std::thread::spawn(move || asked.into_iter().filter_map(|answer| answer.send(7).ok()).count());
         let (answer, answered) = tokio::sync::oneshot::channel();
         ask.send(answer).unwrap();
         seen.add(answered.await.unwrap().to_string());
