@@ -22,10 +22,11 @@ fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-const KINDS: [(&str, &str); 4] = [
+const KINDS: [(&str, &str); 5] = [
     ("library", "ping-pong"),
     ("replicated-log", "raft-register"),
     ("tokio", "tokio-register"),
+    ("tonic", "tonic-register"),
     ("model", "token-lock"),
 ];
 
@@ -56,6 +57,11 @@ fn a_project_has_all_files_of_its_example() {
         assert_eq!(sandbox.run(&format!("new {example} --kind {kind}")).code, 0);
         let (package, project) =
             (repository().join("adapters/examples").join(example), sandbox.0.join(example));
+        let made = texts(&project, &project);
+        let is_copied = |path: &str| path != "Cargo.toml" && !path.starts_with("runs/");
+        for (path, text) in texts(&package, &package).iter().filter(|(path, _)| is_copied(path)) {
+            assert_eq!(made.get(path), Some(text), "{example}: {path}");
+        }
         for part in ["src", "tests", "corpus"] {
             assert_eq!(
                 texts(&project, &project.join(part)),
@@ -114,6 +120,8 @@ fn what_cannot_be_made_leaves_nothing() {
         ("new main", "a function of this name"),
         ("new raft --kind replicated-log", "a crate that the project depends on"),
         ("new misrule_tokio --kind tokio", "a crate that the project depends on"),
+        ("new protox --kind tonic", "a crate that the project depends on"),
+        ("new tokio --kind tonic", "a crate that the project depends on"),
         ("new x --misrule there", "there is not a clone of misrule; name a clone"),
         ("new x --misrule there/cached", "is in cargo's cache"),
         // Only the binary knows the commit of a clone.

@@ -49,6 +49,8 @@ enum Kind {
     ReplicatedLog,
     /// A service on tokio: three nodes with sockets and files, and their clients
     Tokio,
+    /// A gRPC service on tonic that does not name misrule: three nodes, a real server, and a separate adapter
+    Tonic,
     /// A lock service with a model and a mapping: only the model notices its bug
     Model,
     /// A program in any language that speaks JSON lines, as Maelstrom's nodes do: here in Python, without Rust
@@ -62,6 +64,7 @@ impl Kind {
             Self::Library => Some(template::LIBRARY),
             Self::ReplicatedLog => Some(template::REPLICATED_LOG),
             Self::Tokio => Some(template::TOKIO),
+            Self::Tonic => Some(template::TONIC),
             Self::Model => Some(template::MODEL),
             Self::Process => None,
         }

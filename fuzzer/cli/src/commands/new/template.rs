@@ -36,6 +36,10 @@ pub(super) const MODEL: Template =
 pub(super) const TOKIO: Template = template!(
     "tokio-register": "src/main.rs", "src/service.rs", "tests/corpus.rs", "corpus/tokio-register/write-is-read.schedule"
 );
+pub(super) const TONIC: Template = template!(
+    "tonic-register": "build.rs", "proto/register.proto", "src/lib.rs", "src/store.rs", "src/bin/tonic-register-server.rs",
+    "src/main.rs", "tests/corpus.rs", "tests/it/main.rs", "corpus/tonic-register/write-survives-crash.schedule"
+);
 
 impl Template {
     /// Writes the project `name` into an empty directory.
@@ -72,36 +76,53 @@ impl Template {
 
     /// The project's manifest: the dependencies of the example in the versions of misrule's workspace, and its release profile.
     fn manifest(&self, name: &str, source: &Source, folder: &Path) -> Result<String, Error> {
-        let mut dependencies = Vec::new();
-        for line in section(self.manifest, "dependencies").lines() {
-            let Some(key) = line.strip_suffix(".workspace = true") else {
-                dependencies.push(line.to_owned());
-                continue;
-            };
-            if key.replace('-', "_") == name.replace('-', "_") {
-                let text = format!("`{name}` is a crate that the project depends on; choose another name");
-                return Err(Error::Usage(text));
+        let mut lines = vec![format!(
+            "[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = {}",
+            in_workspace("edition")
+        )];
+        if self.manifest.contains("\ndefault-run = ") {
+            lines.push(format!("default-run = \"{name}\""));
+        }
+        lines.push(format!("\n[[test]]\n{}", section(self.manifest, "[test]")));
+        for header in ["dependencies", "build-dependencies"] {
+            if self.manifest.contains(&format!("\n[{header}]\n")) {
+                lines.push(format!("\n[{header}]"));
+                for line in section(self.manifest, header).lines() {
+                    lines.push(dependency(line, name, source, folder)?);
+                }
             }
-            if key == "misrule" {
-                dependencies.push(
-                    "# The feature \"redis\" adds `fuzz --join`, and \"lab\" adds experiments.".to_owned(),
-                );
-            }
-            let value = in_workspace(key);
-            let path = value.split_once("path = \"").and_then(|(_, rest)| rest.split('"').next());
-            let value = path.map_or_else(|| value.to_owned(), |path| source.dependency(folder, path));
-            let value = if key == "misrule" { lean(&value) } else { value };
-            dependencies.push(format!("{key} = {value}"));
         }
         Ok(format!(
-            "[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = {}\n\n[[test]]\n{}\n\n[dependencies]\n{}\n\n\
-             # The profile counts only at the root of a workspace.\n[workspace]\n\n[profile.release]\n{}\n",
-            in_workspace("edition"),
-            section(self.manifest, "[test]"),
-            dependencies.join("\n"),
+            "{}\n\n# The profile counts only at the root of a workspace.\n[workspace]\n\n[profile.release]\n{}\n",
+            lines.join("\n"),
             section(WORKSPACE, "profile.release")
         ))
     }
+}
+
+/// A line of an example's dependencies, with what it inherits from the workspace written out.
+fn dependency(line: &str, project: &str, source: &Source, folder: &Path) -> Result<String, Error> {
+    let plain = line.strip_suffix(".workspace = true").map(|key| (key, None));
+    let extended = line.split_once(" = { workspace = true, features = [");
+    let Some((key, features)) = plain.or(extended.map(|(key, rest)| (key, rest.strip_suffix("] }")))) else {
+        return Ok(line.to_owned());
+    };
+    if key.replace('-', "_") == project.replace('-', "_") {
+        let text = format!("`{project}` is a crate that the project depends on; choose another name");
+        return Err(Error::Usage(text));
+    }
+    let value = in_workspace(key);
+    let path = value.split_once("path = \"").and_then(|(_, rest)| rest.split('"').next());
+    let mut value = path.map_or_else(|| value.to_owned(), |path| source.dependency(folder, path));
+    if let Some(features) = features {
+        let (start, rest) = value.split_once(" features = [").expect("tests make a project of each kind");
+        value = format!("{start} features = [{features}, {rest}");
+    }
+    if key == "misrule" {
+        let comment = "# The feature \"redis\" adds `fuzz --join`, and \"lab\" adds experiments.";
+        return Ok(format!("{comment}\n{key} = {}", lean(&value)));
+    }
+    Ok(format!("{key} = {value}"))
 }
 
 /// A dependency without its default features.

@@ -1,0 +1,1 @@
+../../../../adapters/examples/tonic-register/build.rs
