@@ -1,5 +1,5 @@
 //! Registers that a majority of nodes keeps (Attiya, Bar-Noy and Dolev 1995), as an ordinary tonic service. It has a planted
-//! bug; look for `BUG`.
+//! bug; look for `BUG` in `store.rs`.
 
 mod store;
 
@@ -55,8 +55,8 @@ impl Register for Node {
     async fn get(&self, request: Request<GetRequest>) -> Result<Response<GetReply>, Status> {
         let GetRequest { key } = request.into_inner();
         let newest = self.tell_majority(&key, Version::default()).await?;
-        // BUG: perhaps only one node has `newest` so far, and the next client reads an older version from the others.
-        // Add `self.tell_majority(&key, newest).await?;` here.
+        // Perhaps only one node has it so far. Later reads must not return an older version.
+        self.tell_majority(&key, newest).await?;
         Ok(Response::new(GetReply { value: (newest.time > 0).then_some(newest.value) }))
     }
 

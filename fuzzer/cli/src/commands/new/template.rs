@@ -38,7 +38,7 @@ pub(super) const TOKIO: Template = template!(
 );
 pub(super) const TONIC: Template = template!(
     "tonic-register": "build.rs", "proto/register.proto", "src/lib.rs", "src/store.rs", "src/bin/tonic-register-server.rs",
-    "src/main.rs", "tests/corpus.rs", "tests/it/main.rs", "corpus/tonic-register/write-survives-crash.schedule"
+    "src/main.rs", "tests/corpus.rs", "tests/it/main.rs", "corpus/tonic-register/read-after-restart.schedule"
 );
 
 impl Template {
