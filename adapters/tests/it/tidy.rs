@@ -229,6 +229,7 @@ fn boundaries_hold() {
         ("fuzzer/checks", &["misrule-history", "misrule-models", "misrule-world"]),
         ("fuzzer/engine", &["misrule-interpose", "misrule-models", "misrule-world"]),
         ("fuzzer/search", &["misrule-edges", "misrule-engine", "misrule-models", "misrule-world"]),
+        ("fuzzer/kernel", &["misrule-interpose", "misrule-world"]),
         ("fuzzer/edges", &[]),
     ];
     for (package, allowed) in allowed {
