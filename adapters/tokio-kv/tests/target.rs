@@ -59,7 +59,9 @@ fn two_executions_are_equal() {
 /// The hashes were recorded before `misrule-kernel` existed.
 #[test]
 fn the_first_rules_give_the_traces_of_earlier_releases() {
-    for (seed, hash) in [(2, "c5c0d220d490dba9"), (3, "59d9cac1081d3620"), (6, "400ee039e41ebd7f"), (7, "2a1482f68318cb72"), ] {
+    for (seed, hash) in
+        [(2, "c5c0d220d490dba9"), (3, "59d9cac1081d3620"), (6, "400ee039e41ebd7f"), (7, "2a1482f68318cb72")]
+    {
         let contract = if seed % 2 == 0 { "explicit-sync" } else { "posix-min" };
         let mut run = misrule_testing::open(&tokio_kv(), &[(TOKIO_RULES, "1")], contract, &[]);
         let tail = Some(Tail { seed, steps: 400, faults: FaultProfile::Heavy });

@@ -97,6 +97,14 @@ pub fn set_time(since_start: Duration) {
     HERE.with(|here| here.time.set(nanoseconds(since_start)));
 }
 
+/// Runs code whose waits must not show on the clocks of nodes.
+pub fn timeless<R>(run: impl FnOnce() -> R) -> R {
+    let before = HERE.with(|here| here.waited.get());
+    let result = run();
+    HERE.with(|here| here.waited.set(before));
+    result
+}
+
 /// Whether this thread runs an [`execution`](crate::execution()).
 pub fn in_execution() -> bool {
     HERE.with(|here| here.in_execution.get())
@@ -137,7 +145,7 @@ impl Here {
     }
 
     /// Continues where another thread of the execution has stopped.
-    pub(crate) fn copy(&self, other: &Self) {
+    pub(crate) fn swap(&self, other: &Self) {
         self.who.swap(&other.who);
         self.in_execution.swap(&other.in_execution);
         self.is_used.swap(&other.is_used);

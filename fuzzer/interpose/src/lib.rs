@@ -42,7 +42,7 @@ pub mod runtime;
 mod thread;
 
 pub use here::{
-    CHECKER, DATE, has_answered, in_execution, inside, outside, seed, set_time, with_any_entropy,
+    CHECKER, DATE, has_answered, in_execution, inside, outside, seed, set_time, timeless, with_any_entropy,
 };
 pub use record::{Asked, Kind, normalized, record, recorded};
 pub use thread::{KeepAlive, execution, lend};

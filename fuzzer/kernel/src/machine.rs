@@ -5,13 +5,19 @@
 use crate::state::{Setup, State};
 use crate::threads::{Until, Waiting};
 use misrule_interpose::kernel::{self, Call, Error, Kernel, OnThread};
+use misrule_interpose::timeless;
 use misrule_world::{Locals, caught_panic};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::Waker;
 use std::time::Duration;
 
-/// Turns that the threads of a process get to end in, once it is gone.
-const LAST_TURNS: usize = 2_000;
+/// Turns that the threads of a process get to end in, once it is gone. They sleep as usual at first, since a flag may stop them.
+const LAST_TURNS: usize = 500;
+const LAST_SLEEPS: u32 = 50;
+
+/// Turns of other threads that one wait of the main thread sits through.
+const TURNS_MAX: u32 = 100_000;
 
 /// Threads that may outlive their nodes in one process. They are never resumed, and keep their memory.
 const LEFT_MAX: usize = 1_000;
@@ -20,7 +26,7 @@ const LEFT_MAX: usize = 1_000;
 static LEFT: Mutex<Vec<Option<usize>>> = Mutex::new(Vec::new());
 
 const OUTLIVES: Error =
-    Error::Unsupported("threads that outlive their node, such as those of a pool in a `static`");
+    Error::Unsupported("threads that outlive their node: each must end once the node's tasks are dropped");
 
 /// The runtime on a node's main thread.
 pub trait Hooks: Send + Sync {
@@ -89,16 +95,21 @@ impl Machine {
 
     /// Lets the threads finish what they can, as a runtime does when `main` returns.
     pub fn finish(&self) {
-        (0..LAST_TURNS)
-            .take_while(|_| self.run_thread() || self.with(|state| state.hurry(Some(Duration::ZERO))))
-            .count();
+        for _ in 0..LAST_TURNS {
+            if !self.run_thread() && !self.with(State::hurry) {
+                break;
+            }
+        }
     }
 
     /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside [`enter`](Self::enter) only.
     pub fn kill(&self, drop: impl FnOnce()) {
         self.with(|state| state.is_dead = true);
-        drop();
-        (0..LAST_TURNS).take_while(|_| self.run_thread()).count();
+        timeless(|| {
+            // A real crash runs no destructor, so one that panics says nothing.
+            let _ = catch_unwind(AssertUnwindSafe(drop));
+            self.finish();
+        });
         let left = self.with(|state| std::mem::take(&mut state.threads.waiting));
         if !left.is_empty() {
             let word =
@@ -115,19 +126,24 @@ impl Machine {
     pub(crate) fn wait(&self, until: Until, timeout: Option<Duration>) -> Waited {
         let (running, now) = self.with(|state| (state.threads.running.clone(), state.now));
         let deadline = timeout.map(|timeout| now.saturating_add(timeout));
-        let Some(thread) = running else { return self.wait_in_step(&until, deadline) };
+        let Some(thread) = running else { return self.wait_in_step(&until, timeout) };
         self.with(|state| state.threads.waiting.push_back(Waiting { thread, until, deadline }));
         kernel::suspend(self);
         if self.with(|state| state.threads.is_met) { Waited::Met } else { Waited::Expired }
     }
 
     /// The step cannot end while the main thread waits, so all that could end the wait happens at once.
-    fn wait_in_step(&self, until: &Until, deadline: Option<Duration>) -> Waited {
+    fn wait_in_step(&self, until: &Until, mut left: Option<Duration>) -> Waited {
         let word = if let Until::Word(word) = until { Some(*word) } else { None };
         self.with(|state| state.threads.main_word = word);
         let is_over = |state: &mut State| state.threads.main_word != word || state.has_happened(until);
+        let mut turns = 0;
         while !self.with(is_over) {
-            if !self.run_thread() && !self.with(|state| state.hurry(deadline)) {
+            turns += 1;
+            let goes_on = turns <= TURNS_MAX
+                && (self.run_thread()
+                    || self.with(|state| state.hurry() || state.skip_to_timeout(&mut left)));
+            if !goes_on {
                 self.with(|state| state.threads.main_word = None);
                 return Waited::Stuck;
             }
@@ -159,11 +175,17 @@ impl Machine {
                     Ok(woken)
                 };
             }
-            OnThread::Sleep(_) if self.is_on_main_thread() => return Err(Error::Real(None)),
+            OnThread::Yield if self.is_on_main_thread() => {
+                if !self.run_thread() {
+                    self.with(|state| state.hurry() || state.skip_to_timeout(&mut None));
+                }
+                return Ok(0);
+            }
+            OnThread::Yield => (Until::Now, None),
             OnThread::Sleep(time) => {
-                self.wait(Until::Deadline, Some(time));
+                let is_stuck = self.wait(Until::Deadline, Some(time)) == Waited::Stuck;
                 // The error ends a thread that sleeps in a loop: the standard library panics.
-                let ends = self.with(|state| state.is_dead) && !std::thread::panicking();
+                let ends = !is_stuck && self.with(State::has_slept_enough) && !std::thread::panicking();
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
@@ -172,12 +194,18 @@ impl Machine {
         match self.wait(until.clone(), timeout) {
             Waited::Met => Ok(0),
             Waited::Expired => Err(Error::Code(libc::ETIMEDOUT)),
+            Waited::Stuck if timeout.is_some() => Err(Error::Code(libc::ETIMEDOUT)),
+            // A destructor waits for a thread that waits for a later destructor. The error makes it panic.
+            Waited::Stuck if matches!(until, Until::Ended(_)) && self.with(|state| state.is_dead) => {
+                Err(Error::Code(libc::EDEADLK))
+            }
             Waited::Stuck if self.with(State::give_up_for_network) => {
                 self.wait(until, timeout);
                 Err(Error::Unsupported(
                     "blocking the runtime's thread on another thread that waits for the network",
                 ))
             }
+            // Only a thread outside the node can end this wait.
             Waited::Stuck => Err(Error::Real(None)),
         }
     }
@@ -189,18 +217,24 @@ fn with_left<R>(act: impl FnOnce(&mut Vec<Option<usize>>) -> R) -> R {
 
 impl State {
     /// Does one thing that would have taken a step of its own. Returns whether there was any.
-    fn hurry(&mut self, deadline: Option<Duration>) -> bool {
-        if self.has_late() {
-            self.catch_up();
-            return true;
-        }
-        if self.sync_next() {
-            return true;
-        }
-        let first = self.threads.deadline().filter(|first| deadline.is_none_or(|own| *first < own));
-        let waiting =
-            self.threads.waiting.iter_mut().find(|waiting| first.is_some() && waiting.deadline == first);
-        waiting.map(|waiting| waiting.deadline = Some(Duration::ZERO)).is_some()
+    fn hurry(&mut self) -> bool {
+        let has_late = self.has_late();
+        self.catch_up();
+        has_late || self.sync_next()
+    }
+
+    /// Lets time pass for the threads until the first of them stops waiting. Returns false if `left` is over first.
+    fn skip_to_timeout(&mut self, left: &mut Option<Duration>) -> bool {
+        let first = self.threads.deadline().map(|first| first.saturating_sub(self.now));
+        let Some(time) = first.into_iter().chain(*left).min() else { return false };
+        self.threads.pass(time);
+        *left = left.map(|left| left.saturating_sub(time));
+        first == Some(time)
+    }
+
+    fn has_slept_enough(&mut self) -> bool {
+        self.threads.last_sleeps += u32::from(self.is_dead);
+        self.threads.last_sleeps > LAST_SLEEPS
     }
 
     /// Ends the process if one of its threads waits for a descriptor, so that the main thread gets free.
@@ -212,11 +246,12 @@ impl State {
 }
 
 impl Kernel for Machine {
+    #[cfg_attr(not(target_os = "linux"), expect(unused_variables, reason = "nobody calls it there"))]
     fn call(&self, call: Call<'_>) -> Result<usize, Error> {
         #[cfg(target_os = "linux")]
         return self.answer(call);
         #[cfg(not(target_os = "linux"))]
-        (drop(call), Err(Error::Real(None))).1
+        Err(Error::Real(None))
     }
 
     fn refuse(&self, text: String) {

@@ -14,6 +14,11 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Errno(pub i32);
 
+impl Errno {
+    /// `EAGAIN`.
+    pub const WOULD_BLOCK: Self = Self(libc::EAGAIN);
+}
+
 impl From<Errno> for io::Error {
     fn from(error: Errno) -> Self {
         Self::from_raw_os_error(error.0)
@@ -27,14 +32,14 @@ pub(crate) fn fail<T>(number: i32) -> Result<T> {
     Err(Errno(number))
 }
 
-/// Which rules a node follows.
+/// Which rules a node follows: the setting `tokio-rules`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rules {
     /// Those that schedules of earlier releases need: a directory is only a part of its files' names, and a connection takes any
     /// number of bytes.
-    First,
+    V1,
     /// Those of Linux.
-    Linux,
+    V2,
 }
 
 /// What a node starts with.
@@ -122,7 +127,7 @@ impl State {
     /// Moves the node's clock.
     pub fn set_now(&mut self, now: Duration) {
         if std::mem::replace(&mut self.now, now) != now {
-            self.expire_connects();
+            self.expire_connections();
         }
     }
 

@@ -43,6 +43,8 @@ pub(crate) struct Threads {
     pub(crate) is_met: bool,
     /// The futex that the main thread waits for.
     pub(crate) main_word: Option<usize>,
+    /// Sleeps since the process has gone.
+    pub(crate) last_sleeps: u32,
 }
 
 impl Threads {
@@ -61,10 +63,21 @@ impl Threads {
 
     /// Wakes at most `count` of those that wait for a futex, and returns how many.
     pub(crate) fn wake(&mut self, word: usize, count: usize) -> usize {
-        let main = usize::from(self.main_word.take_if(|known| *known == word && count > 0).is_some());
-        let waits = |waiting: &&mut Waiting| matches!(waiting.until, Until::Word(known) if known == word);
-        let woken = self.waiting.iter_mut().filter(waits).take(count - main);
-        main + woken.map(|waiting| waiting.until = Until::Now).count()
+        let mut woken = usize::from(self.main_word.take_if(|known| *known == word && count > 0).is_some());
+        for waiting in &mut self.waiting {
+            if woken < count && matches!(waiting.until, Until::Word(known) if known == word) {
+                waiting.until = Until::Now;
+                woken += 1;
+            }
+        }
+        woken
+    }
+
+    /// Lets time pass for the threads alone.
+    pub(crate) fn pass(&mut self, time: Duration) {
+        for deadline in self.waiting.iter_mut().filter_map(|waiting| waiting.deadline.as_mut()) {
+            *deadline = deadline.saturating_sub(time);
+        }
     }
 }
 

@@ -18,7 +18,7 @@ pub(crate) struct Watcher {
     /// The position of the lens over what nodes report, if it is used.
     lens: Option<u8>,
     /// Tells the nodes that a recovery goes on.
-    recovers: Rc<Cell<bool>>,
+    recovers: Rc<Cell<Option<u32>>>,
 }
 
 impl Watcher {
@@ -67,7 +67,7 @@ fn violation(node: NodeId, view: &View) -> Option<Violation> {
 impl Checker<Cluster> for Watcher {
     fn reset(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
         self.add_key(seen, report);
-        self.recovers.set(false);
+        self.recovers.set(None);
         if let Some(clients) = &mut self.clients {
             clients.reset();
         }
@@ -77,8 +77,8 @@ impl Checker<Cluster> for Watcher {
 
     fn after(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
         self.add_key(seen, report);
-        if let Choice::Recover { .. } = seen.choice {
-            self.recovers.set(true);
+        if let Choice::Recover { core } = seen.choice {
+            self.recovers.set(Some(core));
         }
         if let Some(clients) = &mut self.clients {
             clients.after(seen.clients, report);

@@ -9,6 +9,7 @@ use misrule_interpose::runtime::{self, Runtime};
 use misrule_kernel::{Rules, State};
 use misrule_world::{mix, outside};
 use std::future::poll_fn;
+use std::io::Write;
 use std::pin::{Pin, pin};
 use std::sync::Once;
 use std::task::{Context, Poll, Waker};
@@ -20,6 +21,8 @@ use tokio::time::{Instant, Sleep, sleep, sleep_until};
 const PATIENCE: u32 = 2_000;
 /// The same for a node that was busy in its last step, and the polls that a busy node gets while its clock moves.
 const BUSY_POLLS: u32 = 100;
+
+const UNCONTROLLED: &str = "misrule cannot seed this tokio or reorder its tasks, or cannot read /proc/self/mem; schedules may replay differently";
 
 /// How far the clock runs in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +83,9 @@ pub(crate) fn prepare() {
     outside(|| {
         ONCE.call_once(|| {
             drop(std::thread::Builder::new().spawn(first_runtime).map(std::thread::JoinHandle::join));
+            if IS_ACTIVE && !runtime::is_controlled() {
+                let _ = writeln!(std::io::stderr(), "warning: {UNCONTROLLED}");
+            }
         });
     });
 }
@@ -100,11 +106,11 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    let is_linux = host.machine.with(|state| state.rules()) == Rules::Linux;
+    let is_linux = host.machine.with(|state| state.rules()) == Rules::V2;
     if is_linux && runtime::is_controlled() {
         // So `polls` runs between any two tasks.
         builder.event_interval(1);
-        host.process().turns.are_needless = true;
+        host.process().turns.are_skipped = true;
     }
     Runtime::new(builder, (is_linux || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
 }
@@ -182,13 +188,13 @@ pub(crate) fn polls(host: &Host, idle: Option<Duration>) {
     if let Some(time) = idle.filter(|time| !time.is_zero()) {
         advance(host, time);
     }
-    let are_picked = {
+    let is_reordered = {
         let process = &mut *host.process();
-        process.park.has_run |= !std::mem::take(&mut process.park.is_idle) && process.turns.are_needless;
-        process.turns.are_needless
+        process.park.has_run |= !std::mem::take(&mut process.park.is_idle) && process.turns.are_skipped;
+        process.turns.are_skipped
     };
     count_poll(host);
-    if are_picked && !host.machine.with(|state| state.disorder.is_calm()) {
+    if is_reordered && !host.machine.with(|state| state.disorder.is_calm()) {
         // Threads run beside the tasks, not only when those rest.
         if host.machine.with(|state| state.disorder.below(4)) == 1 && run_next(host) {
             interrupt(host, false);

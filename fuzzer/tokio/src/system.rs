@@ -46,8 +46,8 @@ pub(crate) struct Cluster {
     rules: Rules,
     /// Whether the contract has a clock.
     has_clock: bool,
-    /// Whether a recovery goes on.
-    pub(crate) recovers: Rc<Cell<bool>>,
+    /// The nodes that take part in a recovery, while one goes on.
+    pub(crate) recovers: Rc<Cell<Option<u32>>>,
     running: RefCell<Vec<Weak<Host>>>,
     labels: RefCell<Labels>,
     /// The time at the start of an execution.
@@ -99,7 +99,7 @@ impl Cluster {
             clients,
             settings: Arc::new(setup.settings.clone()),
             shared,
-            rules: if setup.settings.integer(TOKIO_RULES) == 1 { Rules::First } else { Rules::Linux },
+            rules: if setup.settings.integer(TOKIO_RULES) == 1 { Rules::V1 } else { Rules::V2 },
             labels: RefCell::default(),
             has_clock: setup.contract.clock.within.is_some(),
             recovers: Rc::default(),
@@ -117,6 +117,13 @@ impl Cluster {
                 cx.send(node, packet);
             }
         }
+    }
+
+    /// Whether a node is down, or left out of a recovery.
+    fn is_gone(&self, node: NodeId) -> bool {
+        let is_left_out = |core: u32| core.checked_shr(node.into()).is_some_and(|rest| rest & 1 == 0);
+        self.running.borrow()[usize::from(node)].strong_count() == 0
+            || self.recovers.get().is_some_and(is_left_out)
     }
 
     /// What the tasks of a node wait for, besides clients and each other.
@@ -166,7 +173,7 @@ impl Cluster {
 
     /// Names the request or reply in a packet, while a trace is recorded.
     fn labelled(&self, mut packet: Packet) -> Packet {
-        if log::wanted() && self.rules == Rules::Linux {
+        if log::wanted() && self.rules == Rules::V2 {
             match &packet.body {
                 Body::Connect => self.labels.borrow_mut().forget(packet.from, packet.to),
                 Body::Data(bytes) => {
@@ -223,7 +230,7 @@ impl System for Cluster {
         let host = Host::new(misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now });
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
         // Tokio reads the clock when it makes a runtime.
-        if self.rules == Rules::Linux {
+        if self.rules == Rules::V2 {
             misrule_world::set_time(now);
         }
         let runtime = host.enter(|| clock::runtime(&host, seed));
@@ -253,7 +260,10 @@ impl System for Cluster {
             }
             Input::Timer(_) => {
                 cx.set_timer(CLOCK);
-                let run = if self.recovers.get() {
+                if self.rules == Rules::V2 {
+                    server.host.machine.with(|state| state.lose_touch(|node| self.is_gone(node)));
+                }
+                let run = if self.recovers.get().is_some() {
                     // Timers of a recovery take more rounds the oftener they fire, and a round must not get shorter.
                     server.ticks += 1;
                     Run::For(TICK * (1 + server.ticks / 16))
@@ -265,7 +275,7 @@ impl System for Cluster {
                 self.step(server, run, cx, |_| {});
                 let has_run = server.host.process().park.has_run;
                 // After a long silence an `interval` makes up for every tick, so the silence stays near a minute.
-                let most = if self.rules == Rules::First { 16 } else { 6 };
+                let most = if self.rules == Rules::V1 { 16 } else { 6 };
                 server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
             }
             Input::Local(SYNC) => {

@@ -102,7 +102,7 @@ impl<T> DerefMut for JoinSet<T> {
 #[derive(Default)]
 pub(crate) struct Turns {
     /// Whether tokio's own queue follows the schedule, so that no task needs a turn.
-    pub(crate) are_needless: bool,
+    pub(crate) are_skipped: bool,
     ready: BTreeMap<u32, Waker>,
     /// Whose turn it is.
     turn: Option<u32>,
@@ -144,7 +144,7 @@ impl Drop for Number {
 fn in_turn<F: Future>(task: F) -> impl Future<Output = F::Output> {
     let number = host::with(|process| {
         process.turns.count += 1;
-        (!process.turns.are_needless).then(|| Number(process.turns.count))
+        (!process.turns.are_skipped).then(|| Number(process.turns.count))
     });
     async move {
         let (number, mut task) = (number.flatten(), pin!(task));

@@ -142,6 +142,8 @@ pub enum OnThread {
     Started(Thread),
     /// `pthread_join`, for the thread with that [`Thread::id`].
     Join(usize),
+    /// `sched_yield`.
+    Yield,
     /// `nanosleep`.
     Sleep(Duration),
     /// `FUTEX_WAIT`, for the word at that address.

@@ -44,13 +44,18 @@ pub fn with<R>(kernel: &Arc<dyn Kernel>, run: impl FnOnce() -> R) -> R {
     struct Restore(Option<NonNull<Arc<dyn Kernel>>>);
     impl Drop for Restore {
         fn drop(&mut self) {
-            KERNEL.set(self.0);
-            crate::trap_raw_calls(self.0.is_some());
+            set(self.0);
         }
     }
-    let _restore = Restore(KERNEL.replace(Some(kernel.into())));
-    crate::trap_raw_calls(true);
+    let _restore = Restore(KERNEL.get());
+    set(Some(kernel.into()));
     run()
+}
+
+/// The kernel must stay where it is until another is set.
+fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
+    KERNEL.set(kernel);
+    crate::trap_raw_calls(kernel.is_some());
 }
 
 /// Whether code of a node runs that has a kernel.
@@ -61,6 +66,6 @@ pub(crate) fn is_present() -> bool {
 /// Asks the kernel of the node whose code runs; `None` if there is none.
 pub(crate) fn current<R>(ask: impl FnOnce(&Arc<dyn Kernel>) -> R) -> Option<R> {
     let kernel = KERNEL.get().filter(|_| is_present())?;
-    // SAFETY: `with` borrows the kernel for as long as the pointer is set, further up this stack.
+    // SAFETY: whoever has set the pointer keeps the kernel there: `with` further up this stack, or this thread until it ends.
     Some(ask(unsafe { kernel.as_ref() }))
 }

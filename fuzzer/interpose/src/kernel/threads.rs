@@ -42,7 +42,7 @@ impl Carried {
     }
 
     fn put(self, kernel: &dyn Kernel) {
-        HERE.with(|here| here.copy(&self.here));
+        HERE.with(|here| here.swap(&self.here));
         record::swap(self.notes);
         generators::swap_maps(self.maps);
         kernel.swap_locals();
@@ -68,13 +68,13 @@ impl Turn {
     }
 
     /// The whole life of a new thread.
-    pub(crate) fn live(self: Arc<Self>, kernel: &Arc<dyn Kernel>, run: &mut dyn FnMut()) {
-        // The first thread-local is dropped last, so the others' destructors run while the node still waits.
-        OWN.set(Some(Own { turn: Arc::clone(&self), last: None }));
-        self.continue_with(&**kernel);
-        super::with(kernel, || Arc::clone(kernel).on_thread(run));
-        let last = Carried::take(&**kernel);
-        OWN.with_borrow_mut(|own| own.as_mut().map(|own| own.last = Some(last)));
+    pub(crate) fn live(self: Arc<Self>, kernel: Arc<dyn Kernel>, run: &mut dyn FnMut()) {
+        // Thread-locals are dropped in reverse order of their first use. So those of the step outlive `OWN`, and the node's own are
+        // dropped before it, while the thread still has its turn and its kernel.
+        self.continue_with(&*kernel);
+        OWN.set(Some(Own { turn: self, kernel: Arc::clone(&kernel) }));
+        OWN.with_borrow(|own| super::set(own.as_ref().map(|own| (&own.kernel).into())));
+        kernel.on_thread(run);
     }
 
     fn continue_with(&self, kernel: &dyn Kernel) {
@@ -87,12 +87,13 @@ impl Turn {
 /// A thread's own end of its turn.
 struct Own {
     turn: Arc<Turn>,
-    last: Option<Carried>,
+    kernel: Arc<dyn Kernel>,
 }
 
 impl Drop for Own {
     fn drop(&mut self) {
-        self.turn.give(Phase::Ended, self.last.take());
+        super::set(None);
+        self.turn.give(Phase::Ended, Some(Carried::take(&*self.kernel)));
     }
 }
 

@@ -13,12 +13,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
 use std::sync::atomic::{AtomicPtr, Ordering};
 
-/// Takes `ahash` over before `main`. Later is too late if another test in the process has made a map.
+/// Runs before `main`. For `ahash`, later is too late if another test in the process has made a map.
 #[used]
 #[unsafe(link_section = ".init_array")]
 static BEFORE_MAIN: extern "C" fn() = {
     extern "C" fn install() {
         crate::generators::install();
+        // A signal handler may be the first to call these, and `dlsym` is not safe there.
+        // SAFETY: no descriptor has this number, so nothing is read.
+        unsafe { (libc::write(-1, ptr::null(), 0), libc::send(-1, ptr::null(), 0, 0)) };
     }
     install
 };
@@ -114,6 +117,7 @@ mod descriptors;
 mod machine;
 mod paths;
 mod raw;
+mod refused;
 mod sockets;
 mod threads;
 #[cfg(target_arch = "x86_64")]

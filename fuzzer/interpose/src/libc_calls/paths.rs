@@ -1,6 +1,7 @@
 //! Calls on paths and directories.
 
 use super::descriptors::{on, status};
+use super::refused::STREAMS;
 use super::{Returned, ask, is_simulated, room};
 use crate::DATE;
 use crate::kernel::{self, Call, Error, OnDescriptor, OnPath, Place, Status};
@@ -15,10 +16,11 @@ simulate! {
     openat | openat64: (folder: c_int, path: *const c_char, flags: c_int, mode: mode_t) -> c_int, {
         reads path as "File::open", if kernel::is_present() => at(folder, path, OnPath::Open(flags))
     }
+    // An old libc lacks these as functions, so they go to Linux directly.
     statx: (folder: c_int, path: *const c_char, flags: c_int, mask: c_uint, out: *mut libc::statx) -> c_int, {
-        reads path as "fs::metadata", if kernel::is_present() && !path.is_null() => put_statx(status_at(folder, path)?, out)
+        reads path as "fs::metadata", else libc::syscall(libc::SYS_statx, folder, path, flags, mask, out) as c_int,
+        if kernel::is_present() && !path.is_null() => put_statx(status_at(folder, path)?, out)
     }
-    // Libc has had these as functions only since 2.33, so they go to Linux directly.
     fstatat | fstatat64: (folder: c_int, path: *const c_char, out: *mut libc::stat, flags: c_int) -> c_int, {
         reads path as "fs::metadata", else libc::syscall(libc::SYS_newfstatat, folder, path, out, flags) as c_int,
         if kernel::is_present() => put_stat(status_at(folder, path)?, out)
@@ -82,19 +84,19 @@ simulate! {
     closedir: (folder: *mut DIR) -> c_int, {
         if Listing::is(folder) => on(Box::from_raw(folder.cast::<Listing>()).fd, OnDescriptor::Close).or(Ok(0))
     }
-
-    // These would reach real files.
-    link | symlink: (path: *const c_char, to: *const c_char) -> c_int, { if kernel::is_present() => Err(LINKS) }
-    linkat: (folder: c_int, path: *const c_char, into: c_int, to: *const c_char, flags: c_int) -> c_int, {
-        if kernel::is_present() => Err(LINKS)
+    rewinddir: (folder: *mut DIR) -> c_int, { if Listing::is(folder) => (*folder.cast::<Listing>()).rewind() }
+    seekdir | telldir | readdir_r | readdir64_r: (folder: *mut DIR, second: size_t, third: size_t) -> ssize_t, {
+        if Listing::is(folder) => Err(Error::Unsupported("this way to read a directory"))
     }
-    symlinkat: (path: *const c_char, into: c_int, to: *const c_char) -> c_int, { if kernel::is_present() => Err(LINKS) }
-    chdir: (path: *const c_char) -> c_int, { if kernel::is_present() => Err(Error::Unsupported("another working directory")) }
-    chown | lchown: (path: *const c_char, user: c_uint, group: c_uint) -> c_int, {
+
+    chown | lchown | utimes | utime: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
     }
-    statfs | statfs64 | statvfs | statvfs64: (path: *const c_char, out: *mut c_void) -> c_int, {
-        if kernel::is_present() => Err(Error::Unsupported("the size of a file system"))
+    utimensat | fchmodat | fchownat: (folder: c_int, path: *const c_char, third: size_t, fourth: size_t, fifth: size_t) -> c_int, {
+        if kernel::is_present() && !path.is_null() => at(folder, path, OnPath::Touch)
+    }
+    __open_2 | __open64_2: (path: *const c_char, flags: c_int) -> c_int, {
+        reads path as "File::open", if kernel::is_present() => at(AT_FDCWD, path, OnPath::Open(flags))
     }
     fopen | fopen64: (path: *const c_char, mode: *const c_char) -> *mut c_void, {
         reads path as "fopen", if kernel::is_present() => match status_at(AT_FDCWD, path) {
@@ -102,14 +104,10 @@ simulate! {
             _ => Err(STREAMS),
         }
     }
-    remove | mkstemp | mkstemp64: (path: *const c_char) -> c_int, { if kernel::is_present() => Err(STREAMS) }
     creat | creat64: (path: *const c_char, mode: mode_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Open(libc::O_WRONLY | libc::O_CREAT | libc::O_TRUNC))
     }
 }
-
-const LINKS: Error = Error::Unsupported("links");
-const STREAMS: Error = Error::Unsupported("the files of C's standard library");
 
 /// # Safety
 /// The path must be a string that outlives the result.
@@ -234,11 +232,17 @@ struct Listing {
 
 impl Listing {
     fn open(fd: c_int) -> Result<usize, Error> {
-        let mut entries = Vec::new();
-        on(fd, OnDescriptor::List(&mut entries))?;
         // SAFETY: zeros are valid in every field.
-        let listing = Self { fd, left: entries.into_iter(), last: unsafe { std::mem::zeroed() } };
+        let mut listing = Self { fd, left: Vec::new().into_iter(), last: unsafe { std::mem::zeroed() } };
+        listing.rewind()?;
         Ok(Box::into_raw(Box::new(listing)).expose_provenance())
+    }
+
+    fn rewind(&mut self) -> Result<usize, Error> {
+        let mut entries = Vec::new();
+        on(self.fd, OnDescriptor::List(&mut entries))?;
+        self.left = entries.into_iter();
+        Ok(0)
     }
 
     /// # Safety

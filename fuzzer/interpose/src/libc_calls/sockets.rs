@@ -16,20 +16,17 @@ simulate! {
         if is_node() => has_kernel("socket", "a socket").and_then(|()| ask(Call::NewSocket { domain, kind, protocol }))
     }
     bind: (fd: c_int, at: *const c_void, length: socklen_t) -> c_int, {
-        if is_simulated(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
+        if is_kept_in(fd) => on(fd, OnSocket::Bind(address(bytes(at, length as usize))?))
     }
-    listen: (fd: c_int, backlog: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnSocket::Listen) }
+    listen: (fd: c_int, backlog: c_int) -> c_int, { if is_kept_in(fd) => on(fd, OnSocket::Listen) }
     accept: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
-        if is_simulated(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags: 0 }))
+        if is_kept_in(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags: 0 }))
     }
     accept4: (fd: c_int, out: *mut c_void, length: *mut socklen_t, flags: c_int) -> c_int, {
-        if is_simulated(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags }))
+        if is_kept_in(fd) => with_address(out, length, |peer| on(fd, OnSocket::Accept { peer, flags }))
     }
     connect: (fd: c_int, to: *const c_void, length: socklen_t) -> c_int, {
-        if is_simulated(fd) || is_node() => {
-            is_own(fd, "connect")?;
-            on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
-        }
+        if is_kept_in(fd) => on(fd, OnSocket::Connect(address(bytes(to, length as usize))?))
     }
     getsockname: (fd: c_int, out: *mut c_void, length: *mut socklen_t) -> c_int, {
         if is_simulated(fd) => with_address(out, length, |local| on(fd, OnSocket::Local(local)))
@@ -51,16 +48,13 @@ simulate! {
     }
     shutdown: (fd: c_int, how: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnSocket::Shutdown(how)) }
     send: (fd: c_int, from: *const c_void, count: size_t, flags: c_int) -> ssize_t, {
-        if is_simulated(fd) => send_to(fd, bytes(from, count), &[], flags)
+        if is_kept_in(fd) => send_to(fd, bytes(from, count), &[], flags)
     }
     sendto: (fd: c_int, from: *const c_void, count: size_t, flags: c_int, to: *const c_void, length: socklen_t) -> ssize_t, {
-        if is_simulated(fd) || is_node() && length > 0 => {
-            is_own(fd, "sendto")?;
-            send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
-        }
+        if is_kept_in(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
     }
     sendmsg: (fd: c_int, message: *const msghdr, flags: c_int) -> ssize_t, {
-        if is_simulated(fd) => {
+        if is_kept_in(fd) => {
             let message = &*message;
             if message.msg_controllen > 0 {
                 return Err(Error::Unsupported("control messages"));
@@ -92,17 +86,19 @@ simulate! {
         }
     }
     sendmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int) -> c_int, {
-        if is_simulated(fd) => Err(Error::Unsupported("batches of datagrams"))
+        if is_kept_in(fd) => Err(Error::Unsupported("batches of datagrams"))
     }
     recvmmsg: (fd: c_int, messages: *mut c_void, count: c_uint, flags: c_int, timeout: *mut c_void) -> c_int, {
-        if is_simulated(fd) => Err(Error::Unsupported("batches of datagrams"))
-    }
-    socketpair: (domain: c_int, kind: c_int, protocol: c_int, ends: *mut c_int) -> c_int, {
-        if kernel::is_present() => Err(Error::Unsupported("Unix sockets"))
+        if is_kept_in(fd) => Err(Error::Unsupported("batches of datagrams"))
     }
 
     // Libc opens sockets of its own for these.
-    gethostbyname: (name: *const c_char) -> *mut c_void, { if is_node() => only_getaddrinfo("gethostbyname") }
+    gethostbyname | gethostbyname2 | gethostbyaddr: (name: *const c_char, second: c_int, third: c_int) -> *mut c_void, {
+        if is_node() => only_getaddrinfo("gethostbyname")
+    }
+    gethostbyname_r: (
+        name: *const c_char, second: size_t, third: size_t, fourth: size_t, fifth: size_t, sixth: size_t
+    ) -> c_int, { if is_node() => only_getaddrinfo("gethostbyname") }
     getifaddrs: (out: *mut c_void) -> c_int, {
         if is_node() => has_kernel("getifaddrs", "getifaddrs").and(Err(Error::Unsupported("network interfaces")))
     }
@@ -145,12 +141,25 @@ fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
     Err(Error::Code(libc::EPERM))
 }
 
+/// Whether a call that would reach the network must not go to Linux.
+pub(super) fn is_kept_in(fd: c_int) -> bool {
+    let is_internet = || {
+        let (mut domain, mut length) = (0, size_of::<c_int>() as socklen_t);
+        // SAFETY: there is room for the option. If this is no socket, the call writes nothing.
+        unsafe {
+            libc::getsockopt(fd, libc::SOL_SOCKET, libc::SO_DOMAIN, (&raw mut domain).cast(), &raw mut length)
+        };
+        matches!(domain, libc::AF_INET | libc::AF_INET6)
+    };
+    is_simulated(fd) || fd > libc::STDERR_FILENO && is_node() && is_internet()
+}
+
 /// Refuses a real socket, which was made outside the node.
-fn is_own(fd: c_int, function: &'static str) -> Result<(), Error> {
-    if is_simulated(fd) {
+pub(super) fn check_own(fd: c_int) -> Result<(), Error> {
+    if is_simulated(fd) || fd == libc::STDOUT_FILENO {
         return Ok(());
     }
-    has_kernel(function, "a socket").and(Err(Error::Unsupported("sockets that were made outside the node")))
+    has_kernel("send", "a socket").and(Err(Error::Unsupported("sockets that were made outside the node")))
 }
 
 fn only_getaddrinfo(function: &'static str) -> Result<usize, Error> {
@@ -158,6 +167,7 @@ fn only_getaddrinfo(function: &'static str) -> Result<usize, Error> {
 }
 
 fn on(fd: c_int, call: OnSocket<'_>) -> Result<usize, Error> {
+    check_own(fd)?;
     ask(Call::Socket(fd, call))
 }
 

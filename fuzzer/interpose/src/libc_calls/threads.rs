@@ -33,10 +33,11 @@ replace! {
         }
     };
     fn pthread_join(id: pthread_t, result: *mut *mut c_void) -> c_int, |_here, next| {
-        if kernel::is_present() {
-            let _ = answer::<c_int>("pthread_join", || ask(Call::Thread(OnThread::Join(id as usize))));
-        }
-        next()
+        let join = || answer::<c_int>("pthread_join", || ask(Call::Thread(OnThread::Join(id as usize))));
+        if kernel::is_present() && join() == Ok(-1) && super::error() == libc::EDEADLK { libc::EDEADLK } else { next() }
+    };
+    fn sched_yield() -> c_int, |_here, next| {
+        if kernel::is_present() { answer("sched_yield", || ask(Call::Thread(OnThread::Yield))).unwrap_or(0) } else { next() }
     };
     fn posix_spawn(
         process: *mut pid_t, path: *const c_char, actions: *const c_void, attributes: *const c_void,
@@ -105,7 +106,7 @@ unsafe fn spawn(
         // SAFETY: `spawn` has given this box away.
         let (turn, kernel, start, argument) = *unsafe { Box::from_raw(held.cast::<Held>()) };
         let mut result = ptr::null_mut();
-        turn.live(&kernel, &mut || result = start(argument));
+        turn.live(kernel, &mut || result = start(argument));
         result
     }
     let turn = Arc::<Turn>::default();

@@ -1,12 +1,13 @@
 //! Calls that any descriptor takes.
 
-use super::{Answer, Object, WOULD_BLOCK};
+use super::{Answer, Object};
 use crate::files::{FileId, Lock};
 use crate::machine::Machine;
 use crate::state::{Errno, State};
 use crate::threads::Until;
 use libc::{EINVAL, ENOTDIR, ESPIPE};
 use misrule_interpose::kernel::{Error, Fd, OnDescriptor, OnSocket, Status};
+use misrule_world::DISK_BYTES_MAX;
 use std::io::SeekFrom;
 use std::task::{Poll, Waker};
 use std::time::Duration;
@@ -44,7 +45,7 @@ impl Machine {
                     state.descriptors.counters.insert(first, 0).filter(|count| *count > 0)
                 };
                 *out = self
-                    .retry((fd, libc::POLLIN), None, |state| take(state).ok_or(WOULD_BLOCK))?
+                    .retry((fd, libc::POLLIN), None, |state| take(state).ok_or(Errno::WOULD_BLOCK))?
                     .to_ne_bytes();
                 Ok(out.len())
             }
@@ -94,6 +95,9 @@ impl Machine {
                 return Ok(self.with(|state| state.seek(id, to))? as usize);
             }
             OnDescriptor::Sync { with_metadata } => self.sync(id, with_metadata)?,
+            OnDescriptor::SetLen(len) | OnDescriptor::Extend(len) if len >= DISK_BYTES_MAX as u64 => {
+                return Err(Error::Unsupported("files that are set to 64 MiB or more"));
+            }
             OnDescriptor::SetLen(len) => self.with(|state| state.set_len(id, len))?,
             OnDescriptor::Extend(len) => {
                 self.with(
@@ -132,10 +136,12 @@ impl Machine {
         };
         loop {
             match self.with(|state| state.lock(id, lock)) {
-                Err(WOULD_BLOCK) if operation & libc::LOCK_NB == 0 && self.is_on_main_thread() => {
+                Err(Errno::WOULD_BLOCK) if operation & libc::LOCK_NB == 0 && self.is_on_main_thread() => {
                     return Err(Error::Unsupported("waiting for a file's lock on the runtime's thread"));
                 }
-                Err(WOULD_BLOCK) if operation & libc::LOCK_NB == 0 && !self.with(|state| state.is_dead) => {
+                Err(Errno::WOULD_BLOCK)
+                    if operation & libc::LOCK_NB == 0 && !self.with(|state| state.is_dead) =>
+                {
                     self.wait(Until::Deadline, Some(LOCK_TRIES_EVERY));
                 }
                 result => return Ok(result?),

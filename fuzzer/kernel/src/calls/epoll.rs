@@ -69,7 +69,7 @@ impl State {
         let key = (self.descriptors.object(fd)?, fd);
         let epoll = self.descriptors.epolls.get_mut(&first).ok_or(Errno(EINVAL))?;
         match (operation, epoll.watched.contains_key(&key)) {
-            _ if matches!(key.0, Object::File(_) | Object::Random | Object::Epoll(_)) => return fail(EPERM),
+            _ if matches!(key.0, Object::File(_) | Object::Random) => return fail(EPERM),
             (libc::EPOLL_CTL_ADD, true) => return fail(EEXIST),
             (libc::EPOLL_CTL_MOD | libc::EPOLL_CTL_DEL, false) => return fail(ENOENT),
             (libc::EPOLL_CTL_DEL, true) => {

@@ -18,8 +18,6 @@ pub(crate) use table::{Descriptors, Object};
 
 type Answer = Result<usize, Error>;
 
-const WOULD_BLOCK: Errno = Errno(libc::EAGAIN);
-
 impl From<Errno> for Error {
     fn from(error: Errno) -> Self {
         Self::Code(error.0)
@@ -53,6 +51,9 @@ impl Machine {
                 table.epolls.insert(table.next(), Epoll::default());
                 Ok(table.add(Object::Epoll(table.next()), false))
             }),
+            Call::Watch { fd, .. } if self.with(|state| state.descriptors.epoll(fd)).is_ok() => {
+                Err(Error::Unsupported("an epoll inside an epoll"))
+            }
             Call::Watch { epoll, operation, fd, event } => {
                 Ok(self.with(|state| state.control_epoll(epoll, operation, fd, event)).map(|()| 0)?)
             }
@@ -120,7 +121,7 @@ impl Machine {
     ) -> Result<R, Error> {
         loop {
             match self.with(&mut call) {
-                Err(WOULD_BLOCK)
+                Err(Errno::WOULD_BLOCK)
                     if self.blocks(fd) && self.block(&[Polled { fd, wanted, found: 0 }], timeout)? => {}
                 result => return Ok(result?),
             }

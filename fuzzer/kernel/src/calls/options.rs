@@ -12,17 +12,13 @@ type Name = (i32, i32);
 const UNKNOWN: Error = Error::Unsupported("this socket option");
 
 /// Options that are kept and change nothing here, with their defaults on Linux.
-const INERT: [(Name, i32); 19] = [
+const INERT: [(Name, i32); 15] = [
     ((SOL_SOCKET, libc::SO_RCVBUF), 131_072),
     ((SOL_SOCKET, libc::SO_MARK), 0),
     ((SOL_SOCKET, libc::SO_PRIORITY), 0),
     ((IPPROTO_TCP, libc::TCP_NODELAY), 0),
     ((IPPROTO_TCP, libc::TCP_CORK), 0),
     ((IPPROTO_TCP, libc::TCP_QUICKACK), 1),
-    ((IPPROTO_TCP, libc::TCP_KEEPIDLE), 7_200),
-    ((IPPROTO_TCP, libc::TCP_KEEPINTVL), 75),
-    ((IPPROTO_TCP, libc::TCP_KEEPCNT), 9),
-    ((IPPROTO_TCP, libc::TCP_USER_TIMEOUT), 0),
     ((IPPROTO_TCP, libc::TCP_FASTOPEN), 0),
     ((IPPROTO_TCP, libc::TCP_DEFER_ACCEPT), 0),
     ((IPPROTO_TCP, libc::TCP_NOTSENT_LOWAT), 0),
@@ -72,6 +68,10 @@ pub(super) fn set(state: &mut State, id: SocketId, name: Name, value: &[u8]) -> 
             options.write_timeout = Some(time()?).filter(|time| !time.is_zero());
         }
         (SOL_SOCKET, libc::SO_SNDBUF) => options.send_buffer = Some(buffer(4_608)?.unsigned_abs() as usize),
+        (IPPROTO_TCP, name @ libc::TCP_KEEPIDLE..=libc::TCP_KEEPCNT) => {
+            options.keepalive[name.abs_diff(libc::TCP_KEEPIDLE) as usize] = Some(int(0)?.unsigned_abs());
+        }
+        (IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => options.user_timeout = int(0)?.unsigned_abs(),
         (SOL_SOCKET, libc::SO_RCVBUF) => _ = options.others.insert(name, buffer(2_304)?),
         _ if INERT.iter().any(|known| known.0 == name) => _ = options.others.insert(name, int(0)?),
         _ => *flag(options, name).ok_or(UNKNOWN)? = int(0)? != 0,
@@ -99,6 +99,11 @@ pub(super) fn get(state: &mut State, id: SocketId, name: Name) -> Result<Vec<u8>
         (SOL_SOCKET, libc::SO_SNDBUF) => {
             options.send_buffer.unwrap_or(SEND_BUFFER).try_into().unwrap_or(i32::MAX)
         }
+        (IPPROTO_TCP, name @ libc::TCP_KEEPIDLE..=libc::TCP_KEEPCNT) => {
+            let at = name.abs_diff(libc::TCP_KEEPIDLE) as usize;
+            options.keepalive[at].unwrap_or(Options::KEEPALIVE[at]).cast_signed()
+        }
+        (IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => options.user_timeout.cast_signed(),
         (SOL_SOCKET, libc::SO_ERROR) => state.take_error(id).err().map_or(0, |error| error.0),
         (SOL_SOCKET, libc::SO_ACCEPTCONN) => state.listens(id).into(),
         (SOL_SOCKET, libc::SO_TYPE) => by_protocol(libc::SOCK_STREAM, libc::SOCK_DGRAM),

@@ -3,7 +3,7 @@
 use super::{Answer, Object};
 use crate::files::{Mode, Place};
 use crate::machine::Machine;
-use crate::state::{Errno, State};
+use crate::state::{Errno, Rules, State};
 use misrule_interpose::kernel::{self, Error, FIRST_FD, OnPath};
 use std::ffi::{CString, OsStr};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
@@ -17,7 +17,10 @@ impl Machine {
         };
         match (given.at, given.path, &call) {
             (Some(..FIRST_FD), ..) if only_reads => return Err(Error::Real(None)),
-            (_, b"/dev/null" | b"/dev/zero" | b"/dev/stdout" | b"/dev/stderr", OnPath::Open(_)) => {
+            (_, b"/dev/stdout" | b"/dev/stderr", OnPath::Open(_)) => {
+                return Err(Error::Real(Some(c"/dev/null".into())));
+            }
+            (_, b"/dev/null" | b"/dev/zero", OnPath::Open(_)) => {
                 return Err(Error::Real(None));
             }
             (_, b"/dev/urandom" | b"/dev/random", OnPath::Open(_)) => {
@@ -26,6 +29,9 @@ impl Machine {
             _ => self.preempt(),
         }
         self.with(|state| match on_own_path(state, given, call) {
+            Err(Error::Code(libc::ENOENT)) if only_reads && state.rules == Rules::V1 => {
+                Err(Error::Real(None))
+            }
             Err(Error::Code(libc::ENOENT)) if only_reads && given.at.is_none() => {
                 let real = state.files.shared.real(OsStr::from_bytes(given.path).as_ref());
                 let Some(real) = real.and_then(|real| CString::new(real.into_os_string().into_vec()).ok())

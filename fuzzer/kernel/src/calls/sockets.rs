@@ -1,6 +1,6 @@
 //! Calls on sockets.
 
-use super::{Answer, Object, WOULD_BLOCK, options};
+use super::{Answer, Object, options};
 use crate::machine::Machine;
 use crate::net::{Family, Protocol, SocketId};
 use crate::state::Errno;
@@ -103,9 +103,9 @@ impl Machine {
             Err(Errno(EINPROGRESS | EALREADY)) if self.blocks(fd) => {}
             result => return Ok(result?),
         }
-        let waits = |error: Errno| if error.0 == EALREADY { WOULD_BLOCK } else { error };
+        let waits = |error: Errno| if error.0 == EALREADY { Errno::WOULD_BLOCK } else { error };
         let result = self.retry((fd, POLLOUT), write_timeout, |state| state.connect(id, to).map_err(waits));
-        if result == Err(WOULD_BLOCK.into()) { Err(Error::Code(EINPROGRESS)) } else { result }
+        if result == Err(Errno::WOULD_BLOCK.into()) { Err(Error::Code(EINPROGRESS)) } else { result }
     }
 
     /// A blocking socket takes all bytes, unless an error or the timeout comes between.

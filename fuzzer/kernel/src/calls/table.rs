@@ -8,7 +8,7 @@ use misrule_interpose::kernel::{FIRST_FD, Fd};
 use misrule_world::{NodeId, Rng};
 use std::collections::BTreeMap;
 
-/// Descriptors of one node, so that one which a `static` takes to another node is closed there.
+/// Descriptors of one node. Each start begins at another, so that one which a `static` has kept is closed.
 const FDS_PER_NODE: Fd = 1 << 24;
 
 /// What a descriptor stands for. Copies of a descriptor share it.
@@ -47,7 +47,7 @@ impl Descriptors {
         Self {
             open: BTreeMap::new(),
             descriptions: BTreeMap::new(),
-            last: FIRST_FD + Fd::from(node) * FDS_PER_NODE,
+            last: FIRST_FD + Fd::from(node) * FDS_PER_NODE + (seed >> 9).cast_signed(),
             epolls: BTreeMap::new(),
             counters: BTreeMap::new(),
             of_runtime: None,

@@ -145,21 +145,18 @@ impl State {
         self.status_of(inode)
     }
 
-    /// The entries of a directory, in the order of their names. An empty `/tmp` is left out.
+    /// The entries of a directory, in the order of their names.
     pub fn list(&mut self, id: FileId) -> Result<Vec<(Vec<u8>, Status)>> {
         let (inode, tree) = (self.opened(id)?.inode, self.tree()?);
-        let is_shown = |inode: Inode| {
-            tree.items[inode].file.is_some() || tree.directory(inode).is_ok_and(|it| !it.entries.is_empty())
-        };
-        let entries = tree.directory(inode)?.entries.iter().filter(|(_, inode)| is_shown(**inode));
-        let entries: Vec<_> = entries.map(|(name, inode)| (name.clone(), *inode)).collect();
+        let entries = tree.directory(inode)?.entries.clone();
         entries.into_iter().map(|(name, inode)| Ok((name, self.status_of(inode)?))).collect()
     }
 
     /// `flock`. As on Linux, the old lock is gone even if the new one is refused.
     pub fn lock(&mut self, id: FileId, lock: Option<Lock>) -> Result<()> {
         let open = self.opened(id)?;
-        let inode = (open.lock.take(), open.inode).1;
+        open.lock = None;
+        let inode = open.inode;
         let mut held =
             self.files.open.values().filter(|open| open.inode == inode).filter_map(|open| open.lock);
         if lock.is_some_and(|lock| held.any(|held| (held, lock) != (Lock::Shared, Lock::Shared))) {

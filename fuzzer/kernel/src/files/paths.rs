@@ -19,7 +19,7 @@ pub struct Place<'a> {
 impl State {
     /// Follows a path up to its last name. With `is_new` that name is about to be made.
     fn walk<'a>(&mut self, place: Place<'a>, is_new: bool) -> Result<Found<'a>> {
-        if is_new && self.rules == Rules::First {
+        if is_new && self.rules == Rules::V1 {
             let names: Vec<_> = place.path.split(|byte| *byte == b'/').collect();
             self.tree()?.make_flat(ROOT, names[..names.len() - 1].iter().copied());
         }
@@ -89,7 +89,7 @@ impl State {
         let id = self.tree()?.new_id(found.parent, name);
         let whole = self.tree()?.on_disk(found.parent, name, Some(&id));
         let file =
-            if self.rules == Rules::First { None } else { Some(self.on_disk(|disk| disk.create(&whole))?) };
+            if self.rules == Rules::V1 { None } else { Some(self.on_disk(|disk| disk.create(&whole))?) };
         self.tree()?.add(found.parent, name, file, Some(id));
         Ok(())
     }

@@ -83,7 +83,7 @@ impl State {
             let synced = match (id, file) {
                 (None, Some(file)) if with_metadata => file.sync_all(),
                 (None, Some(file)) => file.sync_data(),
-                (Some(id), _) if rules == Rules::Linux => {
+                (Some(id), _) if rules == Rules::V2 => {
                     disk.sync_names(&shown, file, |name| Entry::parse(name).parent == id)
                 }
                 _ => disk.sync_dir(),

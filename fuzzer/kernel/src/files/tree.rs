@@ -6,13 +6,16 @@ use libc::{ENAMETOOLONG, ENOENT, ENOTDIR};
 use misrule_world::DiskFile;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Under the first rules a file's name on the disk is its whole path, with this for `/`.
+/// Under `Rules::V1` a file's name on the disk is its whole path, with this for `/`.
 const FLAT: char = '\\';
 
 /// The number of a file or directory, until the node stops.
 pub(super) type Inode = usize;
 
 pub(super) const ROOT: Inode = 0;
+
+/// Only `/tmp` leads there, and only while the root has no such name: it is the working directory too, whose `tmp` is free.
+const TEMPORARY: Inode = 1;
 
 pub(super) struct Item {
     /// Its content, or the file that stands for a directory. The root and `/tmp` have none.
@@ -58,9 +61,13 @@ impl Tree {
     /// The tree of these files, and the names of those that another one hides. A crash can leave a file and a directory with one name,
     /// or a directory under two.
     pub(super) fn read(files: &[(String, DiskFile)], rules: Rules) -> (Self, Vec<&str>) {
-        let root = Item { file: None, directory: Some(Directory::default()), is_linked: true, opens: 0 };
-        let mut tree = Self { items: vec![root], ids: BTreeSet::from(["tmp".to_owned()]), rules };
-        if rules == Rules::First {
+        let given = |id: &str| {
+            let directory = Some(Directory { id: id.to_owned(), ..Directory::default() });
+            Item { file: None, directory, is_linked: true, opens: 0 }
+        };
+        let mut tree =
+            Self { items: vec![given(""), given("tmp")], ids: BTreeSet::from(["tmp".to_owned()]), rules };
+        if rules == Rules::V1 {
             for (whole, file) in files {
                 let (path, name) = whole.rsplit_once(FLAT).unwrap_or(("", whole));
                 let parent = tree.make_flat(ROOT, path.split(FLAT).map(str::as_bytes));
@@ -74,12 +81,12 @@ impl Tree {
             tree.ids.extend(entry.id.into_iter().chain([entry.parent]).map(str::to_owned));
             children.entry(entry.parent).or_default().push((whole.as_str(), entry, *file));
         }
-        let tmp = tree.add(ROOT, b"tmp", None, Some("tmp".to_owned()));
-        let (mut open, mut hidden, mut seen) = (vec![(tmp, "tmp"), (ROOT, "")], Vec::new(), BTreeSet::new());
+        let (mut open, mut hidden, mut seen) =
+            (vec![(TEMPORARY, "tmp"), (ROOT, "")], Vec::new(), BTreeSet::new());
         while let Some((parent, id)) = open.pop() {
             for (whole, entry, file) in children.remove(id).unwrap_or_default() {
                 let name = unescape(entry.name);
-                let is_taken = tree.lookup(parent, &name).is_some_and(|known| known != tmp);
+                let is_taken = tree.lookup(parent, &name).is_some();
                 if is_taken || entry.id.is_some_and(|id| !seen.insert(id)) {
                     hidden.push(whole);
                     continue;
@@ -115,7 +122,9 @@ impl Tree {
 
     pub(super) fn link(&mut self, parent: Inode, name: &[u8], inode: Inode) {
         self.unlink(parent, name);
-        self.items[parent].directory.as_mut().map(|directory| directory.entries.insert(name.to_vec(), inode));
+        if let Some(directory) = &mut self.items[parent].directory {
+            directory.entries.insert(name.to_vec(), inode);
+        }
         self.items[inode].is_linked = true;
         if let Some(directory) = &mut self.items[inode].directory {
             directory.parent = parent;
@@ -132,7 +141,7 @@ impl Tree {
 
     /// An id for a new directory.
     pub(super) fn new_id(&mut self, parent: Inode, name: &[u8]) -> String {
-        if self.rules == Rules::First {
+        if self.rules == Rules::V1 {
             return self.on_disk(parent, name, None);
         }
         let name = escape(name);
@@ -140,7 +149,7 @@ impl Tree {
         if self.ids.insert(id.clone()) { id } else { self.new_id(parent, format!("{id}~").as_bytes()) }
     }
 
-    /// Under the first rules, makes the directories of a path that do not exist.
+    /// Under `Rules::V1`, makes the directories of a path that do not exist.
     pub(super) fn make_flat<'a>(&mut self, from: Inode, names: impl Iterator<Item = &'a [u8]>) -> Inode {
         names.filter(|name| !matches!(*name, b"" | b".")).fold(from, |parent, name| {
             let above =
@@ -156,9 +165,9 @@ impl Tree {
     pub(super) fn on_disk(&self, parent: Inode, name: &[u8], id: Option<&str>) -> String {
         let parent = self.directory(parent).map_or("", |directory| &directory.id);
         match self.rules {
-            Rules::First if parent.is_empty() => String::from_utf8_lossy(name).into_owned(),
-            Rules::First => format!("{parent}{FLAT}{}", String::from_utf8_lossy(name)),
-            Rules::Linux => Entry { parent, name: &escape(name), id }.print(),
+            Rules::V1 if parent.is_empty() => String::from_utf8_lossy(name).into_owned(),
+            Rules::V1 => format!("{parent}{FLAT}{}", String::from_utf8_lossy(name)),
+            Rules::V2 => Entry { parent, name: &escape(name), id }.print(),
         }
     }
 
@@ -177,6 +186,14 @@ impl Tree {
                 b"." => (None, Some(found.parent)),
                 b".." => (None, Some(directory.parent)),
                 _ if !self.items[found.parent].is_linked => return fail(ENOENT),
+                b"tmp"
+                    if path[0] == b'/'
+                        && found.parent == ROOT
+                        && self.rules == Rules::V2
+                        && !directory.entries.contains_key(name) =>
+                {
+                    (None, Some(TEMPORARY))
+                }
                 _ => (Some(name), directory.entries.get(name).copied()),
             };
         }
@@ -198,6 +215,7 @@ impl Tree {
             .directory(parent)
             .ok()
             .and_then(|parent| parent.entries.iter().find(|entry| *entry.1 == inode));
-        [&self.path(parent)[..], b"/", name.map_or(b"(removed)", |entry| entry.0)].concat()
+        let unnamed: &[u8] = if inode == TEMPORARY { b"tmp" } else { b"(removed)" };
+        [&self.path(parent)[..], b"/", name.map_or(unnamed, |entry| entry.0)].concat()
     }
 }

@@ -3,7 +3,7 @@
 use super::socket::{Role, Socket};
 use super::tcp::{Phase, Stream};
 use super::{Body, Ends, Packet, SocketId};
-use crate::state::State;
+use crate::state::{Rules, State};
 use libc::{ECONNREFUSED, ECONNRESET, EPIPE};
 use misrule_world::NodeId;
 
@@ -12,7 +12,9 @@ impl State {
     pub fn arrive(&mut self, node: NodeId, packet: Packet) {
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
-            (Body::Datagram { .. }, _) if node == self.me => self.take_datagram(packet),
+            (Body::Datagram { .. }, _) if node == self.me && self.rules == Rules::V2 => {
+                self.take_datagram(packet)
+            }
             (Body::Datagram { .. }, _) => self.arrive_datagram(packet),
             (Body::Unreachable, _) => self.refuse_datagrams(ends),
             (Body::Connect, known) => {
@@ -76,7 +78,7 @@ impl State {
         match (stream.phase, body) {
             (Phase::Connecting, Body::Accept) => {
                 stream.phase = Phase::Open;
-                self.net.connecting.remove(&id);
+                self.net.deadlines.remove(&id);
             }
             (Phase::Connecting, Body::Reset) => self.abort(id, ECONNREFUSED),
             (Phase::Closed, Body::Accept) => self.transmit(ends, Body::Reset),

@@ -39,8 +39,8 @@ pub(crate) struct Network {
     /// Each socket that has a port, and whether it has that from its listener.
     ports: BTreeSet<(u16, bool, SocketId)>,
     connections: BTreeMap<Ends, SocketId>,
-    /// When those that connect give up.
-    connecting: BTreeMap<SocketId, Duration>,
+    /// When connections that hear nothing time out.
+    deadlines: BTreeMap<SocketId, Duration>,
     /// Connections with bytes that have arrived and cannot be read yet.
     late_streams: BTreeSet<Ends>,
     /// Datagrams that have arrived and wait for later ones.
@@ -60,7 +60,7 @@ impl Network {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.connecting.values().min().copied()
+        self.deadlines.values().min().copied()
     }
 
     fn add(&mut self, socket: Socket) -> SocketId {

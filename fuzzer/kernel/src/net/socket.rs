@@ -4,7 +4,7 @@ use super::address::{Family, is_broadcast};
 use super::tcp::{Phase, Stream};
 use super::udp::Datagrams;
 use super::{Body, SocketId};
-use crate::state::{Errno, Result, State, fail};
+use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, Shutdown, SocketAddr};
@@ -42,8 +42,30 @@ pub struct Options {
     pub read_timeout: Option<Duration>,
     /// `SO_SNDTIMEO`.
     pub write_timeout: Option<Duration>,
+    /// `TCP_KEEPIDLE`, `TCP_KEEPINTVL` and `TCP_KEEPCNT`, if they were set.
+    pub keepalive: [Option<u32>; 3],
+    /// `TCP_USER_TIMEOUT`, in milliseconds.
+    pub user_timeout: u32,
     /// Those that change nothing here, by level and name.
     pub others: BTreeMap<(i32, i32), i32>,
+}
+
+impl Options {
+    /// The defaults of Linux for [`keepalive`](Self::keepalive).
+    pub const KEEPALIVE: [u32; 3] = [7_200, 75, 9];
+
+    /// How long a connection lasts whose peer is silent.
+    pub(super) fn silence_max(&self, resends: bool) -> Option<Duration> {
+        let [idle, interval, count] = [0, 1, 2].map(|at| self.keepalive[at].unwrap_or(Self::KEEPALIVE[at]));
+        let seconds = |count: u32| Duration::from_secs(count.into());
+        let given = Some(Duration::from_millis(self.user_timeout.into())).filter(|time| !time.is_zero());
+        if resends {
+            // Fifteen retransmissions.
+            return given.or(Some(seconds(925)));
+        }
+        let probing = given.unwrap_or(seconds(idle) + seconds(interval.saturating_mul(count)));
+        self.keeps_alive.then_some(probing.max(seconds(idle)))
+    }
 }
 
 /// What can be done with a socket now, as `poll` says it.
@@ -208,7 +230,9 @@ impl State {
         if family == Family::V4 && socket.options.is_only_v6 {
             return fail(ENETUNREACH);
         }
-        if to.ip().is_unspecified() {
+        if self.rules == Rules::V1 && self.node_at(to.ip()) == Some(self.me) {
+            to.set_ip(self.own_address(family));
+        } else if to.ip().is_unspecified() {
             to.set_ip(family.loopback());
         }
         let mut from = self.bound(id)?;

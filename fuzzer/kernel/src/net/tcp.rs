@@ -6,11 +6,12 @@ use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{
     EAGAIN, EALREADY, ECONNABORTED, EHOSTUNREACH, EINPROGRESS, EINVAL, EISCONN, ENOTCONN, EOPNOTSUPP, EPIPE,
 };
+use misrule_world::NodeId;
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// As long as Linux tries. Under the first rules the caller keeps this time.
+/// As long as Linux tries. Under `Rules::V1` the caller keeps this time.
 pub const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 
 /// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
@@ -146,28 +147,45 @@ impl State {
             (Some(ends.0), Some(ends.1), Role::Stream(Stream::default()));
         (socket.is_read_shut, socket.is_write_shut) = (false, false);
         self.net.connections.insert(ends, id);
-        if self.rules == Rules::Linux {
-            self.net.connecting.insert(id, self.now + CONNECTS_WITHIN);
+        if self.rules == Rules::V2 {
+            self.net.deadlines.insert(id, self.now + CONNECTS_WITHIN);
         }
         self.transmit(ends, Body::Connect);
         fail(EINPROGRESS)
     }
 
-    pub(crate) fn expire_connects(&mut self) {
+    /// Nothing will come from these nodes any more. Connections to them time out as Linux's retransmissions and keepalives would.
+    pub fn lose_touch(&mut self, is_gone: impl Fn(NodeId) -> bool) {
+        for ((_, peer), id) in &self.net.connections {
+            let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
+            let timeout =
+                options.silence_max(stream.unacknowledged > 0).filter(|_| stream.phase == Phase::Open);
+            if let Some(timeout) = timeout.filter(|_| self.node_at(peer.ip()).is_some_and(&is_gone)) {
+                self.net.deadlines.entry(*id).or_insert(self.now + timeout);
+            }
+        }
+    }
+
+    pub(crate) fn expire_connections(&mut self) {
         let now = self.now;
-        let expired: Vec<_> = self.net.connecting.extract_if(.., |_, deadline| *deadline <= now).collect();
+        let expired: Vec<_> = self.net.deadlines.extract_if(.., |_, deadline| *deadline <= now).collect();
         for (id, _) in expired {
             self.abort(id, libc::ETIMEDOUT);
         }
     }
 
-    /// Ends a connection with an error. What has arrived can still be read.
+    /// Ends a connection with an error. What has arrived can still be read, except under `Rules::V1`.
     pub(super) fn abort(&mut self, id: SocketId, error: i32) {
-        self.net.connecting.remove(&id);
+        let is_v1 = self.rules == Rules::V1;
+        let error = if is_v1 && error == EPIPE { libc::ECONNRESET } else { error };
+        self.net.deadlines.remove(&id);
         if let Ok(socket) = self.net.get(id)
             && let Role::Stream(stream) = &mut socket.role
         {
             stream.phase = Phase::Closed;
+            if is_v1 {
+                (stream.received, stream.has_ended) = (VecDeque::new(), false);
+            }
             (socket.error, socket.is_read_shut, socket.is_write_shut) = (Some(Errno(error)), true, true);
         }
         self.changed(id);
@@ -175,7 +193,7 @@ impl State {
 
     /// Packets for these ends no longer go to this socket.
     pub(super) fn forget(&mut self, id: SocketId, ends: Ends) {
-        self.net.connecting.remove(&id);
+        self.net.deadlines.remove(&id);
         if self.net.connections.get(&ends) == Some(&id) {
             self.net.connections.remove(&ends);
             self.net.late_streams.remove(&ends);
@@ -190,8 +208,8 @@ impl State {
     /// How many bytes a connection takes now.
     pub(super) fn room(&self, socket: &Socket, stream: &Stream) -> usize {
         match self.rules {
-            Rules::First => usize::MAX,
-            Rules::Linux => (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW)
+            Rules::V1 => usize::MAX,
+            Rules::V2 => (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW)
                 .saturating_sub(stream.in_flight),
         }
     }
@@ -238,7 +256,7 @@ impl State {
         stream.received.drain(..count);
         stream.untold += count;
         let tells = stream.untold >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
-        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| tells && self.rules == Rules::Linux) {
+        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| tells && self.rules == Rules::V2) {
             let read = std::mem::take(&mut stream.untold);
             self.transmit(ends, Body::Window(read));
         }

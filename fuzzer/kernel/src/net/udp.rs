@@ -54,10 +54,8 @@ impl State {
             return fail(EPIPE);
         }
         let (is_connected, broadcasts) = (socket.peer == Some(to), socket.options.broadcasts);
-        let body = Body::Datagram {
-            bytes: bytes.to_vec(),
-            is_connected: is_connected && self.rules == Rules::Linux,
-        };
+        let body =
+            Body::Datagram { bytes: bytes.to_vec(), is_connected: is_connected && self.rules == Rules::V2 };
         if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);
         } else if broadcasts {

@@ -72,7 +72,7 @@ impl OpenOptions {
             // What the standard library refuses.
             let is_invalid = !mode.writes && (!mode.reads || mode.creates || mode.truncates)
                 || mode.appends && mode.truncates && !mode.is_exclusive;
-            if state.rules() == Rules::First {
+            if state.rules() == Rules::V1 {
                 // Every file can be read and written.
                 (mode.reads, mode.writes) =
                     (true, !state.status(place(path)).is_ok_and(misrule_kernel::files::is_directory));
@@ -171,7 +171,7 @@ impl AsyncRead for File {
 impl AsyncWrite for File {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.failed_write.take().map_or(Ok(()), Err)?;
-        let is_deferred = host::call(|state| Ok(state.rules()))? == Rules::Linux;
+        let is_deferred = host::call(|state| Ok(state.rules()))? == Rules::V2;
         let mut rest = bytes;
         while !rest.is_empty() {
             match host::call(|state| state.write(self.id, rest, None)) {

@@ -23,7 +23,7 @@ fn place(path: &Path) -> Place<'_> {
 
 /// Makes a call. The schedule may let other tasks run first, as they do while tokio's blocking pool works.
 async fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result<R> {
-    if host::kernel(|state| state.rules() == Rules::Linux && state.disorder.below(2) == 1) == Some(true) {
+    if host::kernel(|state| state.rules() == Rules::V2 && state.disorder.below(2) == 1) == Some(true) {
         tokio::task::yield_now().await;
     }
     host::call(act)
@@ -138,7 +138,12 @@ pub async fn create_dir_all(path: impl AsRef<Path>) -> io::Result<()> {
 /// # Errors
 /// There is no such directory.
 pub async fn read_dir(path: impl AsRef<Path>) -> io::Result<ReadDir> {
-    let (path, directory) = (path.as_ref(), File::open(path.as_ref()).await?);
+    let path = path.as_ref();
+    if host::call(|state| Ok(state.rules()))? == Rules::V1 {
+        // Every directory exists.
+        create_dir_all(path).await?;
+    }
+    let directory = File::open(path).await?;
     let entries = host::call(|state| state.list(directory.id))?;
     Ok(ReadDir(entries.iter().map(|(name, _)| DirEntry(path.join(OsStr::from_bytes(name)))).collect()))
 }

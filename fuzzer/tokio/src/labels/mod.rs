@@ -10,13 +10,13 @@ mod http2;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
-/// A side gets no more labels once so many of its bytes have made no sense yet.
+/// A side gets no more labels once this many of its bytes have made no sense yet.
 const HELD_MAX: usize = 64 << 10;
-/// A connection remembers so many requests that wait for their reply.
+/// A connection remembers this many requests that wait for their reply.
 const OPEN_MAX: usize = 256;
 /// The longest name of a request.
 const NAME_MAX: usize = 60;
-/// A label names so many parts of its packet, and counts the others.
+/// A label names this many parts of its packet, and counts the others.
 const PARTS_MAX: usize = 3;
 
 /// Follows the connections of one execution.

@@ -7,8 +7,6 @@ use std::io::{self, ErrorKind};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::task::{Context, Poll};
 
-pub(super) const WOULD_BLOCK: Errno = Errno(libc::EAGAIN);
-
 /// Closed when dropped.
 #[derive(Debug)]
 pub(super) struct Socket(pub(super) SocketId);
@@ -26,8 +24,8 @@ impl Socket {
     }
 
     pub(super) fn bound(protocol: Protocol, mut address: SocketAddr) -> io::Result<Self> {
-        // Under the first rules other nodes reach a socket at any address.
-        if host::call(|state| Ok(state.rules()))? == Rules::First {
+        // Under `Rules::V1` other nodes reach a socket at any address.
+        if host::call(|state| Ok(state.rules()))? == Rules::V1 {
             address.set_ip(Ipv4Addr::UNSPECIFIED.into());
         }
         let socket = Self::new(protocol, address)?;
@@ -53,7 +51,7 @@ impl Socket {
     ) -> Poll<io::Result<R>> {
         let result = self.call(|state, id| {
             act(state, id).inspect_err(|error| {
-                if *error == WOULD_BLOCK {
+                if *error == Errno::WOULD_BLOCK {
                     state.watch(id, cx.waker());
                 }
             })
@@ -67,7 +65,7 @@ impl Socket {
     pub(super) fn local_addr(&self) -> io::Result<SocketAddr> {
         self.call(|state, id| {
             let mut address = state.local_address(id)?;
-            if state.rules() == Rules::First {
+            if state.rules() == Rules::V1 {
                 address.set_ip(state.own_address(Family::V4));
             }
             Ok(address)

@@ -1,7 +1,7 @@
 //! Connections.
 
 use super::address::ToSocketAddrs;
-use super::socket::{Socket, WOULD_BLOCK};
+use super::socket::Socket;
 use misrule_kernel::net::{CONNECTS_WITHIN, Protocol, Readiness};
 use misrule_kernel::{Errno, Rules, State};
 use std::future::poll_fn;
@@ -43,18 +43,18 @@ impl TcpStream {
                 Err(Errno(libc::EINPROGRESS)) => state.connect(id, address),
                 result => result,
             };
-            if result == Err(Errno(libc::EALREADY)) { Err(WOULD_BLOCK) } else { result }
+            if result == Err(Errno(libc::EALREADY)) { Err(Errno::WOULD_BLOCK) } else { result }
         };
         let connected = poll_fn(|cx| socket.poll(cx, connect));
         match socket.call(|state, _| Ok(state.rules()))? {
-            Rules::First => timeout(CONNECTS_WITHIN, connected).await??,
-            Rules::Linux => connected.await?,
+            Rules::V1 => timeout(CONNECTS_WITHIN, connected).await??,
+            Rules::V2 => connected.await?,
         }
         Ok(Self(socket))
     }
 
     async fn ready(&self, holds: fn(Readiness) -> bool) -> io::Result<()> {
-        let look = |state: &mut State, id| holds(state.readiness(id)).then_some(()).ok_or(WOULD_BLOCK);
+        let look = |state: &mut State, id| holds(state.readiness(id)).then_some(()).ok_or(Errno::WOULD_BLOCK);
         poll_fn(|cx| self.0.poll(cx, look)).await
     }
 

@@ -200,3 +200,35 @@ fn a_thread_that_never_stops_writing_fails() {
     world.settle();
     assert_eq!(world.said(), "disk-operations-per-step");
 }
+
+#[test]
+fn the_name_tmp_is_free_beside_the_temporary_directory() {
+    let world = start(1, |_| async {
+        fs::write("/tmp/x", "").and(fs::write("tmp", "moved")).and(fs::rename("tmp", "state")).unwrap();
+        panic!("{:?} {:?}", tree(".".as_ref()), tree(&std::env::temp_dir().canonicalize().unwrap()));
+    });
+    assert_eq!(world.said(), r#"["state"] ["/tmp/x"]"#);
+}
+
+#[test]
+fn the_destructor_of_a_thread_local_uses_the_simulated_disk() {
+    struct Writes(std::path::PathBuf);
+    impl Drop for Writes {
+        fn drop(&mut self) {
+            fs::write(&self.0, "last").and(File::open(&self.0).and_then(|file| file.sync_all())).unwrap();
+        }
+    }
+    thread_local!(static LAST: std::cell::RefCell<Option<Writes>> = const { std::cell::RefCell::new(None) });
+    let real = tempfile::tempdir().unwrap();
+    let directory = real.path().to_owned();
+    let world = start(1, move |_| {
+        let path = directory.join("file");
+        async move {
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            let writes = Writes(path.clone());
+            std::thread::spawn(move || LAST.set(Some(writes))).join().unwrap();
+            panic!("{}", fs::read_to_string(path).unwrap());
+        }
+    });
+    assert_eq!((world.said(), fs::read_dir(&real).unwrap().count()), ("last", 0));
+}

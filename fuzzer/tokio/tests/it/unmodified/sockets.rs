@@ -93,9 +93,17 @@ fn nothing_outside_the_world_can_be_reached() {
 #[test]
 fn a_socket_from_outside_the_node_is_an_error() {
     let real = std::sync::Arc::new(std::net::UdpSocket::bind("127.0.0.1:0").unwrap());
-    let (at, shared) = (real.local_addr().unwrap(), real.clone());
-    let world = start(1, move |_| std::future::ready(shared.send_to(b"escaped", at).map(drop)));
-    assert!(super::error(&world).ends_with("made outside the node"), "{}", super::error(&world));
+    real.connect(real.local_addr().unwrap()).unwrap();
+    let sends: [fn(&std::net::UdpSocket) -> io::Result<usize>; 3] = [
+        |real| real.send(b"escaped"),
+        |real| real.send_to(b"escaped", real.local_addr()?),
+        |real| (&*socket2::SockRef::from(real)).write_vectored(&[io::IoSlice::new(b"escaped")]),
+    ];
+    for send in sends {
+        let shared = real.clone();
+        let world = start(1, move |_| std::future::ready(send(&shared).map(drop)));
+        assert!(super::error(&world).ends_with("made outside the node"), "{}", super::error(&world));
+    }
     real.set_nonblocking(true).unwrap();
     assert_eq!(real.recv(&mut []).unwrap_err().kind(), io::ErrorKind::WouldBlock);
 }
@@ -132,6 +140,26 @@ fn keepalive_finds_a_peer_that_has_started_again() {
         world.settle();
         assert_eq!(world.said(), said);
     }
+}
+
+#[test]
+fn keepalive_ends_a_connection_to_a_peer_that_stays_down() {
+    let mut world = start(2, |node| async move {
+        if node.number() == 0 {
+            return echo().await;
+        }
+        let (mut stream, began) = (TcpStream::connect("n1:7").await?, tokio::time::Instant::now());
+        let (idle, interval) = (Duration::from_secs(5), Duration::from_secs(2));
+        let keepalive = socket2::TcpKeepalive::new().with_time(idle).with_interval(interval).with_retries(3);
+        socket2::SockRef::from(&stream).set_tcp_keepalive(&keepalive)?;
+        panic!("{} after {} s", stream.read_u8().await.unwrap_err().kind(), began.elapsed().as_secs());
+    });
+    world.settle();
+    world.step(misrule_world::Choice::Crash { node: 0, keep: misrule_world::Keep::NONE });
+    while world.report.violation.is_none() {
+        world.tick(1);
+    }
+    assert_eq!(world.said(), "timed out after 11 s");
 }
 
 #[test]

@@ -5,6 +5,7 @@ use crate::world::{CLOCK, Seen, start, watched};
 use misrule_tokio::{Ending, Node};
 use std::collections::BTreeSet;
 use std::future::pending;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 use tokio::task::spawn_blocking;
@@ -172,4 +173,61 @@ fn blocking_the_runtime_on_the_network_is_an_error_and_no_hang() {
         answered.recv().map(drop)
     });
     assert!(error(&world).ends_with("that waits for the network"), "{}", error(&world));
+}
+
+#[test]
+fn the_main_thread_may_wait_beside_threads_that_never_end() {
+    let world = start(1, |_| async {
+        let (began, ticks) = (Instant::now(), Arc::new(AtomicU32::new(0)));
+        let counted = Arc::clone(&ticks);
+        std::thread::spawn(|| std::net::TcpListener::bind("0.0.0.0:7").unwrap().accept().is_ok());
+        std::thread::spawn(move || {
+            while counted.fetch_add(1, Relaxed) < u32::MAX {
+                std::thread::sleep(Duration::from_millis(10));
+            }
+        });
+        while ticks.load(Relaxed) < 3 {
+            std::thread::sleep(Duration::from_millis(1));
+        }
+        while ticks.load(Relaxed) < 6 {
+            std::thread::yield_now();
+        }
+        let (_keeps, waits) = mpsc::channel::<()>();
+        assert!(waits.recv_timeout(Duration::from_millis(95)).is_err());
+        panic!("{} ticks in {} ms", ticks.load(Relaxed), began.elapsed().as_millis());
+    });
+    assert_eq!(world.said(), "15 ticks in 145 ms");
+}
+
+#[test]
+fn a_crash_survives_destructors_that_join_threads_and_moves_no_clock() {
+    struct Worker(Arc<AtomicU32>, Option<std::thread::JoinHandle<()>>);
+    impl Drop for Worker {
+        fn drop(&mut self) {
+            self.0.store(1, Relaxed);
+            self.1.take().unwrap().join().unwrap();
+        }
+    }
+    let worker = || {
+        let stop = Arc::new(AtomicU32::new(0));
+        let stops = Arc::clone(&stop);
+        let work = move || {
+            while stops.load(Relaxed) == 0 {
+                std::thread::sleep(Duration::from_mins(1));
+            }
+        };
+        Worker(stop, Some(std::thread::spawn(work)))
+    };
+    let (mut world, seen) = watched(1, move |_, seen| async move {
+        seen.add(std::time::UNIX_EPOCH.elapsed().unwrap().as_secs().to_string());
+        // The sender is dropped only after the thread is joined.
+        let (sender, waits) = mpsc::channel::<()>();
+        let stuck = Worker(Arc::default(), Some(std::thread::spawn(move || _ = waits.recv())));
+        misrule_tokio::per_node(|| Arc::new((stuck, sender)));
+        let _workers = [worker(), worker()];
+        pending::<()>().await;
+    });
+    world.restart(0);
+    let times = seen.take();
+    assert_eq!((&times[0], world.said()), (&times[1], "nothing"));
 }
