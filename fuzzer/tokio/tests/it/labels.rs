@@ -1,7 +1,5 @@
 //! The labels of packets, for the bytes that hyper sends and for garbage.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests")]
-
 #[path = "../../src/labels/mod.rs"]
 mod private;
 

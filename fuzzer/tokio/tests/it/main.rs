@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "tests")]
 
+mod answers;
 mod cases;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod differential;

@@ -142,7 +142,7 @@ impl Rounds {
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         self.drawer.reset(enabled, rng);
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
-        self.patience = enabled.has_long_calls().then(|| Patience::new(rng));
+        self.patience = enabled.has_long_calls().then(|| Patience::draw(rng));
         self.connections.open(false, enabled);
         self.messages.begin(enabled);
         self.disks.begin();
@@ -163,7 +163,9 @@ impl Rounds {
                 (Stage::Restart, enabled.nodes.into())
             }
             Stage::Restart => {
-                self.patience.iter_mut().for_each(Patience::begin_round);
+                if let Some(patience) = &mut self.patience {
+                    patience.begin_round(&mut self.parameters);
+                }
                 self.pick_actor(enabled, rng);
                 self.connect(enabled, rng);
                 self.messages.begin_round(&self.parameters, enabled, rng);
@@ -191,7 +193,7 @@ impl Rounds {
                 self.clients.guess = self.actor;
                 (Stage::Request, rng.below(self.parameters.requests + 1))
             }
-            Stage::Request if self.patience.as_ref().is_some_and(|it| it.finish.hits(rng)) => {
+            Stage::Request if self.patience.as_ref().is_some_and(|it| it.finishes(rng)) => {
                 (Stage::DeliverMore, DELIVERIES_MAX)
             }
             Stage::Request => (Stage::DeliverMore, few(rng)),
@@ -303,7 +305,10 @@ impl Rounds {
             self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng)
         } else if let Some(patience) = &self.patience {
             let Some(client) = patience.overdue(enabled) else {
-                return self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng);
+                return match patience.server(enabled, rng) {
+                    Some(node) => self.drawer.ask(ChoiceKind::Request, node, enabled, rng),
+                    None => self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng),
+                };
             };
             if !enabled.asks_once && !self.parameters.give_up.hits(rng) {
                 return rng.bit_of(enabled.up).map(|node| Choice::Retry { node, client });

@@ -100,6 +100,14 @@ impl Parameters {
             local_weight: one_of([1, 24, 24, 1_000], rng),
         }
     }
+
+    /// The same, but no fault is drawn, all links open, and each exchange is delivered whole.
+    pub(super) fn without_faults(self) -> Self {
+        let Self { same_actor, requests, retry, give_up, more_requests, local_weight, .. } = self;
+        let (settle, deliver_late) = (Chance(Chance::WHOLE), Chance(Chance::WHOLE));
+        let clients = Self { requests, retry, give_up, more_requests, ..Self::default() };
+        Self { same_actor, settle, deliver_late, local_weight, ..clients }
+    }
 }
 
 /// The value in one execution of eight, else 0: for faults that few bugs need, and that slow down the search for the others.

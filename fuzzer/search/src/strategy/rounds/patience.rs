@@ -1,9 +1,16 @@
 //! How long clients wait, in a system whose [calls are long](Enabled::has_long_calls).
 //!
 //! Elsewhere a client gives up as soon as a round wants a request and all clients wait. A call over TCP has hardly begun by then.
+//! And under constant faults few calls end at all, so checkers never see what the faults did: if too many calls are lost, faults
+//! pause for some rounds.
 
-use super::parameters::{Chance, one_of};
+use super::parameters::{Chance, Parameters, one_of};
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Rng, bits};
+
+/// What an abandoned call adds to the debt. A result takes 1 away.
+const LOSS: u32 = 2;
+/// Faults pause until the debt is gone, but at most for so many rounds: some systems never answer again.
+const PAUSE_MAX: u32 = 16;
 
 /// The open call of a client.
 #[derive(Clone, Copy, Debug, Default)]
@@ -20,37 +27,67 @@ pub(super) struct Patience {
     /// A client waits for so many rounds.
     rounds: u8,
     /// The deliveries after requests go on until nothing is left to deliver.
-    pub(super) finish: Chance,
+    finish: Chance,
     /// If they brought an answer, more requests follow in the same round.
     go_on: Chance,
-    /// Whether a client got a result since that was last decided.
+    /// A request goes to a node that answers.
+    faithful: Chance,
+    /// Faults pause at this debt.
+    debt_max: u32,
+    /// Whether a client got a result since more requests were last considered.
     is_served: bool,
+    /// Bit set of the nodes that have answered a call, and lost or refused none since. That a node acts on a request says nothing
+    /// here: it may only pass on an error.
+    answering: u64,
+    /// Grows with each abandoned call, and shrinks with each result.
+    debt: u32,
+    /// While faults pause: the rounds that are left at most, and the parameters afterwards.
+    pause: Option<(u32, Parameters)>,
     calls: [Waiting; CLIENTS_MAX as usize],
 }
 
 impl Patience {
-    pub(super) fn new(rng: &mut Rng) -> Self {
-        let (finish, go_on, calls) = (Chance(0), Chance(0), [Waiting::default(); CLIENTS_MAX as usize]);
-        let mut patience = Self { rounds: 0, finish, go_on, is_served: false, calls };
-        patience.redraw(rng);
-        patience
+    pub(super) fn draw(rng: &mut Rng) -> Self {
+        Self {
+            rounds: one_of([4, 8, 8, 16], rng) as u8,
+            finish: Chance(one_of([16, 56, 64, 64], rng)),
+            go_on: Chance(one_of([0, 40, 48, 56], rng)),
+            faithful: Chance(one_of([0, 48, 56, 56], rng)),
+            debt_max: one_of([2, 4, 4, 8], rng),
+            is_served: false,
+            answering: 0,
+            debt: 0,
+            pause: None,
+            calls: [Waiting::default(); CLIENTS_MAX as usize],
+        }
     }
 
+    /// Draws other parameters. The calls and what clients know stay.
     pub(super) fn redraw(&mut self, rng: &mut Rng) {
-        self.rounds = one_of([4, 8, 8, 16], rng) as u8;
-        self.finish = Chance(one_of([16, 56, 64, 64], rng));
-        self.go_on = Chance(one_of([0, 40, 48, 56], rng));
+        *self = Self { calls: self.calls, answering: self.answering, ..Self::draw(rng) };
     }
 
     /// Looks at what the last step did.
     pub(super) fn observe(&mut self, enabled: &Enabled) {
-        if let Some(Choice::Request { node, client, .. } | Choice::Retry { node, client }) =
-            enabled.last().choice
-            && let Some(call) = self.calls.get_mut(usize::from(client))
-        {
-            *call = Waiting { node, rounds: self.rounds };
+        let last = enabled.last();
+        match last.choice {
+            Some(Choice::Request { node, client, .. } | Choice::Retry { node, client })
+                if client < CLIENTS_MAX =>
+            {
+                self.calls[usize::from(client)] = Waiting { node, rounds: self.rounds };
+            }
+            Some(Choice::Abandon { client }) => {
+                self.debt += LOSS;
+                self.answering &= !(1 << self.calls[usize::from(client)].node);
+            }
+            _ => {}
         }
-        self.is_served |= enabled.last().answered;
+        if let Some(node) = last.node {
+            self.answering =
+                self.answering & !(u64::from(last.refused) << node) | u64::from(last.answered) << node;
+        }
+        self.is_served |= last.answered;
+        self.debt = self.debt.saturating_sub(last.answered.into());
         // A client notices that its connection is gone.
         for call in &mut self.calls[..usize::from(enabled.clients)] {
             if !enabled.is_up(call.node) {
@@ -59,15 +96,35 @@ impl Patience {
         }
     }
 
-    pub(super) fn begin_round(&mut self) {
+    /// A round begins: clients have waited one more, and a pause of faults may begin or end.
+    pub(super) fn begin_round(&mut self, parameters: &mut Parameters) {
         for call in &mut self.calls {
             call.rounds = call.rounds.saturating_sub(1);
         }
+        match &mut self.pause {
+            Some((left @ 1.., _)) if self.debt > 0 => *left -= 1,
+            Some((_, usual)) => (*parameters, self.debt, self.pause) = (*usual, 0, None),
+            None if self.debt >= self.debt_max => {
+                self.pause = Some((PAUSE_MAX, *parameters));
+                *parameters = parameters.without_faults();
+            }
+            None => {}
+        }
+    }
+
+    /// Whether the deliveries after requests go on until nothing is left.
+    pub(super) fn finishes(&self, rng: &mut Rng) -> bool {
+        self.pause.is_some() || self.finish.hits(rng)
     }
 
     /// Whether more requests follow because the system answers. That state takes many steps to reach.
     pub(super) fn goes_on(&mut self, rng: &mut Rng) -> bool {
-        std::mem::take(&mut self.is_served) && self.go_on.hits(rng)
+        std::mem::take(&mut self.is_served) && (self.pause.is_some() && self.debt > 0 || self.go_on.hits(rng))
+    }
+
+    /// A node that answers, if the next request is to go to one.
+    pub(super) fn server(&self, enabled: &Enabled, rng: &mut Rng) -> Option<NodeId> {
+        rng.bit_of(self.answering & enabled.up).filter(|_| self.faithful.hits(rng))
     }
 
     /// A client that has waited long enough.

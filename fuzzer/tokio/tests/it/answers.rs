@@ -1,0 +1,55 @@
+//! Campaigns get answers to most calls: checkers of histories learn little from the others.
+
+use misrule_search::{Campaign, Options, RecoveryWhen};
+use misrule_testing::campaign;
+use misrule_tokio::net::{TcpListener, TcpStream};
+use misrule_tokio::{Answer, Node, Service, spawn};
+use std::io::{self, ErrorKind};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::timeout;
+
+const CLIENT: u8 = 0;
+const PEER: u8 = 1;
+
+/// One call on a connection of its own.
+async fn call(node: &str, who: u8) -> io::Result<u8> {
+    let mut stream = TcpStream::connect((node, 7000)).await?;
+    stream.write_u8(who).await?;
+    stream.read_u8().await
+}
+
+/// All that makes calls fail: only n1 serves clients, it needs every peer twice, and it waits only for a second.
+async fn answer(node: Node, mut stream: TcpStream) -> io::Result<()> {
+    if stream.read_u8().await? == CLIENT {
+        if node.number() > 0 {
+            return Err(ErrorKind::PermissionDenied.into());
+        }
+        for peer in [node.peers(), node.peers()].concat() {
+            timeout(Duration::from_secs(1), call(&peer, PEER)).await??;
+        }
+    }
+    stream.write_u8(0).await
+}
+
+async fn serve(node: Node) -> io::Result<()> {
+    let listener = TcpListener::bind("0.0.0.0:7000").await?;
+    loop {
+        spawn(answer(node.clone(), listener.accept().await?.0));
+    }
+}
+
+#[test]
+fn at_least_half_of_all_calls_are_answered() {
+    let ask = |request: misrule_tokio::Request| async move {
+        call(&request.node, CLIENT).await.map(|_| Answer::Nothing)
+    };
+    let target = Service::new("leader", 3, serve).clients(3, &["get"], ask).target();
+    let setup = target.setup(&[], "", &["shape"]).unwrap();
+    let options =
+        Options { stop_after_steps: Some(20_000), recovery: RecoveryWhen::Never, ..Options::default() };
+    let outcome =
+        campaign(&Campaign { target: &target, setup: &setup, options: &options, corpus: &[] }, &mut ());
+    let calls = outcome.unwrap().summary.calls;
+    assert!(calls.asked > 200 && 2 * (calls.answered - calls.failed) >= calls.asked, "{calls:?}");
+}
