@@ -9,6 +9,8 @@ use misrule_world::{Choice, ChoiceKind, Keep, Role, Run, Schedule};
 
 /// All candidates together take so many steps at most.
 const STEPS: u32 = 30_000;
+/// The same for a tokio service, whose steps take some hundred times longer.
+const STEPS_OF_SERVICES: u32 = 6_000;
 /// The same where nodes are processes, whose steps take some thousand times longer.
 const STEPS_OF_PROCESSES: u32 = 500;
 
@@ -119,7 +121,8 @@ pub(super) fn nearest(
     let mut candidates = (in_time.into_iter())
         .chain(crashes.map(|step| Change::KeepsAll { step }))
         .chain((1..=steps).rev().filter_map(swapped));
-    let left = if has_processes(run) { STEPS_OF_PROCESSES } else { STEPS };
+    let left = if run.enabled().has_long_calls() { STEPS_OF_SERVICES } else { STEPS };
+    let left = if has_processes(run) { STEPS_OF_PROCESSES } else { left };
     let mut search = Search { run, seed, choices, left, execution: Execution::default() };
     let change = candidates.find(|change| search.passes(*change))?;
     let schedule = Schedule { choices: change.apply(choices), tail: None };

@@ -5,6 +5,7 @@ mod hangs;
 mod sources;
 
 use super::{SpecFlags, word, write_json};
+use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, OK};
 use crate::numbers;
 use crate::resolve;
@@ -63,6 +64,37 @@ pub(super) struct Arguments {
     fresh: Option<u64>,
 }
 
+/// Says now and then how far a slow check is.
+struct Progress {
+    stopwatch: Stopwatch,
+    next: Duration,
+    done: u64,
+    executions: u64,
+}
+
+impl Progress {
+    const EVERY: Duration = Duration::from_secs(5);
+
+    fn start(executions: u64) -> Self {
+        Self { stopwatch: Stopwatch::start(), next: Self::EVERY, done: 0, executions }
+    }
+
+    /// One more schedule is done.
+    fn tell(&mut self, session: &mut Session<'_>) {
+        self.done += 1;
+        if self.stopwatch.elapsed() >= self.next {
+            self.next = self.stopwatch.elapsed() + Self::EVERY;
+            let line = format!(
+                "{} of {} schedules run twice; a new process runs them next",
+                self.done, self.executions
+            );
+            // The verdict does not depend on it.
+            let _ =
+                if session.rewrite { session.err.rewrite(&line) } else { writeln!(session.err, "{line}") };
+        }
+    }
+}
+
 /// A place where two executions differ.
 struct Differs {
     between: &'static str,
@@ -95,9 +127,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         ))?;
     }
     // An error would end both executions alike, and so pass.
-    let mut error = None;
+    let (mut error, mut progress) = (None, Progress::start(executions));
     let checked = schedules.check(&mut *one, &mut *other, executions, &mut |first| {
         error = first.violation.as_ref().and_then(|violation| evaluated(spec.as_ref(), violation).err());
+        progress.tell(session);
         error.is_none()
     });
     let asked = recorded();
