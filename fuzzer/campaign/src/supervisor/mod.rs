@@ -263,6 +263,8 @@ impl<'m, 's> Supervisor<'m, 's> {
             Progress::Failed(found) => self.sight(*found),
             Progress::Shortest(choices) => {
                 let found = self.tasks.found().find(|found| work == Some(Work::Minimize(found.key)));
+                // Without minimizing, the job only looks for the cause.
+                let found = found.filter(|_| self.plan.options.minimize);
                 let kept = found.map_or(Ok(()), |found| self.ledger.keep_shorter(found, &choices));
                 self.shortest.insert(worker, choices);
                 kept
