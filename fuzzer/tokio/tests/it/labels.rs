@@ -234,9 +234,10 @@ fn damaged_bytes_get_short_printable_labels_or_none() {
 
 #[test]
 fn memory_is_bounded_whatever_never_ends() {
+    type Next<'a> = &'a dyn Fn(u32) -> Vec<u8>;
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     let request = |count: u32| [&[0, 0, 2, 1, 4][..], &count.to_be_bytes(), b"\x82\x84"].concat();
-    let endless: [(&[u8], &dyn Fn(u32) -> Vec<u8>); 5] = [
+    let endless: [(&[u8], Next<'_>); 5] = [
         (b"GET /", &|_| vec![b'a'; 4_000]),
         (b"", &|_| b"GET / HTTP/1.1\r\n\r\n".repeat(40)),
         (preface, &|_| [&[0, 4, 0, 9, 0, 0, 0, 0, 1][..], &[0x82; 1_024]].concat()),
