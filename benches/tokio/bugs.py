@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints CSV rows: CPU time to the planted bugs of tokio-kv and tokio-register.
 
-usage: calls.py SIDE MISRULE TOKIO_REGISTER
+usage: bugs.py SIDE MISRULE TOKIO_REGISTER
 
 SIDE names the build in the rows. A campaign is killed as soon as it has saved a failure, so the time
 includes its start, but not the explanation. A campaign that finds nothing in 10^6 steps has `found` false.
