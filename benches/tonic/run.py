@@ -9,13 +9,13 @@
 import json
 import math
 import os
-import resource
 import shutil
 import signal
 import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
@@ -33,7 +33,7 @@ SOUND_SIZE = {"misrule": 30_000, "turmoil": 50, "madsim": 200}
 
 @dataclass
 class Row:
-    """One campaign. The time is that of the whole process, user and system."""
+    """One campaign. Times are user and system time, from the start of the process."""
 
     tool: str
     bug: str
@@ -42,6 +42,8 @@ class Row:
     cpu_seconds: float
     # Unknown if the campaign reached the cap.
     answered: int | None
+    # misrule then replays and explains a failure, and writes its report. The others print nothing about it.
+    cpu_seconds_after: float = 0
 
 
 def prepare() -> None:
@@ -56,32 +58,43 @@ def prepare() -> None:
             subprocess.run(["patch", "-sp1", "-i", HERE / f"{patch}.patch"], cwd=package, check=True)
 
 
+def run(command: list[str], bug: str, cap: float) -> tuple[int, str, float]:
+    """The exit code, output and CPU seconds of a command that gets Ctrl-C at the cap.
+
+    It runs in an empty directory, so that misrule has no corpus.
+    """
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as output:
+        child = subprocess.Popen(command, cwd=directory, env={**os.environ, "BUG": bug}, stdout=output)
+        while not os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+            ticks = Path(f"/proc/{child.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+            if sum(map(int, ticks)) >= cap * os.sysconf("SC_CLK_TCK"):
+                os.kill(child.pid, signal.SIGINT)
+                break
+            time.sleep(0.02)
+        _, status, usage = os.wait4(child.pid, 0)
+        output.seek(0)
+        return os.waitstatus_to_exitcode(status), output.read(), round(usage.ru_utime + usage.ru_stime, 4)
+
+
 def campaign(tool: str, program: Path, bug: str, seed: int) -> Row:
-    """Runs a campaign in an empty directory, so that misrule has no corpus."""
-    size, cap = (SOUND_SIZE[tool], 60) if bug == "none" else (10**9, CAP)
+    """Runs one campaign."""
+    size, cap = (SOUND_SIZE[tool], math.inf) if bug == "none" else (10**9, CAP)
     arguments = f"{seed} {size}"
     if tool == "misrule":
         arguments = f"fuzz --json --quiet --workers 0 --no-minimize --seed {seed} --steps {size}"
-    with (
-        tempfile.TemporaryDirectory() as directory,
-        subprocess.Popen(
-            [program, *arguments.split()], cwd=directory, env={**os.environ, "BUG": bug}, stdout=subprocess.PIPE
-        ) as child,
-    ):
-        resource.prlimit(child.pid, resource.RLIMIT_CPU, (cap, cap))
-        assert child.stdout
-        output = child.stdout.read()
-        _, status, usage = os.wait4(child.pid, 0)
-    code, seconds = os.waitstatus_to_exitcode(status), round(usage.ru_utime + usage.ru_stime, 4)
-    if code == -signal.SIGKILL and bug != "none" and seconds > cap - 0.5:
+    code, output, seconds = run([str(program), *arguments.split()], bug, cap)
+    if seconds >= cap and code in (0, 128 + signal.SIGINT, -signal.SIGINT):
         return Row(tool, bug, seed, found=False, cpu_seconds=seconds, answered=None)
     if code != (0 if bug == "none" else 1):
         sys.exit(f"{tool}, bug {bug}, seed {seed}: unexpected exit code {code}")
     result = json.loads(output)
-    if any(failure["property"] != "linearizable" for failure in result.get("failures", [])):
+    if tool != "misrule":
+        return Row(tool, bug, seed, code == 1, seconds, result["answered"])
+    if any(failure["property"] != "linearizable" for failure in result["failures"]):
         sys.exit(f"{tool}, bug {bug}, seed {seed}: another property failed")
-    answered = result["clients"]["answered"] if tool == "misrule" else result["answered"]
-    return Row(tool, bug, seed, found=code == 1, cpu_seconds=seconds, answered=answered)
+    search = round(min((failure["cpu_seconds_found"] for failure in result["failures"]), default=seconds), 4)
+    found = code == 1 and search <= cap
+    return Row(tool, bug, seed, found, search, result["calls"]["answered"], round(seconds - search, 4))
 
 
 def measure(tool: str, program: Path) -> None:
@@ -94,8 +107,8 @@ def measure(tool: str, program: Path) -> None:
 def cell(rows: list[Row]) -> str:
     """The median time to the bug, and how many campaigns found it."""
     median = statistics.median(row.cpu_seconds if row.found else math.inf for row in rows)
-    time = f"{median:.2g}" if median <= CAP else f"> {CAP}"
-    return f"{time} ({sum(row.found for row in rows)}/{len(rows)})"
+    shown = f"{median:.2g}" if median <= CAP else f"> {CAP}"
+    return f"{shown} ({sum(row.found for row in rows)}/{len(rows)})"
 
 
 def table() -> None:
