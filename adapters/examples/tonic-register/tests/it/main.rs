@@ -23,7 +23,7 @@ fn a_campaign_finds_the_planted_bug() {
 #[test]
 fn two_executions_are_equal() {
     let mut program = Command::new(env!("CARGO_BIN_EXE_tonic-register"));
-    let output = program.args(["check", "--executions", "2"]).output().unwrap();
+    let output = program.args(["check", "--executions", "2", "--steps", "100"]).output().unwrap();
     assert!(output.status.success(), "{output:?}");
 }
 
