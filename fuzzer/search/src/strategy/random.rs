@@ -7,7 +7,7 @@ use misrule_engine::{Drawer, Execution};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
-/// Where [calls are long](Enabled::has_long_calls), each execution makes timers and abandoned calls so many times rarer while there
+/// Where [calls are long](Enabled::has_long_calls), each execution makes timers and abandoned calls this many times rarer while there
 /// is something else to do. At their usual weight, a timer ends nearly every call.
 const RARER: [u32; 4] = [1, 8, 32, 32];
 
@@ -17,7 +17,7 @@ pub(super) struct Random {
     lengths: Vec<u32>,
     shares: EqualShares,
     fresh: bool,
-    /// While messages or local steps wait, one of so many timers and abandoned calls that are drawn happens.
+    /// While messages or local steps wait, one of this many timers and abandoned calls that are drawn happens.
     rarer: u32,
 }
 

@@ -9,7 +9,7 @@ use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Rng, bits};
 
 /// What an abandoned call adds to the debt. A result takes 1 away.
 const LOSS: u32 = 2;
-/// Faults pause until the debt is gone, but at most for so many rounds: some systems never answer again.
+/// Faults pause until the debt is gone, but at most for this many rounds: some systems never answer again.
 const PAUSE_MAX: u32 = 16;
 
 /// The open call of a client.
@@ -24,7 +24,7 @@ struct Waiting {
 /// The parameters of an execution, and its open calls.
 #[derive(Clone, Debug)]
 pub(super) struct Patience {
-    /// A client waits for so many rounds.
+    /// A client waits for this many rounds.
     rounds: u8,
     /// The deliveries after requests go on until nothing is left to deliver.
     finish: Chance,
