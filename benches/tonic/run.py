@@ -29,6 +29,7 @@ CAP = 5
 # Campaigns without a bug measure the rate. They have a fixed size: steps for misrule, simulations for the others.
 SOUND_SEEDS = range(1, 6)
 SOUND_SIZE = {"misrule": 30_000, "turmoil": 50, "madsim": 200}
+FAILURES = "run/failures/*/found.schedule"
 
 
 @dataclass
@@ -40,10 +41,8 @@ class Row:
     seed: int
     found: bool
     cpu_seconds: float
-    # Unknown if the campaign reached the cap.
+    # Unknown if the campaign was killed.
     answered: int | None
-    # misrule then replays and explains a failure, and writes its report. The others print nothing about it.
-    cpu_seconds_after: float = 0
 
 
 def prepare() -> None:
@@ -58,43 +57,41 @@ def prepare() -> None:
             subprocess.run(["patch", "-sp1", "-i", HERE / f"{patch}.patch"], cwd=package, check=True)
 
 
-def run(command: list[str], bug: str, cap: float) -> tuple[int, str, float]:
-    """The exit code, output and CPU seconds of a command that gets Ctrl-C at the cap.
+def watch(pid: int, directory: Path, cap: float) -> None:
+    """Waits for a campaign, and kills it at the cap.
 
-    It runs in an empty directory, so that misrule has no corpus.
+    misrule saves a failing schedule at once, and then takes seconds to explain it. The others explain nothing, so its
+    campaign ends with that file.
     """
-    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as output:
-        child = subprocess.Popen(command, cwd=directory, env={**os.environ, "BUG": bug}, stdout=output)
-        while not os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
-            ticks = Path(f"/proc/{child.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
-            if sum(map(int, ticks)) >= cap * os.sysconf("SC_CLK_TCK"):
-                os.kill(child.pid, signal.SIGINT)
-                break
-            time.sleep(0.02)
-        _, status, usage = os.wait4(child.pid, 0)
-        output.seek(0)
-        return os.waitstatus_to_exitcode(status), output.read(), round(usage.ru_utime + usage.ru_stime, 4)
+    while not os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+        ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+        if sum(map(int, ticks)) >= cap * os.sysconf("SC_CLK_TCK") or any(directory.glob(FAILURES)):
+            os.kill(pid, signal.SIGKILL)
+            return
+        time.sleep(0.02)
 
 
 def campaign(tool: str, program: Path, bug: str, seed: int) -> Row:
-    """Runs one campaign."""
+    """Runs one campaign in an empty directory, so that misrule has no corpus."""
     size, cap = (SOUND_SIZE[tool], math.inf) if bug == "none" else (10**9, CAP)
     arguments = f"{seed} {size}"
     if tool == "misrule":
-        arguments = f"fuzz --json --quiet --workers 0 --no-minimize --seed {seed} --steps {size}"
-    code, output, seconds = run([str(program), *arguments.split()], bug, cap)
-    if seconds >= cap and code in (0, 128 + signal.SIGINT, -signal.SIGINT):
-        return Row(tool, bug, seed, found=False, cpu_seconds=seconds, answered=None)
-    if code != (0 if bug == "none" else 1):
-        sys.exit(f"{tool}, bug {bug}, seed {seed}: unexpected exit code {code}")
-    result = json.loads(output)
-    if tool != "misrule":
-        return Row(tool, bug, seed, code == 1, seconds, result["answered"])
-    if any(failure["property"] != "linearizable" for failure in result["failures"]):
-        sys.exit(f"{tool}, bug {bug}, seed {seed}: another property failed")
-    search = round(min((failure["cpu_seconds_found"] for failure in result["failures"]), default=seconds), 4)
-    found = code == 1 and search <= cap
-    return Row(tool, bug, seed, found, search, result["calls"]["answered"], round(seconds - search, 4))
+        arguments = f"fuzz --json --quiet --workers 0 --no-minimize --out run --seed {seed} --steps {size}"
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as file:
+        environment = {**os.environ, "BUG": bug}
+        child = subprocess.Popen([program, *arguments.split()], cwd=directory, env=environment, stdout=file)
+        watch(child.pid, Path(directory), cap)
+        _, status, usage = os.wait4(child.pid, 0)
+        failures = [path.parent.name for path in Path(directory).glob(FAILURES)]
+        file.seek(0)
+        output = file.read()
+    code, seconds = os.waitstatus_to_exitcode(status), round(usage.ru_utime + usage.ru_stime, 4)
+    found = code == 1 or bool(failures)
+    as_expected = code == 0 if bug == "none" else found or seconds >= cap
+    if not as_expected or any("linearizable" not in name for name in failures):
+        sys.exit(f"{tool}, bug {bug}, seed {seed}: exit code {code}, failures {failures}")
+    result = json.loads(output) if code >= 0 else {}
+    return Row(tool, bug, seed, found and seconds <= cap, seconds, result.get("calls", result).get("answered"))
 
 
 def measure(tool: str, program: Path) -> None:
