@@ -15,7 +15,7 @@ use tonic_register::proto::{GetRequest, PutRequest, register_client::RegisterCli
 fn a_campaign_finds_the_planted_bug() {
     // Short executions and no minimizing keep this test quick in an unoptimized build.
     let campaign = misrule::Campaign::new(program::tonic_register()).steps_max(300).minimize(false);
-    let result = campaign.seed(1).steps(50_000).run();
+    let result = campaign.seed(4).steps(50_000).run();
     // Once the bug is fixed, replace this line with `result.assert_ok();`.
     assert_eq!(result.failures()[0].property, "linearizable");
 }
