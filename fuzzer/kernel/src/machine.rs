@@ -132,7 +132,7 @@ impl Machine {
         if self.with(|state| state.threads.is_met) { Waited::Met } else { Waited::Expired }
     }
 
-    /// The step cannot end while the main thread waits, so all that could end the wait happens at once.
+    /// The step cannot end while the main thread waits. So threads run, syncs finish and time passes inside it.
     fn wait_in_step(&self, until: &Until, mut left: Option<Duration>) -> Waited {
         let word = if let Until::Word(word) = until { Some(*word) } else { None };
         self.with(|state| state.threads.main_word = word);

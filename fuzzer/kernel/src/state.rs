@@ -77,6 +77,8 @@ pub struct State {
     pub(crate) wakes: Vec<Waker>,
     /// Whether the process is gone. Its code may still run, until its tasks are dropped and its threads have ended.
     pub(crate) is_dead: bool,
+    /// Whether a file was used or bytes were sent since [`State::take_work`].
+    pub(crate) has_worked: bool,
     pub(crate) refused: Option<String>,
     /// The place and message of a panic inside a call.
     pub(crate) panic: Option<(String, String)>,
@@ -98,6 +100,7 @@ impl State {
             descriptors: crate::calls::Descriptors::new(me, seed),
             wakes: Vec::new(),
             is_dead: false,
+            has_worked: false,
             refused: None,
             panic: None,
         }
@@ -158,6 +161,11 @@ impl State {
     /// Whether the node has passed its crash point, or cannot go on for another reason.
     pub fn is_dead(&self) -> bool {
         self.is_dead
+    }
+
+    /// Whether a file was used or bytes were sent since the last call.
+    pub fn take_work(&mut self) -> bool {
+        std::mem::take(&mut self.has_worked)
     }
 
     /// The first call that was not simulated, with its caller.

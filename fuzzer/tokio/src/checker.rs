@@ -5,6 +5,7 @@ use crate::view::{Failure, View};
 use misrule_history::specifications::Cell as Specification;
 use misrule_models::{Key, stable_hash};
 use misrule_world::histories::Linearizable;
+use misrule_world::observe::error_of;
 use misrule_world::{
     Checker, Choice, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally, Violation,
 };
@@ -64,6 +65,13 @@ fn violation(node: NodeId, view: &View) -> Option<Violation> {
     }
 }
 
+/// A call that was refused hides what follows from it, such as a wrong answer.
+fn add(failed: Option<Violation>, report: &mut Report) {
+    if report.violation.is_none() || failed.as_ref().and_then(error_of).is_some() {
+        report.violation = failed;
+    }
+}
+
 impl Checker<Cluster> for Watcher {
     fn reset(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
         self.add_key(seen, report);
@@ -72,7 +80,7 @@ impl Checker<Cluster> for Watcher {
             clients.reset();
         }
         let failed = (0..).zip(seen.views).find_map(|(node, view)| violation(node, view));
-        report.violation = report.violation.take().or(failed);
+        add(failed, report);
     }
 
     fn after(&mut self, seen: &Seen<'_, Cluster>, report: &mut Report) {
@@ -85,7 +93,7 @@ impl Checker<Cluster> for Watcher {
         }
         let node = seen.node.filter(|node| seen.up >> node & 1 == 1);
         let failed = node.and_then(|node| violation(node, &seen.views[usize::from(node)]));
-        report.violation = report.violation.take().or(failed);
+        add(failed, report);
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<Cluster>> {

@@ -17,9 +17,9 @@ use std::time::Duration;
 use tokio::runtime::Builder;
 use tokio::time::{Instant, Sleep, sleep, sleep_until};
 
-/// Polls after which a node counts as busy: a task spins, and waits for the clock or for another step.
+/// Polls after which a step is cut short: a task spins, or has much to do.
 const PATIENCE: u32 = 2_000;
-/// The same for a node that was busy in its last step, and the polls that a busy node gets while its clock moves.
+/// The same for a node whose last step only spun, and the polls that a busy node gets while its clock moves.
 const BUSY_POLLS: u32 = 100;
 
 const UNCONTROLLED: &str = "misrule cannot seed this tokio or reorder its tasks, or cannot read /proc/self/mem; schedules may replay differently";
@@ -53,6 +53,8 @@ pub(crate) struct Park {
     /// Polls in this step, and how many make it a busy one.
     polls: u32,
     patience: u32,
+    /// Whether the step was cut short while files or sockets were in use.
+    pub(crate) is_unfinished: bool,
     /// Stops the clock where a thread or a connection has its timeout.
     alarm: Option<Pin<Box<Sleep>>>,
     is_over: bool,
@@ -184,7 +186,7 @@ fn parks(host: &Host) {
 
 /// Tokio asks its epoll for events, and would wait this long.
 pub(crate) fn polls(host: &Host, idle: Option<Duration>) {
-    // Tokio's clock waits for the blocking pool, whose threads may wait for the clock.
+    // Tokio does not move its clock while a blocking closure runs, but that closure may be asleep.
     if let Some(time) = idle.filter(|time| !time.is_zero()) {
         advance(host, time);
     }
@@ -214,8 +216,12 @@ fn count_poll(host: &Host) {
         (park.polls.saturating_sub(park.patience), park.run, park.stops_at_timer)
     };
     if beyond == 0 {
+        // Only work near the end of the step says that there is more.
+        host.machine.with(State::take_work);
         return;
     }
+    let has_worked = host.machine.with(State::take_work);
+    host.process().park.is_unfinished |= has_worked;
     run_next(host);
     let mut ends = beyond >= BUSY_POLLS;
     if let Some((from, until)) = run {
@@ -244,7 +250,11 @@ pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) 
                 origin: park.origin.or(Some(now)),
                 run: length.map(|length| (now, now + length)),
                 stops_at_timer: matches!(run, Run::ToTimer(_)),
-                patience: if park.polls > park.patience { BUSY_POLLS } else { PATIENCE },
+                patience: if park.polls > park.patience && !park.is_unfinished {
+                    BUSY_POLLS
+                } else {
+                    PATIENCE
+                },
                 ..Park::default()
             };
         }

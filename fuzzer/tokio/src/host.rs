@@ -28,6 +28,8 @@ pub(crate) struct Process {
     pub(crate) ended: Option<Result<(), String>>,
     /// The values of [`per_node`].
     pub(crate) kept: Vec<Arc<dyn Any + Send + Sync>>,
+    /// Whether the node has crashed. A thread that never ends keeps its host alive.
+    pub(crate) has_crashed: bool,
     pub(crate) park: Park,
     pub(crate) turns: Turns,
 }
@@ -47,7 +49,7 @@ impl Host {
 
     /// Runs `code` as this node: the only place where code of a service runs.
     pub(crate) fn enter<R>(self: &Arc<Self>, code: impl FnOnce() -> R) -> R {
-        /// Also a panic ends the stay.
+        /// Restores the previous node, after a panic too.
         struct Leave(Option<Arc<Host>>);
         impl Drop for Leave {
             fn drop(&mut self) {
@@ -100,7 +102,7 @@ pub(crate) fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::R
         io::Error::new(io::ErrorKind::Unsupported, text)
     };
     kernel(act).ok_or_else(outside)?.map_err(|number| match number.0 {
-        // Schedules hold what services say, and these errors have never had a number in their text.
+        // Without the number, as in earlier releases: the text may be in a message, and so in a trace hash.
         libc::ECONNREFUSED | libc::ECONNRESET | libc::EPIPE | libc::EADDRINUSE => {
             io::Error::from(number).kind().into()
         }

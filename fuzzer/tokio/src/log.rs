@@ -20,7 +20,7 @@ pub(crate) fn collect<R>(code: impl FnOnce() -> R) -> R {
     tracing::dispatcher::with_default(outside(|| DISPATCH.get_or_init(make)), code)
 }
 
-/// Takes the same events whether or not a trace is recorded, since evaluating their fields may have effects.
+/// Formats events whether or not a trace is recorded: that runs code of the service, which may panic or read the clock.
 struct Lines(Targets);
 
 impl Subscriber for Lines {
@@ -33,16 +33,14 @@ impl Subscriber for Lines {
     }
 
     fn event(&self, event: &Event<'_>) {
-        if log::wanted() {
-            let mut text = format!("{} {}:", event.metadata().level(), event.metadata().target());
-            event.record(&mut |field: &Field, value: &dyn Debug| {
-                let _ = match field.name() {
-                    "message" => write!(text, " {value:?}"),
-                    name => write!(text, " {name}={value:?}"),
-                };
-            });
-            text.lines().for_each(|line| log::line(format_args!("{line}")));
-        }
+        let mut text = format!("{} {}:", event.metadata().level(), event.metadata().target());
+        event.record(&mut |field: &Field, value: &dyn Debug| {
+            let _ = match field.name() {
+                "message" => write!(text, " {value:?}"),
+                name => write!(text, " {name}={value:?}"),
+            };
+        });
+        text.lines().for_each(|line| log::line(format_args!("{line}")));
     }
 
     fn new_span(&self, _: &Attributes<'_>) -> Id {

@@ -22,7 +22,7 @@ use std::time::Duration;
 
 /// The clock of a node runs on.
 const CLOCK: u8 = 0;
-/// What has arrived late can be read, and threads that were held go on.
+/// What has arrived late can be read, and threads that were held or work that was cut short go on.
 const LATE: u8 = 0;
 /// The sync that has waited the longest is done.
 const SYNC: u8 = 1;
@@ -109,10 +109,15 @@ impl Cluster {
         }
     }
 
+    /// The host of a node that is up.
+    fn host(&self, node: NodeId) -> Option<Arc<Host>> {
+        self.running.borrow().get(usize::from(node))?.upgrade().filter(|host| !host.process().has_crashed)
+    }
+
     /// Tells the other nodes what a node that starts says to what they still send to its last run.
     fn greet(&self, cx: &mut Context<Packet>) {
-        for (node, host) in (0..).zip(&*self.running.borrow()) {
-            let Some(host) = host.upgrade() else { continue };
+        for node in 0..cx.nodes() {
+            let Some(host) = self.host(node) else { continue };
             for packet in host.machine.with(|state| state.resets_from(cx.me())) {
                 cx.send(node, packet);
             }
@@ -122,13 +127,12 @@ impl Cluster {
     /// Whether a node is down, or left out of a recovery.
     fn is_gone(&self, node: NodeId) -> bool {
         let is_left_out = |core: u32| core.checked_shr(node.into()).is_some_and(|rest| rest & 1 == 0);
-        self.running.borrow()[usize::from(node)].strong_count() == 0
-            || self.recovers.get().is_some_and(is_left_out)
+        self.host(node).is_none() || self.recovers.get().is_some_and(is_left_out)
     }
 
     /// What the tasks of a node wait for, besides clients and each other.
     pub(crate) fn waits(&self, node: NodeId) -> String {
-        let Some(host) = self.running.borrow().get(usize::from(node)).and_then(Weak::upgrade) else {
+        let Some(host) = self.host(node) else {
             return "a start".to_owned();
         };
         let (sockets, has_syncs) = host.machine.with(|state| (state.socket_waits(), state.has_syncs()));
@@ -162,9 +166,10 @@ impl Cluster {
             server.kill();
         }
         server.host.process().answers.drain(..).for_each(|(call, answer)| cx.answer(call, answer));
+        let is_unfinished = server.runtime.is_some() && server.host.process().park.is_unfinished;
         server.host.machine.with(|state| {
             state.sent().for_each(|(to, packet)| cx.send(to, self.labelled(packet)));
-            for (step, is_enabled) in [(LATE, state.has_late()), (SYNC, state.has_syncs())] {
+            for (step, is_enabled) in [(LATE, state.has_late() || is_unfinished), (SYNC, state.has_syncs())] {
                 if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
             }
             self.latest.set(self.latest.get().max(state.now()));
@@ -203,6 +208,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
+        self.host.process().has_crashed = true;
         self.kill();
     }
 }
@@ -251,7 +257,7 @@ impl System for Cluster {
     fn handle(&self, server: &mut Server, input: Input<Packet>, cx: &mut Context<Packet>) {
         match input {
             Input::Message { from, message } => {
-                if let Some(sender) = self.running.borrow()[usize::from(from)].upgrade() {
+                if let Some(sender) = self.host(from) {
                     sender.machine.with(|state| state.acknowledge(&message));
                 }
                 self.step(server, Run::Still, cx, |host| {

@@ -21,7 +21,7 @@ where
     tokio::spawn(in_turn(task))
 }
 
-/// Runs the closure as a task, so it must not wait for other tasks.
+/// Runs the closure as a task, so it must not wait for other tasks. Tokio's own gives it a thread.
 ///
 /// # Panics
 /// Outside of a runtime.

@@ -1,6 +1,7 @@
 //! What reports, lenses and checkers see of a node.
 
 use crate::host::Host;
+use misrule_interpose::IS_ACTIVE;
 use misrule_kernel::State;
 use misrule_models::Fields;
 use std::fmt::Display;
@@ -44,6 +45,10 @@ impl View {
             (_, Some((place, message)), _) if message.starts_with(NEEDS_WORKERS) => {
                 let advice = "misrule does not simulate a runtime with several workers; use `spawn_blocking`";
                 Some(Failure::Unsupported(format!("`block_in_place` in {place}: {advice}")))
+            }
+            (_, Some((place, message)), _) if !IS_ACTIVE && message.contains("IO is disabled") => {
+                let advice = "misrule simulates them only on Linux with glibc; use `misrule_tokio::net`";
+                Some(Failure::Unsupported(format!("tokio's sockets in {place}: {advice}")))
             }
             // After an error of its disk a node does right to give up.
             _ if state.has_disk_failed() => None,

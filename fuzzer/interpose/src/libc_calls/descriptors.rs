@@ -9,13 +9,13 @@ use std::time::Duration;
 
 simulate! {
 read: (fd: c_int, out: *mut c_void, count: size_t) -> ssize_t, {
-    if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
+    if is_kept_in(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
 }
 pread | pread64: (fd: c_int, out: *mut c_void, count: size_t, at: off_t) -> ssize_t, {
     if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: Some(offset(at)?) })
 }
 readv: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
-    if is_simulated(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
+    if is_kept_in(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
 }
 preadv | preadv64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
     if is_simulated(fd) => scatter(parts, offset(count.into())?, |out| {

@@ -109,9 +109,10 @@ fn watch(here: &Here, kind: Kind, function: &'static str, call: &'static str) {
     }
 }
 
-/// The variables that a node with a kernel does not see. Its disk has `/tmp` and no other, and misrule sets up its runtime.
+/// The variables that a node with a kernel does not see. It has no other `/tmp` and no proxy, and misrule sets up its runtime.
 fn is_unset(name: &[u8]) -> bool {
-    matches!(name, b"TMPDIR" | b"RUST_MIN_STACK") || name.starts_with(b"TOKIO_")
+    let is_proxy = name.last_chunk::<6>().is_some_and(|end| end.eq_ignore_ascii_case(b"_proxy"));
+    matches!(name, b"TMPDIR" | b"RUST_MIN_STACK") || name.starts_with(b"TOKIO_") || is_proxy
 }
 
 fn host_name(out: &mut [u8]) -> Result<usize, Error> {

@@ -46,7 +46,7 @@ simulate! {
             Ok(0)
         }
     }
-    shutdown: (fd: c_int, how: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnSocket::Shutdown(how)) }
+    shutdown: (fd: c_int, how: c_int) -> c_int, { if is_kept_in(fd) => on(fd, OnSocket::Shutdown(how)) }
     send: (fd: c_int, from: *const c_void, count: size_t, flags: c_int) -> ssize_t, {
         if is_kept_in(fd) => send_to(fd, bytes(from, count), &[], flags)
     }
@@ -64,15 +64,15 @@ simulate! {
         }
     }
     recv: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int) -> ssize_t, {
-        if is_simulated(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
+        if is_kept_in(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
     }
     recvfrom: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t) -> ssize_t, {
-        if is_simulated(fd) => {
+        if is_kept_in(fd) => {
             with_address(name, length, |from| on(fd, OnSocket::Receive { out: room(out, count), from, flags }))
         }
     }
     recvmsg: (fd: c_int, message: *mut msghdr, flags: c_int) -> ssize_t, {
-        if is_simulated(fd) => {
+        if is_kept_in(fd) => {
             let message = &mut *message;
             (message.msg_controllen, message.msg_flags) = (0, 0);
             scatter(message.msg_iov, message.msg_iovlen as u64, |out| {
@@ -159,7 +159,7 @@ pub(super) fn check_own(fd: c_int) -> Result<(), Error> {
     if is_simulated(fd) || fd == libc::STDOUT_FILENO {
         return Ok(());
     }
-    has_kernel("send", "a socket").and(Err(Error::Unsupported("sockets that were made outside the node")))
+    has_kernel("socket", "a socket").and(Err(Error::Unsupported("sockets that were made outside the node")))
 }
 
 fn only_getaddrinfo(function: &'static str) -> Result<usize, Error> {

@@ -76,6 +76,7 @@ impl State {
         if self.is_dead {
             return fail(libc::EIO);
         }
+        self.has_worked = true;
         act(self.files.disk).map_err(|error| {
             self.is_dead = matches!(error, DiskError::Crashed | DiskError::OutsideStep(_));
             self.files.has_failed = true;

@@ -228,6 +228,7 @@ impl State {
         }
         if let Some(stream) = self.stream_at(ends).filter(|_| count > 0) {
             (stream.in_flight, stream.expects) = (stream.in_flight + count, true);
+            self.has_worked = true;
             self.transmit(ends, Body::Data(bytes[..count].to_vec()));
         }
         Ok(count)

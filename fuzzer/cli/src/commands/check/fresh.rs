@@ -1,7 +1,7 @@
 //! The same schedules in a fresh process.
 
 use super::Arguments;
-use super::hangs::{self, Hangs};
+use super::hangs;
 use crate::exit::{Error, FOUND, OK};
 use crate::session::Session;
 use misrule_engine::{Difference, Schedules};
@@ -35,12 +35,8 @@ pub(super) fn compare(
     target: &Target,
     schedules: &Schedules,
     run: &mut dyn Run,
-    hangs: &Hangs,
 ) -> Result<Option<Difference>, Error> {
-    let ask = |execution| {
-        hangs.rest();
-        ask(arguments, session, target, execution)
-    };
+    let ask = |execution| ask(arguments, session, target, execution);
     let Some(hashes) = ask(0)? else { return Ok(None) };
     for execution in 1..=arguments.executions {
         if hashes.get(execution as usize - 1) == Some(&schedules.hash(run, execution)) {

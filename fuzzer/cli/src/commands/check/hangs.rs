@@ -26,7 +26,7 @@ struct Running {
     vocabulary: Vocabulary,
     /// Its choices, up to the one that runs.
     choices: Vec<Choice>,
-    /// How often the watcher has seen this step; `None` while no step is expected to end.
+    /// How often the watcher has seen this step; `None` between steps.
     looks: Option<u32>,
 }
 
@@ -79,11 +79,6 @@ impl Hangs {
             Ok(Box::new(Watched { run, running: running.clone() }))
         })
     }
-
-    /// Says that nothing can hang until the next execution begins.
-    pub(super) fn rest(&self) {
-        self.running.lock().looks = None;
-    }
 }
 
 /// The report of a hang in what a fresh process wrote to standard error.
@@ -131,6 +126,7 @@ impl Run for Watched {
         running.looks = Some(0);
         drop(running);
         self.run.reset(seed, watch, report);
+        self.running.lock().looks = None;
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
@@ -139,8 +135,10 @@ impl Run for Watched {
         running.looks = Some(0);
         drop(running);
         self.run.step(choice, report);
+        let mut running = self.running.lock();
+        running.looks = None;
         if report.effect != Effect::Applied {
-            self.running.lock().choices.pop();
+            running.choices.pop();
         }
     }
 

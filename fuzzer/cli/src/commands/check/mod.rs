@@ -138,7 +138,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let differs = match (error, checked) {
         (Some(error), _) => Err(error),
         (None, Err(found)) => Ok(Some(("two executions in one process", *found))),
-        (None, Ok(_)) => fresh::compare(arguments, session, target, &schedules, &mut *one, &hangs)
+        (None, Ok(_)) => fresh::compare(arguments, session, target, &schedules, &mut *one)
             .map(|found| found.map(|found| ("this process and a fresh one", found))),
     };
     if session.rewrite {

@@ -231,3 +231,18 @@ fn a_crash_survives_destructors_that_join_threads_and_moves_no_clock() {
     let times = seen.take();
     assert_eq!((&times[0], world.said()), (&times[1], "nothing"));
 }
+
+#[test]
+fn long_work_goes_on_in_later_steps_while_the_clock_stands_still() {
+    let (mut world, seen) = watched(1, |_, seen| async move {
+        let began = tokio::time::Instant::now();
+        for _ in 0..7_000 {
+            std::fs::write("log", "").unwrap();
+            tokio::task::yield_now().await;
+        }
+        seen.add(format!("{:?}", began.elapsed()));
+    });
+    assert_eq!(seen.take(), [""; 0]);
+    world.settle();
+    assert_eq!(seen.take(), ["0ns"]);
+}
