@@ -131,8 +131,9 @@ pub fn recorded() -> Vec<Asked> {
 /// Writes down that a node calls a function of libc, which `call` stands for in Rust.
 #[inline]
 pub(crate) fn note(kind: Kind, function: &'static str, call: &'static str) {
-    // A kernel's clock follows the schedule, so there is nothing to tell.
-    if IS_ON.get() && !(matches!(kind, Kind::Clock | Kind::Sleep) && crate::kernel::is_present()) {
+    // With a kernel, clocks follow the schedule and real files are those that the adapter has named: there is nothing to tell.
+    if IS_ON.get() && !(matches!(kind, Kind::Clock | Kind::Sleep | Kind::File) && crate::kernel::is_present())
+    {
         // Calls made while recording are not the node's.
         outside(|| NOTES.with_borrow_mut(|notes| write_down(notes.as_mut(), kind, function, call)));
     }
@@ -238,14 +239,13 @@ pub(crate) fn caller(function: &str) -> String {
     let is_own = |frame: &&Frame| {
         let package = frame.package();
         let is_known = SOURCES.contains(&package) || PASSES_ON.contains(&package);
-        frame
-            .place
-            .as_ref()
-            .map_or(!is_known && frame.name.contains("::"), |place| !is_known || place.contains("/tests/"))
+        frame.place.as_ref().map_or(!is_known && frame.name.contains("::"), |place| {
+            place.contains(".rs:") && (!is_known || place.contains("/tests/"))
+        })
     };
     let mut own = frames.iter().filter(is_own);
     let Some(first) = own.next() else {
-        return frames.first().map_or_else(|| "unknown code".to_owned(), Frame::told);
+        return "code without debug information".to_owned();
     };
     match own.find(|frame| frame.package() != first.package()) {
         Some(above) if !above.told().contains("misrule") && above.package() != "kernel" => {

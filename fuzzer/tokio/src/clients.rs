@@ -1,7 +1,7 @@
 //! Clients: tasks that connect to the service as real ones do.
 
 use crate::host;
-use misrule_world::{Answer, Argument, Call, Keyed, KeyedValues, NodeId, Operation, Vocabulary};
+use misrule_world::{Answer, Argument, Call, Keyed, KeyedValues, NodeId, Operation, Vocabulary, log};
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -97,11 +97,22 @@ impl Clients {
         let asking = (self.ask)(request);
         crate::task::spawn_local(async move {
             // A client that sees an error does not know what became of its request.
-            let Ok(answer) = asking.await else { return };
+            let answer = asking.await.map_err(|error| with_causes(&error));
+            host::with(|process| process.client_error = answer.as_ref().err().cloned());
+            let answer = match answer {
+                Ok(answer) => answer,
+                Err(error) => return log::line(format_args!("a client's `{operation}` fails: {error}")),
+            };
             host::with(|process| match call {
                 Some(call) => process.answers.push((call, answer)),
                 None => process.recovered += u32::from(answer != Answer::Failed),
             });
         });
     }
+}
+
+/// An error with its innermost cause, which HTTP clients leave out of their text.
+fn with_causes(error: &io::Error) -> String {
+    let cause = std::iter::successors(std::error::Error::source(error), |error| error.source()).last();
+    cause.map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}"))
 }

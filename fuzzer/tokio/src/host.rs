@@ -23,6 +23,8 @@ pub(crate) struct Process {
     pub(crate) answers: Vec<(Call, Answer)>,
     /// Requests of recoveries that were answered.
     pub(crate) recovered: u32,
+    /// The error of the last request, if it had one.
+    pub(crate) client_error: Option<String>,
     pub(crate) reported: Vec<(&'static str, String)>,
     /// How the service ended, if it has: with an error, or without one.
     pub(crate) ended: Option<Result<(), String>>,

@@ -141,7 +141,12 @@ impl Cluster {
         if has_syncs {
             waits.push("a sync".to_owned());
         }
-        if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") }
+        let waits =
+            if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") };
+        match host.process().client_error.as_ref().filter(|_| self.rules == Rules::V2) {
+            Some(error) => format!("{waits}; its last client got: {error}"),
+            None => waits,
+        }
     }
 
     /// Does one step of a node.

@@ -60,8 +60,13 @@ impl View {
     }
 }
 
-/// Explains an error that may come from a real file which the node cannot see.
+/// Explains an error that may come from the adapter.
 fn with_hint(error: &str, state: &State) -> String {
+    if ["global default", "runtime from within a runtime"].iter().any(|words| error.contains(words)) {
+        return format!(
+            "{error} (misrule provides the runtime and the subscriber; start a node below the real `main`)"
+        );
+    }
     match state.missing_path().filter(|_| error.contains("No such file")) {
         Some(path) => {
             format!("{error} (the node's disk has no `{path}`; `Service::reads` lets it read a real file)")

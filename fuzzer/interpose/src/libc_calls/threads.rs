@@ -4,9 +4,10 @@ use super::{answer, ask, refuse, set_error};
 use crate::here::{Here, outside};
 use crate::kernel::threads::{Thread, Turn};
 use crate::kernel::{self, Call, Kernel, OnThread};
-use crate::record::{Kind, note};
+use crate::record::{Kind, caller, note};
 use libc::{c_char, c_int, c_long, c_void, clockid_t, pid_t, pthread_attr_t, pthread_t, timespec};
 use std::cell::Cell;
+use std::io::Write;
 use std::ptr;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -47,6 +48,13 @@ replace! {
         process: *mut pid_t, path: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *mut c_char, environment: *const *mut c_char
     ) -> c_int, |here, next| if here.is_inside() { refused("posix_spawnp", "Command::spawn", "processes") } else { next() };
+    fn exit(code: c_int) -> c_int, |_here, next| {
+        if kernel::is_present() {
+            let text = format!("misrule: a node calls `exit({code})` in {}, which ends all nodes", caller("exit"));
+            let _ = outside(|| writeln!(std::io::stderr(), "{text}"));
+        }
+        outside(next)
+    };
     fn fork() -> pid_t, |here, next| {
         if !here.is_inside() {
             return next();

@@ -36,7 +36,12 @@ impl Machine {
                 let real = state.files.shared.real(OsStr::from_bytes(given.path).as_ref());
                 let Some(real) = real.and_then(|real| CString::new(real.into_os_string().into_vec()).ok())
                 else {
-                    state.files.missing = Some(String::from_utf8_lossy(given.path).into_owned());
+                    // A backtrace looks for these, and only the first in a process.
+                    let is_of_system =
+                        [&b"/lib"[..], b"/proc/", b"/sys/"].iter().any(|start| given.path.starts_with(start));
+                    if !is_of_system && !given.path.is_empty() {
+                        state.files.missing = Some(String::from_utf8_lossy(given.path).into_owned());
+                    }
                     return Err(Error::Code(libc::ENOENT));
                 };
                 Err(Error::Real(Some(real)))

@@ -78,3 +78,19 @@ fn a_service_may_wait_for_a_signal() {
     world.tick(0);
     assert_eq!(world.said(), "nothing");
 }
+
+#[test]
+fn the_error_of_a_client_is_in_the_log() {
+    let ask = |_| async {
+        tokio::net::TcpStream::connect("127.0.0.1:7").await.map(|_| misrule_tokio::Answer::Nothing)
+    };
+    let service =
+        misrule_tokio::Service::new("test", 1, |_| std::future::pending::<()>()).clients(1, &["get"], ask);
+    let mut world = World::of(service, "");
+    world.run.reset(1, Watch { trace: true, ..Watch::default() }, &mut world.report);
+    world.step(misrule_world::Choice::Request { node: 0, operation: 0, argument: 0, client: 0 });
+    assert_eq!(
+        world.report.trace.unwrap().log,
+        ["a client's `get` fails: Connection refused (os error 111)"]
+    );
+}
