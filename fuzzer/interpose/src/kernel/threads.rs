@@ -128,5 +128,8 @@ pub fn suspend(kernel: &dyn Kernel) {
 
 /// Seeds the generators that would look at this thread's id. Call it first on a new thread, once Rust has set the thread up.
 pub fn seed_thread() {
-    fastrand::seed(HERE.with(Here::entropy));
+    let seed = HERE.with(Here::entropy);
+    fastrand::seed(seed);
+    #[cfg(feature = "tokio")]
+    crate::runtime::futures::seed(seed);
 }

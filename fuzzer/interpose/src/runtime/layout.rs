@@ -11,7 +11,7 @@ use std::sync::{Arc, Barrier, Mutex, OnceLock};
 use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 use tokio::task::JoinHandle;
 
-const WORD: usize = size_of::<usize>();
+pub(super) const WORD: usize = size_of::<usize>();
 /// Tasks in a queue that is searched for.
 const ENTRIES: usize = 5;
 /// How far behind a pointer a queue is looked for, in words.
@@ -40,7 +40,7 @@ pub(super) fn found() -> Option<Layout> {
 }
 
 fn find() -> Option<Layout> {
-    let memory = Memory(File::open("/proc/self/mem").ok()?);
+    let memory = Memory::open()?;
     let once = || Some(Layout { seed: memory.seed()?, tasks: memory.tasks()?, closures: memory.closures()? });
     let layout = once().filter(|layout| once() == Some(*layout))?;
     let (first, again, other) = (tried(layout, 2)?, tried(layout, 2)?, tried(layout, 4)?);
@@ -65,11 +65,16 @@ fn tried(layout: Layout, seed: u64) -> Option<([u32; 4], Vec<usize>)> {
     Some((draws, order.lock().ok()?.clone()))
 }
 
-struct Memory(File);
+/// The memory of this process.
+pub(super) struct Memory(File);
 
 impl Memory {
+    pub(super) fn open() -> Option<Self> {
+        File::open("/proc/self/mem").ok().map(Self)
+    }
+
     /// At most this many words; fewer where the memory ends.
-    fn words(&self, address: usize, count: usize) -> Vec<usize> {
+    pub(super) fn words(&self, address: usize, count: usize) -> Vec<usize> {
         let mut bytes = vec![0; count * WORD];
         let read = self.0.read_at(&mut bytes, address as u64).unwrap_or(0);
         bytes[..read].as_chunks().0.iter().map(|word| usize::from_ne_bytes(*word)).collect()

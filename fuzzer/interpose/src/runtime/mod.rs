@@ -4,6 +4,7 @@
 //! no layout: [`layout`] finds the three places once a process by experiment, and tries them. If it cannot, as with a tokio that
 //! keeps them otherwise, the runtime is an ordinary one.
 
+pub(crate) mod futures;
 mod layout;
 
 use layout::{Layout, Path};
@@ -43,11 +44,12 @@ pub fn is_controlled() -> bool {
 }
 
 impl Runtime {
-    /// Builds a runtime. `select!` and `watch` draw from `seed`, if there is one.
+    /// Builds a runtime. `watch`, and the `select!` of tokio and of `futures`, draw from `seed`, if there is one.
     ///
     /// # Errors
     /// Those of tokio's builder.
     pub fn new(builder: Builder, seed: Option<u64>) -> io::Result<Self> {
+        seed.into_iter().for_each(futures::seed);
         Self::with_layout(layout::found(), builder, seed)
     }
 

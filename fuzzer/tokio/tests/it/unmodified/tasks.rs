@@ -12,14 +12,16 @@ use tokio::task::spawn_blocking;
 
 /// What a service sees with each of a hundred seeds, the same twice.
 fn outcomes<M: Future<Output: Ending> + 'static>(main: fn(Node, Seen) -> M) -> BTreeSet<String> {
-    let (mut world, seen) = watched(1, main);
-    let mut outcome = |seed| {
+    let run = move |seed| {
+        let (mut world, seen) = watched(1, main);
         seen.take();
         world.reset(seed);
         world.settle();
         seen.take().concat()
     };
-    let first: Vec<_> = (0..100).map(&mut outcome).collect();
+    // As in a campaign, each execution has a new thread.
+    let outcome = |seed| std::thread::spawn(move || run(seed)).join().unwrap();
+    let first: Vec<_> = (0..100).map(outcome).collect();
     assert_eq!(first, (0..100).map(outcome).collect::<Vec<_>>());
     first.into_iter().collect()
 }
@@ -57,6 +59,21 @@ fn tokios_own_select_follows_the_seed() {
                 () = async {} => seen.add("b"),
             }
         }
+    });
+    assert_eq!(seen, ["aa", "ab", "ba", "bb"].map(String::from).into());
+}
+
+#[test]
+fn the_select_of_futures_follows_the_seed() {
+    let seen = outcomes(|_, seen| async move {
+        let pick = || async {
+            futures_util::select! {
+                () = futures_util::future::ready(()) => "a",
+                () = futures_util::future::ready(()) => "b",
+            }
+        };
+        seen.add(pick().await);
+        seen.add(spawn_blocking(move || tokio::runtime::Handle::current().block_on(pick())).await.unwrap());
     });
     assert_eq!(seen, ["aa", "ab", "ba", "bb"].map(String::from).into());
 }
