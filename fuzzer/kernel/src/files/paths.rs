@@ -142,9 +142,9 @@ impl State {
         let is_directory = tree.directory(inode).is_ok();
         match to.checked()?.inode.map(|known| (known, tree.directory(known).ok())) {
             Some(_) if !replaces => return fail(EEXIST),
-            _ if !is_directory && (from.ends_in_slash || to.ends_in_slash) => return fail(ENOTDIR),
             _ if is_directory && tree.is_within(to.parent, inode) => return fail(EINVAL),
             Some((known, Some(_))) if tree.is_within(from.parent, known) => return fail(ENOTEMPTY),
+            _ if !is_directory && (from.ends_in_slash || to.ends_in_slash) => return fail(ENOTDIR),
             Some((known, _)) if known == inode => return Ok(()),
             Some((_, None)) if is_directory => return fail(ENOTDIR),
             Some((_, Some(_))) if !is_directory => return fail(EISDIR),

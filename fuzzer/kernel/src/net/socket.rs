@@ -194,7 +194,9 @@ impl State {
             address.set_port(self.net.free_port()?);
         }
         self.check_port(id, address)?;
-        self.net.get(id)?.local = Some(address);
+        let socket = self.net.get(id)?;
+        socket.local = Some(address);
+        socket.options.is_only_v6 |= address.is_ipv6() && !address.ip().is_unspecified();
         self.net.ports.insert((address.port(), false, id));
         Ok(())
     }
@@ -204,7 +206,11 @@ impl State {
         let own = &self.net.sockets[&id];
         let is_in_the_way = |(other_id, other): (SocketId, &Socket)| {
             let bound = other.local.map_or(address.ip(), |local| local.ip());
-            let overlaps = own.covers(address.ip(), bound) || other.covers(bound, address.ip());
+            // A UDP socket that `connect` has given an IPv6 address still has its port for IPv4.
+            let is_dual = other.protocol() == Protocol::Udp && bound.is_ipv6() && !other.options.is_only_v6;
+            let overlaps = own.covers(address.ip(), bound)
+                || other.covers(bound, address.ip())
+                || is_dual && address.ip() == Family::V4.any();
             let listens = matches!(other.role, Role::Listening(_));
             let shares = own.options.reuses_address && other.options.reuses_address && !listens
                 || own.options.reuses_port && other.options.reuses_port;

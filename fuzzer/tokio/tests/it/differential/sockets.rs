@@ -23,13 +23,22 @@ struct Sockets {
     ports: Vec<u16>,
     /// The address of the socket that was closed last.
     closed: Option<SocketAddr>,
+    /// Whether Linux may hold a port in `TIME_WAIT`, which is not simulated.
+    may_linger: bool,
 }
 
 pub(super) fn sequence(seed: u64, pause: Duration) -> Vec<String> {
     let kind = if seed.is_multiple_of(3) { Type::DGRAM } else { Type::STREAM };
     let is_mixed = seed.is_multiple_of(2) && outside(|| UdpSocket::bind("[::1]:0").is_ok());
-    let mut sockets =
-        Sockets { rng: Rng::new(seed), kind, is_mixed, open: Vec::new(), ports: vec![0], closed: None };
+    let mut sockets = Sockets {
+        rng: Rng::new(seed),
+        kind,
+        is_mixed,
+        open: Vec::new(),
+        ports: vec![0],
+        closed: None,
+        may_linger: false,
+    };
     let call = |_| {
         #[expect(clippy::disallowed_methods, reason = "it waits for Linux")]
         std::thread::sleep(pause);
@@ -95,7 +104,9 @@ impl Sockets {
         let target = self.target(is_v6).filter(|_| self.rng.chance(4, 5));
         let said = match target {
             _ if self.open.is_empty() || self.rng.chance(1, 4) => {
-                let port = target.and_then(|it| it.as_socket()).filter(|_| self.rng.chance(1, 3));
+                let port = target
+                    .and_then(|it| it.as_socket())
+                    .filter(|_| self.rng.chance(1, 3) && !self.may_linger);
                 let port = port
                     .map(|it| it.port())
                     .filter(|port| self.open.iter().any(|it| local(it).port() == *port));
@@ -130,6 +141,8 @@ impl Sockets {
         } else {
             self.on(&socket)
         };
+        self.may_linger |=
+            self.kind == Type::STREAM && (said.starts_with("close") || said.starts_with("shutdown"));
         format!("{at}: {said}")
     }
 
