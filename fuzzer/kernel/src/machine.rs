@@ -96,7 +96,8 @@ impl Machine {
     /// Lets the threads finish what they can, as a runtime does when `main` returns.
     pub fn finish(&self) {
         for _ in 0..LAST_TURNS {
-            if !self.run_thread() && !self.with(State::hurry) {
+            let has_threads = self.with(|state| !state.threads.waiting.is_empty());
+            if !has_threads || !self.run_thread() && !self.with(State::hurry) {
                 break;
             }
         }
@@ -189,6 +190,8 @@ impl Machine {
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
+            // `parking_lot` makes no call for this wait. The same here keeps traces independent of tokio's features.
+            OnThread::Wait { timeout: Some(Duration::ZERO), .. } => return Err(Error::Code(libc::ETIMEDOUT)),
             OnThread::Wait { word, timeout } => (Until::Word(word), timeout),
         };
         match self.wait(until.clone(), timeout) {

@@ -108,13 +108,13 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    let is_linux = host.machine.with(|state| state.rules()) == Rules::V2;
-    if is_linux && runtime::is_controlled() {
+    let is_v2 = host.machine.with(|state| state.rules()) == Rules::V2;
+    if is_v2 && runtime::is_controlled() {
         // So `polls` runs between any two tasks.
         builder.event_interval(1);
         host.process().turns.are_skipped = true;
     }
-    Runtime::new(builder, (is_linux || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
+    Runtime::new(builder, (is_v2 || cfg!(not(tokio_unstable))).then(|| mix(seed.into())))
 }
 
 /// Lets the kernel and the clocks of the standard library show the time of the node.
