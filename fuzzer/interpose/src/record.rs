@@ -234,7 +234,7 @@ fn told(kind: Kind, function: &str, call: &str, trace: &Backtrace) -> Asked {
 
 /// Who has called this function of libc: the place, and the first one above it that is in another crate.
 pub(crate) fn caller(function: &str) -> String {
-    const PASSES_ON: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_kernel"];
+    const PASSES_ON: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_tokio"];
     let frames = outside(|| frames(&Backtrace::new(), function));
     let is_own = |frame: &&Frame| {
         let package = frame.package();

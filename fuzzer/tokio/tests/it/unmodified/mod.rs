@@ -17,13 +17,23 @@ fn error(world: &World) -> &str {
 
 #[test]
 fn a_call_that_is_not_simulated_is_an_error_with_its_name_and_caller() {
+    /// A function that the backtrace shows without debug information too.
+    macro_rules! call {
+        ($body:expr) => {{
+            #[inline(never)]
+            fn caller() -> bool {
+                std::hint::black_box($body.is_ok())
+            }
+            caller
+        }};
+    }
     type Call = fn() -> bool;
     let calls: [(Call, &str, &str); 5] = [
-        (|| std::os::unix::net::UnixStream::connect("socket").is_ok(), "`socket`", "Unix sockets"),
-        (|| std::fs::hard_link("a", "b").is_ok(), "`linkat`", "links"),
-        (|| std::io::pipe().is_ok(), "`pipe2`", "pipes"),
-        (|| std::process::Command::new("true").spawn().is_ok(), "`posix_spawnp`", "processes"),
-        (|| std::net::TcpStream::connect("n2:7").is_ok(), "`connect`", "`spawn_blocking`"),
+        (call!(std::os::unix::net::UnixStream::connect("socket")), "`socket`", "Unix sockets"),
+        (call!(std::fs::hard_link("a", "b")), "`linkat`", "links"),
+        (call!(std::io::pipe()), "`pipe2`", "pipes"),
+        (call!(std::process::Command::new("true").spawn()), "`posix_spawnp`", "processes"),
+        (call!(std::net::TcpStream::connect("n2:7")), "`connect`", "`spawn_blocking`"),
     ];
     for (call, name, what) in calls {
         // Whether the service ignores the error or panics makes no difference.
