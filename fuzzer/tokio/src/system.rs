@@ -205,7 +205,7 @@ impl Server {
                 self.host.machine.kill(|| {
                     runtime.shutdown_background();
                     drop(kept);
-                })
+                });
             });
         }
     }

@@ -34,6 +34,7 @@ pub fn is_directory(status: Status) -> bool {
 
 pub(crate) struct Files {
     disk: DiskHandle,
+    #[cfg_attr(not(target_os = "linux"), expect(dead_code, reason = "only calls from libc read real files"))]
     pub(crate) shared: Arc<Shared>,
     tree: Option<Tree>,
     open: BTreeMap<FileId, Open>,

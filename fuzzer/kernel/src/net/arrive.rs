@@ -13,7 +13,7 @@ impl State {
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
             (Body::Datagram { .. }, _) if node == self.me && self.rules == Rules::V2 => {
-                self.take_datagram(packet)
+                self.take_datagram(packet);
             }
             (Body::Datagram { .. }, _) => self.arrive_datagram(packet),
             (Body::Unreachable, _) => self.refuse_datagrams(ends),
