@@ -45,7 +45,7 @@ pub use here::{
     CHECKER, DATE, has_answered, in_execution, inside, outside, seed, set_time, timeless, with_any_entropy,
 };
 pub use record::{Asked, Kind, normalized, record, recorded};
-pub use thread::{KeepAlive, execution, lend};
+pub use thread::{KeepAlive, aside, execution, lend};
 
 /// Whether this program has functions in place of libc's.
 pub const IS_ACTIVE: bool = cfg!(all(

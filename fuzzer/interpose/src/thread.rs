@@ -1,6 +1,6 @@
 //! Runs each execution with empty thread-locals, on a new thread if this one has been used.
 
-use crate::here::HERE;
+use crate::here::{HERE, outside};
 use crate::{generators, record};
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -123,6 +123,13 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
     // A panic's payload is `Send`, and the caller keeps the thread alive for any other result that needs it.
     drop(thread);
     result.expect("the thread has run the job").unwrap_or_else(|panic| resume_unwind(panic))
+}
+
+/// Runs `run` on a new thread, outside of any node, and waits for it. `None` if it panics or no thread can start.
+///
+/// For what a process finds out once: it leaves no mark on the thread-locals of an execution, and is in no tokio runtime.
+pub fn aside<R: Send + 'static>(run: fn() -> R) -> Option<R> {
+    outside(|| Builder::new().spawn(run).ok()?.join().ok())
 }
 
 fn here<R>(run: impl FnOnce() -> R) -> R {

@@ -83,7 +83,7 @@ impl Threads {
 
 impl State {
     /// Whether what a thread waits for has happened. A futex is woken, not looked at.
-    pub(crate) fn has_happened(&mut self, until: &Until) -> bool {
+    pub(crate) fn has_happened(&self, until: &Until) -> bool {
         match until {
             Until::Now => true,
             Until::Late | Until::Word(_) | Until::Deadline => false,
@@ -99,13 +99,11 @@ impl State {
     /// Makes one of the threads that can run the running one, and returns it.
     pub(crate) fn pick_thread(&mut self) -> Option<Thread> {
         let mut able = Vec::new();
-        for at in 0..self.threads.waiting.len() {
-            let Waiting { until, deadline, .. } = &self.threads.waiting[at];
-            let (until, deadline) = (until.clone(), *deadline);
+        for (at, Waiting { until, deadline, .. }) in self.threads.waiting.iter().enumerate() {
             // In a process that is gone, only other threads are still worth waiting for.
             let gives_up =
                 self.is_dead && (deadline.is_some() || !matches!(until, Until::Word(_) | Until::Ended(_)));
-            let is_met = self.has_happened(&until);
+            let is_met = self.has_happened(until);
             if is_met || gives_up || deadline.is_some_and(|deadline| deadline <= self.now) {
                 able.push((at, is_met));
             }

@@ -4,8 +4,8 @@
 //! just before that ends the step instead, or lets the clock run if the step is one of time.
 
 use crate::host::{self, Host};
-use misrule_interpose::IS_ACTIVE;
 use misrule_interpose::runtime::{self, Runtime};
+use misrule_interpose::{IS_ACTIVE, aside};
 use misrule_kernel::{Rules, State};
 use misrule_world::{mix, outside};
 use std::future::poll_fn;
@@ -84,7 +84,7 @@ pub(crate) fn prepare() {
     let first_runtime = || drop(Builder::new_current_thread().enable_all().build());
     outside(|| {
         ONCE.call_once(|| {
-            drop(std::thread::Builder::new().spawn(first_runtime).map(std::thread::JoinHandle::join));
+            aside(first_runtime);
             if IS_ACTIVE && !runtime::is_controlled() {
                 let _ = writeln!(std::io::stderr(), "warning: {UNCONTROLLED}");
             }

@@ -285,7 +285,7 @@ impl System for Cluster {
                 };
                 self.step(server, run, cx, |_| {});
                 let has_run = server.host.process().park.has_run;
-                // After a long silence an `interval` makes up for every tick, so the silence stays near a minute.
+                // An `interval` fires once for each tick that it has missed, so an idle clock jumps about a minute at most.
                 let most = if self.rules == Rules::V1 { 16 } else { 6 };
                 server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
             }

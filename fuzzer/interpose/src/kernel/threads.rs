@@ -22,10 +22,10 @@ pub(crate) struct Turn {
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Phase {
+    /// Not started, suspended or ended.
     #[default]
-    Suspended,
+    Stopped,
     Runs,
-    Ended,
 }
 
 /// This crate's thread-locals, on their way to the thread that continues.
@@ -50,37 +50,33 @@ impl Carried {
 }
 
 impl Turn {
-    fn give(&self, phase: Phase, carried: Option<Carried>) {
+    fn give(&self, phase: Phase, carried: Carried) {
         outside(|| {
-            *self.state.lock().unwrap_or_else(PoisonError::into_inner) = (phase, carried);
+            *self.state.lock().unwrap_or_else(PoisonError::into_inner) = (phase, Some(carried));
             self.changed.notify_one();
         });
     }
 
-    /// Waits until `phase` is over.
-    fn wait(&self, phase: Phase) -> (Phase, Option<Carried>) {
-        outside(|| {
+    /// Waits until `phase` is over, and continues where the other thread has stopped.
+    fn continue_after(&self, phase: Phase, kernel: &dyn Kernel) {
+        let carried = outside(|| {
             let state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
             let waited = self.changed.wait_while(state, |state| state.0 == phase);
-            let mut state = waited.unwrap_or_else(PoisonError::into_inner);
-            (state.0, state.1.take())
-        })
+            waited.unwrap_or_else(PoisonError::into_inner).1.take()
+        });
+        if let Some(carried) = carried {
+            carried.put(kernel);
+        }
     }
 
     /// The whole life of a new thread.
     pub(crate) fn live(self: Arc<Self>, kernel: Arc<dyn Kernel>, run: &mut dyn FnMut()) {
         // Thread-locals are dropped in reverse order of their first use. So those of the step outlive `OWN`, and the node's own are
         // dropped before it, while the thread still has its turn and its kernel.
-        self.continue_with(&*kernel);
+        self.continue_after(Phase::Stopped, &*kernel);
         OWN.set(Some(Own { turn: self, kernel: Arc::clone(&kernel) }));
         OWN.with_borrow(|own| super::set(own.as_ref().map(|own| (&own.kernel).into())));
         kernel.on_thread(run);
-    }
-
-    fn continue_with(&self, kernel: &dyn Kernel) {
-        if let (_, Some(carried)) = self.wait(Phase::Suspended) {
-            carried.put(kernel);
-        }
     }
 }
 
@@ -93,7 +89,7 @@ struct Own {
 impl Drop for Own {
     fn drop(&mut self) {
         super::set(None);
-        self.turn.give(Phase::Ended, Some(Carried::take(&*self.kernel)));
+        self.turn.give(Phase::Stopped, Carried::take(&*self.kernel));
     }
 }
 
@@ -107,22 +103,18 @@ impl Thread {
         self.id
     }
 
-    /// Runs the thread until it calls [`suspend`] or ends. Returns whether it has ended; do not resume it then.
-    pub fn resume(&self, kernel: &dyn Kernel) -> bool {
-        self.turn.give(Phase::Runs, Some(Carried::take(kernel)));
-        let (phase, carried) = self.turn.wait(Phase::Runs);
-        if let Some(carried) = carried {
-            carried.put(kernel);
-        }
-        phase == Phase::Ended
+    /// Runs the thread until it calls [`suspend`] or ends. Do not resume one that has ended.
+    pub fn resume(&self, kernel: &dyn Kernel) {
+        self.turn.give(Phase::Runs, Carried::take(kernel));
+        self.turn.continue_after(Phase::Runs, kernel);
     }
 }
 
 /// Returns from [`Thread::resume`], and continues at the next one. It does nothing on other threads.
 pub fn suspend(kernel: &dyn Kernel) {
     if let Some(turn) = OWN.with_borrow(|own| own.as_ref().map(|own| Arc::clone(&own.turn))) {
-        turn.give(Phase::Suspended, Some(Carried::take(kernel)));
-        turn.continue_with(kernel);
+        turn.give(Phase::Stopped, Carried::take(kernel));
+        turn.continue_after(Phase::Stopped, kernel);
     }
 }
 

@@ -8,111 +8,112 @@ use libc::{c_int, c_long, c_uint, c_ulong, c_void, epoll_event, iovec, off_t, si
 use std::time::Duration;
 
 simulate! {
-read: (fd: c_int, out: *mut c_void, count: size_t) -> ssize_t, {
-    if is_kept_in(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
-}
-pread | pread64: (fd: c_int, out: *mut c_void, count: size_t, at: off_t) -> ssize_t, {
-    if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: Some(offset(at)?) })
-}
-readv: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
-    if is_kept_in(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
-}
-preadv | preadv64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
-    if is_simulated(fd) => scatter(parts, offset(count.into())?, |out| {
-        on(fd, OnDescriptor::Read { out, at: Some(offset(at)?) })
-    })
-}
-write: (fd: c_int, from: *const c_void, count: size_t) -> ssize_t, {
-    if is_kept_in(fd) || is_output(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: None })
-}
-pwrite | pwrite64: (fd: c_int, from: *const c_void, count: size_t, at: off_t) -> ssize_t, {
-    if is_simulated(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: Some(offset(at)?) })
-}
-writev: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
-    if is_kept_in(fd) || is_output(fd) => {
-        on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: None })
+    read: (fd: c_int, out: *mut c_void, count: size_t) -> ssize_t, {
+        if is_kept_in(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: None })
     }
-}
-pwritev | pwritev64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
-    if is_simulated(fd) => {
-        on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: Some(offset(at)?) })
+    pread | pread64: (fd: c_int, out: *mut c_void, count: size_t, at: off_t) -> ssize_t, {
+        if is_simulated(fd) => on(fd, OnDescriptor::Read { out: room(out, count), at: Some(offset(at)?) })
     }
-}
-// Rust aborts if these two say that a descriptor is not open, and a `static` may hold one of a node that is gone.
-close: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Close).or(Ok(0)) }
-fcntl | fcntl64: (fd: c_int, command: c_int, value: c_long) -> c_int, {
-    if is_simulated(fd) => match command {
-        libc::F_GETFD => Ok(libc::FD_CLOEXEC as usize),
-        _ => on(fd, OnDescriptor::Control { command, value: value as c_int }),
+    readv: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
+        if is_kept_in(fd) => scatter(parts, offset(count.into())?, |out| on(fd, OnDescriptor::Read { out, at: None }))
     }
-}
-dup: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Control { command: libc::F_DUPFD, value: 0 }) }
-ioctl: (fd: c_int, request: c_ulong, value: *mut c_int) -> c_int, {
-    if is_simulated(fd) => match request {
-        libc::FIONBIO => on(fd, OnDescriptor::SetNonblocking(value.read() != 0)),
-        libc::FIOCLEX | libc::FIONCLEX => Ok(0),
-        libc::TCGETS | libc::TIOCGWINSZ => Err(Error::Code(libc::ENOTTY)),
-        libc::FICLONE => Err(Error::Code(libc::EOPNOTSUPP)),
-        _ => Err(Error::Unsupported("this request of `ioctl`")),
+    preadv | preadv64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
+        if is_simulated(fd) => scatter(parts, offset(count.into())?, |out| {
+            on(fd, OnDescriptor::Read { out, at: Some(offset(at)?) })
+        })
     }
-}
-lseek | lseek64: (fd: c_int, by: off_t, from: c_int) -> off_t, {
-    if is_simulated(fd) => on(fd, OnDescriptor::Seek { by, from })
-}
-fsync: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: true }) }
-fdatasync: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: false }) }
-ftruncate | ftruncate64: (fd: c_int, len: off_t) -> c_int, {
-    if is_simulated(fd) => on(fd, OnDescriptor::SetLen(offset(len)?))
-}
-fallocate | fallocate64: (fd: c_int, mode: c_int, at: off_t, len: off_t) -> c_int, {
-    if is_simulated(fd) => match mode {
-        0 => on(fd, OnDescriptor::Extend(offset(at)? + offset(len)?)),
-        libc::FALLOC_FL_KEEP_SIZE => Ok(0),
-        _ => Err(Error::Code(libc::EOPNOTSUPP)),
+    write: (fd: c_int, from: *const c_void, count: size_t) -> ssize_t, {
+        if is_kept_in(fd) || is_output(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: None })
     }
-}
-posix_fallocate | posix_fallocate64: (fd: c_int, at: off_t, len: off_t) -> c_int, {
-    if is_simulated(fd) => Ok(if fallocate(fd, 0, at, len) == 0 { 0 } else { super::error().unsigned_abs() as usize })
-}
-flock: (fd: c_int, operation: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Lock(operation)) }
-// Hints, and what the disk does not keep.
-posix_fadvise | posix_fadvise64 | sync_file_range: (fd: c_int, at: off_t, len: off_t, how: c_int) -> c_int, {
-    if is_simulated(fd) => Ok(0)
-}
-fchmod | fchown | futimens: (fd: c_int, first: size_t, second: size_t) -> c_int, {
-    if is_simulated(fd) || kernel::is_present() => if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
-}
-// With these errors callers read and write instead.
-copy_file_range: (from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint) -> ssize_t, {
-    else libc::syscall(libc::SYS_copy_file_range, from, at, to, place, count, flags) as ssize_t,
-    if is_simulated(from.max(to)) => Err(Error::Code(libc::EXDEV))
-}
-splice: (from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint) -> ssize_t, {
-    if is_simulated(from.max(to)) => Err(Error::Code(libc::EINVAL))
-}
-sendfile | sendfile64: (to: c_int, from: c_int, at: *mut off_t, count: size_t) -> ssize_t, {
-    if is_simulated(from.max(to)) => Err(Error::Code(libc::EINVAL))
-}
+    pwrite | pwrite64: (fd: c_int, from: *const c_void, count: size_t, at: off_t) -> ssize_t, {
+        if is_simulated(fd) => on(fd, OnDescriptor::Write { bytes: bytes(from, count), at: Some(offset(at)?) })
+    }
+    writev: (fd: c_int, parts: *const iovec, count: c_int) -> ssize_t, {
+        if is_kept_in(fd) || is_output(fd) => {
+            on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: None })
+        }
+    }
+    pwritev | pwritev64: (fd: c_int, parts: *const iovec, count: c_int, at: off_t) -> ssize_t, {
+        if is_simulated(fd) => {
+            on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: Some(offset(at)?) })
+        }
+    }
+    // Rust aborts if these two say that a descriptor is not open, and a `static` may hold one of a node that is gone.
+    close: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Close).or(Ok(0)) }
+    fcntl | fcntl64: (fd: c_int, command: c_int, value: c_long) -> c_int, {
+        if is_simulated(fd) => match command {
+            libc::F_GETFD => Ok(libc::FD_CLOEXEC as usize),
+            _ => on(fd, OnDescriptor::Control { command, value: value as c_int }),
+        }
+    }
+    dup: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Control { command: libc::F_DUPFD, value: 0 }) }
+    ioctl: (fd: c_int, request: c_ulong, value: *mut c_int) -> c_int, {
+        if is_simulated(fd) => match request {
+            libc::FIONBIO => on(fd, OnDescriptor::SetNonblocking(value.read() != 0)),
+            libc::FIOCLEX | libc::FIONCLEX => Ok(0),
+            libc::TCGETS | libc::TIOCGWINSZ => Err(Error::Code(libc::ENOTTY)),
+            libc::FICLONE => Err(Error::Code(libc::EOPNOTSUPP)),
+            _ => Err(Error::Unsupported("this request of `ioctl`")),
+        }
+    }
+    lseek | lseek64: (fd: c_int, by: off_t, from: c_int) -> off_t, {
+        if is_simulated(fd) => on(fd, OnDescriptor::Seek { by, from })
+    }
+    fsync: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: true }) }
+    fdatasync: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Sync { with_metadata: false }) }
+    ftruncate | ftruncate64: (fd: c_int, len: off_t) -> c_int, {
+        if is_simulated(fd) => on(fd, OnDescriptor::SetLen(offset(len)?))
+    }
+    fallocate | fallocate64: (fd: c_int, mode: c_int, at: off_t, len: off_t) -> c_int, {
+        if is_simulated(fd) => match mode {
+            0 => on(fd, OnDescriptor::Extend(offset(at)? + offset(len)?)),
+            libc::FALLOC_FL_KEEP_SIZE => Ok(0),
+            _ => Err(Error::Code(libc::EOPNOTSUPP)),
+        }
+    }
+    posix_fallocate | posix_fallocate64: (fd: c_int, at: off_t, len: off_t) -> c_int, {
+        if is_simulated(fd) => Ok(if fallocate(fd, 0, at, len) == 0 { 0 } else { super::error().unsigned_abs() as usize })
+    }
+    flock: (fd: c_int, operation: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Lock(operation)) }
+    // Hints, and what the disk does not keep.
+    posix_fadvise | posix_fadvise64 | sync_file_range: (fd: c_int, at: off_t, len: off_t, how: c_int) -> c_int, {
+        if is_simulated(fd) => Ok(0)
+    }
+    fchmod | fchown | futimens: (fd: c_int, first: size_t, second: size_t) -> c_int, {
+        if is_simulated(fd) || kernel::is_present() => if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
+    }
+    // With these errors callers read and write instead.
+    copy_file_range: (from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint) -> ssize_t, {
+        else libc::syscall(libc::SYS_copy_file_range, from, at, to, place, count, flags) as ssize_t,
+        if is_simulated(from.max(to)) => Err(Error::Code(libc::EXDEV))
+    }
+    splice: (from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint) -> ssize_t, {
+        if is_simulated(from.max(to)) => Err(Error::Code(libc::EINVAL))
+    }
+    sendfile | sendfile64: (to: c_int, from: c_int, at: *mut off_t, count: size_t) -> ssize_t, {
+        if is_simulated(from.max(to)) => Err(Error::Code(libc::EINVAL))
+    }
 
-eventfd: (count: c_uint, flags: c_int) -> c_int, { if kernel::is_present() => ask(Call::NewCounter { count, flags }) }
-epoll_create | epoll_create1: (flags: c_int) -> c_int, { if kernel::is_present() => ask(Call::NewEpoll) }
-epoll_ctl: (epoll: c_int, operation: c_int, fd: c_int, event: *mut epoll_event) -> c_int, {
-    if is_simulated(epoll) => {
-        let given = event.as_ref().filter(|_| operation != libc::EPOLL_CTL_DEL);
-        let event = given.map(|event| Event { events: event.events, data: event.u64 }).unwrap_or_default();
-        ask(Call::Watch { epoll, operation, fd, event })
+    eventfd: (count: c_uint, flags: c_int) -> c_int, { if kernel::is_present() => ask(Call::NewCounter { count, flags }) }
+    epoll_create | epoll_create1: (flags: c_int) -> c_int, { if kernel::is_present() => ask(Call::NewEpoll) }
+    epoll_ctl: (epoll: c_int, operation: c_int, fd: c_int, event: *mut epoll_event) -> c_int, {
+        if is_simulated(epoll) => {
+            let given = event.as_ref().filter(|_| operation != libc::EPOLL_CTL_DEL);
+            let event = given.map(|event| Event { events: event.events, data: event.u64 }).unwrap_or_default();
+            ask(Call::Watch { epoll, operation, fd, event })
+        }
     }
-}
-epoll_pwait: (epoll: c_int, out: *mut epoll_event, count: c_int, timeout: c_int, signals: *const c_void) -> c_int, {
-    if is_simulated(epoll) => events(epoll, room(out.cast(), offset(count.into())? as usize), timeout)
-}
+    epoll_pwait: (epoll: c_int, out: *mut epoll_event, count: c_int, timeout: c_int, signals: *const c_void) -> c_int, {
+        if is_simulated(epoll) => events(epoll, room(out.cast(), offset(count.into())? as usize), timeout)
+    }
 
-mmap | mmap64: (at: *mut c_void, len: size_t, protection: c_int, flags: c_int, fd: c_int, offset: off_t) -> *mut c_void, {
-    if is_simulated(fd) => {
-        super::refuse("mmap", "files mapped into memory");
-        Err(Error::Real(None))
+    mmap | mmap64: (at: *mut c_void, len: size_t, protection: c_int, flags: c_int, fd: c_int, offset: off_t) -> *mut c_void, {
+        if is_simulated(fd) => {
+            super::refuse("mmap", "files mapped into memory");
+            Err(Error::Real(None))
+        }
     }
-}}
+}
 
 replace! {
     fn epoll_wait(epoll: c_int, out: *mut c_void, count: c_int, timeout: c_int) -> c_int, |here, next| {

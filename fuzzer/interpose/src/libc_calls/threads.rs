@@ -92,7 +92,7 @@ fn refused(function: &'static str, call: &'static str, what: &str) -> c_int {
 fn is_of_rust(start: Start) -> bool {
     static RUST: OnceLock<usize> = OnceLock::new();
     let find = || {
-        let _ = std::thread::Builder::new().spawn(|| ()).map(std::thread::JoinHandle::join);
+        crate::aside(|| ());
         LAST_START.get()
     };
     outside(|| *RUST.get_or_init(find)) == start as usize

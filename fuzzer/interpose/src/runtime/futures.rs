@@ -2,7 +2,7 @@
 //! would draw differently.
 
 use super::layout::{Memory, WORD};
-use crate::here::outside;
+use crate::{IS_ACTIVE, aside, outside};
 use futures_util::__private::async_await::shuffle;
 use std::cell::Cell;
 use std::sync::OnceLock;
@@ -22,8 +22,7 @@ fn draw() {
 /// Seeds this thread's generator, if it can be found.
 pub(crate) fn seed(seed: u64) {
     static DISTANCE: OnceLock<Option<isize>> = OnceLock::new();
-    let on_new_thread = || std::thread::Builder::new().spawn(find).ok()?.join().ok()?;
-    let twice = || on_new_thread().filter(|distance| crate::IS_ACTIVE && on_new_thread() == Some(*distance));
+    let twice = || aside(find)?.filter(|distance| IS_ACTIVE && aside(find) == Some(Some(*distance)));
     if let Some(distance) = outside(|| *DISTANCE.get_or_init(twice)) {
         // The first draw initializes it.
         draw();

@@ -1,7 +1,7 @@
 //! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong guess is no fault.
 
 use super::{Closure, Runtime, Task, pick_task};
-use crate::here::outside;
+use crate::{IS_ACTIVE, aside, outside};
 use std::collections::VecDeque;
 use std::fs::File;
 use std::hint::black_box;
@@ -34,9 +34,7 @@ pub(super) struct Path {
 
 pub(super) fn found() -> Option<Layout> {
     static FOUND: OnceLock<Option<Layout>> = OnceLock::new();
-    // On another thread, since this one may be inside a runtime or hold an execution's thread-locals.
-    let find = || std::thread::Builder::new().spawn(find).ok()?.join().ok()?;
-    outside(|| *FOUND.get_or_init(|| crate::IS_ACTIVE.then(find).flatten()))
+    outside(|| *FOUND.get_or_init(|| if IS_ACTIVE { aside(find)? } else { None }))
 }
 
 fn find() -> Option<Layout> {

@@ -1,7 +1,7 @@
 //! A tokio runtime whose random generator can be seeded, and whose queues can be reordered.
 //!
 //! Tokio has no stable way to do the first and no way at all to do the second, so this module writes to its memory. It assumes
-//! no layout: [`layout`] finds the three places once a process by experiment, and tries them. If it cannot, as with a tokio that
+//! no layout: `layout` finds the three places once a process by experiment, and tries them. If it cannot, as with a tokio that
 //! keeps them otherwise, the runtime is an ordinary one.
 
 pub(crate) mod futures;

@@ -8,7 +8,7 @@ use misrule_interpose::kernel::{FIRST_FD, Fd};
 use misrule_world::{NodeId, Rng};
 use std::collections::BTreeMap;
 
-/// Descriptors of one node. Each start begins at another, so that one which a `static` has kept is closed.
+/// Each node has its own range of descriptors, and each start begins elsewhere in it. So one left in a `static` is invalid.
 const FDS_PER_NODE: Fd = 1 << 24;
 
 /// What a descriptor stands for. Copies of a descriptor share it.

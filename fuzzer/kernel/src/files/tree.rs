@@ -14,7 +14,7 @@ pub(super) type Inode = usize;
 
 pub(super) const ROOT: Inode = 0;
 
-/// Only `/tmp` leads there, and only while the root has no such name: it is the working directory too, whose `tmp` is free.
+/// `/tmp`, unless the root has an entry `tmp`. The root is also the working directory, so that name must stay free.
 const TEMPORARY: Inode = 1;
 
 pub(super) struct Item {

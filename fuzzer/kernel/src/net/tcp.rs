@@ -17,7 +17,7 @@ pub const CONNECTS_WITHIN: Duration = Duration::from_secs(127);
 /// What a sender's buffer holds unless `SO_SNDBUF` says otherwise. Linux grows it from 16 KiB to 4 MiB.
 pub(crate) const SEND_BUFFER: usize = 1 << 20;
 
-/// What a receiver holds besides. It tells the sender whenever it has read half as much.
+/// The receiver's buffer. It sends a window update whenever it has read half of this.
 const RECEIVE_WINDOW: usize = 64 << 10;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

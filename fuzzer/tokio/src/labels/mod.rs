@@ -203,7 +203,7 @@ fn request(method: &[u8], target: &[u8]) -> String {
     name(&[method, b" ", path].concat())
 }
 
-/// Bytes of a peer as short, printable text. It has no quote, since one follows the label in a trace.
+/// Bytes of a peer as short, printable text. It has no quote: that is how reports tell a label from raw bytes.
 fn name(bytes: &[u8]) -> String {
     let printable =
         |byte: &u8| if matches!(byte, b' ' | b'!' | b'#'..=b'~') { char::from(*byte) } else { '?' };
