@@ -9,6 +9,7 @@
 
 mod choices;
 mod error;
+mod foreign;
 mod format_1;
 mod header;
 mod parse;
@@ -23,6 +24,7 @@ use crate::schedule::STEPS_MAX;
 
 pub use choices::choice_line;
 pub use error::{Found, ParseError, ParseErrorKind};
+pub use foreign::parse_foreign;
 pub use format_1::{Dialect, Position, Written};
 pub use header::{Body, HeaderLines, SpecLines, parse_header};
 pub use parse::{parse, parse_body, parse_written};

@@ -2,6 +2,7 @@
 
 use super::choices::{Reader, value};
 use super::error::ParseError;
+use super::foreign;
 use super::format_1::{Dialect, Written};
 use super::header::{Body, parse_header};
 use super::profile;
@@ -28,7 +29,7 @@ pub fn parse_body(
     body: Body<'_>,
     vocabulary: &Vocabulary,
 ) -> Result<ScheduleFile, ParseError> {
-    Ok(read(header, body, vocabulary, Dialect::Counts)?.file)
+    Ok(read(header, body, vocabulary, Dialect::Counts, None)?.file)
 }
 
 /// Reads the choices below a header, in any format and dialect.
@@ -38,14 +39,16 @@ pub fn parse_body(
 pub fn parse_written(header: Header, body: Body<'_>, vocabulary: &Vocabulary) -> Result<Written, ParseError> {
     // Targets with open kinds are younger than positions.
     let is_open = body.format == 1 && !vocabulary.open_kinds;
-    read(header, body, vocabulary, if is_open { Dialect::Either } else { Dialect::Counts })
+    read(header, body, vocabulary, if is_open { Dialect::Either } else { Dialect::Counts }, None)
 }
 
-fn read(
+/// With `wider`, it also reads [foreign choices](super::parse_foreign).
+pub(super) fn read(
     header: Header,
     body: Body<'_>,
     vocabulary: &Vocabulary,
     dialect: Dialect,
+    mut wider: Option<&mut Vocabulary>,
 ) -> Result<Written, ParseError> {
     let Body { mut lines, comments, limits, format, mut hint, .. } = body;
     let file = ScheduleFile { header, comments, ..ScheduleFile::default() };
@@ -68,7 +71,9 @@ fn read(
             Content::Words(_) if file.schedule.choices.len() >= limits.choices => {
                 return Err(line.too_many(format!("at most {} choices", limits.choices)));
             }
-            Content::Words(words) => read_line(&mut written, &mut hint, words, vocabulary)?,
+            Content::Words(words) => {
+                read_line(&mut written, &mut hint, words, vocabulary, wider.as_deref_mut())?;
+            }
         }
         if written.file.comments.len() > limits.choices {
             return Err(line.too_many(format!("at most {} comments and blank lines", limits.choices)));
@@ -91,16 +96,25 @@ fn read_line(
     hint: &mut Option<Dialect>,
     mut words: Words<'_>,
     vocabulary: &Vocabulary,
+    wider: Option<&mut Vocabulary>,
 ) -> Result<(), ParseError> {
     let word = first(words)?;
     words.next();
     if word.is("tail") {
         file.schedule.tail = Some(tail(&mut words)?);
     } else {
-        let kind = choice_kind(word)?;
+        let (kind, arguments) = (choice_kind(word)?, words);
         let mut reader = Reader { words: &mut words, vocabulary, dialect, hint, position: None };
-        let choice = reader.choice(kind)?;
+        let read = reader.choice(kind);
         positions.extend(reader.position.map(|position| (file.schedule.choices.len(), position)));
+        let choice = match (read, wider) {
+            (Ok(choice), Some(_)) if words.comment().is_ok() => choice,
+            (read, Some(wider)) => {
+                let mut rest = arguments;
+                foreign::choice(kind, &mut rest, wider).inspect(|_| words = rest).map_or(read, Ok)?
+            }
+            (read, None) => read?,
+        };
         file.schedule.choices.push(choice);
         file.lines.push(words.line().number);
     }

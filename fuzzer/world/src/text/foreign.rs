@@ -1,0 +1,95 @@
+//! Reads schedules that were written for another build, whose names and ranges may differ.
+
+use super::choices::Reader;
+use super::error::ParseError;
+use super::format_1::Dialect;
+use super::header::Body;
+use super::parse::read;
+use super::scan::Words;
+use crate::choice::{Choice, ChoiceKind, MessageId};
+use crate::names::kept;
+use crate::schedule::{Header, ScheduleFile};
+use crate::vocabulary::{Argument, DrawName, KeyedValues, Operation, Vocabulary};
+
+/// The most nodes and clients of any target.
+const WIDEST: u8 = 64;
+
+/// The forms of arguments, each with its widest range.
+const FORMS: [Argument; 5] = [
+    Argument::Keyed { keys: u8::MAX, values: KeyedValues::None },
+    Argument::Keyed { keys: u8::MAX, values: KeyedValues::Fresh },
+    Argument::Keyed { keys: u8::MAX, values: KeyedValues::FromTo },
+    Argument::Fresh,
+    Argument::None,
+];
+
+/// Like [`parse_body`](super::parse_body), but also reads names, nodes and arguments that `vocabulary` lacks. Returns the
+/// vocabulary with those names added at the end of its lists. A world skips choices that have them.
+///
+/// # Errors
+/// A line that is a choice of no target, or text after the tail.
+pub fn parse_foreign(
+    header: Header,
+    body: Body<'_>,
+    vocabulary: &Vocabulary,
+) -> Result<(ScheduleFile, Vocabulary), ParseError> {
+    let mut wider = vocabulary.clone();
+    let written = read(header, body, vocabulary, Dialect::Counts, Some(&mut wider))?;
+    Ok((written.file, wider))
+}
+
+/// Reads the arguments of a choice with a vocabulary made for its line, and enters its name in `wider`.
+pub(super) fn choice(kind: ChoiceKind, words: &mut Words<'_>, wider: &mut Vocabulary) -> Option<Choice> {
+    let mut ahead = *words;
+    let name = ahead.next().and_then(|_| ahead.next()).map_or("", |word| word.text);
+    // A number or a key with a value is no name, and must not stay in memory as one.
+    let name = kept(if name.starts_with(char::is_numeric) || name.contains('=') { "" } else { name });
+    FORMS.into_iter().find_map(|argument| {
+        let operation = Operation::new(name, argument);
+        let own = Vocabulary {
+            nodes: WIDEST,
+            clients: WIDEST,
+            kinds: if wider.open_kinds { wider.kinds.clone() } else { vec![name] },
+            open_kinds: wider.open_kinds,
+            timers: vec![name],
+            locals: vec![name],
+            operations: vec![operation],
+            draws: vec![DrawName { name, below: u32::MAX }],
+            ..Vocabulary::default()
+        };
+        let (mut rest, dialect, hint) = (*words, &mut Dialect::Counts, &mut None);
+        let mut reader = Reader { words: &mut rest, vocabulary: &own, dialect, hint, position: None };
+        let read = reader.choice(kind).ok()?;
+        rest.comment().ok()?;
+        *words = rest;
+        renumbered(read, operation, wider)
+    })
+}
+
+/// The choice with the number that its name has in `wider`.
+fn renumbered(mut choice: Choice, named: Operation, wider: &mut Vocabulary) -> Option<Choice> {
+    let name = named.name;
+    match &mut choice {
+        Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) if !wider.open_kinds => {
+            *id = MessageId::new(id.from, id.to, entered(&mut wider.kinds, name)?, id.count());
+        }
+        Choice::Timer { timer, .. } => *timer = entered(&mut wider.timers, name)?,
+        Choice::Local { step, .. } => *step = entered(&mut wider.locals, name)?,
+        Choice::Request { operation, .. } => *operation = entered(&mut wider.operations, named)?,
+        Choice::Draw { name: draw, .. } => {
+            *draw = entered(&mut wider.draws, DrawName { name, below: u32::MAX })?;
+        }
+        _ => {}
+    }
+    Some(choice)
+}
+
+/// The position of an item, which is added if it is new. `None` if the list is full.
+fn entered<T: PartialEq>(list: &mut Vec<T>, item: T) -> Option<u8> {
+    let at = list.iter().position(|known| *known == item).unwrap_or(list.len());
+    let number = u8::try_from(at).ok()?;
+    if at == list.len() {
+        list.push(item);
+    }
+    Some(number)
+}
