@@ -85,7 +85,7 @@ impl Attempter<'_> {
                 Some((_, Event::Died(violation)))
                     if Fingerprint::of(&violation).to_string() == self.wanted =>
                 {
-                    return Ok(read_journal(self.journal).map(|(_, choices)| choices));
+                    return Ok(read_journal(self.journal).map(|noted| noted.choices));
                 }
                 Some((_, Event::Progress(_))) | None => {}
                 Some(_) => return Ok(None),

@@ -44,6 +44,8 @@ pub struct Failure {
     pub captured: Option<Capture>,
     /// That of the minimized choices, if those are others.
     pub captured_minimized: Option<Capture>,
+    /// The seed of the target's own draws, if it may be another than the campaign's.
+    pub seed: Option<u64>,
 }
 
 /// Only the target's own checkers.
@@ -95,6 +97,7 @@ impl Failure {
             known: false,
             captured: None,
             captured_minimized: None,
+            seed: None,
         }
     }
 

@@ -100,6 +100,8 @@ pub struct Found {
     pub steps: u64,
     /// What the execution did, where nodes are processes.
     pub captured: Option<Capture>,
+    /// The seed of the target's own draws, if it may be another than the campaign's.
+    pub seed: Option<u64>,
 }
 
 impl Found {
@@ -107,7 +109,7 @@ impl Found {
     pub fn new(violation: Violation, choices: Vec<Choice>, execution: u64, steps: u64) -> Self {
         let fingerprint = Fingerprint::of(&violation);
         let key = Self::key(fingerprint, &choices);
-        Self { key, violation, fingerprint, choices, execution, steps, captured: None }
+        Self { key, violation, fingerprint, choices, execution, steps, captured: None, seed: None }
     }
 
     /// The key of an execution that failed with this fingerprint.
@@ -117,8 +119,9 @@ impl Found {
 
     /// The failure, not minimized.
     pub fn as_found(&self) -> Failure {
-        if self.captured.is_some() {
-            return Failure::as_captured(self.violation.clone(), self.choices.clone(), self.captured.clone());
+        let Self { violation, choices, captured, seed, .. } = self.clone();
+        if captured.is_some() {
+            return Failure { seed, ..Failure::as_captured(violation, choices, captured) };
         }
         let (class, evidence) = match Source::of(&self.violation) {
             Some(Source::Regression) => {
@@ -127,7 +130,7 @@ impl Found {
             Some(Source::Process) => (Class::Implementation, "the process of the target ends"),
             _ => (Class::Unsure, "it was not minimized"),
         };
-        Failure::as_found(self.violation.clone(), self.choices.clone(), class, evidence)
+        Failure { seed, ..Failure::as_found(violation, choices, class, evidence) }
     }
 
     /// Whether minimizing is of use. An entry of the corpus is minimal already; and what ends the process cannot be
@@ -159,11 +162,11 @@ impl TaskResult {
     }
 
     /// Adds the execution that ended the process, and with it the task.
-    pub fn end_with(&mut self, violation: Violation, choices: Vec<Choice>) {
+    pub fn end_with(&mut self, found: Found) {
         let Summary { executions, steps, .. } = &mut self.summary;
         *executions += 1;
-        *steps += choices.len() as u64;
-        let found = Found::new(violation, choices, *executions, *steps);
+        *steps += found.choices.len() as u64;
+        let found = Found { execution: *executions, steps: *steps, ..found };
         self.summary.digest(found.fingerprint.0);
         *self.seen.entry(found.fingerprint).or_default() += 1;
         self.found.push(found);
@@ -187,8 +190,8 @@ impl Job {
             }
             Self::Minimize(found) => {
                 let mut run = open(campaign.target, campaign.setup)?;
-                let Found { violation, choices, captured, .. } = *found;
-                let (seed, budget) = (mix(campaign.options.seed), campaign.options.minimize);
+                let Found { violation, choices, captured, seed: own, .. } = *found;
+                let (seed, budget) = (own.unwrap_or(mix(campaign.options.seed)), campaign.options.minimize);
                 let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
                 let failure = Failure::examine_captured(
                     &mut *run,
@@ -199,7 +202,7 @@ impl Job {
                     budget,
                     &mut goes_on,
                 );
-                Ok(Done::Minimize(failure.into()))
+                Ok(Done::Minimize(Failure { seed: own, ..failure }.into()))
             }
         }
     }

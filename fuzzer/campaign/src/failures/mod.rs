@@ -128,6 +128,11 @@ impl<'a> Saver<'a> {
         }
     }
 
+    /// The same for an execution with its own seed, if it has one.
+    pub(crate) fn seeded(&self, seed: Option<u64>) -> Self {
+        Self { seed: seed.unwrap_or(self.seed), ..*self }
+    }
+
     /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is an error.
     pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
         evaluated(self.spec, violation)?;
@@ -138,7 +143,7 @@ impl<'a> Saver<'a> {
 
     /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was captured.
     pub(crate) fn keep_found(&self, found: &Found) -> Result<PathBuf, Error> {
-        self.keep_captured(&found.violation, &found.choices, found.captured.as_ref())
+        self.seeded(found.seed).keep_captured(&found.violation, &found.choices, found.captured.as_ref())
     }
 
     /// The same, from its parts.
@@ -197,9 +202,10 @@ impl<'a> Saver<'a> {
 
     /// Saves a failure without running the target: there is no time, or its replay would end this process.
     pub(crate) fn save_at_once(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+        let saver = self.seeded(failure.seed);
         match failure.capture() {
-            Some(_) => self.save(failure, slot, &Brake::for_processes(self.target, Duration::ZERO)),
-            None => self.save_unreplayed(failure, slot),
+            Some(_) => saver.save(failure, slot, &Brake::for_processes(self.target, Duration::ZERO)),
+            None => saver.save_unreplayed(failure, slot),
         }
     }
 

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-/// The number of finished executions stands before the choices of the one that runs.
+/// The number of finished executions stands before the seed and the choices of the one that runs.
 const HEAD: u64 = 8;
 
 /// The target, each of its executions written to `path` while it runs.
@@ -14,7 +14,7 @@ pub(crate) fn journaled(target: &Target, path: PathBuf) -> Target {
     target.wrapped(move |run| {
         let problem = |error| SetupError(format!("{}: {error}", path.display()));
         let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(problem)?;
-        Ok(Box::new(Journal { run, file, choices: Vec::new(), end: HEAD, is_recovering: false }))
+        Ok(Box::new(Journal { run, file, seed: 0, choices: Vec::new(), end: HEAD, is_recovering: false }))
     })
 }
 
@@ -26,21 +26,32 @@ pub(crate) fn note_finished(path: &Path, executions: u64) {
     }
 }
 
-/// How many executions had finished when the process ended, and the choices of the one that ran.
-pub(crate) fn read_journal(path: &Path) -> Option<(u64, Vec<Choice>)> {
+/// What a journal held when its process ended.
+#[derive(Default)]
+pub(crate) struct Noted {
+    /// How many executions had finished.
+    pub(crate) finished: u64,
+    /// The seed of the one that ran, and its choices.
+    pub(crate) seed: Option<u64>,
+    pub(crate) choices: Vec<Choice>,
+}
+
+pub(crate) fn read_journal(path: &Path) -> Option<Noted> {
     let bytes = std::fs::read(path).ok()?;
-    let (head, mut rest) = bytes.split_first_chunk()?;
+    let (head, rest) = bytes.split_first_chunk()?;
+    let (seed, mut rest) = codec::take(rest).map_or((None, rest), |(seed, rest)| (Some(seed), rest));
     let mut choices = Vec::new();
     while let Some((choice, more)) = codec::take(rest) {
         choices.push(choice);
         rest = more;
     }
-    Some((u64::from_le_bytes(*head), choices))
+    Some(Noted { finished: u64::from_le_bytes(*head), seed, choices })
 }
 
 struct Journal {
     run: Box<dyn Run>,
     file: File,
+    seed: u64,
     choices: Vec<Choice>,
     /// The length of the file.
     end: u64,
@@ -49,12 +60,15 @@ struct Journal {
 
 struct Saved {
     run: Snapshot,
+    seed: u64,
     choices: Vec<Choice>,
 }
 
 impl Journal {
-    fn begin(&mut self, choices: Vec<Choice>) {
-        let bytes: Vec<u8> = choices.iter().flat_map(codec::encode).collect();
+    fn begin(&mut self, seed: u64, choices: Vec<Choice>) {
+        let mut bytes = codec::encode(&seed);
+        bytes.extend(choices.iter().flat_map(codec::encode));
+        self.seed = seed;
         let _ = self.file.set_len(HEAD);
         let _ = self.file.write_all_at(&bytes, HEAD);
         (self.choices, self.end, self.is_recovering) = (choices, HEAD + bytes.len() as u64, false);
@@ -72,7 +86,7 @@ impl Run for Journal {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.begin(Vec::new());
+        self.begin(seed, Vec::new());
         self.run.reset(seed, watch, report);
     }
 
@@ -92,14 +106,14 @@ impl Run for Journal {
 
     fn save(&self) -> Option<Snapshot> {
         let run = self.run.save()?;
-        Some(Snapshot::new(Saved { run, choices: self.choices.clone() }))
+        Some(Snapshot::new(Saved { run, seed: self.seed, choices: self.choices.clone() }))
     }
 
     fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool {
         let Some(saved) = snapshot.get::<Saved>() else { return false };
         let is_restored = self.run.restore(&saved.run, watch);
         if is_restored {
-            self.begin(saved.choices.clone());
+            self.begin(saved.seed, saved.choices.clone());
         }
         is_restored
     }

@@ -9,7 +9,7 @@ mod protocol;
 mod pulse;
 mod worker;
 
-pub(crate) use journal::read_journal;
+pub(crate) use journal::{Noted, read_journal};
 pub(crate) use processes::running;
 pub(crate) use protocol::{Answer, Brief, Order, Progress};
 pub(crate) use pulse::{is_stopped, with_pulse};

@@ -92,7 +92,7 @@ impl Worker<'_> {
                 }
             }
             Order::Save(failure, slot) => {
-                let saved = self.saver.save(&failure, slot, brake);
+                let saved = self.saver.seeded(failure.seed).save(&failure, slot, brake);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
             Order::Witness(choices) => {

@@ -113,7 +113,7 @@ impl Supervisor<'_, '_> {
                     ),
                     Attempt::First => {}
                     Attempt::Journal(death) => self.doubt_death(&death),
-                    Attempt::UpTo { violation, choices, .. } => result.end_with(violation, choices),
+                    Attempt::UpTo { death, .. } => result.end_with(*death),
                 }
                 self.take(work, Done::Task(result.into()), true);
             }

@@ -2,7 +2,7 @@
 
 use super::Supervisor;
 use crate::failures::Slot;
-use crate::pool::{Answer, Event, Order, Pool, Worker, read_journal, was_silent};
+use crate::pool::{Answer, Event, Noted, Order, Pool, Worker, read_journal, was_silent};
 use misrule_engine::Failure;
 use misrule_host::exit::Error;
 use misrule_search::{Done, Found, Job, Place, TaskResult, Work};
@@ -31,7 +31,7 @@ impl Asked {
 pub(super) enum Attempt {
     First,
     Journal(Violation),
-    UpTo { finished: u64, violation: Violation, choices: Vec<Choice> },
+    UpTo { finished: u64, death: Box<Found> },
 }
 
 impl Supervisor<'_, '_> {
@@ -151,7 +151,7 @@ impl Supervisor<'_, '_> {
                 if let Done::Task(result) = &mut done {
                     let is_needed = matches!(work, Work::Task(place) if !self.tasks.is_needless(place));
                     match attempt {
-                        Attempt::UpTo { violation, choices, .. } => result.end_with(violation, choices),
+                        Attempt::UpTo { death, .. } => result.end_with(*death),
                         Attempt::Journal(death) if was_stopped && is_needed => self.doubt_death(&death),
                         _ => {}
                     }
@@ -210,19 +210,21 @@ impl Supervisor<'_, '_> {
                 self.start(worker, Asked::Job(work, Attempt::Journal(violation)))?;
             }
             Some(Asked::Job(work, Attempt::Journal(_))) => {
-                match read_journal(&self.journal(worker)).unwrap_or_default() {
-                    (0, choices) => self.end_task(work, violation, choices),
-                    (finished, choices) => {
-                        self.start(worker, Asked::Job(work, Attempt::UpTo { finished, violation, choices }))?;
-                    }
+                let Noted { finished, seed, choices } =
+                    read_journal(&self.journal(worker)).unwrap_or_default();
+                let death = Box::new(Found { seed, ..Found::new(violation, choices, 0, 0) });
+                if finished == 0 {
+                    self.end_task(work, *death);
+                } else {
+                    self.start(worker, Asked::Job(work, Attempt::UpTo { finished, death }))?;
                 }
             }
-            Some(Asked::Job(work, Attempt::UpTo { violation, choices, .. })) => {
+            Some(Asked::Job(work, Attempt::UpTo { death, .. })) => {
                 self.view.warn(&format!(
                     "the target ends its process at another execution each time: it is not deterministic. Next: misrule check {}",
                     self.campaign.target.name
                 ))?;
-                self.end_task(work, violation, choices);
+                self.end_task(work, *death);
             }
             None => {}
         }
@@ -230,11 +232,11 @@ impl Supervisor<'_, '_> {
     }
 
     /// Gives a task no other result than the execution that ended its process.
-    fn end_task(&mut self, work: Work, violation: Violation, choices: Vec<Choice>) {
+    fn end_task(&mut self, work: Work, death: Found) {
         let mut result = TaskResult::default();
         // A schedule of the corpus that behaves as recorded is no failure.
-        if !matches!(work, Work::Task(place) if self.campaign.records(place, &violation)) {
-            result.end_with(violation, choices);
+        if !matches!(work, Work::Task(place) if self.campaign.records(place, &death.violation)) {
+            result.end_with(death);
         }
         self.take(work, Done::Task(result.into()), false);
     }
