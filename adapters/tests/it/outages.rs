@@ -3,21 +3,16 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
 use crate::common::{Folder, Server, free_port, json, text, until};
+use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
 
 fn wait_for(server: &Server, command: &[&str], part: &str) {
     assert!(until(|| server.ask(command).contains(part)), "{command:?} never says `{part}`");
 }
 
-fn signal(server: &Server, name: &str) {
-    let script = format!("kill -{name} {}", server.process.id());
+fn signal(process: &Child, name: &str) {
+    let script = format!("kill -{name} {}", process.id());
     assert!(Command::new("sh").args(["-c", &script]).status().unwrap().success());
-}
-
-#[expect(clippy::disallowed_methods, reason = "waits for other processes")]
-fn pause(time: Duration) {
-    std::thread::sleep(time);
 }
 
 fn spawn(folder: &Folder, line: &str) -> Child {
@@ -30,14 +25,22 @@ fn results_reach_a_server_that_hung_until_the_end() {
     let folder = Folder::new("hung");
     let server = Server::start(&folder);
 
-    let line = "fuzz canary-fails --seed 1 --stop-after 0 --workers 1 --time 3s --json --join";
-    let machine = spawn(&folder, &format!("{line} {}", server.url("night")));
+    let line = "fuzz canary-fails --seed 1 --stop-after 0 --workers 1 --json --join";
+    let mut machine = spawn(&folder, &format!("{line} {}", server.url("night")));
     wait_for(&server, &["keys", "*"], "joined");
-    signal(&server, "STOP");
-    pause(Duration::from_secs(7));
-    signal(&server, "CONT");
-    let output = machine.wait_with_output().unwrap();
-    assert!(text(&output.stderr).contains("does not answer"), "{output:?}");
+    signal(&server.process, "STOP");
+    // After this warning it leaves the server alone for longer than it runs.
+    let mut unsaid = vec!["does not answer", "count-bounded fails"];
+    let mut lines = BufReader::new(machine.stderr.take().unwrap()).lines();
+    while !unsaid.is_empty() {
+        let line = lines.next().unwrap().unwrap();
+        unsaid.retain(|words| !line.contains(words));
+    }
+    signal(&server.process, "CONT");
+    wait_for(&server, &["ping"], "PONG");
+    signal(&machine, "INT");
+    machine.wait_with_output().unwrap();
+    assert_eq!(server.ask(&["hlen", "misrule:{night}:left"]).trim(), "1");
     let pulled = json(&folder.run(&format!("pull {} --json", server.url("night"))));
     assert_eq!(pulled["failures"][0]["property"], "count-bounded", "{pulled}");
 }
