@@ -180,6 +180,12 @@ impl Campaign {
         self
     }
 
+    /// Starts from the schedules in this coverage corpus, and adds those that reach new coverage.
+    pub fn corpus(mut self, directory: impl Into<PathBuf>) -> Self {
+        self.options.corpus = Some(directory.into());
+        self
+    }
+
     /// Saves and looks for failing schedules here instead of in `misrule-regressions`.
     pub fn regressions(mut self, directory: impl Into<PathBuf>) -> Self {
         self.regressions = directory.into();

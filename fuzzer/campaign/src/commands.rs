@@ -15,9 +15,14 @@ pub(crate) fn of<'a>(target: &Target, settings: &'a [(String, String)]) -> Vec<&
 }
 
 /// The command that a schedule would run, unless the file is the project's own.
-fn foreign(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<String> {
-    let commands = of(loaded.target, &loaded.file.header.settings);
-    (!commands.is_empty() && !is_own(session, Path::new(&loaded.path))).then(|| commands.join("` and `"))
+fn foreign(
+    session: &Session<'_>,
+    target: &Target,
+    settings: &[(String, String)],
+    path: &Path,
+) -> Option<String> {
+    let commands = of(target, settings);
+    (!commands.is_empty() && !is_own(session, path)).then(|| commands.join("` and `"))
 }
 
 /// Whether a file is below `corpus/` or `runs/`, or in a run directory that misrule made on this machine.
@@ -30,7 +35,8 @@ fn is_own(session: &Session<'_>, file: &Path) -> bool {
 
 /// Refuses a foreign schedule that starts a command, unless the user trusts it. For commands that seem only to read.
 pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) -> Result<(), Error> {
-    let Some(command) = foreign(session, loaded).filter(|_| !trust) else { return Ok(()) };
+    let command = foreign(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path));
+    let Some(command) = command.filter(|_| !trust) else { return Ok(()) };
     Err(Error::Usage(format!(
         "{} is outside corpus/ and runs/, and its steps cannot be shown without running `{command}`; add --trust to run it",
         loaded.path
@@ -39,6 +45,16 @@ pub fn check_consent(session: &Session<'_>, loaded: &Loaded<'_>, trust: bool) ->
 
 /// Names the command of a foreign schedule. For commands whose purpose is to run it or to keep it.
 pub fn announce(session: &mut Session<'_>, loaded: &Loaded<'_>) -> Result<(), Error> {
-    let Some(command) = foreign(session, loaded) else { return Ok(()) };
-    Ok(writeln!(session.err, "{} starts its nodes with `{command}`", loaded.path)?)
+    announce_of(session, loaded.target, &loaded.file.header.settings, Path::new(&loaded.path))
+}
+
+/// The same for a schedule that has these settings.
+pub(crate) fn announce_of(
+    session: &mut Session<'_>,
+    target: &Target,
+    settings: &[(String, String)],
+    path: &Path,
+) -> Result<(), Error> {
+    let Some(command) = foreign(session, target, settings, path) else { return Ok(()) };
+    Ok(writeln!(session.err, "{} starts its nodes with `{command}`", path.display())?)
 }

@@ -1,16 +1,16 @@
 //! The regression corpus of a campaign: `corpus/TARGET/*.schedule`.
 
 use crate::brake::Brake;
-use crate::commands;
 use crate::folder;
 use crate::plan::Plan;
 use crate::schedules::{self, Loaded};
 use crate::spec::Spec;
+use crate::{commands, coverage};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use misrule_search::Entry;
-use misrule_world::Target;
+use misrule_world::{Expectation, Target};
 use serde::{Deserialize, Serialize};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -31,6 +31,12 @@ impl Corpus {
         for path in schedules_in(session, &Path::new("corpus").join(plan.target.name))? {
             let bytes = folder::read(session, &path)?;
             let header = schedules::header_of(&bytes).filter(|header| header.target == plan.target.name);
+            if coverage::is_named_by_content(&path)
+                && header.as_ref().is_none_or(|it| it.expect == Expectation::None)
+            {
+                // `--corpus` was given this directory.
+                continue;
+            }
             if header.is_some_and(|header| commands::of(plan.target, &header.settings) != own) {
                 corpus.of_other_programs += 1;
             } else {

@@ -11,6 +11,7 @@ mod builder;
 pub mod codec;
 pub mod commands;
 mod corpus;
+pub mod coverage;
 pub mod early_run;
 pub mod exchange;
 pub mod failures;

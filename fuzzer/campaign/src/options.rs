@@ -68,6 +68,9 @@ pub struct Options {
     /// The run directory.
     #[serde(skip)]
     pub start: Start,
+    /// The coverage corpus.
+    #[serde(skip)]
+    pub corpus: Option<PathBuf>,
     /// The address of the campaign on a Redis server. It may hold a password.
     #[serde(skip)]
     pub join: Option<String>,
@@ -138,6 +141,7 @@ impl Default for Options {
             strict: false,
             limits: Limits::default(),
             start: Start::New,
+            corpus: None,
             join: None,
             web: None,
             metrics: None,
@@ -192,6 +196,7 @@ impl Options {
             ("steps", self.steps.into()),
             ("memory", self.limits.memory.into()),
             ("time", self.time.map(text).into()),
+            ("corpus", self.corpus.as_ref().map(|path| path.to_string_lossy().into_owned()).into()),
             ("hang-after", text(self.limits.hang_after).into()),
         ]
     }

@@ -12,11 +12,12 @@ use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_host::{build, clock};
 use misrule_models::stable_hash;
-use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen};
+use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, STRATEGIES};
 use misrule_world::observe::{at_spec, has_spec_lens, spec_lens_name};
-use misrule_world::{Settings, Setup, Target, mix};
+use misrule_world::{Settings, Setup, Target, Vocabulary, mix};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
+use std::sync::Arc;
 
 /// The options of the campaign, in its run directory.
 pub const CAMPAIGN: &str = "campaign.toml";
@@ -57,11 +58,15 @@ impl<'a> Plan<'a> {
         let (lens, views) = lens_and_views(asked, spec.is_some())?;
         let attached = spec::attached(target, spec.as_ref(), &views)?;
         let mut lenses = resolve::lenses(&attached, &settings, lens.as_deref(), strategy, may_model_judge)?;
+        if asked.corpus.is_some() && lens.is_none() && lenses.is_empty() {
+            // The strategy needs no coverage, but the corpus does.
+            lenses = resolve::lenses(&attached, &settings, None, STRATEGIES[0].name, may_model_judge)?;
+        }
         if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
             goals::add_lenses(&attached, &settings, goal, &mut lenses);
         }
         check_together(asked, &attached, &settings, &lenses)?;
-        let now = clock::since_1970();
+        let (now, workers) = (clock::since_1970(), asked.limits.workers(session).min(asked.shards as usize));
         // All who join a campaign have its seed, unless they name another.
         let drawn = || match &asked.join {
             Some(url) => stable_hash(&url.rsplit('/').next()) >> 32,
@@ -82,6 +87,9 @@ impl<'a> Plan<'a> {
             steps_max: asked.steps_max.unwrap_or(target.steps_max),
             conformance: asked.conformance,
             recovery: asked.recovery,
+            seeds: Arc::default(),
+            // A campaign that can be resumed keeps them in any case, for when the code has changed.
+            keeps_finds: asked.corpus.is_some() || workers > 0,
         };
         let options = Options {
             seed: Some(search.seed),
@@ -96,7 +104,6 @@ impl<'a> Plan<'a> {
             views: Vec::new(),
             ..asked.clone()
         };
-        let workers = asked.limits.workers(session).min(asked.shards as usize);
         let (setup, faults) = (Setup { settings, contract, lenses }, asked.faults.clone());
         let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
         let (brake, started) = (Brake::default(), clock::utc(now));
@@ -129,6 +136,12 @@ impl<'a> Plan<'a> {
             )));
         }
         Ok(())
+    }
+
+    /// The names of the target with these settings.
+    pub(crate) fn vocabulary(&self) -> Result<Vocabulary, Error> {
+        let run = self.target.open(&Setup { lenses: Vec::new(), ..self.setup.clone() });
+        Ok(run.map_err(|error| Error::Usage(error.to_string()))?.about().vocabulary.clone())
     }
 
     /// The settings as a JSON object.
@@ -189,6 +202,15 @@ impl<'a> Plan<'a> {
             ("run", folder.shown.display().to_string()),
         ] {
             let _ = writeln!(out, "{name:<11} {value}");
+        }
+        if let Some(directory) = &options.corpus {
+            let _ = writeln!(
+                out,
+                "{:<11} {} schedules; adds to {}",
+                "seeds",
+                search.seeds.len(),
+                directory.display()
+            );
         }
         if let Some(spec) = self.spec() {
             let only = if spec.is_only() { ", without the target's own checkers" } else { "" };

@@ -44,6 +44,11 @@ pub fn stated(target: &Target, settings: &Settings) -> Vec<(String, String)> {
         .collect()
 }
 
+/// Leaves out the settings and values that this build of the target does not have.
+pub(crate) fn drop_unknown(target: &Target, given: &mut Vec<(String, String)>) {
+    given.retain(|one| Settings::resolve(&target.settings, std::slice::from_ref(one)).is_ok());
+}
+
 /// A contract with the words of `--contract` over it.
 pub fn contract(base: Contract, given: Option<&str>) -> Result<Contract, Error> {
     let Some(words) = given else { return Ok(base) };

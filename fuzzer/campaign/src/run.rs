@@ -1,6 +1,7 @@
 //! One campaign from its options to its verdict.
 
 use crate::corpus::{self, Corpus};
+use crate::coverage::{self, Growth, Keeper};
 use crate::failures::{Saved, Saver};
 use crate::folder::{FAILURES, Folder, write};
 use crate::goals::{self, Unreached, Witness};
@@ -77,6 +78,8 @@ pub struct Finished<'a> {
     pub followed: Option<Followed>,
     /// What nodes that are processes have counted.
     pub traffic: Traffic,
+    /// What it did to its coverage corpus.
+    pub growth: Growth,
     /// The verdict.
     pub verdict: Verdict,
     /// What it missed, and what could not be written.
@@ -145,7 +148,7 @@ pub fn pull<'a>(
 
 pub(crate) fn run_plan<'a>(
     session: &mut Session<'_>,
-    plan: Plan<'a>,
+    mut plan: Plan<'a>,
     purpose: Purpose,
 ) -> Result<Finished<'a>, Error> {
     let options = &plan.options;
@@ -172,11 +175,12 @@ pub(crate) fn run_plan<'a>(
         Start::Out(path) => Folder::create(session, plan.target.name, Some(path))?,
         Start::Resume(path) => Folder::existing(session, path),
     };
-    let store = Store::open(session, &plan, &folder, &corpus, purpose).inspect_err(|_| {
+    let (store, seeds) = Store::open(session, &plan, &folder, &corpus, purpose).inspect_err(|_| {
         if !resumes {
             folder.discard();
         }
     })?;
+    plan.search.seeds = seeds.all.into();
     folder.set_latest();
     plan.write_manifest(&folder, None)?;
     plan.write_campaign(&folder)?;
@@ -195,6 +199,7 @@ pub(crate) fn run_plan<'a>(
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));
+    let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone())?;
     let watchdog = watchdog(session, &plan, &folder);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
     if let skipped @ 1.. = files.of_other_programs {
@@ -203,7 +208,8 @@ pub(crate) fn run_plan<'a>(
     for entry in &corpus {
         entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;
     }
-    let mut ended = Supervisor::new(&plan, campaign, &saver, store, pool, view).run(purpose)?;
+    coverage::abridged(&seeds.problems).iter().try_for_each(|problem| view.warn(problem))?;
+    let mut ended = Supervisor::new(&plan, campaign, &saver, store, keeper, pool, view).run(purpose)?;
     drop(watchdog);
     // A specification that cannot be evaluated is bad input: there is no verdict to print.
     if let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) {
@@ -237,7 +243,7 @@ fn conclude<'a>(
     ended: Ended,
     purpose: Purpose,
 ) -> Finished<'a> {
-    let Ended { mut outcome, mut saved, witness, moment, can_resume, error, missing, doubts } = ended;
+    let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, doubts } = ended;
     let traffic = Traffic::take(&mut outcome.summary.tally);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
@@ -287,6 +293,7 @@ fn conclude<'a>(
         witness,
         followed,
         traffic,
+        growth,
         verdict,
         problems,
         error,

@@ -12,6 +12,7 @@ use misrule_host::session::Session;
 use misrule_world::text::{self, HeaderLines, ParseError, SpecLines};
 use misrule_world::{
     Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup, Target,
+    Vocabulary,
 };
 use std::path::Path;
 
@@ -56,6 +57,30 @@ pub fn load_with<'a>(
         let target = session.target(name)?;
         only.map_or(Ok(()), |only| check_target(name, only)).map(|()| target)
     })
+}
+
+/// Like [`load`] for a file that another build has written. Settings that are gone are left out, and the choices may have
+/// names that only the returned vocabulary has.
+pub(crate) fn load_foreign<'a>(
+    session: &Session<'a>,
+    path: &Path,
+) -> Result<(Loaded<'a>, Vocabulary), Error> {
+    if let Ok(loaded) = load(session, path, None) {
+        let vocabulary = loaded.run.about().vocabulary.clone();
+        return Ok((loaded, vocabulary));
+    }
+    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let bad = |error| Error::parse(&shown, &error);
+    let (mut header, body) = text::utf8(&bytes).and_then(text::parse_header).map_err(bad)?;
+    let target = session.target(&header.target)?;
+    resolve::drop_unknown(target, &mut header.settings);
+    let bare = ScheduleFile { header, ..ScheduleFile::default() };
+    let bare = text::print_with_spec(&bare, body.spec().map(|(lines, _)| lines), &Vocabulary::default());
+    let mut loaded = parse_of(shown.clone(), bare.as_bytes(), target, spec_of(session, path, &bytes)?)?;
+    let (file, written) =
+        text::parse_foreign(loaded.file.header, body, loaded.run.about().vocabulary).map_err(bad)?;
+    loaded.file = file;
+    Ok((loaded, written))
 }
 
 /// Finds the specification that the schedule at `path` names. None also if its header cannot be read.

@@ -15,8 +15,10 @@ mod execute;
 pub mod explain;
 mod failure;
 mod fingerprint;
+mod fit;
 mod minimize;
 mod recover;
+mod repair;
 mod replay;
 
 pub use audit::{Audit, AuditOptions, AuditRow, audit};
@@ -33,6 +35,8 @@ pub use execute::{
 };
 pub use failure::{Failure, PROPERTIES, SPEC, Source};
 pub use fingerprint::Fingerprint;
+pub use fit::{Fitter, Script};
 pub use minimize::{Attempt, Attempts, Budget, GoesOn, Minimized, minimize, minimize_with};
 pub use recover::{Recovered, RecoveryEnd, recover};
+pub use repair::{Candidate, Drifted, Worth, search_near};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded};

@@ -2,10 +2,12 @@
 
 use crate::observed::Observed;
 use crate::sample::RecoveryWhen;
+use crate::seeds::Seed;
 use crate::summary::Summary;
 use crate::task::Found;
 use misrule_engine::{Attempts, Budget, Failure};
 use misrule_world::{Expectation, FaultProfile, Schedule, Setup, Target};
+use std::sync::Arc;
 
 /// Why a campaign ended without a result.
 #[derive(Debug, thiserror::Error)]
@@ -78,6 +80,10 @@ pub struct Options {
     pub recovery: RecoveryWhen,
     /// How much work each failure's minimization may do.
     pub minimize: Budget,
+    /// Schedules of earlier campaigns. They are replayed after the regression corpus, and guide the search.
+    pub seeds: Arc<[Seed]>,
+    /// Whether tasks hand on the executions that reach new coverage.
+    pub keeps_finds: bool,
 }
 
 impl Options {
@@ -102,6 +108,8 @@ impl Default for Options {
             conformance: Conformance::Sampled,
             recovery: RecoveryWhen::Sampled,
             minimize: Budget::default(),
+            seeds: Arc::default(),
+            keeps_finds: false,
         }
     }
 }

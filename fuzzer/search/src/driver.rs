@@ -1,8 +1,9 @@
 //! Turns recipes into choices.
 
 use crate::recipe::{Event, Kick, Origin, Recipe, Twist, shape};
+use crate::seeds::Seed;
 use crate::strategy::{Disks, Rounds};
-use misrule_engine::{Chooser, draw_argument, draw_keep, draw_outcome, draw_power_loss};
+use misrule_engine::{Chooser, Fitter, draw_argument, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{
     Argument, Choice, ChoiceKind, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run,
 };
@@ -17,6 +18,8 @@ pub(crate) struct Driver {
     rounds: Rounds,
     rng: Rng,
     script: VecDeque<Choice>,
+    /// The seed that it follows, and how far it is.
+    seed: Option<(u32, Fitter)>,
     /// The shape that a kick waits for.
     ambush: Option<(u32, Kick)>,
     /// The last step that was looked at, and the choices drawn since.
@@ -27,7 +30,7 @@ pub(crate) struct Driver {
 impl Driver {
     pub(crate) fn new(faults: FaultProfile) -> Self {
         let (rounds, rng) = (Rounds::new(faults, u32::MAX), Rng::new(0));
-        Self { rounds, rng, script: VecDeque::new(), ambush: None, step: 0, misses: 0 }
+        Self { rounds, rng, script: VecDeque::new(), seed: None, ambush: None, step: 0, misses: 0 }
     }
 
     /// What the sampler has learned about disks.
@@ -39,6 +42,7 @@ impl Driver {
     fn begin(&mut self, recipe: &Recipe, enabled: &Enabled) {
         self.rng = Rng::new(recipe.id);
         self.script.clear();
+        self.seed = None;
         (self.ambush, self.step, self.misses) = (None, enabled.last().number, 0);
         match &recipe.origin {
             Origin::Start(disks) => self.rounds.restart(disks),
@@ -50,6 +54,7 @@ impl Driver {
                     self.rounds.forget_follow_up();
                     self.script.extend(choices);
                 }
+                Twist::Seed(at) => self.seed = Some((*at, Fitter::default())),
                 Twist::Redraw => self.rounds.redraw(enabled, &mut self.rng),
                 Twist::Aim(event) => self.aim(*event, enabled),
                 Twist::Kick(node, kick) => self.kick(*node, *kick, enabled),
@@ -126,7 +131,10 @@ impl Driver {
         Some(choice)
     }
 
-    fn pick(&mut self, enabled: &Enabled) -> Option<Choice> {
+    fn pick(&mut self, enabled: &Enabled, seeds: &[Seed]) -> Option<Choice> {
+        if let Some((at, fitter)) = &mut self.seed {
+            return fitter.next(&seeds.get(*at as usize)?.script, enabled);
+        }
         let last = enabled.last();
         if std::mem::replace(&mut self.step, last.number) != last.number {
             self.misses = 0;
@@ -171,6 +179,7 @@ pub(crate) struct Route<'a> {
     pub(crate) driver: Driver,
     /// The first one last.
     pub(crate) legs: Vec<Leg<'a>>,
+    pub(crate) seeds: &'a [Seed],
 }
 
 impl Route<'_> {
@@ -189,7 +198,7 @@ impl Route<'_> {
 
 impl Chooser for Route<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        let enabled = run.enabled();
-        self.advance(enabled)?.pick(enabled)
+        let (enabled, seeds) = (run.enabled(), self.seeds);
+        self.advance(enabled)?.pick(enabled, seeds)
     }
 }

@@ -3,6 +3,7 @@
 use crate::archive::Archive;
 use crate::campaign::Campaign;
 use crate::coverage::{Sample, keys, sample};
+use crate::seeds::{Find, Point};
 use crate::summary::Summary;
 use crate::task::{Found, TaskResult};
 use misrule_engine::Fingerprint;
@@ -30,8 +31,17 @@ impl Fold {
         Self { archive: Archive::new(lenses), ..Self::default() }
     }
 
-    /// Adds the result of the next task.
-    pub(crate) fn add(&mut self, result: &TaskResult, campaign: &Campaign<'_>, elapsed: Duration) {
+    /// Adds the result of the next task. Returns those of its finds that are new to the campaign too.
+    pub(crate) fn add(
+        &mut self,
+        result: &TaskResult,
+        campaign: &Campaign<'_>,
+        elapsed: Duration,
+    ) -> Vec<Find> {
+        let is_new = |point: Point| self.archive.has_room_for(point.into());
+        let new = result.finds.iter().filter(|find| find.points.iter().any(|(_, point)| is_new(*point)));
+        let mut finds: Vec<Find> = new.cloned().collect();
+        finds.retain_mut(|find| find.retain(is_new));
         let (executions, steps) = (self.summary.executions, self.summary.steps);
         self.summary.add(&result.summary);
         if self.archive.learn(&result.learned) > 0 {
@@ -51,6 +61,7 @@ impl Fold {
             self.found.push(Found { execution, steps, ..found.clone() });
         }
         self.sample(elapsed, false);
+        finds
     }
 
     fn sample(&mut self, elapsed: Duration, last: bool) {

@@ -126,7 +126,6 @@ impl Chooser for Rationed<'_> {
 /// Picks executions of one task, and follows them.
 pub(crate) struct Sample {
     world: Box<dyn Run>,
-    mode: Mode,
     /// What the world had counted in earlier tasks.
     before: SpecCounts,
     ledger: Ledger,
@@ -151,7 +150,6 @@ impl Sample {
         Ok(Self {
             before: counts(&*world),
             world,
-            mode: Mode { seed: mix(campaign.options.seed), watch: SPEC, misfit: Misfit::Skip },
             ledger,
             rng: Rng::new(mix(seed ^ SALT)),
             is_due: ledger.followed == 0,
@@ -175,16 +173,17 @@ impl Sample {
         let is_picked = std::mem::take(&mut self.is_due)
             || !observed.exemplars.is_empty() && self.for_kept.buys(price, &mut self.rng)
             || self.for_any.buys(price, &mut self.rng);
-        let Execution { violation, choices, .. } = is_picked.then(|| self.execute(&observed.choices()))?;
+        let Execution { violation, choices, .. } =
+            is_picked.then(|| self.execute(observed.draws, &observed.choices()))?;
         Some((violation?, choices))
     }
 
-    fn execute(&mut self, choices: &[Choice]) -> Execution {
+    fn execute(&mut self, seed: u64, choices: &[Choice]) -> Execution {
         let (choices, core) = match choices.split_last() {
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
             _ => (choices, None),
         };
-        let (before, mode) = (counts(&*self.world), self.mode);
+        let (before, mode) = (counts(&*self.world), Mode { seed, watch: SPEC, misfit: Misfit::Skip });
         let work_max = before.work + WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
         let (mut execution, mut report) = (Execution::default(), Report::default());
         apart(&mut *self.world, |run| {

@@ -3,6 +3,7 @@
 use crate::archive::Exemplar;
 use crate::path::Path;
 use crate::recipe::Event;
+use crate::seeds::Point;
 use misrule_engine::{Capturing, Execution};
 use misrule_world::{Choice, Key};
 
@@ -11,6 +12,8 @@ use misrule_world::{Choice, Key};
 pub(crate) struct Observed {
     /// What happened.
     pub(crate) execution: Execution,
+    /// The seed of the target's own draws.
+    pub(crate) draws: u64,
     /// Its steps, where nodes are processes.
     pub(crate) capturing: Capturing,
     /// The choices before the snapshot that it began from.
@@ -23,6 +26,8 @@ pub(crate) struct Observed {
     pub(crate) steps: Vec<KeyedStep>,
     /// How many cells were new.
     pub(crate) new_cells: u32,
+    /// Those cells, each after the number of its step.
+    pub(crate) new_points: Vec<(u32, Point)>,
     /// The last step that reached a new cell.
     pub(crate) last_new: Option<u32>,
     /// The cells that would take it as an exemplar.

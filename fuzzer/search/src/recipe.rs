@@ -16,6 +16,8 @@ pub(crate) struct Recipe {
     pub(crate) origin: Origin,
     /// The execution from the start that it descends from: the low bits of that recipe's id.
     pub(crate) root: u32,
+    /// The seed of the target's own draws, if it descends from a stored schedule.
+    pub(crate) draws: Option<u64>,
     /// What happens first, in order.
     pub(crate) twists: Vec<Twist>,
     /// The choices that led into its last new cell, for splicing. They do not affect the execution.
@@ -80,6 +82,8 @@ pub(crate) struct Point {
 pub(crate) enum Twist {
     /// These choices, as far as they fit.
     Play(Vec<Choice>),
+    /// The campaign's seed at this position, fitted to this build. The execution ends with it.
+    Seed(u32),
     /// The sampler draws new parameters.
     Redraw,
     /// This step again, with a crash point or a disk fault inside it.

@@ -4,13 +4,16 @@ use crate::afl::{Focus, Loop, Settings, Start};
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, Sample};
 use crate::sample::RecoveryWhen;
+use crate::seeds::Find;
 use crate::signal::{GOALS, concerns_goal, open};
 use crate::snapshots::Snapshots;
 use crate::strategy::{Division, StrategyEntry};
+use crate::summary::{Reaching, Summary};
 use crate::task::{Found, Place, Task, TaskResult};
 use misrule_engine::{Capture, Fingerprint, Source, replay_recorded};
 use misrule_world::observe::error_of;
-use misrule_world::{Choice, Expectation, Violation, mix};
+use misrule_world::{Choice, Expectation, Violation, Vocabulary, mix};
+use std::ops::ControlFlow;
 
 /// The cells of the campaign's goal, if it has one.
 fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
@@ -29,6 +32,8 @@ pub(crate) struct Running<'a> {
     observer: &'a mut dyn Observer,
     fuzz: Loop<'a>,
     sample: Option<Sample>,
+    /// A copy: `Run::about` also gathers all counts.
+    vocabulary: Vocabulary,
     /// New failures that are to end the task.
     counted: usize,
     progress: Progress,
@@ -42,14 +47,14 @@ impl Running<'_> {
         snapshots: &mut Snapshots,
         observer: &mut dyn Observer,
     ) -> Result<TaskResult, CampaignError> {
-        let Task { place: Place { generation, shard }, archive: before, seen, ledger, .. } = task;
+        let Task { place: Place { generation, shard }, archive: before, seen, ledger, seeds, .. } = task;
         let options = campaign.options;
         let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
         let entry = StrategyEntry::named(&options.guidance)
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
         let strategy = entry.make(options.faults, options.steps_max, generation);
         let following = Following::of(campaign);
-        let sample = (following == Following::Sampled && generation > 0)
+        let sample = (following == Following::Sampled && (generation > 0 || !seeds.is_empty()))
             .then(|| Sample::new(campaign, snapshots.followed.take(), seed, ledger))
             .transpose()?;
         let unobserved =
@@ -60,6 +65,7 @@ impl Running<'_> {
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;
         }
+        let vocabulary = run.about().vocabulary.clone();
         let start = Start {
             run,
             strategy,
@@ -68,11 +74,22 @@ impl Running<'_> {
             seen,
             focus: focus(campaign),
             snapshots,
+            seeds: &options.seeds,
         };
         let (progress, result) = Default::default();
-        let mut running =
-            Running { campaign, observer, fuzz: Loop::new(start)?, sample, counted: 0, progress, result };
-        if generation == 0 {
+        let mut running = Running {
+            campaign,
+            observer,
+            fuzz: Loop::new(start)?,
+            sample,
+            vocabulary,
+            counted: 0,
+            progress,
+            result,
+        };
+        if !seeds.is_empty() {
+            running.sow(seeds.take(task.executions.map_or(usize::MAX, |executions| executions as usize)))?;
+        } else if generation == 0 {
             running.replay(&campaign.corpus[shard as usize])?;
         } else {
             // Tasks of processes take long, so one that finds a failure frees its worker to report it.
@@ -161,40 +178,71 @@ impl Running<'_> {
             if self.is_cut() {
                 break;
             }
-            let observed = self.fuzz.observed();
-            self.result.summary.count(observed);
-            self.progress.count(observed);
-            if observed.new_cells > 0 {
-                self.result.last_new = self.progress.executions;
-            }
-            if let Some(violation) = &observed.execution.violation {
-                unless_error(violation)?;
-                let fingerprint = Fingerprint::of(violation);
-                let solution = is_solution.then(|| (violation.clone(), observed.choices()));
-                let is_new = self.fuzz.seen(fingerprint) == 1;
-                let captured = is_new.then(|| observed.capturing.capture(self.fuzz.run())).flatten();
-                self.count(fingerprint);
-                if let Some((violation, choices)) = solution {
-                    self.found(violation, choices, is_new, captured);
-                }
-            }
-            self.follow()?;
-            if self.is_cut() {
-                break;
-            }
-            let options = self.campaign.options;
-            if self.result.summary.witness.is_none() && options.is_goal_reached(self.fuzz.run()) {
-                self.result.summary.witness = Some(self.fuzz.observed().choices());
-                if options.stop_at_goal {
-                    break;
-                }
-            }
-            if self.observer.progress(&self.progress) {
-                self.result.is_stopped = true;
+            self.result.summary.count(self.fuzz.observed());
+            if self.conclude(is_solution, true)?.is_break() {
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Executes seeds. They count toward no budget.
+    fn sow(&mut self, positions: impl Iterator<Item = usize>) -> Result<(), CampaignError> {
+        for at in positions {
+            let seed = &self.campaign.options.seeds[at];
+            let is_solution = self.fuzz.sow(at, seed)?;
+            if self.is_cut() {
+                break;
+            }
+            let (execution, counts) = (&self.fuzz.observed().execution, &mut self.result.summary.seeds);
+            // One that ends early is in the corpus already, up to there.
+            let is_repaired = !seed.script.choices().starts_with(&execution.choices);
+            counts.replayed += 1;
+            counts.repaired +=
+                u64::from(execution.violation.is_none() && execution.choices != seed.script.choices());
+            counts.steps += u64::from(execution.steps());
+            if self.conclude(is_solution, is_repaired)?.is_break() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes note of what the last execution found, and says whether the task goes on. `is_new` unless it is stored already.
+    fn conclude(&mut self, is_solution: bool, is_new: bool) -> Result<ControlFlow<()>, CampaignError> {
+        let (observed, options) = (self.fuzz.observed(), self.campaign.options);
+        self.progress.count(observed);
+        if observed.new_cells > 0 {
+            self.result.last_new = self.result.summary.executions;
+            if options.keeps_finds && is_new {
+                self.result.finds.extend(Find::of(observed, &self.vocabulary));
+            }
+        }
+        if let Some(violation) = &observed.execution.violation {
+            unless_error(violation)?;
+            let fingerprint = Fingerprint::of(violation);
+            let solution = is_solution.then(|| (violation.clone(), observed.choices()));
+            let is_new = self.fuzz.seen(fingerprint) == 1;
+            let captured = is_new.then(|| observed.capturing.capture(self.fuzz.run())).flatten();
+            self.count(fingerprint);
+            if let Some((violation, choices)) = solution {
+                self.found(violation, choices, is_new, captured);
+            }
+        }
+        self.follow()?;
+        if self.is_cut() {
+            return Ok(ControlFlow::Break(()));
+        }
+        if self.result.summary.witness.is_none() && options.is_goal_reached(self.fuzz.run()) {
+            let observed = self.fuzz.observed();
+            self.result.summary.witness =
+                Some(Reaching { seed: observed.draws, choices: observed.choices() });
+            if options.stop_at_goal {
+                return Ok(ControlFlow::Break(()));
+            }
+        }
+        self.result.is_stopped = self.observer.progress(&self.progress);
+        Ok(if self.result.is_stopped { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     }
 
     /// Lets the specification follow the last execution, if that is in its sample.
@@ -217,8 +265,10 @@ impl Running<'_> {
 
     /// Hands on a failure that is worth a look.
     fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool, captured: Option<Capture>) {
-        let Progress { executions, steps, .. } = self.progress;
-        let found = Found { captured, ..Found::new(violation, choices, executions, steps) };
+        let Summary { executions, steps, .. } = self.result.summary;
+        // An entry of the regression corpus has its own header.
+        let seed = (self.progress.executions > 0).then(|| self.fuzz.observed().draws);
+        let found = Found { captured, seed, ..Found::new(violation, choices, executions, steps) };
         self.observer.failed(&found);
         self.counted += usize::from(is_new && self.campaign.ends_with(&found));
         self.result.found.push(found);

@@ -4,6 +4,7 @@ use crate::archive::Archive;
 use crate::driver::{Driver, Leg, Route};
 use crate::path::Path;
 use crate::recipe::Point;
+use crate::seeds::Seed;
 use misrule_engine::{Execution, Mode, Unwatched, apart, execute, resume};
 use misrule_world::{FaultProfile, Report, Run, Snapshot, Watch};
 use std::collections::BTreeMap;
@@ -51,6 +52,7 @@ pub(crate) struct Replay<'a> {
     pub(crate) archive: &'a Archive,
     pub(crate) mode: Mode,
     pub(crate) faults: FaultProfile,
+    pub(crate) seeds: &'a [Seed],
 }
 
 impl Snapshots {
@@ -125,7 +127,7 @@ impl Snapshots {
             Some(saved) => (saved.driver, saved.path, Some(saved.snapshot)),
             None => (Driver::new(replay.faults), Path::default(), None),
         };
-        let (mut route, mut snapshot) = (Route { driver, legs }, None);
+        let (mut route, mut snapshot) = (Route { driver, legs, seeds: replay.seeds }, None);
         apart(&mut **self.world.as_mut()?, |run| {
             match &start {
                 Some(start) if run.restore(start, replay.mode.watch) => {

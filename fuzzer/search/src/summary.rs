@@ -4,10 +4,20 @@ use crate::coverage::{FacetKeys, Sample};
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::sample::RecoverySummary;
+use crate::seeds::SeedCounts;
 use misrule_models::stable_hash;
 use misrule_world::{About, CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+
+/// An execution that reached a goal.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Reaching {
+    /// The seed of the target's own draws.
+    pub seed: u64,
+    /// Its choices.
+    pub choices: Vec<Choice>,
+}
 
 /// What a campaign counted, or one of its tasks.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -37,7 +47,9 @@ pub struct Summary {
     /// What the checker counted.
     pub tally: Tally,
     /// The first execution that reached the campaign's goal.
-    pub witness: Option<Vec<Choice>>,
+    pub witness: Option<Reaching>,
+    /// What became of the seeds.
+    pub seeds: SeedCounts,
     /// How often each kind of choice was executed, and how often it had an effect.
     pub choices: [FaultCount; ChoiceKind::COUNT],
     /// Messages lost because a link was full.
@@ -84,6 +96,7 @@ impl Summary {
         self.steps_skipped += other.steps_skipped;
         self.steps_returning += other.steps_returning;
         self.exhausted |= other.exhausted;
+        self.seeds.add(other.seeds);
         self.tally.add(&other.tally);
         self.witness = self.witness.take().or_else(|| other.witness.clone());
         for (sum, more) in self.choices.iter_mut().zip(&other.choices) {

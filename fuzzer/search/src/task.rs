@@ -4,6 +4,7 @@ use crate::archive::{Archive, Learned};
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::Ledger;
 use crate::running::Running;
+use crate::seeds::Find;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::summary::Summary;
@@ -12,11 +13,12 @@ use misrule_models::stable_hash;
 use misrule_world::{Choice, Expectation, Violation, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// The place of a task in its campaign. Results are put together in the order of places.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Place {
-    /// The generation. The tasks of generation 0 replay the regression corpus, one entry each.
+    /// The generation. The tasks of generation 0 replay the regression corpus, one entry each, and then the seeds.
     pub generation: u32,
     /// The number in the generation.
     pub shard: u32,
@@ -58,6 +60,8 @@ pub struct Task {
     pub(crate) executions: Option<u64>,
     /// After this many steps it begins no other execution, if they are counted.
     pub(crate) steps: Option<u64>,
+    /// The seeds that it replays.
+    pub(crate) seeds: Range<usize>,
     /// What is known when it begins.
     pub(crate) archive: Archive,
     /// How often each failure was seen.
@@ -75,6 +79,8 @@ pub struct TaskResult {
     pub(crate) learned: Learned,
     /// Failing executions that are worth a look.
     pub(crate) found: Vec<Found>,
+    /// Executions that reached cells which the task did not know.
+    pub(crate) finds: Vec<Find>,
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     /// The execution that met the last new cell, counted from 1; 0 where none did.

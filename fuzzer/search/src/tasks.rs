@@ -8,11 +8,13 @@ use crate::archive::Archive;
 use crate::campaign::{Campaign, Outcome};
 use crate::fold::Fold;
 use crate::following::Ledger;
+use crate::seeds::{Find, batches};
 use crate::strategy::{Division, StrategyEntry};
 use crate::task::{Done, Found, Job, Place, Task, TaskResult, Work};
 use misrule_engine::{Failure, Fingerprint};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -38,6 +40,10 @@ pub struct Tasks<'a> {
     elapsed: Duration,
     /// Results of tasks that were stopped.
     stopped: BTreeMap<Place, Arc<TaskResult>>,
+    /// The seeds of each task that replays some.
+    batches: Vec<Range<usize>>,
+    /// The finds of `front` that nobody has taken.
+    finds: Vec<Find>,
 }
 
 /// A campaign at the end of a generation, to go on from later.
@@ -64,6 +70,8 @@ impl<'a> Tasks<'a> {
             is_ended: false,
             elapsed: Duration::ZERO,
             stopped: BTreeMap::new(),
+            batches: batches(&campaign.options.seeds, campaign.target.processes),
+            finds: Vec::new(),
         };
         tasks.advance();
         tasks
@@ -103,7 +111,7 @@ impl<'a> Tasks<'a> {
     /// How many tasks a generation has.
     pub fn shards(&self, generation: u32) -> u32 {
         match generation {
-            0 => self.campaign.corpus.len() as u32,
+            0 => (self.campaign.corpus.len() + self.batches.len()) as u32,
             _ if self.is_whole() => 1,
             _ => self.campaign.options.shards,
         }
@@ -359,15 +367,25 @@ impl<'a> Tasks<'a> {
 
     /// How the campaign ended: at its end, or interrupted, when all that has run counts.
     pub fn outcome(&self, interrupted: bool) -> Outcome {
-        let mut fold = self.front.clone();
-        if !self.is_over() {
-            let rest: BTreeMap<_, _> = self.results.range(self.next..).chain(&self.stopped).collect();
-            for result in rest.values() {
-                fold.add(result, &self.campaign, self.elapsed);
-            }
-        }
+        let (fold, _) = self.with_rest();
         let failures = self.failures_of(&fold, &self.counted(&fold));
         Outcome { summary: fold.summary(self.elapsed), failures, interrupted }
+    }
+
+    /// All results that count if the campaign ends now, and the finds of those beyond the front.
+    fn with_rest(&self) -> (Fold, Vec<Find>) {
+        let mut fold = self.front.clone();
+        let rest = self.results.range(self.next..).chain(&self.stopped).filter(|_| !self.is_over());
+        let rest: BTreeMap<_, _> = rest.collect();
+        let finds = rest.values().flat_map(|result| fold.add(result, &self.campaign, self.elapsed)).collect();
+        (fold, finds)
+    }
+
+    /// The executions that have reached new coverage since the last call. `at_end` adds those of tasks that were stopped.
+    pub fn take_finds(&mut self, at_end: bool) -> Vec<Find> {
+        let mut finds = std::mem::take(&mut self.finds);
+        finds.extend(at_end.then(|| self.with_rest().1).into_iter().flatten());
+        finds
     }
 
     fn task(&mut self, place: Place) -> Task {
@@ -391,7 +409,9 @@ impl<'a> Tasks<'a> {
         let stop_after_failures = options.stop_after_failures.saturating_sub(counted);
         let own = own.filter(|_| generation > 1).map(|own| &own.summary);
         let ledger = Ledger::of(fold.map(|fold| &fold.summary).into_iter().chain(own));
-        Task { place, executions, steps, archive, seen, stop_after_failures, ledger }
+        let batch = (shard as usize).checked_sub(self.campaign.corpus.len()).filter(|_| generation == 0);
+        let seeds = batch.map_or(0..0, |batch| self.batches[batch].clone());
+        Task { place, executions, steps, seeds, archive, seen, stop_after_failures, ledger }
     }
 
     /// Takes the result of a job, so long after the campaign began. Returns the last generation that it finished, if it did.
@@ -436,7 +456,10 @@ impl<'a> Tasks<'a> {
                 continue;
             }
             let Some(result) = self.results.get(&self.next) else { break };
-            self.front.add(result, &self.campaign, self.elapsed);
+            self.finds.extend(self.front.add(result, &self.campaign, self.elapsed));
+            if self.next.generation == 0 {
+                self.front.summary.seeds.points = self.front.archive.cells().len() as u64;
+            }
             self.next.shard += 1;
         }
         finished

@@ -1,15 +1,15 @@
 //! What a supervisor and its workers tell each other.
 
+use super::errand::{Errand, Outcome};
 use crate::corpus::Corpus;
 use crate::failures::{Saved, Saver, Slot};
 use crate::goals::Witness;
 use crate::options::Options;
 use crate::plan::Plan;
-use crate::regress::Tested;
 use crate::spec::Spec;
 use misrule_engine::Failure;
 use misrule_report::Style;
-use misrule_search::{Done, Found, Job};
+use misrule_search::{Done, Found, Job, Reaching, Seed};
 use misrule_world::Choice;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
@@ -29,6 +29,7 @@ pub(crate) struct Brief {
     pub(super) target: String,
     pub(super) options: Options,
     pub(super) corpus: Corpus,
+    pub(super) seeds: Vec<Seed>,
     /// The run directory, as it is shown.
     pub(super) folder: OsString,
     pub(super) program: Option<String>,
@@ -41,6 +42,7 @@ impl Brief {
             target: plan.target.name.to_owned(),
             options: plan.options.clone(),
             corpus: corpus.clone(),
+            seeds: plan.search.seeds.to_vec(),
             folder: saver.folder.shown.clone().into(),
             program: saver.program.map(str::to_owned),
             is_colored: saver.style == Style::Color,
@@ -56,9 +58,9 @@ pub(crate) enum Order {
     /// Write the directory of one of its failures.
     Save(Box<Failure>, Slot),
     /// Minimize and save an execution that reached the campaign's goal.
-    Witness(Vec<Choice>),
-    /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec` replaces its own.
-    Replay { file: OsString, update: bool, spec: Option<Spec> },
+    Witness(Reaching),
+    /// Do an errand.
+    Errand { errand: Box<Errand>, has_processes: bool },
     /// Execute the text of a schedule, and repair choices that do not fit.
     Attempt { schedule: String, spec: Option<Spec>, journal: OsString },
 }
@@ -87,8 +89,8 @@ pub(crate) enum Answer {
     Saved(Result<Box<Saved>, String>),
     /// The schedule that reaches the goal, if it does so again, or why it could not be saved.
     Witness(Result<Option<Witness>, String>),
-    /// What the replay showed.
-    Replayed(Tested),
+    /// What the errand gave.
+    Errand(Box<Outcome>),
     /// The attempt did not end the process.
     Survived,
 }

@@ -7,17 +7,18 @@ use super::protocol::{Answer, Brief, Greeting, Order, Progress};
 use super::pulse;
 use crate::brake::{Brake, MINIMIZE_FOR};
 use crate::codec::{decode, encode};
+use crate::coverage::Opened;
 use crate::failures::Saver;
 use crate::folder::Folder;
 use crate::goals::Witness;
 use crate::plan::Plan;
-use crate::{corpus, regress, schedules};
+use crate::{corpus, schedules};
 use misrule_engine::{Attempts, Execution, Misfit, Mode, execute_explicit};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::Style;
-use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Snapshots};
+use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Reaching, Snapshots};
 use misrule_world::Watch;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -95,16 +96,22 @@ impl Worker<'_> {
                 let saved = self.saver.seeded(failure.seed).save(&failure, slot, brake);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
-            Order::Witness(choices) => {
+            Order::Witness(Reaching { seed, choices }) => {
                 let options = self.campaign.options;
                 let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
                 let begun = Stopwatch::start();
                 let is_late = || has_processes && begun.elapsed() >= MINIMIZE_FOR;
                 let mut goes_on = |_: &Attempts<'_>| !reporter.tick(|| Progress::Alive) && !is_late();
-                let saved = Witness::save(self.saver, goal, &choices, options.minimize, &mut goes_on);
+                let saved = Witness::save(
+                    &self.saver.seeded(Some(seed)),
+                    goal,
+                    &choices,
+                    options.minimize,
+                    &mut goes_on,
+                );
                 Ok(Answer::Witness(saved.map_err(|error| error.to_string())))
             }
-            Order::Replay { .. } | Order::Attempt { .. } => Err(wrong_order()),
+            Order::Errand { .. } | Order::Attempt { .. } => Err(wrong_order()),
         }
     }
 }
@@ -171,11 +178,12 @@ pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     let mut pipes =
         Pipes::open().map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")))?;
     let Greeting { memory, campaign } = decode(&pipes.order()).ok_or_else(wrong_order)?;
-    let mut process = Process { session, pipes, memory: Some(memory << 20) };
-    let Some(Brief { target, options, corpus, folder, program, is_colored }) = campaign else {
+    let mut process = Process { session, pipes, memory: Some(memory << 20), opened: None };
+    let Some(Brief { target, options, corpus, seeds, folder, program, is_colored }) = campaign else {
         process.work(None)
     };
-    let plan = Plan::resolve(session, session.target(&target)?, &options)?;
+    let mut plan = Plan::resolve(session, session.target(&target)?, &options)?;
+    (plan.search.seeds, plan.search.keeps_finds) = (seeds.into(), true);
     let corpus = corpus.load(plan.target)?;
     let (entries, folder) =
         (corpus::entries(&corpus, &plan.brake), Folder::existing(session, Path::new(&folder)));
@@ -192,6 +200,8 @@ struct Process<'a, 's> {
     pipes: Pipes,
     /// The limit in bytes, until it is set.
     memory: Option<u64>,
+    /// The world of its last errand.
+    opened: Option<Opened>,
 }
 
 impl Process<'_, '_> {
@@ -223,12 +233,17 @@ impl Process<'_, '_> {
     ) -> Result<Answer, Error> {
         let session = self.session;
         match order {
-            Order::Replay { file, update, spec } => {
-                self.confine(schedules::has_processes(session, Path::new(&file)))?;
-                let tested = regress::test(session, Path::new(&file), update, spec.as_ref(), &mut || {
-                    self.report(Progress::Alive);
+            Order::Errand { errand, has_processes } => {
+                self.confine(has_processes)?;
+                let (mut opened, mut reported) = (self.opened.take(), Stopwatch::start());
+                let outcome = errand.run(session, &mut opened, &mut || {
+                    if reported.elapsed() >= REPORT_EVERY {
+                        reported = Stopwatch::start();
+                        self.report(Progress::Alive);
+                    }
                 });
-                Ok(Answer::Replayed(tested))
+                self.opened = opened;
+                Ok(Answer::Errand(outcome.into()))
             }
             Order::Attempt { schedule, spec, journal } => {
                 let loaded = schedules::parse("attempt".to_owned(), schedule.as_bytes(), spec, |name| {

@@ -1,5 +1,6 @@
 //! One schedule of the corpus: whether it still behaves as its header records.
 
+use super::repair::record_states;
 use crate::folder::{read, write};
 use crate::schedules::{self, Checked, Loaded};
 use crate::shown;
@@ -13,9 +14,6 @@ use misrule_world::{Expectation, Violation};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
-/// A replay says that it still runs after this many steps, or after each one if nodes are processes.
-const STEPS_TOLD: u32 = 10_000;
-
 /// What a replay showed, compared with what the header records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
@@ -25,6 +23,10 @@ pub enum Outcome {
     Passes,
     /// It passes now, and a failure was recorded. The header says so now.
     Updated,
+    /// It no longer behaved as recorded, and the file has a repair now.
+    Repaired,
+    /// A repair was found, and not written.
+    Repairable,
     /// It passes, and a failure is recorded: the bug may be fixed.
     PassesNow,
     /// It fails, and a pass or another failure is recorded.
@@ -48,6 +50,8 @@ impl Outcome {
             Self::Fails => ("fails-as-recorded", OK),
             Self::Passes => ("passes-as-recorded", OK),
             Self::Updated => ("updated", OK),
+            Self::Repaired => ("repaired", OK),
+            Self::Repairable => ("repairable", DIVERGED),
             Self::PassesNow => ("passes-now", DIVERGED),
             Self::FailsOtherwise => ("fails-otherwise", FOUND),
             Self::Drifted => ("drifted", DIVERGED),
@@ -72,9 +76,11 @@ pub struct Tested {
     pub seconds: f64,
     /// The error that its replay ended in, such as a call that is not simulated.
     pub error: Option<String>,
+    /// What a repair changes, as a unified diff.
+    pub diff: Option<String>,
 }
 
-/// Replays a schedule. Calls `alive` now and then.
+/// Replays a schedule. Calls `alive` after each step.
 pub(crate) fn test(
     session: &Session<'_>,
     path: &Path,
@@ -85,12 +91,7 @@ pub(crate) fn test(
     let (watch, mut ended_in) = (Stopwatch::start(), None);
     let (outcome, text) = match schedules::load_with(session, path, None, spec) {
         Ok(mut loaded) => {
-            let has_processes = loaded.target.processes;
-            let checked = loaded.replay(false, &mut |step, _| {
-                if has_processes || step.is_multiple_of(STEPS_TOLD) {
-                    alive();
-                }
-            });
+            let checked = loaded.replay(false, &mut |_, _| alive());
             match checked.evaluated() {
                 Ok(checked) => conclude(session, path, &mut loaded, &checked, update),
                 Err(error) => {
@@ -110,6 +111,7 @@ pub(crate) fn test(
         text,
         seconds: watch.elapsed().as_secs_f64(),
         error: ended_in,
+        diff: None,
     }
 }
 
@@ -161,14 +163,14 @@ pub(super) fn died(session: &Session<'_>, path: &Path, violation: &Violation, se
         Ok(expect) => failing(&file, &expect, violation),
         Err(error) => (Outcome::Unreadable, error.to_string()),
     };
-    Tested { file, outcome, text, seconds, error: None }
+    Tested { file, outcome, text, seconds, error: None, diff: None }
 }
 
 /// What to say of a schedule whose nodes are processes, and kept their worker waiting for too long.
 pub(super) fn too_slow(path: &Path, seconds: f64) -> Tested {
     let file = path.display().to_string();
     let text = format!("{file}: inconclusive: a step took too long for --hang-after");
-    Tested { file, outcome: Outcome::Unknown, text, seconds, error: None }
+    Tested { file, outcome: Outcome::Unknown, text, seconds, error: None, diff: None }
 }
 
 fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
@@ -190,7 +192,7 @@ fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
     }
 }
 
-fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome, String) {
+pub(super) fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome, String) {
     let fingerprint = Fingerprint::of(violation).to_string();
     let recorded = match expect {
         Expectation::Fail { fingerprint: recorded, .. } if *recorded == fingerprint => {
@@ -212,6 +214,7 @@ fn guard(
     loaded: &mut Loaded<'_>,
     checked: &Checked,
 ) -> (Outcome, String) {
+    record_states(loaded, &checked.replay.choices);
     let header = &mut loaded.file.header;
     header.expect = Expectation::Pass;
     header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);

@@ -2,17 +2,19 @@
 
 mod entry;
 mod junit;
+mod repair;
+mod search;
+mod states;
 
 pub(crate) use entry::test;
 pub use entry::{Outcome, Tested};
 pub use junit::junit;
+pub use repair::Repairing;
 
-use crate::pool::{Answer, Event, Limits, Order, Pool, was_silent};
+use crate::pool::{self, Errand, Limits, run_errands, was_silent};
 use crate::schedules;
 use crate::spec::Spec;
-use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
-use misrule_host::interrupt;
 use misrule_host::session::Session;
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -27,48 +29,64 @@ pub fn replay_all(
     update: bool,
     spec: Option<&Spec>,
 ) -> Result<Vec<Tested>, Error> {
-    let Some(mut pool) = Pool::new(session, limits.workers(session).min(files.len()), limits, None) else {
-        return Ok(files.iter().map(|file| test(session, file, update, spec, &mut || ())).collect());
-    };
-    interrupt::install();
-    // Nodes that are processes come first: a worker limits its memory once it runs other code under test.
-    let mut order: Vec<usize> = (0..files.len()).collect();
     let has_processes: Vec<bool> = files.iter().map(|file| schedules::has_processes(session, file)).collect();
-    order.sort_by_key(|file| !has_processes[*file]);
-    let (mut order, mut running, mut tested) = (order.into_iter(), BTreeMap::new(), BTreeMap::new());
-    while tested.len() < files.len() && !interrupt::requested() {
-        while let Some(worker) = pool.idle()
-            && let Some(file) = order.next()
-        {
-            running.insert(worker, (file, Stopwatch::start()));
-            pool.expect_processes(worker, has_processes[file]);
-            pool.start(
-                worker,
-                &Order::Replay { file: files[file].clone().into(), update, spec: spec.cloned() },
-            )?;
-        }
-        let Some((worker, event)) = pool.next()? else { continue };
-        let (file, since) = running[&worker];
-        let result = match event {
-            Event::Progress(_) => continue,
-            Event::Answer(Answer::Replayed(result)) => result,
-            Event::Died(violation) if has_processes[file] && was_silent(&violation) => {
-                entry::too_slow(&files[file], since.elapsed().as_secs_f64())
-            }
-            Event::Died(violation) => {
-                entry::died(session, &files[file], &violation, since.elapsed().as_secs_f64())
-            }
-            Event::Answer(_) | Event::Lost => {
-                return Err(Error::Internal("a replay has no result".to_owned()));
-            }
+    let errand = |at: usize| Errand::Replay { file: files[at].clone().into(), update, spec: spec.cloned() };
+    let mut tested = BTreeMap::new();
+    run_errands(session, limits, &has_processes, &errand, &mut |at, outcome, seconds| {
+        let result = match outcome {
+            Ok(outcome) => as_tested(outcome)?,
+            Err(death) if has_processes[at] && was_silent(&death) => entry::too_slow(&files[at], seconds),
+            Err(death) => entry::died(session, &files[at], &death, seconds),
         };
-        tested.insert(file, result);
-    }
+        tested.insert(at, result);
+        Ok(())
+    })?;
     Ok(tested.into_values().collect())
 }
 
+/// Repairs those of the replayed files that need it. Ctrl-C leaves the others as they were tested.
+pub fn repair_all(
+    session: &Session<'_>,
+    files: &[PathBuf],
+    tested: &mut [Tested],
+    limits: Limits,
+    how: Repairing,
+) -> Result<(), Error> {
+    let is_open =
+        |it: &Tested| it.error.is_none() && !matches!(it.outcome, Outcome::Skipped | Outcome::Unknown);
+    let open: Vec<(usize, Tested)> =
+        tested.iter().cloned().enumerate().filter(|(_, it)| is_open(it)).collect();
+    let has_processes: Vec<bool> =
+        open.iter().map(|(at, _)| schedules::has_processes(session, &files[*at])).collect();
+    let errand = |at: usize| Errand::Repair {
+        file: files[open[at].0].clone().into(),
+        tested: open[at].1.clone(),
+        how,
+    };
+    run_errands(session, limits, &has_processes, &errand, &mut |at, outcome, _| {
+        let tested = &mut tested[open[at].0];
+        match outcome {
+            Ok(outcome) => *tested = as_tested(outcome)?,
+            // Its replay has said so already.
+            Err(_) if matches!(tested.outcome, Outcome::Fails | Outcome::FailsOtherwise) => {}
+            Err(death) => {
+                let said = if tested.text.is_empty() { &tested.file } else { &tested.text };
+                tested.text = format!("{said}; cannot be repaired: in a schedule nearby, {}", death.message);
+            }
+        }
+        Ok(())
+    })
+}
+
+fn as_tested(outcome: pool::Outcome) -> Result<Tested, Error> {
+    match outcome {
+        pool::Outcome::Tested(tested) => Ok(tested),
+        pool::Outcome::Measured(_) => Err(Error::Internal("a replay has no result".to_owned())),
+    }
+}
+
 /// All schedules in these directories, at any depth, in the order of names.
-pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+pub(crate) fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let mut found = Vec::new();
     let mut open = folders.to_vec();
     while let Some(folder) = open.pop() {
@@ -92,6 +110,12 @@ pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec
         }
     }
     found.sort();
+    Ok(found)
+}
+
+/// All schedules in these directories, at any depth, in the order of names. It is an error if there is none.
+pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+    let found = any_below(session, folders)?;
     if found.is_empty() {
         let folders: Vec<String> = folders.iter().map(|folder| folder.display().to_string()).collect();
         let text = format!(

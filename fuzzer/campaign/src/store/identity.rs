@@ -22,6 +22,9 @@ pub(super) struct Identity {
     /// Hashes of the files of node programs, by their paths.
     programs: BTreeMap<String, u64>,
     pub(super) corpus: u64,
+    /// A hash of the seeds that the campaign began with, if it had any.
+    #[serde(default)]
+    pub(super) seeds: Option<u64>,
 }
 
 impl Identity {
@@ -43,6 +46,7 @@ impl Identity {
                 .map_err(|error| Error::Input(format!("{}: {error}", program.display())))?,
             programs: programs::files(session, &commands::of(plan.target, &plan.options.set)),
             corpus: corpus::hash(corpus),
+            seeds: None,
         })
     }
 
@@ -77,6 +81,9 @@ impl Identity {
                 format!(
                     "the node program has changed since the campaign began ({path}): restore it, or start a new campaign"
                 )
+            }
+            _ if self.seeds != theirs.seeds => {
+                "another machine has just begun the campaign with other seeds: try again".to_owned()
             }
             _ => "the campaign began with another corpus: copy its corpus/ here, or start a new campaign"
                 .to_owned(),

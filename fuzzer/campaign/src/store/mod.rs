@@ -2,6 +2,7 @@
 //! take part. Whatever is lost can be computed again, so a store notes its troubles and carries on.
 
 mod identity;
+mod offer;
 mod programs;
 mod shared;
 
@@ -9,8 +10,10 @@ pub(crate) use shared::options_at;
 pub use shared::supervisors;
 
 use crate::codec::{decode, encode};
+use crate::coverage::Seeds;
 use crate::exchange::{self, Exchange, Put, Trouble};
 use crate::folder::Folder;
+use crate::options::Start;
 use crate::plan::Plan;
 use crate::run::Purpose;
 use crate::schedules::Loaded;
@@ -20,7 +23,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
-use misrule_search::{Campaign, Checkpoint, Done, Place, Tasks, Work};
+use misrule_search::{Campaign, Checkpoint, Done, Place, Seed, Tasks, Work};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,6 +31,8 @@ use std::time::Duration;
 
 /// Group and name of the campaign's identity.
 const IDENTITY: (&str, &str) = ("identity", "campaign");
+/// The group of the seeds that the campaign began with.
+const SEEDS: &str = "seeds";
 /// The group of minimized failures.
 const MINIMIZED: &str = "minimized";
 /// The group of failures that were found by tasks that did not finish.
@@ -82,14 +87,14 @@ fn work(group: &str, name: &str) -> Option<Work> {
 }
 
 impl Store {
-    /// Opens the run directory and the server. Refuses either if it holds another campaign.
+    /// Opens the run directory and the server, and reads the seeds. Refuses either if it holds another campaign.
     pub(crate) fn open(
         session: &Session<'_>,
         plan: &Plan<'_>,
         folder: &Folder,
         corpus: &[Loaded<'_>],
         purpose: Purpose,
-    ) -> Result<Self, Error> {
+    ) -> Result<(Self, Seeds), Error> {
         let mut store = Self {
             exchanges: Vec::new(),
             target: plan.target.name,
@@ -102,33 +107,76 @@ impl Store {
             has_failed_to_read: false,
         };
         if plan.workers == 0 {
-            return Ok(store);
+            return Ok((store, Seeds::read(session, plan)?));
         }
         store.exchanges.push(Box::new(exchange::Folder::open(&folder.path.join("state"))?));
         store.exchanges.extend(plan.options.join.as_deref().map(exchange::connect).transpose()?);
-        let mut identity = Identity::of(session, plan, corpus)?;
-        // Saving the failures of others needs no corpus.
-        if let Some(theirs) = store.get(IDENTITY.0, IDENTITY.1).filter(|_| purpose == Purpose::Pull) {
-            identity.corpus = Identity::parse(&theirs)?.corpus;
+        let entered = store.enter(session, plan, Identity::of(session, plan, corpus)?, purpose);
+        let seeds = entered.map_err(|error| match (error, offer::offer(session, plan, folder)) {
+            (Error::Usage(text), Some(command)) if matches!(plan.options.start, Start::Resume(_)) => {
+                Error::Usage(format!("{text}. This one starts from the old one's coverage:\n  {command}"))
+            }
+            (error, _) => error,
+        })?;
+        if purpose == Purpose::Search {
+            store.join();
         }
-        store.identity = identity.bytes();
+        Ok((store, seeds))
+    }
+
+    /// Makes both exchanges hold this campaign, and returns its seeds. One that has begun keeps those that it began with: its
+    /// coverage corpus has grown since, and differs between machines.
+    fn enter(
+        &mut self,
+        session: &Session<'_>,
+        plan: &Plan<'_>,
+        mut identity: Identity,
+        purpose: Purpose,
+    ) -> Result<Seeds, Error> {
+        let mut seeds = None;
+        if let Some(theirs) = self.get(IDENTITY.0, IDENTITY.1) {
+            let theirs = Identity::parse(&theirs)?;
+            identity.seeds = theirs.seeds;
+            // Saving the failures of others needs no corpus.
+            if purpose == Purpose::Pull {
+                identity.corpus = theirs.corpus;
+            }
+        } else {
+            let read = seeds.insert(Seeds::read(session, plan)?);
+            identity.seeds = (!read.all.is_empty()).then(|| self.put_seeds(&read.all));
+        }
+        self.identity = identity.bytes();
         // Look at both first: if one has another campaign, the other must not get this one.
         for claims in [false, true] {
-            for exchange in store.exchanges.iter_mut().rev() {
+            for exchange in self.exchanges.iter_mut().rev() {
                 if claims {
-                    exchange.put(IDENTITY.0, IDENTITY.1, &store.identity)?;
+                    exchange.put(IDENTITY.0, IDENTITY.1, &self.identity)?;
                 }
                 if let Some(theirs) =
-                    exchange.get(IDENTITY.0, IDENTITY.1)?.filter(|theirs| *theirs != store.identity)
+                    exchange.get(IDENTITY.0, IDENTITY.1)?.filter(|theirs| *theirs != self.identity)
                 {
                     return Err(identity.refusal(&Identity::parse(&theirs)?));
                 }
             }
         }
-        if purpose == Purpose::Search {
-            store.join();
-        }
-        Ok(store)
+        let Some(hash) = identity.seeds.filter(|_| seeds.is_none()) else {
+            return Ok(seeds.unwrap_or_default());
+        };
+        let bytes = self.get(SEEDS, &format!("{hash:016x}")).filter(|bytes| stable_hash(bytes) == hash);
+        let lost = || {
+            Error::Usage("the seeds that the campaign began with are lost: start a new campaign".to_owned())
+        };
+        Ok(Seeds { all: bytes.and_then(|bytes| decode(&bytes)).ok_or_else(lost)?, problems: Vec::new() })
+    }
+
+    /// Stores the seeds under their hash, and returns it.
+    fn put_seeds(&mut self, seeds: &[Seed]) -> u64 {
+        let bytes = encode(&seeds);
+        let hash = stable_hash(&bytes);
+        let put =
+            self.exchanges.iter_mut().map(|exchange| exchange.put(SEEDS, &format!("{hash:016x}"), &bytes));
+        self.troubles.extend(put.filter_map(Result::err));
+        hash
     }
 
     /// What has gone wrong since the last call.

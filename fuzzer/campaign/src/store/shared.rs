@@ -1,6 +1,6 @@
 //! The part of a store that other machines share: claims, their results, and the campaign's time.
 
-use super::{CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, Store, UNFINISHED, fold, name, results};
+use super::{CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, SEEDS, Store, UNFINISHED, fold, name, results};
 use crate::exchange::{self, Exchange, Put, Trouble};
 use crate::failures::Saver;
 use crate::options::Options;
@@ -209,9 +209,13 @@ impl Store {
     /// Puts into each exchange what only the other one has.
     fn even_out(&mut self, generation: u32) {
         let recent = (generation.saturating_sub(2 * CHECKPOINT_EVERY)..=generation + 1).map(results);
-        for group in
-            recent.chain([fold(0), fold(CHECKPOINT_EVERY), MINIMIZED.to_owned(), UNFINISHED.to_owned()])
-        {
+        for group in recent.chain([
+            fold(0),
+            fold(CHECKPOINT_EVERY),
+            SEEDS.to_owned(),
+            MINIMIZED.to_owned(),
+            UNFINISHED.to_owned(),
+        ]) {
             let Some(all) =
                 (0..self.exchanges.len()).map(|at| self.names_at(at, &group)).collect::<Option<Vec<_>>>()
             else {

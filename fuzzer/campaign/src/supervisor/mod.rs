@@ -8,6 +8,7 @@ mod view;
 
 pub(crate) use view::View;
 
+use crate::coverage::{Growth, Keeper};
 use crate::failures::{Saved, Saver};
 use crate::goals::Witness;
 use crate::plan::Plan;
@@ -42,6 +43,7 @@ pub(crate) struct Supervisor<'m, 's> {
     /// What each busy worker was asked.
     asked: BTreeMap<usize, Asked>,
     ledger: Ledger<'m>,
+    keeper: Keeper<'m>,
     witness: Option<Witness>,
     view: View<'m, 's>,
     activity: Activity,
@@ -65,6 +67,7 @@ pub(crate) struct Ended {
     pub(crate) witness: Option<Witness>,
     /// The end, counted from when this process began.
     pub(crate) moment: Moment,
+    pub(crate) growth: Growth,
     pub(crate) can_resume: bool,
     pub(crate) error: Option<Error>,
     /// Why the server may lack results.
@@ -79,6 +82,7 @@ impl<'m, 's> Supervisor<'m, 's> {
         campaign: Campaign<'m>,
         saver: &'m Saver<'m>,
         mut store: Store,
+        keeper: Keeper<'m>,
         pool: Option<Pool>,
         view: View<'m, 's>,
     ) -> Self {
@@ -95,6 +99,7 @@ impl<'m, 's> Supervisor<'m, 's> {
             snapshots: Snapshots::default(),
             asked: BTreeMap::new(),
             ledger: Ledger::new(saver),
+            keeper,
             witness: None,
             view,
             activity: Activity::default(),
@@ -121,6 +126,9 @@ impl<'m, 's> Supervisor<'m, 's> {
             }
             self.listen()?;
             self.exchange(purpose);
+            if purpose == Purpose::Search {
+                self.keep_finds();
+            }
             self.stop_needless()?;
         }
         self.finish(purpose)
@@ -175,8 +183,8 @@ impl<'m, 's> Supervisor<'m, 's> {
             self.listen()?;
             self.stop_needless()?;
         }
-        if let Some(choices) = outcome.summary.witness.clone() {
-            self.save_witness(choices)?;
+        if let Some(reaching) = outcome.summary.witness.clone() {
+            self.save_witness(reaching)?;
         }
         if is_over {
             self.ledger.drop_uncounted();
@@ -192,8 +200,21 @@ impl<'m, 's> Supervisor<'m, 's> {
         self.warn_of_store();
         self.view.end(status)?;
         let can_resume = self.pool.is_some() && !is_over && !self.tasks.has_enough();
-        let Self { ledger, witness, error, doubts, .. } = self;
-        Ok(Ended { outcome, saved: ledger.into_saved(), witness, moment, can_resume, error, missing, doubts })
+        let Self { ledger, witness, error, doubts, keeper, mut tasks, .. } = self;
+        let (growth, unwritten) =
+            keeper.finish(if purpose == Purpose::Search { tasks.take_finds(true) } else { Vec::new() });
+        let error = error.or(unwritten);
+        Ok(Ended {
+            outcome,
+            saved: ledger.into_saved(),
+            witness,
+            moment,
+            growth,
+            can_resume,
+            error,
+            missing,
+            doubts,
+        })
     }
 
     /// Adds the failures of tasks that have no result: here, before a resume, or on another machine.
@@ -231,6 +252,14 @@ impl<'m, 's> Supervisor<'m, 's> {
             self.store.checkpoint(&self.tasks);
         }
         self.admit_settled();
+        self.keep_finds();
+    }
+
+    /// Adds to the coverage corpus. The campaign goes on if it cannot.
+    fn keep_finds(&mut self) {
+        let warned =
+            self.keeper.add(self.tasks.take_finds(false)).map_or(Ok(()), |text| self.view.warn(&text));
+        self.check(warned);
     }
 
     fn admit_settled(&mut self) {

@@ -5,8 +5,8 @@ use crate::failures::Slot;
 use crate::pool::{Answer, Event, Noted, Order, Pool, Worker, read_journal, was_silent};
 use misrule_engine::Failure;
 use misrule_host::exit::Error;
-use misrule_search::{Done, Found, Job, Place, TaskResult, Work};
-use misrule_world::{Choice, Violation};
+use misrule_search::{Done, Found, Job, Place, Reaching, TaskResult, Work};
+use misrule_world::Violation;
 use std::fs;
 use std::path::PathBuf;
 
@@ -14,7 +14,7 @@ use std::path::PathBuf;
 pub(super) enum Asked {
     Job(Work, Attempt),
     Save(Box<Failure>, Slot),
-    Witness(Vec<Choice>),
+    Witness(Reaching),
 }
 
 impl Asked {
@@ -75,12 +75,12 @@ impl Supervisor<'_, '_> {
     }
 
     /// Lets a worker minimize and save an execution that reached the goal, and waits for it.
-    pub(super) fn save_witness(&mut self, choices: Vec<Choice>) -> Result<(), Error> {
+    pub(super) fn save_witness(&mut self, reaching: Reaching) -> Result<(), Error> {
         let Some(worker) = self.idle() else { return Ok(()) };
         if self.is_done_replaying() {
             return self.warn_of_witness();
         }
-        self.start(worker, Asked::Witness(choices))?;
+        self.start(worker, Asked::Witness(reaching))?;
         while !self.asked.is_empty() {
             self.listen()?;
             self.stop_needless()?;
@@ -91,7 +91,7 @@ impl Supervisor<'_, '_> {
     fn start(&mut self, worker: usize, asked: Asked) -> Result<(), Error> {
         let order = match &asked {
             Asked::Save(failure, slot) => Order::Save(failure.clone(), *slot),
-            Asked::Witness(choices) => Order::Witness(choices.clone()),
+            Asked::Witness(reaching) => Order::Witness(reaching.clone()),
             Asked::Job(work, attempt) => {
                 let job =
                     self.tasks.job(*work).ok_or_else(|| Error::Internal("a job is unknown".to_owned()))?;

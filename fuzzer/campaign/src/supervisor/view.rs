@@ -87,7 +87,7 @@ impl<'m, 's> View<'m, 's> {
     }
 
     /// Writes a warning, each once.
-    pub(super) fn warn(&mut self, text: &str) -> Result<(), Error> {
+    pub(crate) fn warn(&mut self, text: &str) -> Result<(), Error> {
         if self.warnings.iter().any(|known| known == text) {
             return Ok(());
         }

@@ -3,6 +3,7 @@
 mod audit;
 mod check;
 mod compare;
+mod corpus;
 mod crash_states;
 mod explore;
 mod export;
@@ -57,6 +58,7 @@ enum Command {
     Replay(replay::Arguments),
     Keep(keep::Arguments),
     Regress(regress::Arguments),
+    Corpus(corpus::Arguments),
     Migrate(migrate::Arguments),
     Minimize(minimize::Arguments),
     Show(show::Arguments),
@@ -90,6 +92,7 @@ impl Cli {
             Command::Replay(arguments) => replay::run(arguments, session),
             Command::Keep(arguments) => keep::run(arguments, session),
             Command::Regress(arguments) => regress::run(arguments, session),
+            Command::Corpus(arguments) => corpus::run(arguments, session),
             Command::Migrate(arguments) => migrate::run(arguments, session),
             Command::Minimize(arguments) => minimize::run(arguments, session),
             Command::Show(arguments) => show::run(arguments, session),

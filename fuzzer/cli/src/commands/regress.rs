@@ -6,12 +6,14 @@ use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, FOUND, INPUT, INTERRUPTED, OK, UNKNOWN};
 use crate::folder::write;
 use crate::session::Session;
+use crate::{interrupt, numbers};
 use clap::Args;
-use misrule_campaign::regress::{Tested, junit, replay_all, schedules_below};
+use misrule_campaign::regress::{Repairing, Tested, junit, repair_all, replay_all, schedules_below};
 use misrule_report::terminal::clean;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::time::Duration;
 
 /// Replays the corpus and shows each schedule that no longer behaves as its header records
 ///
@@ -23,7 +25,7 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule regress\n  misrule regress corpus/kv --junit target/junit.xml\n  \
-                  misrule regress --update   # then review the changes with git diff"
+                  misrule regress --repair\n  misrule regress --repair --update   # then review the changes with git diff"
 )]
 pub(super) struct Arguments {
     /// Directory with schedules, at any depth; or one schedule
@@ -34,7 +36,13 @@ pub(super) struct Arguments {
     junit: Option<PathBuf>,
     #[command(flatten)]
     workers: WorkerFlags,
-    /// Record that schedules pass now: their bugs are fixed, and they become guards
+    /// Search near each schedule that no longer fits for one that does the same on this build, and show the difference
+    #[arg(long, conflicts_with = "spec")]
+    repair: bool,
+    /// Search for TIME at most for each repair
+    #[arg(long, requires = "repair", default_value = "30s", value_parser = numbers::some_time)]
+    time: Duration,
+    /// Record that schedules pass now: their bugs are fixed, and they become guards. Also writes repairs
     #[arg(long, conflicts_with = "spec")]
     update: bool,
     #[command(flatten)]
@@ -48,13 +56,20 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let files = schedules_below(session, std::slice::from_ref(&arguments.folder))?;
     let spec = arguments.spec.read(session)?;
     let watch = Stopwatch::start();
-    let tested = replay_all(session, &files, arguments.workers.limits(), arguments.update, spec.as_ref())?;
+    let (limits, update) = (arguments.workers.limits(), arguments.update);
+    let mut tested = replay_all(session, &files, limits, update && !arguments.repair, spec.as_ref())?;
+    if arguments.repair && tested.len() == files.len() {
+        repair_all(session, &files, &mut tested, limits, Repairing { time: arguments.time, update })?;
+    }
     let seconds = watch.elapsed().as_secs_f64();
     if arguments.json {
         write_json(session, &as_json(&tested, seconds))?;
     } else {
         for tested in tested.iter().filter(|tested| !tested.text.is_empty()) {
             writeln!(session.out, "{}", clean(&tested.text))?;
+            for line in tested.diff.iter().flat_map(|diff| diff.lines()) {
+                writeln!(session.out, "{}", clean(line))?;
+            }
         }
         write!(session.out, "schedules={}", tested.len())?;
         for (word, count) in counts(&tested) {
@@ -67,7 +82,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
         write(&path, &junit(&tested, &session.name))?;
     }
-    if tested.len() < files.len() {
+    if tested.len() < files.len() || interrupt::requested() {
         session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
         return Ok(INTERRUPTED);
     }
@@ -89,8 +104,8 @@ fn counts(tested: &[Tested]) -> BTreeMap<&'static str, u64> {
 
 fn as_json(tested: &[Tested], seconds: f64) -> Value {
     let results = tested.iter().map(|tested| {
-        let Tested { file, outcome, text, seconds, .. } = tested;
-        json!({ "file": file, "outcome": outcome.word_and_code().0, "text": text, "seconds": seconds })
+        let Tested { file, outcome, text, seconds, diff, .. } = tested;
+        json!({ "file": file, "outcome": outcome.word_and_code().0, "text": text, "seconds": seconds, "diff": diff })
     });
     json!({
         "schedules": tested.len(),

@@ -44,7 +44,13 @@ fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let origin = Origin::Branch(cx.archive.rewound(exemplar.point, back));
     let length = if cx.lacks(Part::Suffixes) { 4 } else { cx.rng.below(LENGTHS.len() as u32) };
     *input = Candidate {
-        recipe: Recipe { id: cx.rng.next(), origin, root: exemplar.root, ..Recipe::default() },
+        recipe: Recipe {
+            id: cx.rng.next(),
+            origin,
+            root: exemplar.root,
+            draws: input.recipe.draws,
+            ..Recipe::default()
+        },
         steps: back + LENGTHS[length as usize],
         is_keyed: true,
         place,

@@ -9,6 +9,7 @@ use crate::observed::{KeyedStep, Observed};
 use crate::path::Path;
 use crate::recipe::{Event, Recipe};
 use crate::sample::Sampler as Recoveries;
+use crate::seeds::Seed;
 use crate::snapshots::{Replay, Snapshots};
 use crate::strategy::{Disks, Strategy};
 use libafl::executors::{Executor, ExitKind, HasObservers};
@@ -29,6 +30,7 @@ pub(crate) struct WorldExecutor<'a> {
     /// The mutators that made the last input.
     pub(crate) mutators: u16,
     snapshots: &'a mut Snapshots,
+    seeds: &'a [Seed],
     recoveries: Recoveries,
     report: Report,
 }
@@ -40,6 +42,7 @@ impl<'a> WorldExecutor<'a> {
         settings: Settings,
         observer: RunObserver,
         snapshots: &'a mut Snapshots,
+        seeds: &'a [Seed],
     ) -> Self {
         Self {
             recoveries: Recoveries::new(settings.recovery, &*run, settings.seed),
@@ -50,17 +53,18 @@ impl<'a> WorldExecutor<'a> {
             disks: Disks::default(),
             mutators: 0,
             snapshots,
+            seeds,
             report: Report::default(),
         }
     }
 
     fn execute(&mut self, input: &Candidate, archive: &Archive) {
-        let Self { run, strategy, settings, snapshots, recoveries, report, .. } = self;
+        let Self { run, strategy, settings, snapshots, seeds, recoveries, report, .. } = self;
         let (mode, faults, depth) =
-            (settings.mode(input.recipe.root, input.is_keyed), settings.faults, input.recipe.depth());
+            (settings.mode(&input.recipe, input.is_keyed), settings.faults, input.recipe.depth());
         let has_snapshots = settings.has_snapshots(input.recipe.root);
         let origin = input.recipe.parent().filter(|_| has_snapshots);
-        let saved = origin.and_then(|point| snapshots.at(point, Replay { archive, mode, faults }));
+        let saved = origin.and_then(|point| snapshots.at(point, Replay { archive, mode, faults, seeds }));
         let Observed { execution, capturing, keys, steps, before, returned, .. } =
             &mut self.observers.0.observed;
         keys.clear();
@@ -69,7 +73,7 @@ impl<'a> WorldExecutor<'a> {
         let mut recorder = Recorder { from: depth + u32::from(depth > 0), keys, steps, listener, capturing };
         let until = depth.saturating_add(input.steps).min(settings.steps_max);
         let legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
-        let mut route = Route { driver: Driver::new(faults), legs };
+        let mut route = Route { driver: Driver::new(faults), legs, seeds };
         apart(&mut **run, |run| {
             if let Some(saved) = saved.filter(|saved| run.restore(&saved.snapshot, mode.watch)) {
                 (route.driver, *before, *returned) = (saved.driver, saved.path, 0);
@@ -91,7 +95,8 @@ impl<'a> WorldExecutor<'a> {
             self.disks.clone_from(route.driver.disks());
         }
         let observed = &mut self.observers.0.observed;
-        (observed.is_keyed, observed.has_snapshots) = (mode.watch.keys, has_snapshots);
+        (observed.is_keyed, observed.has_snapshots, observed.draws) =
+            (mode.watch.keys, has_snapshots, mode.seed);
     }
 }
 

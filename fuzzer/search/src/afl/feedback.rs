@@ -58,10 +58,11 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
         let observed = observed(observers, &self.0)?;
         let Some(input) = testcase.input_mut().take() else { return Ok(()) };
         let mut recipe = input.recipe;
-        if input.sampler == Sampler::Strategy {
+        if input.sampler != Sampler::Recipe {
             let last = observed.exemplars.last().map_or(0, |(_, exemplar)| exemplar.point.depth);
             recipe = Recipe {
                 root: recipe.root,
+                draws: recipe.draws,
                 ..Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec())
             };
         }

@@ -34,6 +34,8 @@ pub(crate) enum Sampler {
     /// `rounds`, seeded by the recipe.
     #[default]
     Recipe,
+    /// The same, but it is kept as a list of choices, for mutators that edit those.
+    Listed,
     /// The campaign's strategy. Such an execution cannot be drawn again, so it is kept as a list of choices.
     Strategy,
 }

@@ -14,9 +14,10 @@ use crate::archive::Archive;
 use crate::campaign::CampaignError;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
-use crate::recipe::Recipe;
+use crate::recipe::{Recipe, Twist};
+use crate::seeds::Seed;
 use crate::snapshots::Snapshots;
-use crate::strategy::{Source, Strategy};
+use crate::strategy::{Disks, Mutants, Source, Strategy};
 use executor::WorldExecutor;
 use feedback::{CellFeedback, FailureFeedback, Seen};
 use input::{Candidate, Sampler};
@@ -65,6 +66,7 @@ pub(crate) struct Start<'a> {
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     pub(crate) focus: Option<Focus>,
     pub(crate) snapshots: &'a mut Snapshots,
+    pub(crate) seeds: &'a [Seed],
 }
 
 /// The fuzzer. Each call of [`Loop::once`] runs one execution.
@@ -94,7 +96,7 @@ impl<'a> Loop<'a> {
     fn build(start: Start<'a>) -> Result<Self, Error> {
         /// LibAFL numbers its stages in a `static mut`, and tests run campaigns on several threads.
         static NUMBERING: Mutex<()> = Mutex::new(());
-        let Start { run, strategy, settings, archive, seen, focus, snapshots } = start;
+        let Start { run, strategy, settings, archive, seen, focus, snapshots, seeds } = start;
         let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
         let observer = RunObserver { depth_max, ..RunObserver::default() };
         let (mut feedback, mut objective) =
@@ -117,7 +119,7 @@ impl<'a> Loop<'a> {
             state,
             manager: NopEventManager::new(),
             fuzzer,
-            executor: WorldExecutor::new(run, strategy, settings, observer, snapshots),
+            executor: WorldExecutor::new(run, strategy, settings, observer, snapshots, seeds),
             // One execution at a time, so that budgets are exact; the scheduler keeps to a cell for its turn.
             stages: (StdMutationalStage::with_max_iterations(stack, NonZeroUsize::MIN), ()),
             rng: Rng::new(settings.seed),
@@ -162,6 +164,27 @@ impl<'a> Loop<'a> {
         let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
         let fed = self.fuzzer.evaluate_input(&mut self.state, &mut self.executor, &mut self.manager, &input);
         fed.map(drop).map_err(internal)
+    }
+
+    /// Executes the campaign's seed at this position. Returns whether that is a solution.
+    pub(crate) fn sow(&mut self, at: usize, seed: &Seed) -> Result<bool, CampaignError> {
+        let id = stable_hash(&(at as u64, seed.draws));
+        let recipe = Recipe {
+            twists: vec![Twist::Seed(at as u32)],
+            draws: Some(seed.draws),
+            ..Recipe::root(id, Disks::default())
+        };
+        let sampler = if self.executor.settings.mutants == Some(Mutants::Edits) {
+            Sampler::Listed
+        } else {
+            Sampler::Recipe
+        };
+        let input = Candidate { recipe, steps: u32::MAX, sampler, is_keyed: true, ..Candidate::default() };
+        let solutions = self.state.solutions().count();
+        self.fuzzer
+            .evaluate_input(&mut self.state, &mut self.executor, &mut self.manager, &input)
+            .map_err(internal)?;
+        Ok(self.state.solutions().count() > solutions)
     }
 
     /// What the last execution showed.

@@ -97,7 +97,8 @@ fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     }
     let tail = TAILS[cx.rng.below(TAILS.len() as u32) as usize];
     input.steps = choices.len() as u32 + cx.rng.geometric(tail);
-    input.recipe = Recipe { root: input.recipe.root, ..Recipe::of(cx.rng.next(), choices) };
+    input.recipe =
+        Recipe { root: input.recipe.root, draws: input.recipe.draws, ..Recipe::of(cx.rng.next(), choices) };
     (input.sampler, input.is_keyed) = (Sampler::Strategy, true);
     true
 }

@@ -41,6 +41,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let observed = &mut self.observed;
         (observed.new_cells, observed.last_new) = (0, None);
         observed.exemplars.clear();
+        observed.new_points.clear();
         if !observed.is_keyed {
             return Ok(());
         }
@@ -55,6 +56,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                 let cell = match archive.meet(*key, root) {
                     Met::New(cell) => {
                         observed.new_cells += 1;
+                        observed.new_points.push((depth, (*key).into()));
                         observed.last_new = Some(depth);
                         cell
                     }

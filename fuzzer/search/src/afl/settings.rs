@@ -2,6 +2,7 @@
 
 use crate::campaign::{Campaign, CampaignError, Conformance};
 use crate::following::Following;
+use crate::recipe::Recipe;
 use crate::sample::RecoveryWhen;
 use crate::signal::{growth_facet, open};
 use crate::snapshots::{CanSave, Snapshots};
@@ -75,8 +76,13 @@ impl Settings {
         })
     }
 
-    /// How to run a descendant of `root`. Its keyed descendants get the same mode, so they can share snapshots.
-    pub(crate) fn mode(&self, root: u32, is_keyed: bool) -> Mode {
+    /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.
+    pub(crate) fn mode(&self, recipe: &Recipe, is_keyed: bool) -> Mode {
+        let watch = self.watch(recipe.root, is_keyed);
+        Mode { seed: recipe.draws.unwrap_or(self.draw_seed), watch, misfit: Misfit::Skip }
+    }
+
+    fn watch(&self, root: u32, is_keyed: bool) -> Watch {
         let conformance = match self.conformance {
             Conformance::Always => true,
             Conformance::Sampled => mix(root.into()) & 1 == 0,
@@ -84,13 +90,11 @@ impl Settings {
         };
         let keys = self.has_lenses && is_keyed;
         let model = conformance || self.model_guides && keys;
-        let watch =
-            Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced };
-        Mode { seed: self.draw_seed, watch, misfit: Misfit::Skip }
+        Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced }
     }
 
     /// Whether the descendants of `root` start from snapshots.
     pub(crate) fn has_snapshots(&self, root: u32) -> bool {
-        if self.mode(root, true).watch.model { self.can_save.with_model } else { self.can_save.without_model }
+        if self.watch(root, true).model { self.can_save.with_model } else { self.can_save.without_model }
     }
 }

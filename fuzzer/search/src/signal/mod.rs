@@ -15,7 +15,8 @@ pub use goals::{GOALS, concerns_goal, has_goals, times_reached};
 use edges::Edges;
 use happens_before::HappensBefore;
 use misrule_world::{
-    Choice, Effect, Enabled, FacetId, Key, Report, Run, Setup, SetupError, Snapshot, Target, Watch,
+    Choice, Effect, Enabled, FacetId, Key, Report, Run, Setup, SetupError, Snapshot, Target, Vocabulary,
+    Watch,
 };
 use shape::Shape;
 use trace::Trace;
@@ -69,8 +70,8 @@ pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
 /// Settings that do not go together, a lens that the target does not have, or `edges` in a program that does not count
 /// them.
 pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-    let signal = |name: &String| named(name, setup);
-    let lenses = setup.lenses.iter().rposition(|name| signal(name).is_none()).map_or(0, |last| last + 1);
+    let is_signal = |name: &String| SIGNALS.iter().any(|(signal, _)| signal == name);
+    let lenses = setup.lenses.iter().rposition(|name| !is_signal(name)).map_or(0, |last| last + 1);
     if lenses == setup.lenses.len() {
         return target.open(setup);
     }
@@ -78,15 +79,16 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
         let how = "MISRULE_EDGES=CRATES RUSTC_WRAPPER=$PWD/fuzzer/edges/rustc cargo build --release --target-dir target/edges";
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
     }
-    let signals = setup.lenses.iter().enumerate().skip(lenses);
-    let signals = signals.filter_map(|(at, name)| Some((at as u8, named(name, setup)?))).collect();
-    let setup = Setup { lenses: setup.lenses[..lenses].to_vec(), ..setup.clone() };
-    Ok(Box::new(Signalled { run: target.open(&setup)?, signals, on: false }))
+    let run = target.open(&Setup { lenses: setup.lenses[..lenses].to_vec(), ..setup.clone() })?;
+    let (signals, vocabulary) = (setup.lenses.iter().enumerate().skip(lenses), run.about().vocabulary);
+    let signals =
+        signals.filter_map(|(at, name)| Some((at as u8, named(name, setup, vocabulary)?))).collect();
+    Ok(Box::new(Signalled { run, signals, on: false }))
 }
 
-fn named(name: &str, setup: &Setup) -> Option<Box<dyn Signal>> {
+fn named(name: &str, setup: &Setup, vocabulary: &Vocabulary) -> Option<Box<dyn Signal>> {
     match name {
-        SHAPE => Some(Box::new(Shape::default())),
+        SHAPE => Some(Box::new(Shape::new(vocabulary))),
         EDGES => Some(Box::new(Edges)),
         "happens-before" => Some(Box::new(HappensBefore::default())),
         "trace" => Some(Box::new(Trace::default())),

@@ -6,7 +6,9 @@
 
 use super::{Emit, Signal};
 use crate::recipe::input_kind;
-use misrule_world::{Choice, Enabled, KeepShape, Report, mix};
+use misrule_models::stable_hash;
+use misrule_world::{Choice, Enabled, KeepShape, Report, Vocabulary, bits, mix};
+use std::rc::Rc;
 
 /// The facet of sizes.
 pub(super) const GROWTH: u8 = 1;
@@ -30,9 +32,54 @@ struct Disk {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shape {
+    names: Rc<Names>,
     disks: Vec<Disk>,
     /// Steps that answered a client; without clients, steps that wrote.
     size: u32,
+}
+
+impl Shape {
+    pub(super) fn new(vocabulary: &Vocabulary) -> Self {
+        Self { names: Rc::new(Names::new(vocabulary)), ..Self::default() }
+    }
+}
+
+/// Hashes of a vocabulary's names. A shape keeps its code in a build that has other names too, or another order.
+#[derive(Debug, Default)]
+struct Names {
+    kinds: Vec<u64>,
+    timers: Vec<u64>,
+    locals: Vec<u64>,
+    operations: Vec<u64>,
+}
+
+impl Names {
+    fn new(vocabulary: &Vocabulary) -> Self {
+        let hashes = |names: &[&str]| names.iter().map(stable_hash).collect();
+        Self {
+            // The number of an open kind is a hash already.
+            kinds: if vocabulary.open_kinds { Vec::new() } else { hashes(&vocabulary.kinds) },
+            timers: hashes(&vocabulary.timers),
+            locals: hashes(&vocabulary.locals),
+            operations: vocabulary.operations.iter().map(|operation| stable_hash(&operation.name)).collect(),
+        }
+    }
+
+    /// A hash of the kind of input and the kinds of messages sent.
+    fn of(&self, choice: Choice, sent: u64) -> u64 {
+        let hash = |names: &[u64], at: u8| {
+            names.get(usize::from(at)).copied().unwrap_or_else(|| mix(u64::from(at) + 1))
+        };
+        let input = match choice {
+            Choice::Deliver(id) => hash(&self.kinds, id.kind),
+            Choice::Timer { timer, .. } => hash(&self.timers, timer),
+            Choice::Local { step, .. } => hash(&self.locals, step),
+            Choice::Request { operation, .. } => hash(&self.operations, operation),
+            _ => input_kind(choice).into(),
+        };
+        bits(sent)
+            .fold(mix(input ^ choice.kind() as u64), |sum, kind| sum.wrapping_add(hash(&self.kinds, kind)))
+    }
 }
 
 impl Signal for Shape {
@@ -67,10 +114,7 @@ impl Signal for Shape {
         let call = if last.died {
             u64::from(is_start)
         } else {
-            mix(last.sent)
-                ^ u64::from(input_kind(choice)) << 2
-                ^ u64::from(last.answered) << 1
-                ^ u64::from(last.refused)
+            self.names.of(choice, last.sent) << 2 ^ u64::from(last.answered) << 1 ^ u64::from(last.refused)
         };
         emit.key(report, 0, call.rotate_left(36) ^ u64::from(last.disk) << 2 ^ damage);
         let grows = if enabled.clients > 0 { last.answered } else { last.writes > 0 };

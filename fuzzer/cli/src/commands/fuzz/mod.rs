@@ -27,6 +27,7 @@ use std::time::Duration;
                   misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
                   misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
                   misrule fuzz two-phase-commit --spec TwoPhaseCommitMap.tla --view Progress\n  \
+                  misrule fuzz raft --corpus seeds/raft --time 8h --stop-after 0\n  \
                   misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
                   misrule fuzz nightly --time 1h\n\n\
                   Named campaigns are tables in misrule.toml, beside corpus/. Keys are the flags; the command line wins:\n  \
@@ -95,6 +96,9 @@ pub(super) struct Arguments {
     /// Tasks in a generation, and so the most workers that can help. Changing it changes the results
     #[arg(long, value_name = "N", default_value_t = Options::default().shards, value_parser = clap::value_parser!(u32).range(1..=4096))]
     shards: u32,
+    /// Coverage corpus: start from the schedules in DIR, and add those that reach new coverage. Any build may have written them
+    #[arg(long, value_name = "DIR")]
+    corpus: Option<PathBuf>,
     /// New directory for the results [default: runs/TARGET/UTC-ID]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -182,6 +186,7 @@ impl Arguments {
             strict: self.strict,
             limits: self.workers.limits(),
             start: self.resume.clone().map_or_else(|| start(self.out.clone()), Start::Resume),
+            corpus: self.corpus.clone(),
             join: self.join.clone(),
             web: self.web.clone(),
             metrics: self.metrics.clone(),

@@ -11,7 +11,7 @@ use misrule_campaign::{Finished, Plan};
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{clean, grouped};
-use misrule_search::{Sample, Summary};
+use misrule_search::{Sample, SeedCounts, Summary};
 use misrule_world::{Requests, Traffic};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -201,8 +201,35 @@ impl Done<'_> {
         });
         // The macro takes no more fields.
         object["requests"] = self.requests();
+        object["corpus"] = self.corpus().into();
         object["real_time"] = self.0.traffic.real_time.into();
         object
+    }
+
+    /// What became of `--corpus`.
+    fn corpus(&self) -> Option<Value> {
+        let (seeds, growth) = (self.0.outcome.summary.seeds, &self.0.growth);
+        Some(json!({
+            "directory": self.0.plan.options.corpus.as_ref()?.display().to_string(),
+            "seeds": self.0.plan.search.seeds.len(),
+            "replayed": seeds.replayed,
+            "repaired": seeds.repaired,
+            "steps": seeds.steps,
+            "points": seeds.points,
+            "added": growth.added,
+            "unused": growth.unused,
+        }))
+    }
+
+    /// The same, a line for people.
+    fn corpus_words(&self) -> Option<String> {
+        let (SeedCounts { replayed, repaired, points, .. }, added) =
+            (self.0.outcome.summary.seeds, self.0.growth.added);
+        let [replayed, repaired, points, added] = [replayed, repaired, points, added].map(grouped);
+        let directory = clean(&self.0.plan.options.corpus.as_ref()?.display().to_string());
+        Some(format!(
+            "seeds      {replayed} replayed, {repaired} of them repaired; {points} cells; {added} added to {directory}\n"
+        ))
     }
 
     /// Each kind of request to nodes that are processes.
@@ -303,6 +330,7 @@ impl Done<'_> {
         if !cells.is_empty() {
             let _ = writeln!(out, "cells      {}; {} schedules kept", cells.join(", "), summary.kept);
         }
+        out.extend(self.corpus_words());
         if let Some(share) = walked_share(summary) {
             let odd = |(outcome, name): &(Event, &str)| {
                 let count = tally.events.count(*outcome);

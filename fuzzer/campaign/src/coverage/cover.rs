@@ -1,0 +1,109 @@
+//! Picks few and short schedules that reach all points: greedy weighted set cover, then each is cut to what only it reaches.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+
+/// A schedule costs this many steps beside its own, so that few long ones win over many short ones.
+const OVERHEAD: u64 = 1_000;
+
+/// The points of one schedule, each once, after the number of the step that first reaches it, in the order of steps. Points are
+/// numbered from 0.
+pub(super) type Reached = [(u32, u32)];
+
+/// For each schedule, how many of its points are needed: a prefix, or none. A cover that this has made stays as it is.
+pub(super) fn cover(schedules: &[&Reached], points: usize) -> Vec<usize> {
+    let mut kept = greedy(schedules, points);
+    let mut counts = count(kept.iter().map(|at| schedules[*at]), points);
+    let mut lengths = vec![0; schedules.len()];
+    kept.sort_by_key(|at| (Reverse(steps(schedules[*at])), *at));
+    for at in kept {
+        let reached = schedules[at];
+        let last = reached.iter().rfind(|(_, point)| counts[*point as usize] == 1);
+        lengths[at] = last.map_or(0, |(last, _)| reached.partition_point(|(step, _)| step <= last));
+        for (_, point) in &reached[lengths[at]..] {
+            counts[*point as usize] -= 1;
+        }
+    }
+    lengths
+}
+
+fn steps(reached: &Reached) -> u64 {
+    reached.last().map_or(0, |(step, _)| u64::from(*step))
+}
+
+/// For each point, how many of the schedules reach it.
+fn count<'a>(schedules: impl Iterator<Item = &'a Reached>, points: usize) -> Vec<u32> {
+    let mut counts = vec![0; points];
+    for (_, point) in schedules.flatten() {
+        counts[*point as usize] += 1;
+    }
+    counts
+}
+
+/// Takes the schedules that have a point to themselves, then always the one with the most new points for its cost.
+fn greedy(schedules: &[&Reached], points: usize) -> Vec<usize> {
+    let counts = count(schedules.iter().copied(), points);
+    let is_needed = |at: usize| schedules[at].iter().any(|(_, point)| counts[*point as usize] == 1);
+    let (mut covered, mut kept) = (vec![false; points], Vec::new());
+    let worth = |at: usize, covered: &[bool]| {
+        let new = schedules[at].iter().filter(|(_, point)| !covered[*point as usize]).count() as u64;
+        (is_needed(at), (new << 24).div_ceil(steps(schedules[at]) + OVERHEAD), Reverse(at))
+    };
+    let mut heap: BinaryHeap<_> = (0..schedules.len()).map(|at| worth(at, &covered)).collect();
+    // Worth only falls, so it is computed again only at the top.
+    while let Some((.., Reverse(at))) = heap.pop() {
+        let now = worth(at, &covered);
+        if now.1 > 0 && heap.peek().is_some_and(|next| *next > now) {
+            heap.push(now);
+        } else if now.1 > 0 {
+            for (_, point) in schedules[at] {
+                covered[*point as usize] = true;
+            }
+            kept.push(at);
+        }
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Reached, cover};
+    use misrule_world::Rng;
+    use std::collections::BTreeSet;
+
+    fn cut<'a>(all: &[&'a Reached], points: usize) -> Vec<&'a Reached> {
+        let cut = all.iter().zip(cover(all, points)).map(|(reached, length)| &reached[..length]);
+        cut.filter(|reached| !reached.is_empty()).collect()
+    }
+
+    fn points(all: &[&Reached]) -> BTreeSet<u32> {
+        all.iter().copied().flatten().map(|(_, point)| *point).collect()
+    }
+
+    #[test]
+    fn a_cover_reaches_all_points_and_is_its_own_cover() {
+        for seed in 0..300 {
+            let mut rng = Rng::new(seed);
+            let mut schedule = |_| {
+                let (mut step, mut seen) = (0, BTreeSet::new());
+                let drawn: Vec<_> = (0..rng.below(12)).map(|_| (rng.below(3) * 300, rng.below(30))).collect();
+                let timed = drawn.into_iter().filter(|(_, point)| seen.insert(*point)).map(|(gap, point)| {
+                    step += gap;
+                    (step, point)
+                });
+                timed.collect::<Vec<_>>()
+            };
+            let all: Vec<_> = (0..seed % 40).map(&mut schedule).collect();
+            let all: Vec<&Reached> = all.iter().map(Vec::as_slice).collect();
+            let kept = cut(&all, 30);
+            assert_eq!(points(&kept), points(&all), "seed {seed}");
+            assert_eq!(cut(&kept, 30), kept, "seed {seed}");
+        }
+    }
+
+    #[test]
+    fn one_schedule_wins_over_two_and_a_short_one_over_a_long_one() {
+        let all: [&Reached; 4] = [&[(5, 0)], &[(5, 1)], &[(10, 0), (900, 1)], &[(10, 0), (20, 1)]];
+        assert_eq!(cover(&all, 2), [0, 0, 0, 2]);
+    }
+}

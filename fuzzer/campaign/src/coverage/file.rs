@@ -1,0 +1,103 @@
+//! One file of a coverage corpus: a schedule whose comments name its lenses, and the points that it was kept for.
+
+use crate::schedules;
+use crate::spec::Spec;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_search::{Find, Point};
+use misrule_world::text::{self, print_with_spec};
+use misrule_world::{
+    Comment, CommentPlace, Expectation, Header, Schedule, ScheduleFile, Setup, Target, Vocabulary,
+};
+use std::ffi::OsStr;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use xxhash_rust::xxh3::xxh3_64;
+
+const LENSES: &str = "# lenses ";
+const COVERS: &str = "# covers ";
+
+/// What the files of one campaign share.
+pub(super) struct Writer<'a> {
+    pub(super) target: &'a Target,
+    pub(super) setup: &'a Setup,
+    /// The specification, if a lens is one of its views.
+    pub(super) spec: Option<&'a Spec>,
+    pub(super) vocabulary: &'a Vocabulary,
+}
+
+impl Writer<'_> {
+    pub(super) fn text(&self, find: &Find) -> String {
+        for name in &find.kinds {
+            self.vocabulary.kind(name);
+        }
+        let lenses = &self.setup.lenses;
+        let mut comments = vec![Comment {
+            after: 0,
+            place: CommentPlace::OwnLine,
+            text: format!("{LENSES}{}", lenses.join(",")),
+        }];
+        for points in find.points.chunk_by(|one, other| one.0 == other.0) {
+            let word = |(_, Point { facet: (lens, facet), code }): &(u32, Point)| {
+                format!("{}/{facet}/{code:x}", lenses[usize::from(*lens)])
+            };
+            let (after, words) = (points[0].0 as usize, points.iter().map(word).collect::<Vec<_>>());
+            let place = if after == 0 { CommentPlace::OwnLine } else { CommentPlace::SameLine };
+            comments.push(Comment { after, place, text: format!("{COVERS}{}", words.join(" ")) });
+        }
+        let header = schedules::header(self.target, self.setup, find.draws, Expectation::None);
+        let schedule = Schedule { choices: find.choices.clone(), tail: None };
+        let file = ScheduleFile { header, schedule, comments, lines: Vec::new() };
+        print_with_spec(&file, self.spec.map(Spec::lines).as_ref(), self.vocabulary)
+    }
+}
+
+/// The name of the file with this text.
+pub(super) fn name(text: &str) -> String {
+    format!("{:016x}.schedule", xxh3_64(text.as_bytes()))
+}
+
+/// Whether a file has such a name.
+pub(crate) fn is_named_by_content(path: &Path) -> bool {
+    let stem = path.file_stem().map(OsStr::as_encoded_bytes).unwrap_or_default();
+    stem.len() == 16 && stem.iter().all(u8::is_ascii_hexdigit)
+}
+
+/// The lenses that a file names; none if it was not written for a coverage corpus.
+pub(super) fn lenses(text: &str) -> impl Iterator<Item = &str> {
+    let line = text.lines().find_map(|line| line.trim().strip_prefix(LENSES));
+    line.into_iter().flat_map(|names| names.split(',')).map(str::trim)
+}
+
+/// The points of these lenses that a file records, each after the number of its step.
+pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)> {
+    let point = |word: &str| {
+        let mut parts = word.rsplitn(3, '/');
+        let (code, facet) = (u64::from_str_radix(parts.next()?, 16).ok()?, parts.next()?.parse().ok()?);
+        let name = parts.next()?;
+        Some(Point { facet: (lenses.iter().position(|lens| lens == name)? as u8, facet), code })
+    };
+    let mut points = Vec::new();
+    for comment in &file.comments {
+        let words = comment.text.strip_prefix(COVERS).unwrap_or_default().split_whitespace();
+        points.extend(words.filter_map(point).map(|point| (comment.after as u32, point)));
+    }
+    points
+}
+
+/// The schedules in a directory, at any depth, in the order of names; none if it does not exist. A directory inside that cannot be
+/// read is listed like a file, so that reading it names the problem.
+pub(super) fn list(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    match std::fs::read_dir(session.at(directory)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) => Err(Error::Input(format!("{}: {error}", directory.display()))),
+        Ok(_) => crate::regress::any_below(session, &[directory.to_owned()]),
+    }
+}
+
+/// Reads the header of a file's text.
+pub(super) fn header<'a>(path: &Path, bytes: &'a [u8]) -> Result<(Header, text::Body<'a>), Error> {
+    text::utf8(bytes)
+        .and_then(text::parse_header)
+        .map_err(|error| Error::parse(&path.display().to_string(), &error))
+}

@@ -1,0 +1,104 @@
+//! Adds the finds of a campaign to its coverage corpus.
+
+use super::OWN;
+use super::file::{self, Writer};
+use crate::folder::Folder;
+use crate::plan::Plan;
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
+use misrule_host::files::write_unsynced;
+use misrule_host::session::Session;
+use misrule_search::Find;
+use misrule_world::Vocabulary;
+use misrule_world::observe::has_spec_lens;
+use std::collections::VecDeque;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Writing takes the supervisor this long at a time, and this long at the end of a campaign.
+const WRITE_FOR: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
+/// After a failed write, the next is tried this much later.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// What a campaign did to its coverage corpus.
+#[derive(Clone, Debug, Default)]
+pub struct Growth {
+    /// The directory, as it is shown.
+    pub directory: PathBuf,
+    /// How many files this process has added.
+    pub added: u64,
+    /// Why files were not used as seeds, one line for each.
+    pub unused: Vec<String>,
+}
+
+/// Writes finds, and holds those that could not be written yet.
+pub(crate) struct Keeper<'a> {
+    plan: &'a Plan<'a>,
+    vocabulary: Vocabulary,
+    path: PathBuf,
+    waiting: VecDeque<Find>,
+    /// When the last write failed, and why.
+    failed: Option<(Stopwatch, String)>,
+    growth: Growth,
+}
+
+impl<'a> Keeper<'a> {
+    pub(crate) fn new(
+        session: &Session<'_>,
+        plan: &'a Plan<'a>,
+        folder: &Folder,
+        unused: Vec<String>,
+    ) -> Result<Self, Error> {
+        let directory = plan.options.corpus.clone().unwrap_or_else(|| folder.shown.join(OWN));
+        let (vocabulary, path) = (plan.vocabulary()?, session.at(&directory));
+        let growth = Growth { directory, added: 0, unused };
+        Ok(Self { plan, vocabulary, path, waiting: VecDeque::new(), failed: None, growth })
+    }
+
+    /// Takes finds, and writes for a moment. Returns a warning if that fails.
+    pub(crate) fn add(&mut self, finds: Vec<Find>) -> Option<String> {
+        self.waiting.extend(finds);
+        if self.failed.as_ref().is_some_and(|(since, _)| since.elapsed() < RETRY_AFTER) {
+            return None;
+        }
+        let had_failed = self.failed.is_some();
+        self.write(WRITE_FOR.0);
+        let (_, why) = self.failed.as_ref().filter(|_| !had_failed)?;
+        Some(format!("{why}; new schedules wait in memory"))
+    }
+
+    /// Writes the last finds. It is an error if some are lost to a corpus that the user has named.
+    pub(crate) fn finish(mut self, finds: Vec<Find>) -> (Growth, Option<Error>) {
+        let is_named = self.plan.options.corpus.is_some();
+        self.waiting.extend(finds);
+        self.write(if is_named { Duration::MAX } else { WRITE_FOR.1 });
+        let (lost, directory) = (self.waiting.len(), self.growth.directory.display());
+        let error = self.failed.filter(|_| is_named).map(|(_, why)| {
+            Error::Write(format!("{lost} new schedules were not added to {directory}: {why}"))
+        });
+        (self.growth, error)
+    }
+
+    fn write(&mut self, time: Duration) {
+        let (plan, since) = (self.plan, Stopwatch::start());
+        let spec = plan.spec().filter(|_| has_spec_lens(&plan.setup.lenses));
+        let writer = Writer { target: plan.target, setup: &plan.setup, spec, vocabulary: &self.vocabulary };
+        self.failed = None;
+        while let Some(find) = self.waiting.front().filter(|_| since.elapsed() < time) {
+            let text = writer.text(find);
+            let path = self.path.join(file::name(&text));
+            // A power failure may have left the file empty.
+            if path.metadata().is_ok_and(|file| file.len() == text.len() as u64) {
+                self.waiting.pop_front();
+                continue;
+            }
+            let _ = std::fs::create_dir_all(&self.path);
+            if let Err(error) = write_unsynced(&path, &text) {
+                self.failed = Some((Stopwatch::start(), error.to_string()));
+                return;
+            }
+            self.growth.added += 1;
+            self.waiting.pop_front();
+        }
+    }
+}

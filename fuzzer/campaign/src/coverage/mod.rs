@@ -1,0 +1,32 @@
+//! The coverage corpus: a directory of passing schedules that campaigns start from and add to, whatever build wrote them.
+//!
+//! Each file stands alone and is named by its content. So directories merge by copying, and a kill loses at most the file that
+//! was being written.
+
+mod cover;
+mod file;
+mod keeper;
+mod minimize;
+mod seeds;
+mod survey;
+
+pub(crate) use file::is_named_by_content;
+pub use keeper::Growth;
+pub(crate) use keeper::Keeper;
+pub use minimize::{Minimized, Size, minimize};
+pub(crate) use seeds::Seeds;
+pub use survey::{Group, Loss, Reach, Survey};
+pub(crate) use survey::{Measure, Measured, Opened};
+
+/// Where a campaign without `--corpus` keeps its finds, in its run directory.
+pub(crate) const OWN: &str = "corpus";
+
+/// So many of a corpus's problems are told on the terminal.
+const TOLD_MAX: usize = 20;
+
+/// The first of these problems, and how many more there are.
+pub fn abridged(problems: &[String]) -> Vec<String> {
+    let more = problems.len().checked_sub(TOLD_MAX).filter(|more| *more > 0);
+    let more = more.map(|more| format!("{more} more files are not used; --json names all"));
+    problems.iter().take(TOLD_MAX).cloned().chain(more).collect()
+}

@@ -1,0 +1,108 @@
+//! Reads the files of a coverage corpus as seeds for this build.
+
+use super::file;
+use crate::folder;
+use crate::plan::Plan;
+use crate::schedules;
+use misrule_engine::Script;
+use misrule_host::exit::Error;
+use misrule_host::interrupt;
+use misrule_host::session::Session;
+use misrule_models::stable_hash;
+use misrule_search::Seed;
+use misrule_world::text::parse_foreign;
+use misrule_world::{
+    Argument, Choice, ChoiceKind, FaultProfile, Keyed, KeyedValues, NO_CLIENT, ScheduleFile, Target,
+    Vocabulary,
+};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// The seeds of a campaign.
+#[derive(Default)]
+pub(crate) struct Seeds {
+    /// The shortest first.
+    pub(crate) all: Vec<Seed>,
+    /// Why files are not used, one line for each.
+    pub(crate) problems: Vec<String>,
+}
+
+impl Seeds {
+    /// Reads the campaign's `--corpus`. All seeds will run with the campaign's settings, contract and faults.
+    pub(crate) fn read(session: &Session<'_>, plan: &Plan<'_>) -> Result<Self, Error> {
+        let mut seeds = Self::default();
+        let Some(directory) = &plan.options.corpus else { return Ok(seeds) };
+        let (vocabulary, mut known) = (plan.vocabulary()?, BTreeSet::new());
+        for path in file::list(session, directory)?.iter().take_while(|_| !interrupt::requested()) {
+            match read(session, path, plan.target, &vocabulary, plan.search.faults) {
+                Ok((seed, _)) if !known.insert(stable_hash(&(seed.draws, seed.script.choices()))) => {}
+                Ok((seed, _)) => seeds.all.push(seed),
+                Err(error) => seeds.problems.push(format!("{error}; the file is not used")),
+            }
+        }
+        seeds.all.sort_by_key(|seed| seed.script.choices().len());
+        Ok(seeds)
+    }
+}
+
+/// Reads one file as a seed that draws only these faults.
+pub(super) fn read(
+    session: &Session<'_>,
+    path: &Path,
+    target: &Target,
+    own: &Vocabulary,
+    faults: FaultProfile,
+) -> Result<(Seed, ScheduleFile), Error> {
+    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let (header, body) = file::header(path, &bytes)?;
+    if header.target != target.name {
+        let (line, other, name) = (body.header_lines().target, header.target, target.name);
+        return Err(Error::Input(format!(
+            "{shown}:{line}:8: a schedule of target `{other}`, not of `{name}`"
+        )));
+    }
+    let format = body.format();
+    let (file, written) = match parse_foreign(header, body, own) {
+        Ok(read) => read,
+        // Only running it tells which messages it names. That would start the file's own command, but processes came later.
+        Err(_) if format == 1 && !target.processes => {
+            (schedules::parse_of(shown, &bytes, target, None)?.file, own.clone())
+        }
+        Err(error) => return Err(Error::parse(&shown, &error)),
+    };
+    let choices = file.schedule.choices.iter().map(|choice| with_own_client(*choice, own)).collect();
+    let mut script = Script::new(choices, own, &written);
+    let (drawn, mut used) =
+        (ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>(), BTreeSet::new());
+    script.retain(|choice| drawn.contains(&choice.kind()) && is_asked(*choice, own, &mut used));
+    Ok((Seed { draws: file.header.seed, script }, file))
+}
+
+/// The choice with a client that this build has. A history would miss a request that no client makes.
+fn with_own_client(mut choice: Choice, own: &Vocabulary) -> Choice {
+    match &mut choice {
+        Choice::Request { operation, .. }
+            if own.operators.checked_shr((*operation).into()).is_some_and(|it| it & 1 != 0) => {}
+        Choice::Request { client, .. } | Choice::Retry { client, .. } | Choice::Abandon { client } => {
+            *client = client.checked_rem(own.clients).unwrap_or(NO_CLIENT);
+        }
+        _ => {}
+    }
+    choice
+}
+
+/// Whether clients of this build could make the choice. Checkers rely on that: an operation that is turned off is never asked
+/// for, and a fresh value is not among the `used` ones.
+fn is_asked(choice: Choice, own: &Vocabulary, used: &mut BTreeSet<u32>) -> bool {
+    let Choice::Request { operation, argument, .. } = choice else { return true };
+    let Some(operation) = own.operations.get(usize::from(operation)).filter(|it| it.weight > 0) else {
+        return false;
+    };
+    match (operation.argument, Keyed::of(argument).value) {
+        (Argument::Fresh, _) => used.insert(argument),
+        (Argument::Keyed { values: KeyedValues::Fresh | KeyedValues::FromTo, .. }, value) => {
+            used.insert(value.into()) || value == Keyed::VALUE_MAX
+        }
+        _ => true,
+    }
+}

@@ -1,0 +1,242 @@
+//! Searches for the choices that repair a schedule.
+
+use super::states::{Gauge, States};
+use crate::resolve;
+use crate::schedules::Loaded;
+use misrule_engine::{Budget, Drifted, Fingerprint, Script, Worth, minimize, search_near};
+use misrule_host::clock::Stopwatch;
+use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
+use misrule_world::{Choice, Setup, Violation, Watch};
+use std::time::Duration;
+
+/// Steps of one search near a schedule. An execution counts as 50 more.
+const NEAR_STEPS: u64 = 1_000_000;
+/// Steps of the guided search that follows it.
+const GUIDED_STEPS: u64 = 5_000_000;
+/// A panic may have moved to any line up to this one.
+const LINES_MAX: u32 = 50_000;
+
+const PLAIN: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
+const FULL: Watch = Watch { model: true, conformance: true, ..PLAIN };
+
+/// The failure that a header records.
+pub(super) struct Wanted<'a> {
+    fingerprint: &'a str,
+    /// What was decided of other fingerprints.
+    known: Vec<(Fingerprint, bool)>,
+}
+
+impl<'a> Wanted<'a> {
+    pub(super) fn new(fingerprint: &'a str) -> Self {
+        Self { fingerprint, known: Vec::new() }
+    }
+
+    /// Whether a violation is that failure. The fingerprint of a panic has its line, which may have changed: with `may_move`, a
+    /// panic in the same file counts.
+    pub(super) fn is(&mut self, violation: &Violation, may_move: bool) -> bool {
+        let (own, wanted) =
+            (Fingerprint::of(violation), u64::from_str_radix(self.fingerprint, 16).map(Fingerprint));
+        let place = violation.detail.rsplit_once(':').filter(|_| may_move && violation.checker == "panic");
+        let Some((file, _)) = place.filter(|_| wanted != Ok(own)) else { return wanted == Ok(own) };
+        if let Some((_, is)) = self.known.iter().find(|(known, _)| *known == own) {
+            return *is;
+        }
+        let mut moved = violation.clone();
+        let is = (1..=LINES_MAX).any(|line| {
+            moved.detail = format!("{file}:{line}");
+            Ok(Fingerprint::of(&moved)) == wanted
+        });
+        self.known.push((own, is));
+        is
+    }
+}
+
+/// Choices that repair a schedule.
+pub(super) struct Repair {
+    pub(super) choices: Vec<Choice>,
+    /// The seed of the target's own draws.
+    pub(super) seed: u64,
+    /// How they fail, unless they are a guard.
+    pub(super) violation: Option<Violation>,
+    /// Whether the guided search found them, which may have gone far from the schedule.
+    pub(super) is_far: bool,
+}
+
+/// The search for one schedule.
+pub(super) struct Search<'a, 'l> {
+    pub(super) loaded: &'a mut Loaded<'l>,
+    pub(super) script: &'a Script,
+    /// The recovery that ends the schedule, if one does.
+    pub(super) recovery: Option<Choice>,
+    pub(super) since: Stopwatch,
+    pub(super) time: Duration,
+    pub(super) alive: &'a mut dyn FnMut(),
+}
+
+impl Search<'_, '_> {
+    /// Choices that show the wanted failure. Only with `goes_far` is there a guided search too.
+    pub(super) fn failure(&mut self, wanted: &mut Wanted<'_>, goes_far: bool) -> Option<Repair> {
+        // One checker may hide another. First the schedule as it fits, and only there may a panic have moved.
+        let ways = [(FULL, 0, 0), (PLAIN, 0, 0), (PLAIN, NEAR_STEPS, 4), (FULL, NEAR_STEPS, 2)];
+        let near = ways.into_iter().find_map(|(watch, steps, share)| {
+            let time = self.time.checked_div(share).unwrap_or_default();
+            let mut found = None;
+            self.near(watch, (steps, time), true, &mut |candidate| {
+                let execution = candidate.execution;
+                let violation = execution
+                    .violation
+                    .as_ref()
+                    .filter(|it| wanted.is(it, steps == 0 || candidate.has_ended));
+                found = violation.map(|violation| (violation.clone(), execution.choices.clone()));
+                if found.is_some() { Worth::Enough } else { Worth::Part(0) }
+            });
+            let (violation, choices) = found?;
+            Some(Repair {
+                choices,
+                seed: self.loaded.file.header.seed,
+                violation: Some(violation),
+                is_far: false,
+            })
+        });
+        let repair = near.or_else(|| goes_far.then(|| self.guided(wanted)).flatten())?;
+        let is_short = !repair.is_far && repair.choices.len() <= self.loaded.file.schedule.choices.len();
+        Some(if is_short { repair } else { self.minimized(repair) })
+    }
+
+    /// Choices that pass, and reach the recorded states. Without a record, each choice of the schedule must have a counterpart.
+    ///
+    /// # Errors
+    /// What the best candidate lacks.
+    pub(super) fn guard(&mut self, record: Option<&States>) -> Result<Repair, String> {
+        let mut record = record.and_then(|states| Some((Gauge::of(self.loaded, states)?, &states.hashes)));
+        let all = record.as_ref().map_or(self.script.choices().len(), |(_, hashes)| hashes.len());
+        let (has_record, mut best, mut found, mut failure) = (record.is_some(), None, None, None);
+        self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
+            let execution = candidate.execution;
+            if let Some(violation) = &execution.violation {
+                // The schedule as it fits is what the guard guards. That it fails must not be repaired away.
+                failure = best.is_none().then(|| violation.clone());
+                return if failure.is_some() { Worth::Enough } else { Worth::Part(0) };
+            }
+            let part = match &mut record {
+                Some((gauge, hashes)) => gauge.states(&execution.choices).hashes.intersection(hashes).count(),
+                None => candidate.followed,
+            };
+            best = best.max(Some(part));
+            let is_whole = part == all && candidate.has_ended && !execution.disk_full;
+            found = is_whole.then(|| execution.choices.clone());
+            if is_whole { Worth::Enough } else { Worth::Part(part) }
+        });
+        let (seed, best) = (self.loaded.file.header.seed, best.unwrap_or(0));
+        if let Some(violation) = failure {
+            return Ok(Repair { choices: Vec::new(), seed, violation: Some(violation), is_far: false });
+        }
+        found.map(|choices| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
+            match has_record {
+                _ if best == all => "no schedule nearby ends with its last step".to_owned(),
+                true => format!("the best schedule nearby reaches {best} of its {all} recorded states"),
+                false => format!(
+                    "it records no states, and the best schedule nearby has {best} of its {all} steps"
+                ),
+            }
+        })
+    }
+
+    /// Runs candidates until `judge` has enough, or they have used the steps or the time. One runs in any case.
+    fn near(
+        &mut self,
+        watch: Watch,
+        (steps, time): (u64, Duration),
+        has_tails: bool,
+        judge: &mut dyn FnMut(&misrule_engine::Candidate<'_>) -> Worth,
+    ) {
+        let Self { loaded, script, recovery, since, alive, .. } = self;
+        let drifted =
+            Drifted { script, recovery: *recovery, seed: loaded.file.header.seed, watch, has_tails };
+        let mut spent = 0;
+        search_near(&mut *loaded.run, drifted, &mut |candidate| {
+            alive();
+            let execution = candidate.execution;
+            spent +=
+                u64::from(50 + execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
+            let worth = judge(&candidate);
+            if spent >= steps || since.elapsed() >= time { Worth::Enough } else { worth }
+        });
+    }
+
+    /// A campaign whose only seed is the schedule.
+    fn guided(&mut self, wanted: &mut Wanted<'_>) -> Option<Repair> {
+        let Loaded { attached: target, setup, file, .. } = &*self.loaded;
+        let options = misrule_search::Options {
+            guidance: "frontier".to_owned(),
+            shards: 1,
+            stop_after_steps: Some(GUIDED_STEPS),
+            stop_after_failures: 0,
+            steps_max: target.steps_max,
+            recovery: if self.recovery.is_some() { RecoveryWhen::Sampled } else { RecoveryWhen::Never },
+            seeds: [Seed { draws: file.header.seed, script: self.script.clone() }].into(),
+            ..misrule_search::Options::default()
+        };
+        let lenses = resolve::lenses(target, &setup.settings, None, &options.guidance, false).ok()?;
+        let campaign =
+            Campaign { target, setup: &Setup { lenses, ..setup.clone() }, options: &options, corpus: &[] };
+        let (mut tasks, mut snapshots) = (Tasks::new(campaign), Snapshots::default());
+        let (since, time) = (self.since, self.time);
+        let mut looking =
+            Looking { wanted, found: None, is_late: &|| since.elapsed() >= time, alive: self.alive };
+        while let Some(work) = tasks.next_work().filter(|_| looking.found.is_none() && !(looking.is_late)()) {
+            // Other failures are not minimized.
+            if let Work::Task(_) = work {
+                let done = tasks.job(work)?.run(&campaign, &mut snapshots, &mut looking).ok()?;
+                tasks.put(work, done, Duration::ZERO);
+            }
+        }
+        let Found { choices, seed, violation, .. } = looking.found?;
+        Some(Repair { choices, seed: seed?, violation: Some(violation), is_far: true })
+    }
+
+    /// The repair with fewer choices. That may take as long again as the search.
+    fn minimized(&mut self, repair: Repair) -> Repair {
+        let Some(fingerprint) = repair.violation.as_ref().map(Fingerprint::of) else { return repair };
+        let (since, Self { loaded, alive, time, .. }) = (Stopwatch::start(), self);
+        let shorter = [PLAIN, FULL].into_iter().find_map(|watch| {
+            minimize(
+                &mut *loaded.run,
+                repair.seed,
+                watch,
+                &repair.choices,
+                fingerprint,
+                Budget::default(),
+                &mut |_| {
+                    alive();
+                    since.elapsed() < *time
+                },
+            )
+        });
+        match shorter.filter(|shorter| shorter.choices.len() < repair.choices.len()) {
+            Some(shorter) => Repair { choices: shorter.choices, ..repair },
+            None => repair,
+        }
+    }
+}
+
+/// Stops a campaign at the wanted failure.
+struct Looking<'a, 'w> {
+    wanted: &'a mut Wanted<'w>,
+    found: Option<Found>,
+    is_late: &'a dyn Fn() -> bool,
+    alive: &'a mut dyn FnMut(),
+}
+
+impl Observer for Looking<'_, '_> {
+    fn progress(&mut self, _: &Progress) -> bool {
+        (self.alive)();
+        self.found.is_some() || (self.is_late)()
+    }
+
+    fn failed(&mut self, found: &Found) {
+        if self.found.is_none() && self.wanted.is(&found.violation, false) {
+            self.found = Some(found.clone());
+        }
+    }
+}

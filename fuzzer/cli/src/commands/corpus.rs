@@ -1,0 +1,204 @@
+//! `corpus`: measures and minimizes a coverage corpus.
+
+use super::fuzz::WorkerFlags;
+use super::write_json;
+use crate::clock::Stopwatch;
+use crate::exit::{Error, INPUT, INTERRUPTED, OK, UNWRITTEN};
+use crate::interrupt;
+use crate::session::Session;
+use clap::{Args, Subcommand};
+use misrule_campaign::coverage::{self, Group, Loss, Minimized, Reach, Size, Survey, abridged};
+use misrule_report::terminal::{clean, grouped};
+use serde_json::{Map, Value, json};
+use std::path::PathBuf;
+
+/// So many lost points of a group are shown.
+const LOSSES_SHOWN: usize = 10;
+
+/// Measures and minimizes a coverage corpus, which `fuzz --corpus` makes
+///
+/// Both commands execute every schedule with the settings, contract and lenses that it was found with, and repair those that no
+/// longer fit. A file that cannot be used is named and left alone, and the exit code is 65 then.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  misrule corpus coverage seeds/raft\n  misrule corpus minimize seeds/raft"
+)]
+pub(super) struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Shows what the schedules reach, and what they reached on the build that wrote them and reach no more
+    Coverage(Flags),
+    /// Keeps few and short schedules with the same coverage, rewrites them for this build, and removes the others
+    Minimize(Flags),
+}
+
+#[derive(Debug, Args)]
+struct Flags {
+    /// The coverage corpus
+    #[arg(value_name = "DIR")]
+    directory: PathBuf,
+    /// Coverage signals, e.g. `pairs,trace` [default: those that the files name]
+    #[arg(long, value_name = "NAMES")]
+    lens: Option<String>,
+    #[command(flatten)]
+    workers: WorkerFlags,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let (Command::Coverage(flags) | Command::Minimize(flags)) = &arguments.command;
+    let (watch, limits) = (Stopwatch::start(), flags.workers.limits());
+    let survey = Survey::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
+    let minimizes = matches!(arguments.command, Command::Minimize(_)) && !interrupt::requested();
+    let minimized =
+        minimizes.then(|| coverage::minimize(session, &flags.directory, &survey, limits)).transpose()?;
+    if interrupt::requested() {
+        session.warn("interrupted; the corpus has all its coverage")?;
+        return Ok(INTERRUPTED);
+    }
+    let unwritten = minimized.as_ref().map_or(&[][..], |minimized| &minimized.problems);
+    for problem in [&survey.unused[..], &survey.failing, unwritten].into_iter().flat_map(abridged) {
+        session.warn(&problem)?;
+    }
+    let seconds = watch.elapsed().as_secs_f64();
+    if flags.json {
+        write_json(session, &as_json(&survey, minimized.as_ref(), seconds))?;
+    } else {
+        for reach in &survey.reaches {
+            in_words(session, reach)?;
+        }
+        if let Some(Minimized { before, after, .. }) = &minimized {
+            writeln!(session.out, "before     {}\nafter      {}\n", size_words(*before), size_words(*after))?;
+        }
+        let (points, lost) = totals(&survey);
+        let (schedules, unused) = (schedules(&survey, minimized.as_ref()), survey.unused.len());
+        writeln!(
+            session.out,
+            "schedules={schedules} points={points} lost={lost} unused={unused} seconds={seconds:.1}"
+        )?;
+    }
+    Ok(match (unwritten, &survey.unused[..]) {
+        ([], []) => OK,
+        ([], _) => INPUT,
+        _ => UNWRITTEN,
+    })
+}
+
+/// How many files there are now that could be executed.
+fn schedules(survey: &Survey, minimized: Option<&Minimized>) -> u64 {
+    minimized.map_or_else(
+        || survey.reaches.iter().map(|reach| reach.files.0 as u64).sum(),
+        |it| it.after.schedules,
+    )
+}
+
+/// The points that are reached, and those that are lost.
+fn totals(survey: &Survey) -> (usize, usize) {
+    let points = survey.reaches.iter().flat_map(|reach| &reach.lenses).map(|(_, reached, _)| reached).sum();
+    (points, survey.reaches.iter().map(|reach| reach.lost.len()).sum())
+}
+
+fn lost_of(reach: &Reach, lens: &str) -> usize {
+    reach.lost.iter().filter(|loss| loss.lens == lens).count()
+}
+
+fn size_words(Size { schedules, steps, bytes }: Size) -> String {
+    format!(
+        "{} schedules, {} steps, {} KiB",
+        grouped(schedules),
+        grouped(steps),
+        grouped(bytes.div_ceil(1024))
+    )
+}
+
+fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
+    let Group { target, settings, contract, .. } = &reach.group;
+    let settings: Vec<String> = settings.iter().map(|(name, value)| format!(" {name}={value}")).collect();
+    let number = |count: usize| grouped(count as u64);
+    let mut rows = vec![
+        ("target", format!("{target}{}", settings.concat())),
+        ("contract", contract.clone()),
+        (
+            "schedules",
+            format!(
+                "{}, {} steps; {} repaired",
+                number(reach.files.0),
+                grouped(reach.steps),
+                number(reach.files.1)
+            ),
+        ),
+    ];
+    for (lens, reached, recorded) in &reach.lenses {
+        let (lost, recorded) = (number(lost_of(reach, lens)), number(*recorded));
+        rows.push((
+            "points",
+            format!("{lens} {}; {lost} of {recorded} recorded ones are lost", number(*reached)),
+        ));
+    }
+    let lost_goals: Vec<&str> = reach.lost.iter().filter_map(|loss| loss.goal).collect();
+    let goals = [("goals", &reach.goals.0), ("unreached", &reach.goals.1), ("lost goals", &lost_goals)];
+    rows.extend(
+        goals
+            .into_iter()
+            .filter(|(_, names)| !names.is_empty())
+            .map(|(title, names)| (title, names.join(", "))),
+    );
+    let place = |Loss { lens, file, line, .. }: &Loss| {
+        ("lost", format!("{}:{line}: a point of {lens}", file.display()))
+    };
+    let mut places: Vec<_> = reach.lost.iter().map(place).collect();
+    places.sort();
+    places.dedup();
+    let more = places
+        .len()
+        .checked_sub(LOSSES_SHOWN + 1)
+        .map(|more| format!("{} more; --json has all", number(more + 1)));
+    rows.extend(places.into_iter().take(LOSSES_SHOWN).chain(more.map(|more| ("lost", more))));
+    for (title, text) in rows {
+        writeln!(session.out, "{title:<10} {}", clean(&text))?;
+    }
+    Ok(writeln!(session.out)?)
+}
+
+fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Value {
+    let group = |reach: &Reach| {
+        let Group { target, settings, contract, spec } = &reach.group;
+        let lens = |(name, points, recorded): &(String, usize, usize)| json!({ "name": name, "points": points, "recorded": recorded, "lost": lost_of(reach, name) });
+        let loss = |it: &Loss| json!({ "lens": it.lens, "file": it.file.display().to_string(), "line": it.line, "goal": it.goal });
+        json!({
+            "target": target,
+            "settings": settings.iter().map(|(name, value)| (name.clone(), json!(value))).collect::<Map<_, _>>(),
+            "contract": contract,
+            "spec": spec,
+            "schedules": reach.files.0,
+            "repaired": reach.files.1,
+            "steps": reach.steps,
+            "lenses": reach.lenses.iter().map(lens).collect::<Value>(),
+            "goals": reach.goals.0,
+            "unreached": reach.goals.1,
+            "lost": reach.lost.iter().map(loss).collect::<Value>(),
+        })
+    };
+    let (points, lost) = totals(survey);
+    let mut object = json!({
+        "schedules": schedules(survey, minimized),
+        "points": points,
+        "lost": lost,
+        "groups": survey.reaches.iter().map(group).collect::<Value>(),
+        "unused": survey.unused,
+        "failing": survey.failing,
+        "seconds": seconds,
+    });
+    if let Some(Minimized { before, after, problems }) = minimized {
+        let size = |it: &Size| json!({ "schedules": it.schedules, "steps": it.steps, "bytes": it.bytes });
+        (object["before"], object["after"], object["problems"]) =
+            (size(before), size(after), json!(problems));
+    }
+    object
+}
