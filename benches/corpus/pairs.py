@@ -181,7 +181,7 @@ def minimize(bench: Bench, _: list[str]) -> Iterator[Row]:
         while len(os.listdir(merged)) < size:
             seed += 1
             with tempfile.TemporaryDirectory() as folder:
-                fuzz(bench.new, f"raft --strategy frontier --seed {seed} --steps 2e5 --stop-after 0 --corpus {folder}")
+                fuzz(bench.new, f"small-raft --strategy frontier --steps-max 300 --seed {seed} --steps 1e5 --stop-after 0 --corpus {folder}")
                 shutil.copytree(folder, merged, dirs_exist_ok=True)
         with tempfile.TemporaryDirectory() as folder:
             for name in sorted(os.listdir(merged))[:size]:

@@ -26,6 +26,7 @@ mod predicates;
 mod process;
 mod program;
 mod regress;
+mod seeds;
 mod sessions;
 mod spec_commands;
 mod strategies;

@@ -98,7 +98,7 @@ fn scripts(workflow: &str) -> Vec<String> {
     starts.map(script).collect()
 }
 
-/// Runs the workflow's steps for two nights, with hours made short and `cargo run` replaced by the program.
+/// Runs the workflow's steps for two nights, with budgets made short and `cargo run` replaced by the program.
 #[test]
 fn the_workflow_of_a_new_project_works() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
@@ -109,7 +109,7 @@ fn the_workflow_of_a_new_project_works() {
     let mut scripts = scripts(&std::fs::read_to_string(workflow).unwrap());
     // The tests of `new` run these.
     scripts.retain(|script| !script.contains("git clone "));
-    assert_eq!(scripts.len(), 5, "{scripts:?}");
+    assert_eq!(scripts.len(), 7, "{scripts:?}");
 
     let corpus = folder.path().join("corpus/canary-passes");
     std::fs::create_dir_all(&corpus).unwrap();
@@ -118,7 +118,7 @@ fn the_workflow_of_a_new_project_works() {
     let cargo = folder.path().join("cargo");
     let program = env!("CARGO_BIN_EXE_misrule");
     let shim = format!(
-        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\nexec {program} $(echo \"$@\" | sed 's/0s /0ms /; s/h /0ms /')\n"
+        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\nexec {program} $(echo \"$@\" | sed 's/0s /0ms /; s/--time 5h/--steps 500/')\n"
     );
     std::fs::write(&cargo, shim).unwrap();
     std::fs::set_permissions(&cargo, std::fs::Permissions::from_mode(0o755)).unwrap();
@@ -136,6 +136,7 @@ fn the_workflow_of_a_new_project_works() {
         run(script);
     }
     assert!(folder.path().join("junit.xml").exists());
-    let second = run(scripts.last().unwrap());
-    assert!(second.contains("stop_after  0.1 s"), "{second}");
+    let second: Vec<String> = scripts[4..].iter().map(|script| run(script)).collect();
+    assert!(second[0].contains(" lost=0 ") && second[1].contains("adds to seeds"), "{second:?}");
+    assert!(!second[1].contains("seeds       0 schedules"), "{second:?}");
 }

@@ -12,9 +12,10 @@
 use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 8] = [
+const PAGES: [&str; 9] = [
     "README.md",
     "docs/campaigns.md",
+    "docs/corpus.md",
     "docs/goals.md",
     "docs/maelstrom.md",
     "docs/models.md",

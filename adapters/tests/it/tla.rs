@@ -269,6 +269,7 @@ Agrees(s) == /\ count[s.node] = s.now.count
 
     let output = fuzz(&folder, "echo", "Ticks", 100, &["--set=nodes=2", &node("repr")]);
     is_an_error(&output, "wrote a line to standard error that is not JSON");
-    let without = folder.command("fuzz echo --steps 20 --steps-max 20").arg(node("repr")).output().unwrap();
+    let without =
+        folder.command("fuzz echo --seed 1 --steps 20 --steps-max 20").arg(node("repr")).output().unwrap();
     assert!(without.status.success(), "{without:?}");
 }

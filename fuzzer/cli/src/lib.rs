@@ -137,6 +137,8 @@ mod tests;
 #[cfg(test)]
 mod toy;
 #[cfg(test)]
+mod toy_builds;
+#[cfg(test)]
 mod toy_register;
 
 pub use corpus_tests::{assert_passes, corpus_tests};

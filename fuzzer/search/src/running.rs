@@ -52,7 +52,9 @@ impl Running<'_> {
         let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
         let entry = StrategyEntry::named(&options.guidance)
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
-        let strategy = entry.make(options.faults, options.steps_max, generation);
+        // With seeds there is something to return to at once, so no generation warms up.
+        let age = generation + u32::from(!options.seeds.is_empty());
+        let strategy = entry.make(options.faults, options.steps_max, age);
         let following = Following::of(campaign);
         let sample = (following == Following::Sampled && (generation > 0 || !seeds.is_empty()))
             .then(|| Sample::new(campaign, snapshots.followed.take(), seed, ledger))

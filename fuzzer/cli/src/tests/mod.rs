@@ -2,6 +2,7 @@
 
 mod clients;
 mod config;
+mod corpus;
 mod crash_states;
 mod errors;
 mod export;
@@ -18,6 +19,7 @@ mod model;
 mod new;
 mod recovery;
 mod regress;
+mod repair;
 mod replay;
 mod resolve;
 mod rules;

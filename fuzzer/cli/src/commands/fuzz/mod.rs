@@ -102,7 +102,7 @@ pub(super) struct Arguments {
     /// New directory for the results [default: runs/TARGET/UTC-ID]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Resume the campaign in DIR. Only budgets and workers may change
+    /// Resume the campaign in DIR. Only budgets, workers and --corpus may change
     #[arg(long, value_name = "DIR", conflicts_with = "out")]
     resume: Option<PathBuf>,
     /// Join the campaign at a Redis server: `redis://HOST/NAME`

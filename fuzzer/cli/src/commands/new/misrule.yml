@@ -1,4 +1,4 @@
-# On each commit: replay the corpus and search for a minute. Every night: search for five more hours.
+# On each commit: replay the corpus and search for a minute. Every night: search for five hours, from last night's coverage.
 name: misrule
 on:
   push:
@@ -40,33 +40,35 @@ jobs:
       # @fetch@
       - uses: Swatinem/rust-cache@v2
       - run: cargo build --release
-      # Another program or corpus starts a new campaign.
+      # The coverage corpus. It outlives commits: schedules that no longer fit are repaired.
       - uses: actions/cache/restore@v5
         with:
-          path: |
-            campaign
-            nights
-          key: campaign-${{ hashFiles('target/release/@name@', 'corpus/**') }}-${{ github.run_id }}
-          restore-keys: campaign-${{ hashFiles('target/release/@name@', 'corpus/**') }}-
-      - name: Start or resume the campaign
-        run: |
-          # --time counts all nights of a campaign.
-          echo "$GITHUB_RUN_ID" >> nights
-          time=$((5 * $(wc -l < nights)))h
-          if [ ! -e campaign ]; then
-            cargo run --release -- fuzz "$TARGET" --time "$time" --stop-after 0 --out campaign
-          else
-            cargo run --release -- fuzz --time "$time" --resume campaign
-          fi
+          path: seeds
+          key: seeds-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: seeds-
+      - name: Show the coverage that was lost since last night
+        continue-on-error: true
+        timeout-minutes: 10
+        run: test ! -d seeds || cargo run --release -- corpus coverage seeds
+      - name: Search for five hours
+        # Before the job's own limit, so that the corpus is saved in any case.
+        timeout-minutes: 310
+        run: cargo run --release -- fuzz "$TARGET" --time 5h --stop-after 0 --corpus seeds
+      - name: Minimize the coverage corpus
+        if: ${{ !cancelled() }}
+        continue-on-error: true
+        timeout-minutes: 10
+        run: cargo run --release -- corpus minimize seeds
       - uses: actions/cache/save@v5
-        if: ${{ !cancelled() }}
+        if: ${{ always() }}
         with:
-          path: |
-            campaign
-            nights
-          key: campaign-${{ hashFiles('target/release/@name@', 'corpus/**') }}-${{ github.run_id }}
+          path: seeds
+          key: seeds-${{ github.run_id }}-${{ github.run_attempt }}
       - uses: actions/upload-artifact@v6
-        if: ${{ !cancelled() }}
+        if: ${{ always() }}
         with:
-          name: failures
-          path: campaign/failures/
+          name: nightly
+          path: |
+            seeds/
+            runs/*/*/failures/
+            !runs/*/latest/**

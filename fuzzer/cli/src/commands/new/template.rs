@@ -50,7 +50,7 @@ impl Template {
             write(&folder.join(renamed(path)), &renamed(text))?;
         }
         let workflow = include_str!("misrule.yml").replace("@name@", name);
-        let mut ignored = "/runs\n/target\n".to_owned();
+        let mut ignored = "/runs\n/seeds\n/target\n".to_owned();
         if let Source::Clone(clone) = source {
             let config = format!(
                 "# For this machine only. Projects of one clone share what they compile.\n[build]\nbuild-dir = {}\n",

@@ -1,0 +1,118 @@
+//! The coverage corpus where processes matter: workers, kills, a full disk, and a changed executable.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text, until};
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::io::Write;
+use std::process::{Command, Stdio};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_misrule");
+const FUZZ: &str = "fuzz two-phase-commit --strategy frontier --steps-max 200";
+
+fn names(folder: &Folder, directory: &str) -> BTreeSet<OsString> {
+    let files = fs::read_dir(folder.path().join(directory)).into_iter().flatten();
+    files.map(|file| file.unwrap().file_name()).collect()
+}
+
+#[test]
+fn workers_and_resuming_change_neither_results_nor_files() {
+    let folder = Folder::new("seeds-workers");
+    let grown = |name: &str, flags: &str| {
+        folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus {name}"));
+        json(&folder.run(&format!("{FUZZ} --seed 2 --corpus {name} --json {flags}")))
+    };
+    let alone = grown("a", "--workers 0 --steps 25000");
+    assert!(
+        alone["corpus"]["replayed"].as_u64() > Some(0) && alone["corpus"]["added"].as_u64() > Some(0),
+        "{alone}"
+    );
+    assert_eq!(grown("b", "--workers 2 --steps 25000")["corpus_digest"], alone["corpus_digest"]);
+    assert_eq!(names(&folder, "a"), names(&folder, "b"));
+    // Its directory has grown since it began.
+    let begun = grown("c", "--workers 1 --steps 12500 --out run");
+    let resumed = json(&folder.run("fuzz --resume run --steps 25000 --json"));
+    assert_eq!(resumed["corpus"]["seeds"], begun["corpus"]["seeds"], "{resumed}");
+    assert!(resumed["steps"].as_u64() >= Some(25_000), "{resumed}");
+}
+
+#[test]
+fn changed_code_is_offered_a_campaign_from_the_old_coverage() {
+    let folder = Folder::new("seeds-offer");
+    let first = json(
+        &folder.run(&format!("{FUZZ} --seed 1 --set managers=2 --steps 3000 --workers 1 --out run --json")),
+    );
+    let changed = folder.path().join("changed");
+    fs::copy(PROGRAM, &changed).unwrap();
+    fs::File::options().append(true).open(&changed).unwrap().write_all(b"other code").unwrap();
+    let shell = |line: &str| {
+        Command::new("sh").args(["-c", &format!("./{line}")]).current_dir(folder.path()).output().unwrap()
+    };
+    let refused = shell("changed fuzz --resume run");
+    assert_eq!(refused.status.code(), Some(64), "{refused:?}");
+    let second = json(&shell(&format!("{} --json", text(&refused.stderr).lines().last().unwrap().trim())));
+    let cells: u64 = first["cells"].as_object().unwrap().values().map(|count| count.as_u64().unwrap()).sum();
+    assert_eq!(
+        (&second["corpus"]["points"], &second["settings"]),
+        (&cells.into(), &first["settings"]),
+        "{second}"
+    );
+    assert_eq!(second["guidance"], "frontier");
+}
+
+#[test]
+fn a_kill_leaves_a_usable_directory() {
+    let folder = Folder::new("seeds-kill");
+    let spawn =
+        |line: &str| folder.command(line).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    let mut campaign = spawn(&format!("{FUZZ} --seed 1 --workers 1 --corpus seeds"));
+    assert!(until(|| names(&folder, "seeds").len() > 40));
+    campaign.kill().unwrap();
+    campaign.wait().unwrap();
+    let coverage = || json(&folder.run("corpus coverage seeds --json"));
+    let (before, files) = (coverage(), names(&folder, "seeds"));
+    assert!(before["unused"][0].is_null() && before["lost"] == 0, "{before}");
+    let mut minimizing = spawn("corpus minimize seeds");
+    assert!(until(|| names(&folder, "seeds") != files));
+    minimizing.kill().unwrap();
+    minimizing.wait().unwrap();
+    assert_eq!(coverage()["points"], before["points"]);
+}
+
+#[test]
+fn a_full_disk_is_named_and_costs_no_coverage() {
+    let folder = Folder::new("seeds-full");
+    folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus seeds"));
+    let points = || json(&folder.run("corpus coverage seeds --json"))["points"].clone();
+    let before = points();
+    let line = format!("trap '' XFSZ; ulimit -f 0; exec {PROGRAM} corpus minimize seeds");
+    let output = Command::new("sh").args(["-c", &line]).current_dir(folder.path()).output().unwrap();
+    assert!(
+        output.status.code() == Some(74) && text(&output.stderr).contains("cannot write seeds/"),
+        "{output:?}"
+    );
+    assert_eq!(points(), before);
+    let output = folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus /proc/misrule"));
+    assert!(output.status.code() == Some(74) && text(&output.stdout).contains("verdict=pass"), "{output:?}");
+    assert!(text(&output.stderr).contains("new schedules were not added to /proc/misrule"), "{output:?}");
+}
+
+#[test]
+fn a_seed_that_kills_its_process_is_one_failure() {
+    let folder = Folder::new("seeds-fatal");
+    let fuzz = "fuzz canary-passes --set misbehaves=aborts --workers 1 --json";
+    let found = json(&folder.run(&format!("{fuzz} --seed 1")));
+    let schedule =
+        fs::read_to_string(folder.path().join(found["failures"][0]["path"].as_str().unwrap())).unwrap();
+    let lines: Vec<&str> = schedule.lines().filter(|line| !line.starts_with("expect ")).collect();
+    fs::create_dir(folder.path().join("seeds")).unwrap();
+    fs::write(folder.path().join("seeds/fatal.schedule"), lines.join("\n") + "\n").unwrap();
+    let told = json(&folder.run("corpus minimize seeds --json"));
+    assert!(told["failing"][0].as_str().is_some_and(|line| line.contains("fatal.schedule")), "{told}");
+    let again = json(&folder.run(&format!("{fuzz} --seed 2 --corpus seeds")));
+    let saved =
+        fs::read_to_string(folder.path().join(again["failures"][0]["path"].as_str().unwrap())).unwrap();
+    assert_eq!(saved, schedule);
+}

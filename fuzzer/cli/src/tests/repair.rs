@@ -1,0 +1,126 @@
+//! `regress --repair` over builds of one target.
+
+use super::Sandbox;
+use crate::toy_builds::{Build, FIRST};
+
+const FILE: &str = "corpus/lock/both.schedule";
+
+/// Changes that keep the bug.
+const CHANGED: [Build; 5] = [
+    Build { ticks: 5, ..FIRST },
+    Build { greets: true, ..FIRST },
+    Build { names: ("Request", "tick"), ..FIRST },
+    Build { names: ("Ask", "timeout"), ..FIRST },
+    Build { names: ("Request", "timeout"), greets: true, ticks: 3, ..FIRST },
+];
+
+fn fixed(build: Build) -> Build {
+    Build { is_wrong: false, ..build }
+}
+
+/// A corpus with the failure of this build, and comments on its first and its last step.
+fn kept(build: Build) -> Sandbox {
+    let sandbox = Sandbox::new();
+    let told = sandbox.on(build, "fuzz lock --seed 1 --faults none --json").json();
+    let line = format!("keep {} --name both --comment why", told["failures"][0]["path"].as_str().unwrap());
+    assert_eq!(sandbox.on(build, &line).code, 0);
+    sandbox.write(FILE, &format!("{} # here\n", sandbox.read(FILE).trim_end()));
+    sandbox
+}
+
+fn outcome(sandbox: &Sandbox, build: Build, flags: &str) -> (String, u8) {
+    let ran = sandbox.on(build, &format!("regress --json {flags}"));
+    (ran.json()["results"][0]["outcome"].as_str().unwrap().to_owned(), ran.code)
+}
+
+#[test]
+fn a_failure_is_repaired_and_written_only_with_update() {
+    for build in CHANGED {
+        let sandbox = kept(FIRST);
+        let before = sandbox.read(FILE);
+        assert_ne!(outcome(&sandbox, build, "").1, 0, "{build:?}");
+        let ran = sandbox.on(build, "regress --repair");
+        assert_eq!((ran.code, ran.last("repairable")), (3, "1"), "{build:?}");
+        assert!(ran.out.contains("\n+") && ran.out.contains("@@"), "{ran:?}");
+        assert_eq!(sandbox.read(FILE), before);
+        assert_eq!(outcome(&sandbox, build, "--repair --update"), ("repaired".to_owned(), 0));
+        assert_eq!(outcome(&sandbox, build, "--repair"), ("fails-as-recorded".to_owned(), 0));
+        let after = sandbox.read(FILE);
+        assert!(after.contains("# why\n") && after.ends_with("# here\n"), "{after}");
+    }
+}
+
+#[test]
+fn a_repaired_guard_still_catches_the_bug() {
+    for build in CHANGED {
+        let sandbox = kept(FIRST);
+        assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update --time 200ms").0, "updated");
+        assert!(sandbox.read(FILE).contains("# states views "));
+        assert_eq!(
+            outcome(&sandbox, fixed(build), "--repair --update"),
+            ("repaired".to_owned(), 0),
+            "{build:?}"
+        );
+        assert_eq!(outcome(&sandbox, fixed(build), "--repair").0, "passes-as-recorded");
+        assert_eq!(
+            outcome(&sandbox, build, "--repair --update"),
+            ("fails-otherwise".to_owned(), 1),
+            "{build:?}"
+        );
+    }
+}
+
+#[test]
+fn a_guard_that_fails_once_it_is_fitted_is_a_failure() {
+    let sandbox = kept(FIRST);
+    outcome(&sandbox, fixed(FIRST), "--update");
+    let before = sandbox.read(FILE);
+    assert_eq!(outcome(&sandbox, CHANGED[1], "--repair --update"), ("fails-otherwise".to_owned(), 1));
+    assert_eq!(sandbox.read(FILE), before);
+}
+
+#[test]
+fn a_guard_without_a_record_gets_one_or_is_repaired_by_its_lines() {
+    let sandbox = kept(FIRST);
+    outcome(&sandbox, fixed(FIRST), "--update");
+    let recorded = sandbox.read(FILE);
+    let bare = &recorded[..recorded.find("# states").unwrap()];
+    sandbox.write(FILE, bare);
+    assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update").0, "passes-as-recorded");
+    assert_eq!(sandbox.read(FILE), recorded);
+    sandbox.write(FILE, bare);
+    let ran = sandbox.on(fixed(CHANGED[1]), "regress --repair");
+    assert!(ran.out.contains("no states were recorded"), "{ran:?}");
+}
+
+#[test]
+fn what_cannot_be_repaired_is_said_and_stays() {
+    let (sandbox, never) = (kept(FIRST), Build { ticks: 0, ..FIRST });
+    for update in ["", "--update"] {
+        sandbox.on(fixed(FIRST), &format!("regress {update}"));
+        let before = sandbox.read(FILE);
+        let ran = sandbox.on(never, "regress --repair --update --time 200ms");
+        assert!(ran.code == 3 && ran.out.contains("cannot be repaired"), "{ran:?}");
+        assert_eq!(sandbox.read(FILE), before);
+    }
+    sandbox.write(FILE, &sandbox.read(FILE).replace("deliver", "delivr"));
+    assert_eq!(outcome(&sandbox, FIRST, "--repair --update"), ("unreadable".to_owned(), 65));
+}
+
+#[test]
+fn a_panic_that_has_moved_to_another_line_is_the_same_failure() {
+    let (first, second) = (Build { panics: Some(false), ..FIRST }, Build { panics: Some(true), ..FIRST });
+    let sandbox = kept(first);
+    assert_eq!(outcome(&sandbox, second, "").0, "fails-otherwise");
+    let ran = sandbox.on(second, "regress --repair --update");
+    assert!(ran.code == 0 && ran.out.contains("the panic has moved"), "{ran:?}");
+    assert_eq!(outcome(&sandbox, second, "").0, "fails-as-recorded");
+}
+
+#[test]
+fn a_setting_that_is_gone_is_left_out() {
+    let sandbox = kept(FIRST);
+    sandbox.write(FILE, &sandbox.read(FILE).replace("contract", "set old=on\ncontract"));
+    let ran = sandbox.on(CHANGED[1], "regress --repair --update");
+    assert!(ran.code == 0 && ran.out.contains("\n-set old=on"), "{ran:?}");
+}
