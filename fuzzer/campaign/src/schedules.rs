@@ -382,6 +382,13 @@ pub fn header(target: &Target, setup: &Setup, seed: u64, expect: Expectation) ->
     }
 }
 
+/// The words of a comment after `# KEYWORD`; `None` for any other text.
+pub(crate) fn noted<'a>(comment: &'a str, keyword: &str) -> Option<impl Iterator<Item = &'a str> + use<'a>> {
+    let words = comment.trim_start().strip_prefix('#')?.split(|c: char| c.is_whitespace() || c.is_control());
+    let mut words = words.filter(|word| !word.is_empty());
+    (words.next()? == keyword).then_some(words)
+}
+
 /// The expectation that a replay shows the failure again.
 pub fn expects(property: &str, fingerprint: Fingerprint) -> Expectation {
     Expectation::Fail { property: property.to_owned(), fingerprint: fingerprint.to_string() }

@@ -14,8 +14,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
-const LENSES: &str = "# lenses ";
-const COVERS: &str = "# covers ";
+const LENSES: &str = "lenses";
+const COVERS: &str = "covers";
 
 /// What the files of one campaign share.
 pub(super) struct Writer<'a> {
@@ -35,7 +35,7 @@ impl Writer<'_> {
         let mut comments = vec![Comment {
             after: 0,
             place: CommentPlace::OwnLine,
-            text: format!("{LENSES}{}", lenses.join(",")),
+            text: format!("# {LENSES} {}", lenses.join(",")),
         }];
         for points in find.points.chunk_by(|one, other| one.0 == other.0) {
             let word = |(_, Point { facet: (lens, facet), code }): &(u32, Point)| {
@@ -43,7 +43,7 @@ impl Writer<'_> {
             };
             let (after, words) = (points[0].0 as usize, points.iter().map(word).collect::<Vec<_>>());
             let place = if after == 0 { CommentPlace::OwnLine } else { CommentPlace::SameLine };
-            comments.push(Comment { after, place, text: format!("{COVERS}{}", words.join(" ")) });
+            comments.push(Comment { after, place, text: format!("# {COVERS} {}", words.join(" ")) });
         }
         let header = schedules::header(self.target, self.setup, find.draws, Expectation::None);
         let schedule = Schedule { choices: find.choices.clone(), tail: None };
@@ -65,8 +65,8 @@ pub(crate) fn is_named_by_content(path: &Path) -> bool {
 
 /// The lenses that a file names; none if it was not written for a coverage corpus.
 pub(super) fn lenses(text: &str) -> impl Iterator<Item = &str> {
-    let line = text.lines().find_map(|line| line.trim().strip_prefix(LENSES));
-    line.into_iter().flat_map(|names| names.split(',')).map(str::trim)
+    let line = text.lines().find_map(|line| schedules::noted(line, LENSES));
+    line.into_iter().flatten().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
 }
 
 /// The points of these lenses that a file records, each after the number of its step.
@@ -79,7 +79,7 @@ pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)
     };
     let mut points = Vec::new();
     for comment in &file.comments {
-        let words = comment.text.strip_prefix(COVERS).unwrap_or_default().split_whitespace();
+        let words = schedules::noted(&comment.text, COVERS).into_iter().flatten();
         points.extend(words.filter_map(point).map(|point| (comment.after as u32, point)));
     }
     points

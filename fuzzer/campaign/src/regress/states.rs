@@ -1,14 +1,14 @@
 //! The states that a guard passes through. Its last comments record them, so that a repair has something to reach.
 
 use crate::resolve;
-use crate::schedules::Loaded;
+use crate::schedules::{Loaded, noted};
 use misrule_engine::{Execution, Misfit, Mode, Watcher, execute};
 use misrule_models::{has_model_lens, stable_hash};
 use misrule_search::{SIGNALS, STRATEGIES};
 use misrule_world::{Choice, Comment, CommentPlace, Report, Run, ScheduleFile, Setup, Watch};
 use std::collections::BTreeSet;
 
-const STATES: &str = "# states ";
+const STATES: &str = "states";
 /// Stands in for a lens: each value that a field of a node's view takes.
 const VIEWS: &str = "views";
 const PER_LINE: usize = 12;
@@ -33,7 +33,7 @@ impl States {
     }
 
     fn parse(comment: &str) -> Option<Self> {
-        let mut words = comment.strip_prefix(STATES)?.split_whitespace();
+        let mut words = noted(comment, STATES)?;
         let lens = words.next()?.to_owned();
         let hash = |word: &str| u32::from_str_radix(word, 16).ok().filter(|_| word.len() == 8);
         let hashes: BTreeSet<u32> = words.map(hash).collect::<Option<_>>()?;
@@ -44,7 +44,7 @@ impl States {
     pub(super) fn put(&self, file: &mut ScheduleFile) {
         let after = file.schedule.choices.len() + usize::from(file.schedule.tail.is_some());
         let words: Vec<String> = self.hashes.iter().map(|hash| format!("{hash:08x}")).collect();
-        let lines = words.chunks(PER_LINE).map(|words| format!("{STATES}{} {}", self.lens, words.join(" ")));
+        let lines = words.chunks(PER_LINE).map(|words| format!("# {STATES} {} {}", self.lens, words.join(" ")));
         file.comments.extend(lines.map(|text| Comment { after, place: CommentPlace::OwnLine, text }));
     }
 }
