@@ -32,7 +32,7 @@ impl Corpus {
             let bytes = folder::read(session, &path)?;
             let header = schedules::header_of(&bytes).filter(|header| header.target == plan.target.name);
             if coverage::is_named_by_content(&path)
-                && header.as_ref().is_none_or(|it| it.expect == Expectation::None)
+                && header.as_ref().is_some_and(|it| it.expect == Expectation::None)
             {
                 // `--corpus` was given this directory.
                 continue;

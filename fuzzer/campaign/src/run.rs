@@ -1,7 +1,7 @@
 //! One campaign from its options to its verdict.
 
 use crate::corpus::{self, Corpus};
-use crate::coverage::{self, Growth, Keeper};
+use crate::coverage::{self, Growth, Keeper, Seeds};
 use crate::failures::{Saved, Saver};
 use crate::folder::{FAILURES, Folder, write};
 use crate::goals::{self, Unreached, Witness};
@@ -10,6 +10,7 @@ use crate::options::{Audience, Options, Start};
 use crate::plan::Plan;
 use crate::pool::{Brief, Pool};
 use crate::problems;
+use crate::schedules::Loaded;
 use crate::spec::{COPY, Followed};
 use crate::steady::Steady;
 use crate::store::{self, Store};
@@ -175,12 +176,12 @@ pub(crate) fn run_plan<'a>(
         Start::Out(path) => Folder::create(session, plan.target.name, Some(path))?,
         Start::Resume(path) => Folder::existing(session, path),
     };
-    let (store, seeds) = Store::open(session, &plan, &folder, &corpus, purpose).inspect_err(|_| {
+    let (store, mut seeds) = Store::open(session, &plan, &folder, &corpus, purpose).inspect_err(|_| {
         if !resumes {
             folder.discard();
         }
     })?;
-    plan.search.seeds = seeds.all.into();
+    plan.search.seeds = std::mem::take(&mut seeds.all).into();
     folder.set_latest();
     plan.write_manifest(&folder, None)?;
     plan.write_campaign(&folder)?;
@@ -202,13 +203,7 @@ pub(crate) fn run_plan<'a>(
     let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone())?;
     let watchdog = watchdog(session, &plan, &folder);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
-    if let skipped @ 1.. = files.of_other_programs {
-        view.note(&format!("skips {skipped} schedule(s) of the corpus that start another node program"))?;
-    }
-    for entry in &corpus {
-        entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;
-    }
-    coverage::abridged(&seeds.problems).iter().try_for_each(|problem| view.warn(problem))?;
+    tell_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
     let mut ended = Supervisor::new(&plan, campaign, &saver, store, keeper, pool, view).run(purpose)?;
     drop(watchdog);
     // A specification that cannot be evaluated is bad input: there is no verdict to print.
@@ -222,6 +217,33 @@ pub(crate) fn run_plan<'a>(
             ended.error.or(steady.report(session, &saver, options.audience, &mut ended.saved).err());
     }
     Ok(conclude(session, plan, folder, ended, purpose))
+}
+
+/// Says what the campaign does not use of its corpora.
+fn tell_of_corpora(
+    view: &mut View<'_, '_>,
+    plan: &Plan<'_>,
+    files: &Corpus,
+    corpus: &[Loaded<'_>],
+    seeds: &Seeds,
+) -> Result<(), Error> {
+    if let skipped @ 1.. = files.of_other_programs {
+        view.note(&format!("skips {skipped} schedule(s) of the corpus that start another node program"))?;
+    }
+    for entry in corpus {
+        entry.spec_note().map_or(Ok(()), |note| view.note(&format!("{}: {note}", entry.path)))?;
+    }
+    if let Some(directory) = plan.options.corpus.as_ref().map(|path| path.display()) {
+        if plan.setup.lenses.is_empty() {
+            view.warn(&format!("the campaign has no lens, so it adds nothing to {directory}"))?;
+        }
+        if seeds.are_stored {
+            view.note(&format!(
+                "keeps the seeds that the campaign began with, and does not read {directory}"
+            ))?;
+        }
+    }
+    coverage::abridged(&seeds.problems).iter().try_for_each(|problem| view.warn(problem))
 }
 
 /// Ends a campaign that cannot end by itself. With workers, `--time` needs none: the supervisor kills them.

@@ -1,11 +1,11 @@
 //! Searches near a schedule of another build for one that does the same on this build.
 //!
-//! A candidate is the schedule as a [`Fitter`] follows it, with a few whims. The search climbs: it keeps the whims that get no
+//! A candidate is the schedule as a [`Fitter`] follows it, with a few variations. The search climbs: it keeps the variations that get no
 //! fewer of the wanted things, and starts afresh now and then.
 
 use crate::draw::Drawer;
 use crate::execute::{Chooser, Execution, Misfit, Mode, Unwatched, execute};
-use crate::fit::{Fitter, Script, Whim};
+use crate::fit::{Fitter, Script, Variation};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Watch};
 
 /// The search starts afresh after this many candidates without a gain.
@@ -46,17 +46,23 @@ pub struct Drifted<'a> {
     pub has_tails: bool,
 }
 
-/// Executes candidates until `judge` has enough. The first has no whims. The same answers give the same candidates.
+/// Executes candidates until `judge` has enough. The first has no variations, and the next two have one for all choices. The same answers give the same candidates.
 pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMut(Candidate<'_>) -> Worth) {
     let Drifted { script, recovery, seed, watch, has_tails } = drifted;
     let length = script.choices().len();
     let (mut rng, mut report, mut execution) = (Rng::new(seed), Report::default(), Execution::default());
-    let (mut best, mut whims) = (Best::new(length), vec![Whim::None; length]);
-    let mut tail = 0;
+    let (mut best, mut variations) = (Best::new(length), vec![Variation::None; length]);
+    let (mut tail, mut first) = (0, [Variation::Rename, Variation::Drain].into_iter());
     loop {
         let drawn = (Drawer::new(FaultProfile::None), Rng::new(rng.next()));
-        let mut chooser =
-            Whimsical { script, whims: &whims, fitter: Fitter::default(), drawn, tail, has_ended: false };
+        let mut chooser = Varied {
+            script,
+            variations: &variations,
+            fitter: Fitter::default(),
+            drawn,
+            tail,
+            has_ended: false,
+        };
         let mode = Mode { seed, watch, misfit: Misfit::Skip };
         execute(
             run,
@@ -75,15 +81,19 @@ pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMu
         else {
             return;
         };
-        best.offer(&whims, (part, followed), fitter.first_misfit());
-        whims = best.varied(&mut rng);
+        best.offer(&variations, (part, followed), fitter.first_misfit());
+        if let Some(variation) = first.next() {
+            variations.fill(variation);
+            continue;
+        }
+        variations = best.varied(&mut rng);
         tail = if has_tails { TAILS[rng.below(TAILS.len() as u32) as usize] } else { 0 };
     }
 }
 
-/// The whims that the search climbs from.
+/// The variations that the search climbs from.
 struct Best {
-    whims: Vec<Whim>,
+    variations: Vec<Variation>,
     score: (usize, usize),
     first_misfit: Option<usize>,
     /// Candidates since the last gain.
@@ -92,57 +102,61 @@ struct Best {
 
 impl Best {
     fn new(length: usize) -> Self {
-        Self { whims: vec![Whim::None; length], score: (0, 0), first_misfit: None, stale: 0 }
+        Self { variations: vec![Variation::None; length], score: (0, 0), first_misfit: None, stale: 0 }
     }
 
-    fn offer(&mut self, whims: &[Whim], score: (usize, usize), first_misfit: Option<usize>) {
-        let count = |whims: &[Whim]| whims.iter().filter(|whim| **whim != Whim::None).count();
+    fn offer(&mut self, variations: &[Variation], score: (usize, usize), first_misfit: Option<usize>) {
+        let count = |variations: &[Variation]| {
+            variations.iter().filter(|variation| **variation != Variation::None).count()
+        };
         self.stale = if score > self.score { 0 } else { self.stale + 1 };
-        if score > self.score || score == self.score && count(whims) <= count(&self.whims) + 1 {
-            (self.whims, self.score, self.first_misfit) = (whims.to_vec(), score, first_misfit);
+        if score > self.score || score == self.score && count(variations) <= count(&self.variations) + 1 {
+            (self.variations, self.score, self.first_misfit) = (variations.to_vec(), score, first_misfit);
         }
         if self.stale > PATIENCE {
-            *self = Self::new(whims.len());
+            *self = Self::new(variations.len());
         }
     }
 
-    /// The whims with up to three changes, half of them around the first choice that did not fit.
-    fn varied(&self, rng: &mut Rng) -> Vec<Whim> {
-        let mut whims = self.whims.clone();
+    /// The variations with up to three changes, half of them around the first choice that did not fit.
+    fn varied(&self, rng: &mut Rng) -> Vec<Variation> {
+        let mut variations = self.variations.clone();
         for _ in 0..=rng.below(3) {
             let at = match self.first_misfit {
                 Some(at) if rng.chance(1, 2) => (at + 2).saturating_sub(rng.geometric(3) as usize),
-                _ => rng.below(whims.len() as u32) as usize,
+                _ => rng.below(variations.len() as u32) as usize,
             };
-            let whim = match rng.below(8) {
-                0 | 1 => Whim::None,
-                2 => Whim::Skip,
-                3 => Whim::Insert(1 + rng.below(3), rng.next()),
-                4 | 5 => Whim::Until(rng.next()),
-                6 => Whim::Other(rng.next()),
-                _ => Whim::Repeat(1 + rng.geometric(2).min(20)),
+            let variation = match rng.below(10) {
+                0 | 1 => Variation::None,
+                2 => Variation::Skip,
+                3 => Variation::Insert(1 + rng.below(3), rng.next()),
+                4 | 5 => Variation::Until(rng.next()),
+                7 => Variation::Rename,
+                8 => Variation::Drain,
+                6 => Variation::Other(rng.next()),
+                _ => Variation::Repeat(1 + rng.geometric(2).min(20)),
             };
-            whims.get_mut(at).into_iter().for_each(|place| *place = whim);
+            variations.get_mut(at).into_iter().for_each(|place| *place = variation);
         }
-        whims
+        variations
     }
 }
 
 /// Follows a script, and then draws a tail.
-struct Whimsical<'a> {
+struct Varied<'a> {
     script: &'a Script,
-    whims: &'a [Whim],
+    variations: &'a [Variation],
     fitter: Fitter,
     drawn: (Drawer, Rng),
     tail: u32,
     has_ended: bool,
 }
 
-impl Chooser for Whimsical<'_> {
+impl Chooser for Varied<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         let (enabled, (drawer, rng)) = (run.enabled(), &mut self.drawn);
         if !self.has_ended {
-            if let Some(choice) = self.fitter.next_with(self.script, self.whims, enabled) {
+            if let Some(choice) = self.fitter.next_with(self.script, self.variations, enabled) {
                 return Some(choice);
             }
             self.has_ended = true;

@@ -90,7 +90,9 @@ impl Running<'_> {
             result,
         };
         if !seeds.is_empty() {
-            running.sow(seeds.take(task.executions.map_or(usize::MAX, |executions| executions as usize)))?;
+            running.replay_seeds(
+                seeds.take(task.executions.map_or(usize::MAX, |executions| executions as usize)),
+            )?;
         } else if generation == 0 {
             running.replay(&campaign.corpus[shard as usize])?;
         } else {
@@ -189,10 +191,10 @@ impl Running<'_> {
     }
 
     /// Executes seeds. They count toward no budget.
-    fn sow(&mut self, positions: impl Iterator<Item = usize>) -> Result<(), CampaignError> {
+    fn replay_seeds(&mut self, positions: impl Iterator<Item = usize>) -> Result<(), CampaignError> {
         for at in positions {
             let seed = &self.campaign.options.seeds[at];
-            let is_solution = self.fuzz.sow(at, seed)?;
+            let is_solution = self.fuzz.run_seed(at, seed)?;
             if self.is_cut() {
                 break;
             }

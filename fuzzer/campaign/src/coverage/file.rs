@@ -69,6 +69,14 @@ pub(super) fn lenses(text: &str) -> impl Iterator<Item = &str> {
     line.into_iter().flatten().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
 }
 
+/// Whether somebody has written a comment into the file.
+pub(super) fn has_notes(file: &ScheduleFile) -> bool {
+    let is_ours = |text: &str| {
+        text.is_empty() || [LENSES, COVERS].iter().any(|word| schedules::noted(text, word).is_some())
+    };
+    !file.comments.iter().all(|comment| is_ours(&comment.text))
+}
+
 /// The points of these lenses that a file records, each after the number of its step.
 pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)> {
     let point = |word: &str| {

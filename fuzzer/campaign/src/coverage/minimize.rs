@@ -6,12 +6,13 @@
 use super::cover::cover;
 use super::file;
 use super::survey::{Member, Reach, Survey};
-use crate::pool::{Limits, Outcome, run_errands};
+use crate::pool::{Limits, Outcome, run_file_jobs};
 use misrule_host::exit::Error;
 use misrule_host::files::write;
 use misrule_host::session::Session;
 use misrule_search::Point;
 use std::collections::BTreeSet;
+use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::Path;
 
@@ -67,7 +68,19 @@ impl Kept<'_> {
     }
 }
 
-/// Minimizes the files of a complete survey. Regression tests and files that fail stay as they are.
+/// Keeps other processes from minimizing a directory, as long as the result lives: each might remove what the other relies on.
+pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Error> {
+    let file = File::open(session.at(directory)).ok();
+    // Some file systems have no locks.
+    match file.as_ref().map(File::try_lock) {
+        Some(Err(TryLockError::WouldBlock)) => {
+            Err(Error::Usage(format!("another process minimizes {}", directory.display())))
+        }
+        _ => Ok(file),
+    }
+}
+
+/// Minimizes the files of a complete survey. Hold the [`lock`] from before the survey.
 pub fn minimize(
     session: &Session<'_>,
     directory: &Path,
@@ -77,10 +90,15 @@ pub fn minimize(
     let mut done = Minimized::default();
     let bytes = |path: &Path| session.at(path).metadata().map_or(0, |file| file.len());
     for reach in &survey.reaches {
-        let (fixed, free): (Vec<&Member>, Vec<_>) = reach
-            .members
-            .iter()
-            .partition(|member| member.measured.is_test || member.measured.failure.is_some());
+        // What is reached only through a link is not safe: its file may be one that goes.
+        let is_fixed = |Member { path, measured: it, .. }: &&Member| {
+            it.is_test
+                || it.has_notes
+                || it.failure.is_some()
+                || session.at(path).is_symlink()
+                || reach.points.is_empty()
+        };
+        let (fixed, free): (Vec<&Member>, Vec<_>) = reach.members.iter().partition(is_fixed);
         for Member { path, measured, .. } in &reach.members {
             done.before.add(measured.steps, bytes(path));
         }
@@ -92,8 +110,8 @@ pub fn minimize(
         let mut unchanged: Vec<&Member> =
             fixed.into_iter().chain(current.iter().map(|kept| kept.member)).collect();
         let has_processes = vec![session.target(&reach.group.target)?.processes; stale.len()];
-        let errand = |at: usize| reach.how.of(&stale[at].member.path, Some(stale[at].records.clone()));
-        run_errands(session, limits, &has_processes, &errand, &mut |at, outcome, _| {
+        let job = |at: usize| reach.how.of(&stale[at].member.path, Some(stale[at].records.clone()));
+        run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, _| {
             let Kept { member, .. } = stale[at];
             // Nodes that are processes may do something else the second time.
             let text = if let Ok(Outcome::Measured(Ok(measured))) = outcome { measured.text } else { None };

@@ -13,20 +13,20 @@ mod survey;
 pub(crate) use file::is_named_by_content;
 pub use keeper::Growth;
 pub(crate) use keeper::Keeper;
-pub use minimize::{Minimized, Size, minimize};
-pub(crate) use seeds::Seeds;
+pub use minimize::{Minimized, Size, lock, minimize};
+pub(crate) use seeds::{Seeds, is_asked};
 pub use survey::{Group, Loss, Reach, Survey};
 pub(crate) use survey::{Measure, Measured, Opened};
 
 /// Where a campaign without `--corpus` keeps its finds, in its run directory.
 pub(crate) const OWN: &str = "corpus";
 
-/// So many of a corpus's problems are told on the terminal.
+/// The most warnings about the files of one corpus.
 const TOLD_MAX: usize = 20;
 
 /// The first of these problems, and how many more there are.
 pub fn abridged(problems: &[String]) -> Vec<String> {
     let more = problems.len().checked_sub(TOLD_MAX).filter(|more| *more > 0);
-    let more = more.map(|more| format!("{more} more files are not used; --json names all"));
+    let more = more.map(|more| format!("{more} more files; --json names all"));
     problems.iter().take(TOLD_MAX).cloned().chain(more).collect()
 }

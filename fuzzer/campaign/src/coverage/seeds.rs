@@ -25,6 +25,8 @@ pub(crate) struct Seeds {
     pub(crate) all: Vec<Seed>,
     /// Why files are not used, one line for each.
     pub(crate) problems: Vec<String>,
+    /// Whether they are those of a campaign that has begun before, and not read from `--corpus`.
+    pub(crate) are_stored: bool,
 }
 
 impl Seeds {
@@ -64,13 +66,13 @@ pub(super) fn read(
     let format = body.format();
     let (file, written) = match parse_foreign(header, body, own) {
         Ok(read) => read,
-        // Only running it tells which messages it names. That would start the file's own command, but processes came later.
+        // It names messages by position, and is converted by running it. No such file has nodes that are processes.
         Err(_) if format == 1 && !target.processes => {
             (schedules::parse_of(shown, &bytes, target, None)?.file, own.clone())
         }
         Err(error) => return Err(Error::parse(&shown, &error)),
     };
-    let choices = file.schedule.choices.iter().map(|choice| with_own_client(*choice, own)).collect();
+    let choices = file.schedule.choices.iter().map(|choice| with_client(*choice, own)).collect();
     let mut script = Script::new(choices, own, &written);
     let (drawn, mut used) =
         (ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>(), BTreeSet::new());
@@ -78,22 +80,20 @@ pub(super) fn read(
     Ok((Seed { draws: file.header.seed, script }, file))
 }
 
-/// The choice with a client that this build has. A history would miss a request that no client makes.
-fn with_own_client(mut choice: Choice, own: &Vocabulary) -> Choice {
-    match &mut choice {
-        Choice::Request { operation, .. }
-            if own.operators.checked_shr((*operation).into()).is_some_and(|it| it & 1 != 0) => {}
-        Choice::Request { client, .. } | Choice::Retry { client, .. } | Choice::Abandon { client } => {
-            *client = client.checked_rem(own.clients).unwrap_or(NO_CLIENT);
-        }
-        _ => {}
+/// A request of nobody becomes one of a client, if this build has clients: a history would miss it.
+fn with_client(mut choice: Choice, own: &Vocabulary) -> Choice {
+    if let Choice::Request { operation, client: client @ NO_CLIENT, .. } = &mut choice
+        && own.clients > 0
+        && own.operators.checked_shr((*operation).into()).is_none_or(|operators| operators & 1 == 0)
+    {
+        *client = 0;
     }
     choice
 }
 
 /// Whether clients of this build could make the choice. Checkers rely on that: an operation that is turned off is never asked
 /// for, and a fresh value is not among the `used` ones.
-fn is_asked(choice: Choice, own: &Vocabulary, used: &mut BTreeSet<u32>) -> bool {
+pub(crate) fn is_asked(choice: Choice, own: &Vocabulary, used: &mut BTreeSet<u32>) -> bool {
     let Choice::Request { operation, argument, .. } = choice else { return true };
     let Some(operation) = own.operations.get(usize::from(operation)).filter(|it| it.weight > 0) else {
         return false;

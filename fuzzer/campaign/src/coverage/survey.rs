@@ -2,7 +2,7 @@
 
 use super::file::{self, Writer};
 use super::seeds;
-use crate::pool::{Errand, Limits, Outcome, run_errands};
+use crate::pool::{FileJob, Limits, Outcome, run_file_jobs};
 use crate::spec::{self, Spec};
 use crate::upgrade::add_former_settings;
 use crate::{commands, folder, goals, resolve, schedules, shown};
@@ -78,6 +78,8 @@ pub struct Survey {
     pub unused: Vec<String>,
     /// The files that fail, one line for each.
     pub failing: Vec<String>,
+    /// Lenses that files name and this build lacks, one line for each.
+    pub notes: Vec<String>,
 }
 
 impl Survey {
@@ -106,16 +108,35 @@ impl Survey {
             }
         }
         for (group, (paths, lenses)) in groups {
-            let named = (!lenses.is_empty()).then(|| Vec::from_iter(lenses).join(","));
-            match Measure::new(session, group, &paths[0], lens.or(named.as_deref())) {
+            let named = lens.map(str::to_owned).or_else(|| survey.usable(session, &group, &paths[0], lenses));
+            match Measure::new(session, group, &paths[0], named.as_deref()) {
                 Ok(how) => survey.add(session, how, &paths, limits)?,
                 Err(error @ Error::Usage(_)) if lens.is_some() => return Err(error),
                 Err(error) => {
-                    survey.unused.extend(paths.iter().map(|path| format!("{}: {error}", path.display())))
+                    survey.unused.extend(paths.iter().map(|path| format!("{}: {error}", path.display())));
                 }
             }
         }
         Ok(survey)
+    }
+
+    /// Those of these lenses that this build has, joined by commas.
+    fn usable(
+        &mut self,
+        session: &Session<'_>,
+        group: &Group,
+        path: &Path,
+        lenses: BTreeSet<String>,
+    ) -> Option<String> {
+        let is_gone = |lens: &String| {
+            matches!(Measure::new(session, group.clone(), path, Some(lens)), Err(Error::Usage(_)))
+        };
+        let (gone, usable): (Vec<_>, Vec<_>) = lenses.into_iter().partition(is_gone);
+        self.notes.extend(
+            gone.iter()
+                .map(|lens| format!("`{}` has no lens `{lens}` now: its points are lost", group.target)),
+        );
+        (!usable.is_empty()).then(|| usable.join(","))
     }
 
     fn add(
@@ -128,34 +149,27 @@ impl Survey {
         let target = session.target(&how.group.target)?;
         commands::announce_of(session, target, &how.group.settings, &paths[0])?;
         let (mut numbers, mut members) = (BTreeMap::new(), BTreeMap::new());
-        let errand = |at: usize| how.of(&paths[at], None);
-        run_errands(
-            session,
-            limits,
-            &vec![target.processes; paths.len()],
-            &errand,
-            &mut |at, outcome, _| {
-                let path = &paths[at];
-                match outcome {
-                    Ok(Outcome::Measured(Ok(mut measured))) => {
-                        let mut number = |point| {
-                            let next = numbers.len() as u32;
-                            *numbers.entry(point).or_insert(next)
-                        };
-                        let reached = std::mem::take(&mut measured.reached);
-                        let reached =
-                            reached.into_iter().map(|(step, point)| (step, number(point))).collect();
-                        members.insert(at, Member { path: path.clone(), reached, measured });
-                    }
-                    Ok(Outcome::Measured(Err(problem))) => self.unused.push(problem),
-                    Ok(Outcome::Tested(_)) => {
-                        return Err(Error::Internal("a measurement has no result".to_owned()));
-                    }
-                    Err(death) => self.failing.push(format!("{} fails: {}", path.display(), death.message)),
+        let job = |at: usize| how.of(&paths[at], None);
+        run_file_jobs(session, limits, &vec![target.processes; paths.len()], &job, &mut |at, outcome, _| {
+            let path = &paths[at];
+            match outcome {
+                Ok(Outcome::Measured(Ok(mut measured))) => {
+                    let mut number = |point| {
+                        let next = numbers.len() as u32;
+                        *numbers.entry(point).or_insert(next)
+                    };
+                    let reached = std::mem::take(&mut measured.reached);
+                    let reached = reached.into_iter().map(|(step, point)| (step, number(point))).collect();
+                    members.insert(at, Member { path: path.clone(), reached, measured });
                 }
-                Ok(())
-            },
-        )?;
+                Ok(Outcome::Measured(Err(problem))) => self.unused.push(problem),
+                Ok(Outcome::Tested(_)) => {
+                    return Err(Error::Internal("a measurement has no result".to_owned()));
+                }
+                Err(death) => self.failing.push(format!("{} fails: {}", path.display(), death.message)),
+            }
+            Ok(())
+        })?;
         let members: Vec<Member> = members.into_values().collect();
         for Member { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
             self.failing
@@ -246,6 +260,8 @@ pub(crate) struct Measured {
     pub(super) is_repaired: bool,
     /// Whether it is a regression test.
     pub(super) is_test: bool,
+    /// Whether it has comments of its user.
+    pub(super) has_notes: bool,
     pub(super) failure: Option<String>,
     /// The file for the points that were asked for, if it reaches all of them.
     pub(super) text: Option<String>,
@@ -270,8 +286,7 @@ impl Measure {
         let lenses = lens.iter().flat_map(|names| names.split(',')).map(str::to_owned).collect();
         let mut how = Self { group, lenses, spec };
         let settings = resolve::settings(target, &how.group.settings)?;
-        how.lenses = resolve::lenses(&how.attached(target)?, &settings, lens, STRATEGIES[0].name, true)
-            .map_err(|error| Error::Usage(format!("{error}. Name the lenses to measure with --lens")))?;
+        how.lenses = resolve::lenses(&how.attached(target)?, &settings, lens, STRATEGIES[0].name, true)?;
         how.open(target).map(|_| how)
     }
 
@@ -289,12 +304,12 @@ impl Measure {
         Ok(Opened { group: self.group.clone(), vocabulary: run.about().vocabulary.clone(), setup, run })
     }
 
-    /// The errand to execute a file, and to make its text for `keep`.
-    pub(super) fn of(&self, file: &Path, keep: Option<BTreeSet<Point>>) -> Errand {
-        Errand::Measure { how: self.clone(), file: OsString::from(file), keep }
+    /// The job to execute a file, and to make its text for `keep`.
+    pub(super) fn of(&self, file: &Path, keep: Option<BTreeSet<Point>>) -> FileJob {
+        FileJob::Measure { how: self.clone(), file: OsString::from(file), keep }
     }
 
-    /// Does that errand.
+    /// Does that job.
     pub(crate) fn run(
         &self,
         session: &Session<'_>,
@@ -328,6 +343,7 @@ impl Measure {
                 .collect(),
             steps: execution.steps(),
             is_repaired: execution.violation.is_none() && execution.choices != file.schedule.choices,
+            has_notes: file::has_notes(&file),
             is_test: file.header.expect != Expectation::None,
             failure: execution
                 .violation

@@ -1,7 +1,7 @@
 //! Worker processes. Each does one order at a time, and may die of it. Campaigns, regression runs and the minimizer all drive them
 //! through `Pool`.
 
-mod errand;
+mod file_job;
 mod frame;
 mod journal;
 mod pipes;
@@ -10,7 +10,7 @@ mod protocol;
 mod pulse;
 mod worker;
 
-pub(crate) use errand::{Errand, Outcome, run_errands};
+pub(crate) use file_job::{FileJob, Outcome, run_file_jobs};
 pub(crate) use journal::{Noted, read_journal};
 pub(crate) use processes::running;
 pub(crate) use protocol::{Answer, Brief, Order, Progress};

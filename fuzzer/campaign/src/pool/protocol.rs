@@ -1,6 +1,6 @@
 //! What a supervisor and its workers tell each other.
 
-use super::errand::{Errand, Outcome};
+use super::file_job::{FileJob, Outcome};
 use crate::corpus::Corpus;
 use crate::failures::{Saved, Saver, Slot};
 use crate::goals::Witness;
@@ -59,8 +59,8 @@ pub(crate) enum Order {
     Save(Box<Failure>, Slot),
     /// Minimize and save an execution that reached the campaign's goal.
     Witness(Reaching),
-    /// Do an errand.
-    Errand { errand: Box<Errand>, has_processes: bool },
+    /// Do a job.
+    FileJob { job: Box<FileJob>, has_processes: bool },
     /// Execute the text of a schedule, and repair choices that do not fit.
     Attempt { schedule: String, spec: Option<Spec>, journal: OsString },
 }
@@ -89,8 +89,8 @@ pub(crate) enum Answer {
     Saved(Result<Box<Saved>, String>),
     /// The schedule that reaches the goal, if it does so again, or why it could not be saved.
     Witness(Result<Option<Witness>, String>),
-    /// What the errand gave.
-    Errand(Box<Outcome>),
+    /// What the job gave.
+    FileJob(Box<Outcome>),
     /// The attempt did not end the process.
     Survived,
 }

@@ -111,7 +111,7 @@ impl Worker<'_> {
                 );
                 Ok(Answer::Witness(saved.map_err(|error| error.to_string())))
             }
-            Order::Errand { .. } | Order::Attempt { .. } => Err(wrong_order()),
+            Order::FileJob { .. } | Order::Attempt { .. } => Err(wrong_order()),
         }
     }
 }
@@ -200,7 +200,7 @@ struct Process<'a, 's> {
     pipes: Pipes,
     /// The limit in bytes, until it is set.
     memory: Option<u64>,
-    /// The world of its last errand.
+    /// The world of its last job.
     opened: Option<Opened>,
 }
 
@@ -233,17 +233,17 @@ impl Process<'_, '_> {
     ) -> Result<Answer, Error> {
         let session = self.session;
         match order {
-            Order::Errand { errand, has_processes } => {
+            Order::FileJob { job, has_processes } => {
                 self.confine(has_processes)?;
                 let (mut opened, mut reported) = (self.opened.take(), Stopwatch::start());
-                let outcome = errand.run(session, &mut opened, &mut || {
+                let outcome = job.run(session, &mut opened, &mut || {
                     if reported.elapsed() >= REPORT_EVERY {
                         reported = Stopwatch::start();
                         self.report(Progress::Alive);
                     }
                 });
                 self.opened = opened;
-                Ok(Answer::Errand(outcome.into()))
+                Ok(Answer::FileJob(outcome.into()))
             }
             Order::Attempt { schedule, spec, journal } => {
                 let loaded = schedules::parse("attempt".to_owned(), schedule.as_bytes(), spec, |name| {

@@ -184,7 +184,8 @@ fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
         (_, None, Expectation::Fail { property, fingerprint }) => {
             let text = format!(
                 "{path}: passes now, but `expect fail {property} {fingerprint}` is recorded. Is the bug fixed? Then keep \
-                 the schedule as a guard: change that line to `expect pass` and drop the `trace` line, or add --update"
+                 the schedule as a guard: change that line to `expect pass` and drop the `trace` line, or add --update. \
+                 If not, `regress --repair` looks for it nearby"
             );
             (Outcome::PassesNow, text)
         }

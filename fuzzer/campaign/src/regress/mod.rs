@@ -11,14 +11,14 @@ pub use entry::{Outcome, Tested};
 pub use junit::junit;
 pub use repair::Repairing;
 
-use crate::pool::{self, Errand, Limits, run_errands, was_silent};
+use crate::pool::{self, FileJob, Limits, run_file_jobs, was_silent};
 use crate::schedules;
 use crate::spec::Spec;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Replays all files and returns what they showed, in their order; fewer after Ctrl-C. With `update`, a schedule that passes now
 /// records that. `spec` replaces the specification of each.
@@ -30,9 +30,9 @@ pub fn replay_all(
     spec: Option<&Spec>,
 ) -> Result<Vec<Tested>, Error> {
     let has_processes: Vec<bool> = files.iter().map(|file| schedules::has_processes(session, file)).collect();
-    let errand = |at: usize| Errand::Replay { file: files[at].clone().into(), update, spec: spec.cloned() };
+    let job = |at: usize| FileJob::Replay { file: files[at].clone().into(), update, spec: spec.cloned() };
     let mut tested = BTreeMap::new();
-    run_errands(session, limits, &has_processes, &errand, &mut |at, outcome, seconds| {
+    run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, seconds| {
         let result = match outcome {
             Ok(outcome) => as_tested(outcome)?,
             Err(death) if has_processes[at] && was_silent(&death) => entry::too_slow(&files[at], seconds),
@@ -58,12 +58,12 @@ pub fn repair_all(
         tested.iter().cloned().enumerate().filter(|(_, it)| is_open(it)).collect();
     let has_processes: Vec<bool> =
         open.iter().map(|(at, _)| schedules::has_processes(session, &files[*at])).collect();
-    let errand = |at: usize| Errand::Repair {
+    let job = |at: usize| FileJob::Repair {
         file: files[open[at].0].clone().into(),
         tested: open[at].1.clone(),
         how,
     };
-    run_errands(session, limits, &has_processes, &errand, &mut |at, outcome, _| {
+    run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, _| {
         let tested = &mut tested[open[at].0];
         match outcome {
             Ok(outcome) => *tested = as_tested(outcome)?,
@@ -104,7 +104,9 @@ pub(crate) fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Ve
             let path = folder.join(entry.file_name());
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 open.push(path);
-            } else if path.extension().is_some_and(|ending| ending == "schedule") {
+            } else if path.extension().is_some_and(|ending| ending == "schedule")
+                && !is_special(&entry.path())
+            {
                 found.push(path);
             }
         }
@@ -125,4 +127,9 @@ pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec
         return Err(Error::Input(text));
     }
     Ok(found)
+}
+
+/// Whether it is a pipe or a device, which may never be read to its end.
+fn is_special(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir())
 }

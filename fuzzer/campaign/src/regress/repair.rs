@@ -2,16 +2,19 @@
 
 use super::entry::{Outcome, Tested, failing, test};
 use super::search::{Repair, Search, Wanted};
-use super::states::{Gauge, States};
+use super::states::{Recorder, States};
+use crate::coverage::is_asked;
 use crate::folder::{read, write};
 use crate::schedules::{self, Loaded};
 use misrule_engine::{Fingerprint, Script};
 use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::text::choice_line;
 use misrule_world::{Choice, Comment, CommentPlace, Expectation, Schedule, Vocabulary};
 use serde::{Deserialize, Serialize};
 use similar::{Algorithm, DiffTag, TextDiff, capture_diff_slices};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -25,7 +28,7 @@ pub struct Repairing {
 }
 
 impl Repairing {
-    /// What is to be said of a file after its replay has shown `tested`, and a repair was tried if that can help.
+    /// Repairs a file whose replay has shown `tested`, if it needs that.
     pub(crate) fn repair(
         self,
         session: &Session<'_>,
@@ -36,21 +39,17 @@ impl Repairing {
         let since = Stopwatch::start();
         let loaded = schedules::load_foreign(session, path).ok().filter(|(loaded, _)| !loaded.ends_process());
         let repaired = loaded.and_then(|(loaded, written)| {
-            Patient { how: self, session, path, loaded, written, tested }.treat(alive)
+            Subject { how: self, session, path, loaded, written, tested }.repair(alive)
         });
-        let done = match repaired {
-            Some(done) if done.outcome != Outcome::PassesNow || !self.update => done,
-            _ if self.update && tested.outcome != Outcome::Unreadable => {
-                test(session, path, true, None, alive)
-            }
-            _ => tested.clone(),
-        };
+        let updates = self.update && tested.outcome != Outcome::Unreadable;
+        let done = repaired
+            .unwrap_or_else(|| if updates { test(session, path, true, None, alive) } else { tested.clone() });
         Tested { seconds: tested.seconds + since.elapsed().as_secs_f64(), ..done }
     }
 }
 
 /// One file, read with the names that it was written with.
-struct Patient<'a, 's> {
+struct Subject<'a, 's> {
     how: Repairing,
     session: &'a Session<'s>,
     path: &'a Path,
@@ -59,54 +58,107 @@ struct Patient<'a, 's> {
     tested: &'a Tested,
 }
 
-impl Patient<'_, '_> {
+impl Subject<'_, '_> {
     /// `None` if there is nothing to repair.
-    fn treat(mut self, alive: &mut dyn FnMut()) -> Option<Tested> {
+    fn repair(mut self, alive: &mut dyn FnMut()) -> Option<Tested> {
         let (outcome, wanted) = (self.tested.outcome, self.loaded.wanted().map(str::to_owned));
         let mut wanted = wanted.as_deref().map(Wanted::new);
-        let record = States::take(&mut self.loaded.file);
-        match (outcome, &mut wanted) {
-            (Outcome::Passes, _) if record.is_none() => {
-                return self.how.update.then(|| self.record()).flatten();
-            }
-            (Outcome::Passes, _) if self.reaches(record.as_ref()?) => return None,
-            (Outcome::FailsOtherwise, Some(wanted)) => {
-                let violation = self.loaded.replay(false, &mut |_, _| alive()).replay.violation?;
-                wanted.is(&violation, true).then_some(())?;
-            }
-            (
-                Outcome::Passes
-                | Outcome::PassesNow
-                | Outcome::Drifted
-                | Outcome::Diverged
-                | Outcome::Unreadable,
-                _,
-            ) => {}
-            _ => return None,
+        let record =
+            States::take(&mut self.loaded.file).filter(|record| Recorder::of(&self.loaded, record).is_some());
+        match (outcome, &record) {
+            (Outcome::Passes, None) => return self.how.update.then(|| self.record()).flatten(),
+            (Outcome::Passes, Some(record)) if self.reaches(record) => return None,
+            (Outcome::Fails, _) => return None,
+            _ => {}
         }
+        let (script, recovery) = self.script();
+        let (since, time) = (Stopwatch::start(), self.how.time);
+        let mut search = Search {
+            loaded: &mut self.loaded,
+            script: &script,
+            recovery,
+            since,
+            time,
+            tried: 0,
+            was_late: false,
+            alive,
+        };
+        let found = match (search.fitted(wanted.as_mut()), &mut wanted) {
+            (Some((repair, true)), _) => Ok(search.shortened(repair)),
+            _ if outcome == Outcome::FailsOtherwise => return None,
+            (Some((other, false)), _) => return Some(self.fails_otherwise(&other)),
+            // If all its lines fit and it passes, the bug is probably fixed, and a failure far from it is another one.
+            (None, Some(wanted)) => match search.failure(wanted, outcome != Outcome::PassesNow) {
+                Some(repair) => Ok(search.shortened(repair)),
+                None if search.was_late => Err("no schedule nearby has shown the failure".to_owned()),
+                None => Err("no schedule nearby shows the failure. If the bug is fixed, write `expect pass`"
+                    .to_owned()),
+            },
+            (None, None) => search.guard(record.as_ref()),
+        };
+        let late =
+            search.was_late.then(|| format!(". --time ended the search after {} schedules", search.tried));
+        Some(match (found, late) {
+            (Ok(repair), _) => self.apply(&repair, record.is_some()),
+            (Err(_), None) if outcome == Outcome::PassesNow && self.how.update => return None,
+            (Err(_), None) if outcome == Outcome::PassesNow => {
+                let text = "passes now, and no schedule nearby fails. If the bug is fixed, --update makes it a guard";
+                self.told(outcome, format!("{}: {text}", self.loaded.path))
+            }
+            (Err(why), late) => self.lost(&(why + &late.unwrap_or_default())),
+        })
+    }
+
+    /// Its choices for a search, and the recovery that ends them.
+    fn script(&mut self) -> (Script, Option<Choice>) {
         let choices = self.choices();
         let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
-        let script = Script::new(choices, self.loaded.run.about().vocabulary, &self.written);
-        let (since, time) = (Stopwatch::start(), self.how.time);
-        let mut search = Search { loaded: &mut self.loaded, script: &script, recovery, since, time, alive };
-        let found = match &mut wanted {
-            // If all its lines fit and it passes, the bug is probably fixed, and a failure far from it is another one.
-            Some(wanted) => search.failure(wanted, outcome != Outcome::PassesNow).ok_or_else(|| {
-                "no schedule nearby shows the failure. If the bug is fixed, the header should say `expect pass`".to_owned()
-            }),
-            None => search.guard(record.as_ref()),
+        let own = self.loaded.run.about().vocabulary;
+        let (mut script, mut used) = (Script::new(choices, own, &self.written), BTreeSet::new());
+        // A request that a person wrote may break these rules on purpose, but not one that stands in for another.
+        if self.written.operations != own.operations {
+            script.retain(|choice| is_asked(*choice, own, &mut used));
+        }
+        (script, recovery)
+    }
+
+    /// The schedule as it is fitted shows a failure that it does not record. That must not be repaired away.
+    fn fails_otherwise(mut self, other: &Repair) -> Tested {
+        let expect = self.loaded.file.header.expect.clone();
+        self.rewrite(other, expect.clone());
+        let Some(violation) = &other.violation else { return self.tested.clone() };
+        let (outcome, text) = failing(&self.loaded.path, &expect, violation);
+        Tested {
+            diff: Some(self.diff()),
+            ..self.told(outcome, format!("{text}. That needs these changes, which are never written"))
+        }
+    }
+
+    /// Puts the choices of a repair in place of the file's.
+    fn rewrite(&mut self, repair: &Repair, expect: Expectation) {
+        let lines = |vocabulary, choices: &[Choice]| {
+            choices.iter().map(|it| choice_line(vocabulary, *it)).collect::<Vec<_>>()
         };
-        Some(match found {
-            Ok(Repair { violation: Some(violation), .. }) if wanted.is_none() => {
-                let (outcome, text) = failing(&self.loaded.path, &self.loaded.file.header.expect, &violation);
-                self.told(outcome, format!("{text}, and its lines were fitted to this build"))
-            }
-            Ok(repair) => self.apply(&repair, record.is_some()),
-            Err(_) if outcome == Outcome::PassesNow => {
-                self.told(outcome, format!("{}. No schedule nearby fails either", self.tested.text))
-            }
-            Err(why) => self.lost(&why),
-        })
+        let Loaded { file, run, target, setup, .. } = &mut self.loaded;
+        let (old, new) =
+            (lines(&self.written, &file.schedule.choices), lines(run.about().vocabulary, &repair.choices));
+        move_comments(&mut file.comments, &old, &new);
+        file.header = schedules::header(target, setup, repair.seed, expect);
+        file.schedule = Schedule { choices: repair.choices.clone(), tail: None };
+    }
+
+    /// How the schedule differs from its file.
+    fn diff(&self) -> String {
+        let old =
+            String::from_utf8_lossy(&read(self.session, self.path).unwrap_or_default()).replace("\r\n", "\n");
+        let (new, path) = (self.loaded.text(), &self.loaded.path);
+        TextDiff::from_lines(&old, &new).unified_diff().header(path, path).to_string()
+    }
+
+    /// Replaces the file, or the one that it links to.
+    fn write(&self) -> Result<(), Error> {
+        let path = self.session.at(self.path);
+        write(&if path.is_symlink() { path.canonicalize()? } else { path }, &self.loaded.text())
     }
 
     /// The choices of the file, with those that its tail draws now.
@@ -123,8 +175,8 @@ impl Patient<'_, '_> {
     /// Whether a guard whose lines fit still reaches its states, as far as this build can tell.
     fn reaches(&mut self, record: &States) -> bool {
         let choices = self.choices();
-        Gauge::of(&self.loaded, record)
-            .is_none_or(|mut gauge| gauge.states(&choices).hashes.is_superset(&record.hashes))
+        Recorder::of(&self.loaded, record)
+            .is_none_or(|mut recorder| recorder.states(&choices).hashes.is_superset(&record.hashes))
     }
 
     /// Records the states of a guard that has none yet.
@@ -133,8 +185,7 @@ impl Patient<'_, '_> {
             .then_some(())?;
         let choices = self.choices();
         record_states(&mut self.loaded, &choices).then_some(())?;
-        let text = self.loaded.text();
-        let said = match write(&self.session.at(self.path), &text) {
+        let said = match self.write() {
             Ok(()) => "its states are recorded now".to_owned(),
             Err(error) => error.to_string(),
         };
@@ -150,6 +201,7 @@ impl Patient<'_, '_> {
             Outcome::Passes => {
                 (Outcome::Drifted, format!("{}: passes, but misses recorded states", self.loaded.path))
             }
+            Outcome::PassesNow => (Outcome::PassesNow, format!("{}: passes now", self.loaded.path)),
             outcome => (outcome, self.tested.text.clone()),
         };
         self.told(outcome, format!("{text}; cannot be repaired: {why}"))
@@ -157,29 +209,18 @@ impl Patient<'_, '_> {
 
     /// Makes the new file, checks it by a replay, and writes it if that is wanted.
     fn apply(mut self, repair: &Repair, had_record: bool) -> Tested {
-        let (loaded, old) = (&mut self.loaded, self.written);
         let expect = match &repair.violation {
             Some(violation) => schedules::expects(&violation.property, Fingerprint::of(violation)),
-            None => loaded.file.header.expect.clone(),
+            None => self.loaded.file.header.expect.clone(),
         };
-        let lines = |vocabulary, choices: &[Choice]| {
-            choices.iter().map(|it| choice_line(vocabulary, *it)).collect::<Vec<_>>()
-        };
-        let before = lines(&old, &loaded.file.schedule.choices);
-        move_comments(
-            &mut loaded.file.comments,
-            &before,
-            &lines(loaded.run.about().vocabulary, &repair.choices),
-        );
-        let has_moved = expect != loaded.file.header.expect;
-        loaded.file.header = schedules::header(loaded.target, &loaded.setup, repair.seed, expect);
-        loaded.file.schedule = Schedule { choices: repair.choices.clone(), tail: None };
+        let has_moved = expect != self.loaded.file.header.expect;
+        self.rewrite(repair, expect);
+        let loaded = &mut self.loaded;
         let checked = loaded.replay(false, &mut |_, _| {});
         loaded.file.header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
         if repair.violation.is_none() {
             record_states(loaded, &repair.choices);
         }
-        self.written = old;
         let what = match (&repair.violation, checked.verdict) {
             (Some(violation), "fail") if has_moved => format!("the panic has moved to {}", violation.detail),
             (Some(_), "fail") if repair.is_far => "a new search finds the same failure".to_owned(),
@@ -190,14 +231,8 @@ impl Patient<'_, '_> {
             }
             (_, verdict) => return self.lost(&format!("the replay of the repair ends as `{verdict}`")),
         };
-        let (text, path) = (self.loaded.text(), &self.loaded.path);
-        let was =
-            read(self.session, self.path).map(|bytes| String::from_utf8_lossy(&bytes).replace("\r\n", "\n"));
-        let diff = TextDiff::from_lines(&was.unwrap_or_default(), &text)
-            .unified_diff()
-            .header(path, path)
-            .to_string();
-        let (outcome, next) = match self.how.update.then(|| write(&self.session.at(self.path), &text)) {
+        let (diff, path) = (self.diff(), &self.loaded.path);
+        let (outcome, next) = match self.how.update.then(|| self.write()) {
             Some(Ok(())) => (Outcome::Repaired, "the file has it now".to_owned()),
             Some(Err(error)) => (Outcome::Repairable, error.to_string()),
             None => (Outcome::Repairable, "--update writes it".to_owned()),
@@ -209,8 +244,8 @@ impl Patient<'_, '_> {
 /// Makes a guard record the states of these choices. Returns whether there are any.
 pub(super) fn record_states(loaded: &mut Loaded<'_>, choices: &[Choice]) -> bool {
     States::take(&mut loaded.file);
-    let states = Gauge::usual(loaded)
-        .map(|mut gauge| gauge.states(choices))
+    let states = Recorder::usual(loaded)
+        .map(|mut recorder| recorder.states(choices))
         .filter(|states| !states.hashes.is_empty());
     states.map(|states| states.put(&mut loaded.file)).is_some()
 }

@@ -1,9 +1,9 @@
 //! Searches for the choices that repair a schedule.
 
-use super::states::{Gauge, States};
+use super::states::{Recorder, States};
 use crate::resolve;
 use crate::schedules::Loaded;
-use misrule_engine::{Budget, Drifted, Fingerprint, Script, Worth, minimize, search_near};
+use misrule_engine::{Budget, Candidate, Drifted, Fingerprint, Script, Worth, minimize, search_near};
 use misrule_host::clock::Stopwatch;
 use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
 use misrule_world::{Choice, Setup, Violation, Watch};
@@ -22,7 +22,7 @@ const FULL: Watch = Watch { model: true, conformance: true, ..PLAIN };
 /// The failure that a header records.
 pub(super) struct Wanted<'a> {
     fingerprint: &'a str,
-    /// What was decided of other fingerprints.
+    /// The panics that were looked at, and whether each is the wanted one.
     known: Vec<(Fingerprint, bool)>,
 }
 
@@ -62,6 +62,15 @@ pub(super) struct Repair {
     pub(super) is_far: bool,
 }
 
+impl Repair {
+    /// A candidate, if it fails.
+    fn failing(candidate: &Candidate<'_>, seed: u64) -> Option<Self> {
+        let (violation, choices) =
+            (candidate.execution.violation.clone()?, candidate.execution.choices.clone());
+        Some(Self { choices, seed, violation: Some(violation), is_far: false })
+    }
+}
+
 /// The search for one schedule.
 pub(super) struct Search<'a, 'l> {
     pub(super) loaded: &'a mut Loaded<'l>,
@@ -70,37 +79,66 @@ pub(super) struct Search<'a, 'l> {
     pub(super) recovery: Option<Choice>,
     pub(super) since: Stopwatch,
     pub(super) time: Duration,
+    /// How many candidates have run.
+    pub(super) tried: u64,
+    /// Whether the time has ended a part of it.
+    pub(super) was_late: bool,
     pub(super) alive: &'a mut dyn FnMut(),
 }
 
 impl Search<'_, '_> {
+    /// The schedule as it is fitted, if that fails, and whether that is the wanted failure. One checker may hide another. A panic
+    /// may have moved only here, and only if it comes with the last step: any other is a new one.
+    pub(super) fn fitted(&mut self, mut wanted: Option<&mut Wanted<'_>>) -> Option<(Repair, bool)> {
+        let (seed, mut other) = (self.loaded.file.header.seed, None);
+        for watch in self.watches().iter().rev() {
+            let mut found = None;
+            self.near(*watch, (0, Duration::MAX), false, &mut |candidate| {
+                found = Repair::failing(candidate, seed).map(|repair| (repair, candidate.has_ended));
+                Worth::Enough
+            });
+            let Some((repair, has_ended)) = found else { break };
+            if wanted
+                .as_mut()
+                .zip(repair.violation.as_ref())
+                .is_some_and(|(wanted, it)| wanted.is(it, has_ended))
+            {
+                return Some((repair, true));
+            }
+            other = other.or(Some((repair, false)));
+            if wanted.is_none() {
+                break;
+            }
+        }
+        other
+    }
+
+    /// What executions may compute, cheapest first.
+    fn watches(&self) -> &'static [Watch] {
+        let is_plain = !self.loaded.target.has_model() && self.loaded.spec.is_none();
+        if is_plain { &[FULL] } else { &[PLAIN, FULL] }
+    }
+
     /// Choices that show the wanted failure. Only with `goes_far` is there a guided search too.
     pub(super) fn failure(&mut self, wanted: &mut Wanted<'_>, goes_far: bool) -> Option<Repair> {
-        // One checker may hide another. First the schedule as it fits, and only there may a panic have moved.
-        let ways = [(FULL, 0, 0), (PLAIN, 0, 0), (PLAIN, NEAR_STEPS, 4), (FULL, NEAR_STEPS, 2)];
-        let near = ways.into_iter().find_map(|(watch, steps, share)| {
-            let time = self.time.checked_div(share).unwrap_or_default();
+        let (seed, watches) = (self.loaded.file.header.seed, self.watches());
+        let parts = watches.len() as u32 * if goes_far { 2 } else { 1 };
+        let near = (1..).zip(watches).find_map(|(part, watch)| {
             let mut found = None;
-            self.near(watch, (steps, time), true, &mut |candidate| {
-                let execution = candidate.execution;
-                let violation = execution
-                    .violation
-                    .as_ref()
-                    .filter(|it| wanted.is(it, steps == 0 || candidate.has_ended));
-                found = violation.map(|violation| (violation.clone(), execution.choices.clone()));
-                if found.is_some() { Worth::Enough } else { Worth::Part(0) }
+            self.near(*watch, (NEAR_STEPS, self.time / parts * part), true, &mut |candidate| {
+                let is_wanted = candidate.execution.violation.as_ref().is_some_and(|it| wanted.is(it, false));
+                found = is_wanted.then(|| Repair::failing(candidate, seed)).flatten();
+                if is_wanted { Worth::Enough } else { Worth::Part(0) }
             });
-            let (violation, choices) = found?;
-            Some(Repair {
-                choices,
-                seed: self.loaded.file.header.seed,
-                violation: Some(violation),
-                is_far: false,
-            })
+            found
         });
-        let repair = near.or_else(|| goes_far.then(|| self.guided(wanted)).flatten())?;
+        near.or_else(|| goes_far.then(|| self.guided(wanted)).flatten())
+    }
+
+    /// The repair of a failure, minimized if it has grown.
+    pub(super) fn shortened(&mut self, repair: Repair) -> Repair {
         let is_short = !repair.is_far && repair.choices.len() <= self.loaded.file.schedule.choices.len();
-        Some(if is_short { repair } else { self.minimized(repair) })
+        if is_short { repair } else { self.minimized(repair) }
     }
 
     /// Choices that pass, and reach the recorded states. Without a record, each choice of the schedule must have a counterpart.
@@ -108,33 +146,30 @@ impl Search<'_, '_> {
     /// # Errors
     /// What the best candidate lacks.
     pub(super) fn guard(&mut self, record: Option<&States>) -> Result<Repair, String> {
-        let mut record = record.and_then(|states| Some((Gauge::of(self.loaded, states)?, &states.hashes)));
+        let mut record = record.and_then(|states| Some((Recorder::of(self.loaded, states)?, &states.hashes)));
         let all = record.as_ref().map_or(self.script.choices().len(), |(_, hashes)| hashes.len());
-        let (has_record, mut best, mut found, mut failure) = (record.is_some(), None, None, None);
+        let (has_record, mut best, mut found) = (record.is_some(), 0, None);
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
             let execution = candidate.execution;
-            if let Some(violation) = &execution.violation {
-                // The schedule as it fits is what the guard guards. That it fails must not be repaired away.
-                failure = best.is_none().then(|| violation.clone());
-                return if failure.is_some() { Worth::Enough } else { Worth::Part(0) };
+            if execution.violation.is_some() {
+                return Worth::Part(0);
             }
             let part = match &mut record {
-                Some((gauge, hashes)) => gauge.states(&execution.choices).hashes.intersection(hashes).count(),
+                Some((recorder, hashes)) => {
+                    recorder.states(&execution.choices).hashes.intersection(hashes).count()
+                }
                 None => candidate.followed,
             };
-            best = best.max(Some(part));
+            best = best.max(part);
             let is_whole = part == all && candidate.has_ended && !execution.disk_full;
             found = is_whole.then(|| execution.choices.clone());
             if is_whole { Worth::Enough } else { Worth::Part(part) }
         });
-        let (seed, best) = (self.loaded.file.header.seed, best.unwrap_or(0));
-        if let Some(violation) = failure {
-            return Ok(Repair { choices: Vec::new(), seed, violation: Some(violation), is_far: false });
-        }
+        let seed = self.loaded.file.header.seed;
         found.map(|choices| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
             match has_record {
                 _ if best == all => "no schedule nearby ends with its last step".to_owned(),
-                true => format!("the best schedule nearby reaches {best} of its {all} recorded states"),
+                true => format!("the best schedule nearby reaches {best} of its {all} recorded states. To go by its steps alone, delete its lines `# states`"),
                 false => format!(
                     "it records no states, and the best schedule nearby has {best} of its {all} steps"
                 ),
@@ -148,9 +183,9 @@ impl Search<'_, '_> {
         watch: Watch,
         (steps, time): (u64, Duration),
         has_tails: bool,
-        judge: &mut dyn FnMut(&misrule_engine::Candidate<'_>) -> Worth,
+        judge: &mut dyn FnMut(&Candidate<'_>) -> Worth,
     ) {
-        let Self { loaded, script, recovery, since, alive, .. } = self;
+        let Self { loaded, script, recovery, since, tried, was_late, alive, .. } = self;
         let drifted =
             Drifted { script, recovery: *recovery, seed: loaded.file.header.seed, watch, has_tails };
         let mut spent = 0;
@@ -160,7 +195,9 @@ impl Search<'_, '_> {
             spent +=
                 u64::from(50 + execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
             let worth = judge(&candidate);
-            if spent >= steps || since.elapsed() >= time { Worth::Enough } else { worth }
+            let is_late = spent < steps && since.elapsed() >= time;
+            (*tried, *was_late) = (*tried + 1, *was_late || is_late);
+            if spent >= steps || is_late { Worth::Enough } else { worth }
         });
     }
 
@@ -191,6 +228,7 @@ impl Search<'_, '_> {
                 tasks.put(work, done, Duration::ZERO);
             }
         }
+        self.was_late |= since.elapsed() >= time;
         let Found { choices, seed, violation, .. } = looking.found?;
         Some(Repair { choices, seed: seed?, violation: Some(violation), is_far: true })
     }

@@ -44,28 +44,30 @@ impl States {
     pub(super) fn put(&self, file: &mut ScheduleFile) {
         let after = file.schedule.choices.len() + usize::from(file.schedule.tail.is_some());
         let words: Vec<String> = self.hashes.iter().map(|hash| format!("{hash:08x}")).collect();
-        let lines = words.chunks(PER_LINE).map(|words| format!("# {STATES} {} {}", self.lens, words.join(" ")));
+        let lines =
+            words.chunks(PER_LINE).map(|words| format!("# {STATES} {} {}", self.lens, words.join(" ")));
         file.comments.extend(lines.map(|text| Comment { after, place: CommentPlace::OwnLine, text }));
     }
 }
 
 /// A world that tells the states of an execution.
-pub(super) struct Gauge {
+pub(super) struct Recorder {
     lens: String,
     run: Box<dyn Run>,
     mode: Mode,
 }
 
-impl Gauge {
+impl Recorder {
     /// With the lens of a record, if this build has it.
     pub(super) fn of(loaded: &Loaded<'_>, states: &States) -> Option<Self> {
         let lens = Some(states.lens.as_str()).filter(|lens| *lens != VIEWS);
         Self::new(loaded, lens.map_or(Some(Vec::new()), |lens| lenses(loaded, Some(lens)))?)
     }
 
-    /// With the lens of states that the default search uses, or with the views of nodes.
+    /// With the lens of states that the default search uses, or with the views of nodes. Processes show no state but
+    /// their messages, so a record would not survive a new name.
     pub(super) fn usual(loaded: &Loaded<'_>) -> Option<Self> {
-        let mut lenses = lenses(loaded, None)?;
+        let mut lenses = lenses(loaded, None).filter(|_| !loaded.target.processes)?;
         lenses.retain(|lens| SIGNALS.iter().all(|(signal, _)| signal != lens));
         Self::new(loaded, lenses)
     }

@@ -59,6 +59,11 @@ impl Identity {
         serde_json::from_slice(bytes).map_err(|_| other_executable())
     }
 
+    /// Whether `theirs` has this target and these options.
+    pub(super) fn has_options_of(&self, theirs: &Self) -> bool {
+        self.target == theirs.target && self.options.search_keys() == theirs.options.search_keys()
+    }
+
     /// Why this is not the campaign `theirs`.
     pub(super) fn refusal(&self, theirs: &Self) -> Error {
         let keys =
@@ -81,9 +86,6 @@ impl Identity {
                 format!(
                     "the node program has changed since the campaign began ({path}): restore it, or start a new campaign"
                 )
-            }
-            _ if self.seeds != theirs.seeds => {
-                "another machine has just begun the campaign with other seeds: try again".to_owned()
             }
             _ => "the campaign began with another corpus: copy its corpus/ here, or start a new campaign"
                 .to_owned(),

@@ -23,7 +23,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
-use misrule_search::{Campaign, Checkpoint, Done, Place, Seed, Tasks, Work};
+use misrule_search::{Campaign, Checkpoint, Done, Place, Tasks, Work};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::{BTreeMap, BTreeSet};
@@ -111,12 +111,23 @@ impl Store {
         }
         store.exchanges.push(Box::new(exchange::Folder::open(&folder.path.join("state"))?));
         store.exchanges.extend(plan.options.join.as_deref().map(exchange::connect).transpose()?);
-        let entered = store.enter(session, plan, Identity::of(session, plan, corpus)?, purpose);
-        let seeds = entered.map_err(|error| match (error, offer::offer(session, plan, folder)) {
-            (Error::Usage(text), Some(command)) if matches!(plan.options.start, Start::Resume(_)) => {
-                Error::Usage(format!("{text}. This one starts from the old one's coverage:\n  {command}"))
+        let mut identity = Identity::of(session, plan, corpus)?;
+        let is_first = store.get(IDENTITY.0, IDENTITY.1).is_none();
+        let mut entered = store.enter(session, plan, &mut identity, purpose);
+        if is_first && entered.is_err() && store.get(IDENTITY.0, IDENTITY.1).is_some() {
+            // Another machine has begun the campaign meanwhile, perhaps with other seeds.
+            entered = store.enter(session, plan, &mut identity, purpose);
+        }
+        let seeds = entered.map_err(|error| {
+            let theirs = store.get(IDENTITY.0, IDENTITY.1).and_then(|bytes| Identity::parse(&bytes).ok());
+            let has_changed = matches!(plan.options.start, Start::Resume(_))
+                && theirs.is_none_or(|it| identity.has_options_of(&it));
+            match (error, offer::offer(session, plan, folder).filter(|_| has_changed)) {
+                (Error::Usage(text), Some(command)) => {
+                    Error::Usage(format!("{text}. To start it from the old coverage:\n  {command}"))
+                }
+                (error, _) => error,
             }
-            (error, _) => error,
         })?;
         if purpose == Purpose::Search {
             store.join();
@@ -130,7 +141,7 @@ impl Store {
         &mut self,
         session: &Session<'_>,
         plan: &Plan<'_>,
-        mut identity: Identity,
+        identity: &mut Identity,
         purpose: Purpose,
     ) -> Result<Seeds, Error> {
         let mut seeds = None;
@@ -143,7 +154,8 @@ impl Store {
             }
         } else {
             let read = seeds.insert(Seeds::read(session, plan)?);
-            identity.seeds = (!read.all.is_empty()).then(|| self.put_seeds(&read.all));
+            identity.seeds =
+                (!read.all.is_empty()).then(|| self.put_seeds(&encode(&read.all))).transpose()?;
         }
         self.identity = identity.bytes();
         // Look at both first: if one has another campaign, the other must not get this one.
@@ -160,23 +172,27 @@ impl Store {
             }
         }
         let Some(hash) = identity.seeds.filter(|_| seeds.is_none()) else {
-            return Ok(seeds.unwrap_or_default());
+            return Ok(seeds.unwrap_or(Seeds { are_stored: true, ..Seeds::default() }));
         };
         let bytes = self.get(SEEDS, &format!("{hash:016x}")).filter(|bytes| stable_hash(bytes) == hash);
         let lost = || {
             Error::Usage("the seeds that the campaign began with are lost: start a new campaign".to_owned())
         };
-        Ok(Seeds { all: bytes.and_then(|bytes| decode(&bytes)).ok_or_else(lost)?, problems: Vec::new() })
+        let bytes = bytes.ok_or_else(lost)?;
+        self.put_seeds(&bytes)?;
+        Ok(Seeds { all: decode(&bytes).ok_or_else(lost)?, problems: Vec::new(), are_stored: true })
     }
 
-    /// Stores the seeds under their hash, and returns it.
-    fn put_seeds(&mut self, seeds: &[Seed]) -> u64 {
-        let bytes = encode(&seeds);
+    /// Stores encoded seeds under their hash wherever they are missing, and returns the hash.
+    fn put_seeds(&mut self, bytes: &[u8]) -> Result<u64, Trouble> {
         let hash = stable_hash(&bytes);
-        let put =
-            self.exchanges.iter_mut().map(|exchange| exchange.put(SEEDS, &format!("{hash:016x}"), &bytes));
-        self.troubles.extend(put.filter_map(Result::err));
-        hash
+        let name = format!("{hash:016x}");
+        for exchange in &mut self.exchanges {
+            if !exchange.names(SEEDS)?.contains(&name) {
+                exchange.put(SEEDS, &name, bytes)?;
+            }
+        }
+        Ok(hash)
     }
 
     /// What has gone wrong since the last call.

@@ -33,5 +33,6 @@ pub(super) fn offer(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> 
             }
         }
     }
+    words.extend(plan.options.limits.workers.map(|workers| format!("--workers {workers}")));
     Some(words.join(" "))
 }

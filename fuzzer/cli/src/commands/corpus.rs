@@ -8,8 +8,10 @@ use crate::interrupt;
 use crate::session::Session;
 use clap::{Args, Subcommand};
 use misrule_campaign::coverage::{self, Group, Loss, Minimized, Reach, Size, Survey, abridged};
+use misrule_host::files::read_text;
 use misrule_report::terminal::{clean, grouped};
 use serde_json::{Map, Value, json};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// So many lost points of a group are shown.
@@ -30,7 +32,7 @@ pub(super) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Shows what the schedules reach, and what they reached on the build that wrote them and reach no more
+    /// Shows what the schedules reach, and what they have lost since they were written
     Coverage(Flags),
     /// Keeps few and short schedules with the same coverage, rewrites them for this build, and removes the others
     Minimize(Flags),
@@ -54,8 +56,10 @@ struct Flags {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let (Command::Coverage(flags) | Command::Minimize(flags)) = &arguments.command;
     let (watch, limits) = (Stopwatch::start(), flags.workers.limits());
+    let minimizes = matches!(arguments.command, Command::Minimize(_));
+    let _lock = minimizes.then(|| coverage::lock(session, &flags.directory)).transpose()?;
     let survey = Survey::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
-    let minimizes = matches!(arguments.command, Command::Minimize(_)) && !interrupt::requested();
+    let minimizes = minimizes && !interrupt::requested();
     let minimized =
         minimizes.then(|| coverage::minimize(session, &flags.directory, &survey, limits)).transpose()?;
     if interrupt::requested() {
@@ -63,7 +67,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Ok(INTERRUPTED);
     }
     let unwritten = minimized.as_ref().map_or(&[][..], |minimized| &minimized.problems);
-    for problem in [&survey.unused[..], &survey.failing, unwritten].into_iter().flat_map(abridged) {
+    for problem in
+        [&survey.notes[..], &survey.unused, &survey.failing, unwritten].into_iter().flat_map(abridged)
+    {
         session.warn(&problem)?;
     }
     let seconds = watch.elapsed().as_secs_f64();
@@ -76,11 +82,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         if let Some(Minimized { before, after, .. }) = &minimized {
             writeln!(session.out, "before     {}\nafter      {}\n", size_words(*before), size_words(*after))?;
         }
-        let (points, lost) = totals(&survey);
+        let ((points, lost), failing) = (totals(&survey), survey.failing.len());
         let (schedules, unused) = (schedules(&survey, minimized.as_ref()), survey.unused.len());
         writeln!(
             session.out,
-            "schedules={schedules} points={points} lost={lost} unused={unused} seconds={seconds:.1}"
+            "schedules={schedules} points={points} lost={lost} unused={unused} failing={failing} seconds={seconds:.1}"
         )?;
     }
     Ok(match (unwritten, &survey.unused[..]) {
@@ -149,17 +155,15 @@ fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
             .filter(|(_, names)| !names.is_empty())
             .map(|(title, names)| (title, names.join(", "))),
     );
-    let place = |Loss { lens, file, line, .. }: &Loss| {
-        ("lost", format!("{}:{line}: a point of {lens}", file.display()))
-    };
-    let mut places: Vec<_> = reach.lost.iter().map(place).collect();
-    places.sort();
-    places.dedup();
-    let more = places
-        .len()
-        .checked_sub(LOSSES_SHOWN + 1)
-        .map(|more| format!("{} more; --json has all", number(more + 1)));
-    rows.extend(places.into_iter().take(LOSSES_SHOWN).chain(more.map(|more| ("lost", more))));
+    let places: BTreeSet<_> = reach.lost.iter().map(|loss| (&loss.file, loss.line, &loss.lens)).collect();
+    for (file, line, lens) in places.iter().take(LOSSES_SHOWN) {
+        let text = read_text(session, file).unwrap_or_default();
+        let step = text.lines().nth(line - 1).and_then(|line| line.split('#').next()).unwrap_or_default();
+        rows.push(("lost", format!("{}:{line}: {lens} at `{}`", file.display(), step.trim())));
+    }
+    if places.len() > LOSSES_SHOWN {
+        rows.push(("lost", format!("{} more; --json has all", number(places.len() - LOSSES_SHOWN))));
+    }
     for (title, text) in rows {
         writeln!(session.out, "{title:<10} {}", clean(&text))?;
     }

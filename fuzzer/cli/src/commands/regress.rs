@@ -82,7 +82,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
         write(&path, &junit(&tested, &session.name))?;
     }
-    if tested.len() < files.len() || interrupt::requested() {
+    if tested.len() == files.len() && arguments.repair && interrupt::requested() {
+        session.warn("interrupted: not all repairs were tried")?;
+        return Ok(INTERRUPTED);
+    }
+    if tested.len() < files.len() {
         session.warn(&format!("interrupted: {} of {} schedules were replayed", tested.len(), files.len()))?;
         return Ok(INTERRUPTED);
     }

@@ -216,3 +216,26 @@ fn any_choice_of_any_target_is_a_harmless_seed() {
     let ran = sandbox.on(FIXED, "fuzz lock --seed 1 --steps 1 --corpus seeds --json");
     assert!(ran.code == 0 && ran.json()["corpus"]["replayed"] == 60, "{ran:?}");
 }
+
+#[test]
+fn minimizing_relies_on_no_link_and_spares_what_people_wrote() {
+    let sandbox = Sandbox::new();
+    sandbox.grown(1, "seeds");
+    let points = || sandbox.on(FIXED, "corpus coverage seeds --json").json()["points"].clone();
+    let (before, files) = (points(), sandbox.files("seeds"));
+    for name in files.keys() {
+        std::os::unix::fs::symlink(name, sandbox.0.join(format!("seeds/0-{name}"))).unwrap();
+    }
+    let text = files.values().next().unwrap();
+    let noted = text.replace("# lenses ", "# my story\n# lenses gone@impl,");
+    sandbox.write("seeds/story.schedule", &noted);
+    sandbox.write("seeds/copy.schedule", text);
+    let held = fs::File::open(sandbox.0.join("seeds")).unwrap();
+    held.lock().unwrap();
+    assert_eq!(sandbox.on(FIXED, "corpus minimize seeds").code, 64);
+    drop(held);
+    let ran = sandbox.on(FIXED, "corpus minimize seeds");
+    assert!(ran.code == 0 && ran.err.contains("no lens `gone@impl`"), "{ran:?}");
+    assert!(sandbox.read("seeds/story.schedule") == noted && !sandbox.0.join("seeds/copy.schedule").exists());
+    assert_eq!(points(), before);
+}

@@ -54,7 +54,7 @@ fn a_failure_is_repaired_and_written_only_with_update() {
 fn a_repaired_guard_still_catches_the_bug() {
     for build in CHANGED {
         let sandbox = kept(FIRST);
-        assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update --time 200ms").0, "updated");
+        assert_eq!(outcome(&sandbox, fixed(FIRST), "--update").0, "updated");
         assert!(sandbox.read(FILE).contains("# states views "));
         assert_eq!(
             outcome(&sandbox, fixed(build), "--repair --update"),
@@ -123,4 +123,26 @@ fn a_setting_that_is_gone_is_left_out() {
     sandbox.write(FILE, &sandbox.read(FILE).replace("contract", "set old=on\ncontract"));
     let ran = sandbox.on(CHANGED[1], "regress --repair --update");
     assert!(ran.code == 0 && ran.out.contains("\n-set old=on"), "{ran:?}");
+}
+
+#[test]
+fn only_a_complete_search_makes_a_guard() {
+    let sandbox = kept(FIRST);
+    let ran = sandbox.on(fixed(FIRST), "regress --repair --update --time 1ms");
+    assert!(ran.code == 3 && ran.out.contains("--time ended the search"), "{ran:?}");
+    assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update --time 10m").0, "updated");
+}
+
+#[test]
+fn another_failure_is_never_repaired_away() {
+    let sandbox = kept(FIRST);
+    let before = sandbox.read(FILE);
+    let panics = Build { panics: Some(true), ..CHANGED[2] };
+    let ran = sandbox.on(panics, "regress --repair --update");
+    assert!(ran.code == 1 && ran.out.contains("no-panic") && ran.out.contains("\n+deliver"), "{ran:?}");
+    assert_eq!(sandbox.read(FILE), before);
+    // A panic in the same file, but before the last step.
+    let sandbox = kept(Build { panics: Some(false), ..FIRST });
+    sandbox.write(FILE, &(sandbox.read(FILE) + "timer 1 tick\n"));
+    assert_eq!(outcome(&sandbox, panics, "--repair --update"), ("fails-otherwise".to_owned(), 1));
 }

@@ -13,13 +13,13 @@ use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng, bits};
 use script::{List, Name, name};
 
 /// Steps that may be put in before one choice.
-const HELPS_MAX: u32 = 24;
+const INSERTED_MAX: u32 = 24;
 /// A script is cut after this many choices in a row that were left out.
 const MISSES_MAX: u32 = 200;
 
 /// A departure from the usual treatment of one choice. A search for a repair tries them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Whim {
+pub(crate) enum Variation {
     #[default]
     None,
     /// Leaves it out.
@@ -30,6 +30,10 @@ pub(crate) enum Whim {
     Until(u64),
     /// Takes any message or name that it may stand for.
     Other(u64),
+    /// If it does not apply, takes its name for one that is gone. Where kinds are open, no name is known to be.
+    Rename,
+    /// Puts in all steps that may be new, although it applies.
+    Drain,
     /// Fires its timer this many more times.
     Repeat(u32),
 }
@@ -39,7 +43,7 @@ pub(crate) enum Whim {
 pub struct Fitter {
     at: usize,
     /// Steps that were put in before the choice at `at`.
-    helps: u32,
+    inserted: u32,
     /// The choice that was given last, if it is of the script, and the number of the step before it.
     given: Option<(usize, u32)>,
     /// How many choices were executed, and the position after the last of them.
@@ -61,21 +65,26 @@ impl Fitter {
         self.next_with(script, &[], enabled)
     }
 
-    /// The same, with a whim for each choice.
-    pub(crate) fn next_with(&mut self, script: &Script, whims: &[Whim], enabled: &Enabled) -> Option<Choice> {
+    /// The same, with a variation for each choice.
+    pub(crate) fn next_with(
+        &mut self,
+        script: &Script,
+        variations: &[Variation],
+        enabled: &Enabled,
+    ) -> Option<Choice> {
         self.look(enabled);
         while self.at - self.reached < MISSES_MAX as usize {
             let (at, wanted) = (self.at, *script.choices().get(self.at)?);
-            let whim = whims.get(at).copied().unwrap_or_default();
-            let (choice, is_help) = self.treat(script, wanted, whim, enabled);
-            if is_help || choice != Some(wanted) {
+            let variation = variations.get(at).copied().unwrap_or_default();
+            let (choice, is_inserted) = self.resolve(script, wanted, variation, enabled);
+            if is_inserted || choice != Some(wanted) {
                 self.first_misfit.get_or_insert(at);
             }
-            if is_help {
-                self.helps += 1;
+            if is_inserted {
+                self.inserted += 1;
                 return choice;
             }
-            (self.at, self.helps) = (at + 1, 0);
+            (self.at, self.inserted) = (at + 1, 0);
             if choice.is_some() {
                 self.given = Some((at, enabled.last().number));
                 return choice;
@@ -89,7 +98,7 @@ impl Fitter {
         let last = enabled.last();
         match self.given.take() {
             Some((at, before)) if before != last.number => {
-                (self.followed, self.reached) = (self.followed + 1, at + 1)
+                (self.followed, self.reached) = (self.followed + 1, at + 1);
             }
             Some((at, _)) => _ = self.first_misfit.get_or_insert(at),
             None => {}
@@ -111,28 +120,36 @@ impl Fitter {
     }
 
     /// What to execute for a choice, if anything, and whether that comes before it and not in its place.
-    fn treat(
+    fn resolve(
         &mut self,
         script: &Script,
         wanted: Choice,
-        whim: Whim,
+        variation: Variation,
         enabled: &Enabled,
     ) -> (Option<Choice>, bool) {
         let ends = wanted.message().map_or([wanted.about().0; 2], |id| [id.from, id.to]);
         if ends.iter().any(|node| *node >= enabled.nodes) {
             return (None, false);
         }
-        let drawn = |seed: u64| any_step(ends, enabled, &mut Rng::new(seed ^ u64::from(self.helps)));
-        let early = match whim {
-            Whim::Skip => return (None, false),
-            Whim::Insert(count, seed) if self.helps < count => drawn(seed),
-            Whim::Repeat(count) if self.helps < count && matches!(wanted, Choice::Timer { .. }) => {
+        let is_gone = name(wanted).is_some_and(|name| {
+            (script.is_gone(name) || variation == Variation::Rename) && self.new_name(name).is_none()
+        });
+        let drawn = |seed: u64| any_step(ends, enabled, &mut Rng::new(seed ^ u64::from(self.inserted)));
+        let early = match variation {
+            Variation::Skip => return (None, false),
+            Variation::Insert(count, seed) if self.inserted < count => drawn(seed),
+            Variation::Drain if self.inserted < INSERTED_MAX => {
+                (0..enabled.nodes).find_map(|node| self.new_step(script, [node; 2], enabled))
+            }
+            Variation::Repeat(count) if self.inserted < count && matches!(wanted, Choice::Timer { .. }) => {
                 self.exact(script, wanted, enabled)
             }
-            Whim::Other(seed) => match self.other(script, wanted, enabled, Some(&mut Rng::new(seed))) {
-                Some(choice) => return (Some(choice), false),
-                None => None,
-            },
+            Variation::Other(seed) => {
+                match self.other(script, wanted, is_gone, enabled, Some(&mut Rng::new(seed))) {
+                    Some(choice) => return (Some(choice), false),
+                    None => None,
+                }
+            }
             _ => None,
         };
         if early.is_some() {
@@ -141,18 +158,17 @@ impl Fitter {
         if let Some(choice) = self.exact(script, wanted, enabled) {
             return (Some(choice), false);
         }
-        let is_gone = name(wanted).is_some_and(|name| script.is_gone(name) && self.new_name(name).is_none());
-        if is_gone && let Some(choice) = self.other(script, wanted, enabled, None) {
+        if is_gone && let Some(choice) = self.other(script, wanted, is_gone, enabled, None) {
             return (Some(choice), false);
         }
-        let help = match whim {
-            _ if self.helps >= HELPS_MAX => None,
-            Whim::Until(seed) => any_step(ends, enabled, &mut Rng::new(seed ^ u64::from(self.helps))),
-            _ => self.help(script, wanted, ends, enabled),
+        let before = match variation {
+            _ if self.inserted >= INSERTED_MAX => None,
+            Variation::Until(seed) => any_step(ends, enabled, &mut Rng::new(seed ^ u64::from(self.inserted))),
+            _ => self.enabling(script, wanted, ends, enabled),
         };
-        match (help, wanted) {
-            (Some(help), _) => (Some(help), true),
-            (None, Choice::Deliver(_)) => (self.other(script, wanted, enabled, None), false),
+        match (before, wanted) {
+            (Some(before), _) => (Some(before), true),
+            (None, Choice::Deliver(_)) => (self.other(script, wanted, is_gone, enabled, None), false),
             (None, _) => (None, false),
         }
     }
@@ -204,18 +220,18 @@ impl Fitter {
         &mut self,
         script: &Script,
         wanted: Choice,
+        is_gone: bool,
         enabled: &Enabled,
         rng: Option<&mut Rng>,
     ) -> Option<Choice> {
         let (old, meant) = (name(wanted)?, self.translated(wanted));
-        let is_open = script.is_gone(old) && self.new_name(old).is_none();
         let mut all = match meant.message() {
             Some(id) => deliverable(enabled, id.from, id.to).map(|id| meant.with_message(id)).collect(),
             None => own_steps(enabled, meant.about().0).collect::<Vec<_>>(),
         };
         all.retain(|choice| {
             name(*choice).is_some_and(|new| {
-                if is_open { new.0 == old.0 && self.is_free(script, new) } else { Some(new) == name(meant) }
+                if is_gone { new.0 == old.0 && self.is_free(script, new) } else { Some(new) == name(meant) }
             })
         });
         let count = |choice: &Choice| choice.message().map_or(0, MessageId::count);
@@ -223,7 +239,7 @@ impl Fitter {
             Some(rng) => all.get(rng.below(all.len() as u32) as usize).copied(),
             None => all.into_iter().min_by_key(|choice| count(choice).abs_diff(count(&meant))),
         }?;
-        if is_open {
+        if is_gone {
             self.renamed.push((old, name(choice)?.1));
         }
         if let Some(id) = wanted.message().filter(|id| id.count().max(count(&choice)) < MessageId::COPY) {
@@ -235,7 +251,13 @@ impl Fitter {
     }
 
     /// A step after which the choice may apply. It is about the nodes `ends`, the one that must act first.
-    fn help(&self, script: &Script, wanted: Choice, ends: [NodeId; 2], enabled: &Enabled) -> Option<Choice> {
+    fn enabling(
+        &self,
+        script: &Script,
+        wanted: Choice,
+        ends: [NodeId; 2],
+        enabled: &Enabled,
+    ) -> Option<Choice> {
         match self.translated(wanted) {
             Choice::Drop(_) | Choice::Duplicate(_) => return None,
             _ if !enabled.is_up(ends[1]) => return None,
@@ -255,21 +277,20 @@ impl Fitter {
             }
             _ => {}
         }
-        let is_new = |choice: &Choice| {
-            name(*choice).is_some_and(|it| it.0 != List::Timers && self.is_free(script, it))
-        };
-        let [from, to] = ends;
-        let links = [(to, from), (from, to)]
-            .into_iter()
-            .chain((0..enabled.nodes).flat_map(|node| [(node, from), (from, node)]));
-        let messages = links.flat_map(|(from, to)| deliverable(enabled, from, to)).map(Choice::Deliver);
-        let ticking = self
-            .ticking
-            .iter()
-            .find(|(node, _)| *node == from && matches!(wanted, Choice::Deliver(_) | Choice::Local { .. }));
+        let awaits_sender = matches!(wanted, Choice::Deliver(_) | Choice::Local { .. });
+        let ticking = self.ticking.iter().find(|(node, _)| *node == ends[0] && awaits_sender);
         let tick = ticking.map(|(node, timer)| Choice::Timer { node: *node, timer: *timer });
+        self.new_step(script, ends, enabled)
+            .or(tick.filter(|tick| own_steps(enabled, ends[0]).any(|step| step == *tick)))
+    }
+
+    /// A delivery or a local step of these nodes whose name may be new in this build.
+    fn new_step(&self, script: &Script, [from, to]: [NodeId; 2], enabled: &Enabled) -> Option<Choice> {
+        let others = (0..enabled.nodes).flat_map(|node| [(node, from), (from, node)]);
+        let links = [(to, from), (from, to)].into_iter().chain(others);
+        let messages = links.flat_map(|(from, to)| deliverable(enabled, from, to)).map(Choice::Deliver);
         let mut steps = own_steps(enabled, from).chain(messages).chain(own_steps(enabled, to));
-        steps.find(is_new).or(tick.filter(|tick| own_steps(enabled, from).any(|step| step == *tick)))
+        steps.find(|choice| name(*choice).is_some_and(|it| it.0 != List::Timers && self.is_free(script, it)))
     }
 }
 

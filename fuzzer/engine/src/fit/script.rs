@@ -1,8 +1,7 @@
 //! Choices that were written for some build of a target, and the names that they use.
 
-use misrule_world::{Choice, Vocabulary};
+use misrule_world::{Argument, Choice, NO_CLIENT, Operation, Vocabulary};
 use serde::{Deserialize, Serialize};
-use std::mem::discriminant;
 
 /// A list of names in a vocabulary.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +22,23 @@ pub(super) fn name(choice: Choice) -> Option<Name> {
     }
 }
 
+/// The operation of each request that has this one.
+fn requests(choices: &mut [Choice], wanted: usize) -> impl Iterator<Item = &mut u8> {
+    choices.iter_mut().filter_map(move |choice| match choice {
+        Choice::Request { operation, .. } if usize::from(*operation) == wanted => Some(operation),
+        _ => None,
+    })
+}
+
+/// An operation's argument as far as its text shows it: without ranges, and all numbers alike.
+fn form(operation: &Operation) -> Argument {
+    match operation.argument {
+        Argument::Keyed { values, .. } => Argument::Keyed { keys: 0, values },
+        Argument::Fresh | Argument::Below(_) | Argument::Peer => Argument::Fresh,
+        Argument::None => Argument::None,
+    }
+}
+
 /// Choices for a [`Fitter`](super::Fitter). They may have names that this build lacks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Script {
@@ -34,26 +50,28 @@ pub struct Script {
 }
 
 impl Script {
-    /// `choices` use the names of `written`, which has those of `own` first. An operation that `own` lacks becomes one with
-    /// such an argument that the choices do not use. A recovery is left out.
+    /// `choices` use the names of `written`, which has those of `own` first. A recovery is left out. An operation whose name is
+    /// gone becomes an unused one with the same form of argument, and a client that is gone becomes another.
     pub fn new(mut choices: Vec<Choice>, own: &Vocabulary, written: &Vocabulary) -> Self {
         choices.retain(|choice| !matches!(choice, Choice::Recover { .. }));
-        for old in own.operations.len()..written.operations.len() {
-            let is_used = |wanted: usize| {
-                choices.iter().any(
-                    |it| matches!(it, Choice::Request { operation, .. } if usize::from(*operation) == wanted),
-                )
+        for (old, gone) in written.operations.iter().enumerate().skip(own.operations.len()) {
+            if own.operations.iter().any(|operation| operation.name == gone.name) {
+                continue;
+            }
+            let is_alike = |(new, operation): &(usize, &Operation)| {
+                operation.weight > 0
+                    && form(operation) == form(gone)
+                    && requests(&mut choices, *new).next().is_none()
             };
-            let form = discriminant(&written.operations[old].argument);
-            let alike = |new: &usize| discriminant(&own.operations[*new].argument) == form && !is_used(*new);
-            let Some(new) = (0..own.operations.len()).find(alike) else { continue };
-            for choice in &mut choices {
-                match choice {
-                    Choice::Request { operation, .. } if usize::from(*operation) == old => {
-                        *operation = new as u8
-                    }
-                    _ => {}
-                }
+            let Some((new, _)) = own.operations.iter().enumerate().find(is_alike) else { continue };
+            requests(&mut choices, old).for_each(|operation| *operation = new as u8);
+        }
+        for choice in &mut choices {
+            if let Choice::Request { client, .. } | Choice::Retry { client, .. } | Choice::Abandon { client } =
+                choice
+                && *client != NO_CLIENT
+            {
+                *client = client.checked_rem(own.clients).unwrap_or(NO_CLIENT);
             }
         }
         let mut used = [[0; 4]; 3];

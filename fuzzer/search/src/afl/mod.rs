@@ -167,7 +167,7 @@ impl<'a> Loop<'a> {
     }
 
     /// Executes the campaign's seed at this position. Returns whether that is a solution.
-    pub(crate) fn sow(&mut self, at: usize, seed: &Seed) -> Result<bool, CampaignError> {
+    pub(crate) fn run_seed(&mut self, at: usize, seed: &Seed) -> Result<bool, CampaignError> {
         let id = stable_hash(&(at as u64, seed.draws));
         let recipe = Recipe {
             twists: vec![Twist::Seed(at as u32)],

@@ -228,7 +228,7 @@ impl Done<'_> {
         let [replayed, repaired, points, added] = [replayed, repaired, points, added].map(grouped);
         let directory = clean(&self.0.plan.options.corpus.as_ref()?.display().to_string());
         Some(format!(
-            "seeds      {replayed} replayed, {repaired} of them repaired; {points} cells; {added} added to {directory}\n"
+            "seeds      {replayed} replayed, {repaired} of them repaired or cut; {points} points; {added} added to {directory}\n"
         ))
     }
 

@@ -1,4 +1,4 @@
-//! Errands: work on one file each, outside a campaign. A worker may die of one, and the others go on.
+//! File jobs: work on one file each, outside a campaign. A worker may die of one, and the others go on.
 
 use super::{Answer, Event, Limits, Order, Pool};
 use crate::coverage::{Measure, Measured, Opened};
@@ -16,7 +16,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 #[derive(Serialize, Deserialize)]
-pub(crate) enum Errand {
+pub(crate) enum FileJob {
     /// Replay a file and compare it with its header; with `update`, record that it passes now. `spec` replaces its own.
     Replay { file: OsString, update: bool, spec: Option<Spec> },
     /// Repair a file whose replay has shown this.
@@ -25,14 +25,14 @@ pub(crate) enum Errand {
     Measure { how: Measure, file: OsString, keep: Option<BTreeSet<Point>> },
 }
 
-/// What an errand gives.
+/// What a job gives.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Outcome {
     Tested(Tested),
     Measured(Result<Measured, String>),
 }
 
-impl Errand {
+impl FileJob {
     /// Does it. `opened` only saves time. `alive` is called after each step or execution.
     pub(super) fn run(
         self,
@@ -55,15 +55,15 @@ impl Errand {
     }
 }
 
-/// Takes the position of an errand, its outcome or how its worker died, and the seconds that it took.
+/// Takes the position of a job, its outcome or how its worker died, and the seconds that it took.
 pub(crate) type Take<'a> = dyn FnMut(usize, Result<Outcome, Violation>, f64) -> Result<(), Error> + 'a;
 
-/// Does one errand for each entry of `has_processes`, in any order; fewer after Ctrl-C.
-pub(crate) fn run_errands(
+/// Does one job for each entry of `has_processes`, in any order; fewer after Ctrl-C.
+pub(crate) fn run_file_jobs(
     session: &Session<'_>,
     limits: Limits,
     has_processes: &[bool],
-    errand: &dyn Fn(usize) -> Errand,
+    job: &dyn Fn(usize) -> FileJob,
     take: &mut Take<'_>,
 ) -> Result<(), Error> {
     let count = has_processes.len();
@@ -71,7 +71,7 @@ pub(crate) fn run_errands(
         let mut opened = None;
         return (0..count).take_while(|_| !interrupt::requested()).try_for_each(|at| {
             let since = Stopwatch::start();
-            take(at, Ok(errand(at).run(session, &mut opened, &mut || ())), since.elapsed().as_secs_f64())
+            take(at, Ok(job(at).run(session, &mut opened, &mut || ())), since.elapsed().as_secs_f64())
         });
     };
     interrupt::install();
@@ -85,18 +85,15 @@ pub(crate) fn run_errands(
         {
             running.insert(worker, (at, Stopwatch::start()));
             pool.expect_processes(worker, has_processes[at]);
-            pool.start(
-                worker,
-                &Order::Errand { errand: errand(at).into(), has_processes: has_processes[at] },
-            )?;
+            pool.start(worker, &Order::FileJob { job: job(at).into(), has_processes: has_processes[at] })?;
         }
         let Some((worker, event)) = pool.next()? else { continue };
         let outcome = match event {
             Event::Progress(_) => continue,
-            Event::Answer(Answer::Errand(outcome)) => Ok(*outcome),
+            Event::Answer(Answer::FileJob(outcome)) => Ok(*outcome),
             Event::Died(violation) => Err(violation),
             Event::Answer(_) | Event::Lost => {
-                return Err(Error::Internal("an errand has no result".to_owned()));
+                return Err(Error::Internal("a job has no result".to_owned()));
             }
         };
         let (at, since) = running[&worker];
