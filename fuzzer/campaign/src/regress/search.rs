@@ -7,12 +7,15 @@ use misrule_engine::{Budget, Candidate, Drifted, Fingerprint, Script, Worth, min
 use misrule_host::clock::Stopwatch;
 use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
 use misrule_world::{Choice, Setup, Violation, Watch};
+use std::cmp::Reverse;
 use std::time::Duration;
 
 /// Steps of one search near a schedule. An execution counts as 50 more.
 const NEAR_STEPS: u64 = 1_000_000;
 /// Steps of the guided search that follows it.
 const GUIDED_STEPS: u64 = 5_000_000;
+/// After the first repair of a guard, this many candidates may still beat it with more of the old steps, or fewer new ones.
+const RIVALS: u32 = 1_000;
 /// A panic may have moved to any line up to this one.
 const LINES_MAX: u32 = 50_000;
 
@@ -149,6 +152,7 @@ impl Search<'_, '_> {
         let mut record = record.and_then(|states| Some((Recorder::of(self.loaded, states)?, &states.hashes)));
         let all = record.as_ref().map_or(self.script.choices().len(), |(_, hashes)| hashes.len());
         let (has_record, mut best, mut found) = (record.is_some(), 0, None);
+        let mut more = if self.loaded.target.processes { 1 } else { RIVALS };
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
             let execution = candidate.execution;
             if execution.violation.is_some() {
@@ -161,12 +165,17 @@ impl Search<'_, '_> {
                 None => candidate.followed,
             };
             best = best.max(part);
-            let is_whole = part == all && candidate.has_ended && !execution.disk_full;
-            found = is_whole.then(|| execution.choices.clone());
-            if is_whole { Worth::Enough } else { Worth::Part(part) }
+            if part == all && candidate.has_ended && !execution.disk_full {
+                let rank = (candidate.followed, Reverse(execution.choices.len()));
+                if found.as_ref().is_none_or(|(best, _)| rank > *best) {
+                    found = Some((rank, execution.choices.clone()));
+                }
+            }
+            more -= u32::from(found.is_some());
+            if more == 0 { Worth::Enough } else { Worth::Part(part) }
         });
         let seed = self.loaded.file.header.seed;
-        found.map(|choices| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
+        found.map(|(_, choices)| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
             match has_record {
                 _ if best == all => "no schedule nearby ends with its last step".to_owned(),
                 true => format!("the best schedule nearby reaches {best} of its {all} recorded states. To go by its steps alone, delete its lines `# states`"),

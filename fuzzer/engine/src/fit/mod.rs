@@ -237,7 +237,8 @@ impl Fitter {
         let count = |choice: &Choice| choice.message().map_or(0, MessageId::count);
         let choice = match rng {
             Some(rng) => all.get(rng.below(all.len() as u32) as usize).copied(),
-            None => all.into_iter().min_by_key(|choice| count(choice).abs_diff(count(&meant))),
+            // Of equals the newest: a schedule mostly delivers what was just sent.
+            None => all.into_iter().rev().min_by_key(|choice| count(choice).abs_diff(count(&meant))),
         }?;
         if is_gone {
             self.renamed.push((old, name(choice)?.1));
