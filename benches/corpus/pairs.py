@@ -166,9 +166,9 @@ def repair(bench: Bench, targets: list[str]) -> Iterator[Row]:
             name = found.parent.name[5:]
             row = {"pair": target, "flags": flags, "failure": name, "outcome": told["outcome"], "cpu": told["cpu"],
                    "how": told["text"].removeprefix(f"{file}: ")[:100]}
-            if told["outcome"] not in ("fails-as-recorded", "repairable") and "bug=" not in flags:
+            if told["outcome"] not in ("fails-as-recorded", "repairable"):
                 until = name.rpartition("-")[0]
-                again = fuzz(bench.new, f"{target} {flags} --seed 1 --time 15s --until {until}")
+                again = fuzz(bench.new, f"{target} {flags} --seed 1 --time 10s --until {until}")
                 row["still_exists"] = any(it["property"] == until for it in again["failures"])
             yield row | guard(bench, target, text, file)
 

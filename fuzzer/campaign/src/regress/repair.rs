@@ -87,8 +87,7 @@ impl Subject<'_, '_> {
             (Some((repair, true)), _) => Ok(search.shortened(repair)),
             _ if outcome == Outcome::FailsOtherwise => return None,
             (Some((other, false)), _) => return Some(self.fails_otherwise(&other)),
-            // If all its lines fit and it passes, the bug is probably fixed, and a failure far from it is another one.
-            (None, Some(wanted)) => match search.failure(wanted, outcome != Outcome::PassesNow) {
+            (None, Some(wanted)) => match search.failure(wanted, outcome == Outcome::PassesNow) {
                 Some(repair) => Ok(search.shortened(repair)),
                 None if search.was_late => Err("no schedule nearby has shown the failure".to_owned()),
                 None => Err("no schedule nearby shows the failure. If the bug is fixed, write `expect pass`"

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 /// Steps of one search near a schedule. An execution counts as 50 more.
 const NEAR_STEPS: u64 = 1_000_000;
-/// Steps of the guided search that follows it.
-const GUIDED_STEPS: u64 = 5_000_000;
+/// Steps of the guided search that follows it; fewer if the bug is probably fixed.
+const GUIDED_STEPS: (u64, u64) = (5_000_000, 200_000);
 /// After the first repair of a guard, this many candidates may still beat it with more of the old steps, or fewer new ones.
 const RIVALS: u32 = 1_000;
 /// A panic may have moved to any line up to this one.
@@ -122,10 +122,10 @@ impl Search<'_, '_> {
         if is_plain { &[FULL] } else { &[PLAIN, FULL] }
     }
 
-    /// Choices that show the wanted failure. Only with `goes_far` is there a guided search too.
-    pub(super) fn failure(&mut self, wanted: &mut Wanted<'_>, goes_far: bool) -> Option<Repair> {
+    /// Choices that show the wanted failure. `seems_fixed` if the schedule fits and passes.
+    pub(super) fn failure(&mut self, wanted: &mut Wanted<'_>, seems_fixed: bool) -> Option<Repair> {
         let (seed, watches) = (self.loaded.file.header.seed, self.watches());
-        let parts = watches.len() as u32 * if goes_far { 2 } else { 1 };
+        let parts = watches.len() as u32 * 2;
         let near = (1..).zip(watches).find_map(|(part, watch)| {
             let mut found = None;
             self.near(*watch, (NEAR_STEPS, self.time / parts * part), true, &mut |candidate| {
@@ -135,7 +135,7 @@ impl Search<'_, '_> {
             });
             found
         });
-        near.or_else(|| goes_far.then(|| self.guided(wanted)).flatten())
+        near.or_else(|| self.guided(wanted, if seems_fixed { GUIDED_STEPS.1 } else { GUIDED_STEPS.0 }))
     }
 
     /// The repair of a failure, minimized if it has grown.
@@ -211,12 +211,12 @@ impl Search<'_, '_> {
     }
 
     /// A campaign whose only seed is the schedule.
-    fn guided(&mut self, wanted: &mut Wanted<'_>) -> Option<Repair> {
+    fn guided(&mut self, wanted: &mut Wanted<'_>, steps: u64) -> Option<Repair> {
         let Loaded { attached: target, setup, file, .. } = &*self.loaded;
         let options = misrule_search::Options {
             guidance: "frontier".to_owned(),
             shards: 1,
-            stop_after_steps: Some(GUIDED_STEPS),
+            stop_after_steps: Some(steps),
             stop_after_failures: 0,
             steps_max: target.steps_max,
             recovery: if self.recovery.is_some() { RecoveryWhen::Sampled } else { RecoveryWhen::Never },

@@ -130,7 +130,7 @@ fn only_a_complete_search_makes_a_guard() {
     let sandbox = kept(FIRST);
     let ran = sandbox.on(fixed(FIRST), "regress --repair --update --time 1ms");
     assert!(ran.code == 3 && ran.out.contains("--time ended the search"), "{ran:?}");
-    assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update --time 10m").0, "updated");
+    assert_eq!(outcome(&sandbox, fixed(FIRST), "--repair --update --time 1h").0, "updated");
 }
 
 #[test]
