@@ -102,3 +102,54 @@ fn a_resumed_campaign_keeps_its_failures_whatever_its_budget() {
     );
     assert_eq!(json(&folder.run("status r --json"))["failures"][0]["property"], "count-bounded");
 }
+
+/// Finds a failure that two of its five nodes show.
+const FIVE: &str = "fuzz small-raft --set bug=vote-twice-after-term-bump --set nodes=5 --seed 1 --workers 0";
+
+#[test]
+fn all_files_of_a_failure_agree_on_the_settings_that_shrank() {
+    for (name, flag) in [("shrunk", ""), ("shrunk-later", " --no-minimize")] {
+        let folder = Folder::new(name);
+        let found = json(&folder.run(&format!("{FIVE} --json{flag}")));
+        let schedule = found["failures"][0]["path"].as_str().unwrap();
+        let beside = |name| fs::read_to_string(folder.path().join(schedule).with_file_name(name)).unwrap();
+        let as_found = beside("found.schedule");
+        assert_eq!(found["failures"][0]["shrunk"].as_array().unwrap().is_empty(), !flag.is_empty());
+        // Minimizing again starts from the smaller settings, and still names the campaign's.
+        for _ in 0..2 {
+            let report = text(&folder.run(&format!("minimize {schedule}")).stdout);
+            assert!(report.contains("\nshrunk     clients=1 (was 3), nodes=3 (was 5)"), "{report}");
+            let record = assert_agree(&folder, schedule);
+            assert_eq!(record["shrunk"][1], serde_json::json!({ "name": "nodes", "from": "5", "to": "3" }));
+            assert!(beside("failure.html").contains(r#"["nodes","3"]"#));
+            assert!(!beside("minimized.schedule").contains("set nodes="));
+            assert!(as_found.contains("set nodes=5\n") && as_found == beside("found.schedule"));
+        }
+        assert!(folder.run(&format!("keep {schedule}")).status.success());
+        assert!(folder.run("regress").status.success());
+    }
+}
+
+#[test]
+fn a_test_replays_what_it_saved_with_smaller_settings() {
+    let folder = Folder::new("shrunk-test");
+    let campaign = |nodes: u8| {
+        let campaign = misrule::Campaign::new(misrule_small_raft::small_raft()).regressions(folder.path());
+        campaign.set("bug", "vote-twice-after-term-bump").set("nodes", nodes).seed(1).run()
+    };
+    let schedule = campaign(5).failures()[0].schedule.clone();
+    assert!(!schedule.contains("set nodes="), "{schedule}");
+    fs::create_dir(folder.path().join("small-raft")).unwrap();
+    fs::write(folder.path().join("small-raft/saved.schedule"), schedule).unwrap();
+    assert!(campaign(5).failures()[0].file.is_some());
+    assert!(campaign(4).failures()[0].file.is_none(), "it belongs to another test");
+}
+
+#[test]
+fn the_report_of_a_panic_names_its_requests() {
+    let folder = Folder::new("panic-request");
+    fs::write(folder.path().join("p.schedule"), include_str!("../checkers/panic/fails.schedule")).unwrap();
+    let report = text(&folder.run("replay p.schedule").stdout);
+    let requests = "\nrequest    n3 gets the request `append 0` in step 11\n           n3 gets the request `trim` in step 27\n";
+    assert!(report.contains(requests), "{report}");
+}

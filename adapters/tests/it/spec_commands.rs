@@ -94,7 +94,7 @@ fn a_refusal_is_explained_in_the_terminal_and_on_its_page() {
         says(&folder.run(&format!("{command} {}", failure.display())), code, &explanation);
     }
     let minimize = format!("minimize {} --out small.schedule", failure.join("found.schedule").display());
-    says(&folder.run(&minimize), 0, &["steps_minimized=3"]);
+    says(&folder.run(&minimize), 0, &["steps_minimized=2"]);
     says(&folder.run("replay small.schedule"), 1, &["verdict=fail"]);
 }
 

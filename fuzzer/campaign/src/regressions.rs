@@ -1,6 +1,7 @@
 //! The schedules that failed in earlier runs of a test. Unlike those in `corpus/`, each must pass, whatever its header records.
 
 use crate::corpus::schedules_in;
+use crate::failures::shrunk;
 use crate::plan::Plan;
 use crate::result::{CampaignFailure, CampaignResult};
 use crate::schedules::{self, Loaded};
@@ -23,11 +24,15 @@ pub(crate) fn replay(
 ) -> Result<(), Error> {
     for path in schedules_in(session, directory)? {
         let (name, bytes) = (path.display().to_string(), folder::read(session, &path)?);
+        let is_of_this_test = |settings: &Settings| {
+            let found = shrunk::as_found(plan.target, settings, String::from_utf8_lossy(&bytes).lines());
+            [settings, &found].iter().any(|settings| is_same_test(settings, &plan.setup.settings))
+        };
         // Other tests of this target save their schedules here too.
         match schedules::header_of(&bytes)
             .map(|header| Settings::resolve(&plan.target.settings, &header.settings))
         {
-            Some(Ok(settings)) if !is_same_test(&settings, &plan.setup.settings) => continue,
+            Some(Ok(settings)) if !is_of_this_test(&settings) => continue,
             Some(Err(error)) => {
                 result.warnings.push(format!("{name} is not replayed: {error}"));
                 continue;

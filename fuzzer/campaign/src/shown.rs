@@ -178,6 +178,7 @@ pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]
             .iter()
             .map(|(node, field)| of_node(&vocabulary.numbering().name(*node), field))
             .collect(),
+        requests: found.requests,
         late,
         passing,
         needs: found.needs,

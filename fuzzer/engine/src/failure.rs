@@ -1,15 +1,17 @@
 //! Failures: a failed checker with what is needed to show it again.
 
+mod shrunk;
 mod source;
 
+pub use shrunk::{Shrunk, settings_with};
 pub use source::{PROPERTIES, Source};
 
 use crate::capture::{Capture, has_processes};
 use crate::classify::{Class, classify, of_processes};
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
 use crate::fingerprint::Fingerprint;
-use crate::minimize::{Attempts, Budget, GoesOn, minimize};
-use misrule_world::{Choice, ChoiceKind, Role, Run, Violation, Watch};
+use crate::minimize::{Attempts, Budget, GoesOn, Minimized, Wanted, minimize, minimize_with_settings};
+use misrule_world::{Choice, ChoiceKind, Role, Run, Setup, Target, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
 /// A failed checker, minimized and classified. Later violations with the same fingerprint that need the same faults are
@@ -28,6 +30,8 @@ pub struct Failure {
     pub found: Vec<Choice>,
     /// The minimized choices.
     pub minimized: Vec<Choice>,
+    /// The settings that differ for them.
+    pub shrunk: Vec<Shrunk>,
     /// Whether no single choice can be left out of them.
     pub minimal: bool,
     /// Executions that minimizing took.
@@ -46,6 +50,16 @@ pub struct Failure {
     pub captured_minimized: Option<Capture>,
     /// The seed of the target's own draws, if it may be another than the campaign's.
     pub seed: Option<u64>,
+}
+
+/// A target and one of its runs.
+pub struct Opened<'a> {
+    /// The target.
+    pub target: &'a Target,
+    /// What the run was opened with.
+    pub setup: &'a Setup,
+    /// The run.
+    pub run: &'a mut dyn Run,
 }
 
 /// Only the target's own checkers.
@@ -89,6 +103,7 @@ impl Failure {
             evidence: evidence.into(),
             minimized: found.clone(),
             found,
+            shrunk: Vec::new(),
             minimal: false,
             executions_minimize: 0,
             execution_found: 0,
@@ -112,9 +127,10 @@ impl Failure {
         self.captured_minimized.as_ref().or(self.captured.as_ref())
     }
 
-    /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured.
+    /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured. Also shrinks the settings,
+    /// unless nodes are processes: then a run that passes proves little, and each one is slow.
     pub fn examine_captured(
-        run: &mut dyn Run,
+        Opened { target, setup, run }: Opened<'_>,
         seed: u64,
         violation: Violation,
         found: Vec<Choice>,
@@ -122,10 +138,22 @@ impl Failure {
         budget: Budget,
         goes_on: &mut GoesOn<'_>,
     ) -> Self {
-        if captured.is_none() {
-            return Self::examine(run, seed, violation, found, budget, goes_on);
+        if captured.is_some() || has_processes(run) {
+            return Self::as_captured(violation, found, captured).shortened(run, seed, budget, goes_on);
         }
-        Self::as_captured(violation, found, captured).shortened(run, seed, budget, goes_on)
+        let (fingerprint, mut smaller) = (Fingerprint::of(&violation), None);
+        let minimized = watches(run).iter().find_map(|&watch| {
+            let wanted = Wanted { seed, watch, fingerprint };
+            let (minimized, variant) =
+                minimize_with_settings(run, (target, setup), wanted, &found, budget, goes_on)?;
+            smaller = variant;
+            Some((minimized, watch))
+        });
+        let Some(mut smaller) = smaller else {
+            return Self::classified(run, seed, violation, found, minimized);
+        };
+        let shrunk = Shrunk::between(&setup.settings, &smaller.settings);
+        Self { shrunk, ..Self::classified(&mut *smaller.run, seed, violation, found, minimized) }
     }
 
     /// Minimizes a [captured](Self::as_captured) failure. It stays as it is if it does not show again, or `budget` is none.
@@ -174,6 +202,17 @@ impl Failure {
             minimize(run, seed, *watch, &found, fingerprint, budget, goes_on)
                 .map(|minimized| (minimized, *watch))
         });
+        Self::classified(run, seed, violation, found, minimized)
+    }
+
+    /// The failure with its minimized choices, which show it on `run` under that watch.
+    fn classified(
+        run: &mut dyn Run,
+        seed: u64,
+        violation: Violation,
+        found: Vec<Choice>,
+        minimized: Option<(Minimized, Watch)>,
+    ) -> Self {
         let Some((minimized, watch)) = minimized else {
             let evidence = "the execution does not fail again when it is replayed";
             return Self::as_found(violation, found, Class::Adapter, evidence);

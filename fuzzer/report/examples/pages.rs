@@ -114,6 +114,7 @@ fn late() -> Failure {
         explanation: Explanation {
             steps: vec![1, 3, 4, 7],
             fields: vec!["n2.log".to_owned(), "n1.commit".to_owned()],
+            requests: Vec::new(),
             late: Some(Late {
                 sent: 1,
                 taken: 7,

@@ -4,7 +4,7 @@
 use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{change, event, value, within, wrap};
+use crate::words::{change, event, sentence, value, within, wrap};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
@@ -34,6 +34,11 @@ pub fn failure(failure: &Failure, style: Style) -> String {
     out.push_str(&reasons(&failure.reasons));
     for (at, line) in waits.iter().enumerate() {
         section(if at == 0 { "waits" } else { "" }, &clean(line), &mut out);
+    }
+    let requests = failure.steps.iter().filter(|step| failure.explanation.requests.contains(&step.number));
+    for (at, step) in requests.enumerate() {
+        let text = format!("{} in step {}", clean(&sentence(step)), step.number);
+        section(if at == 0 { "request" } else { "" }, &text, &mut out);
     }
     if let Some(late) = &failure.explanation.late {
         messages(late, &mut out);
@@ -192,6 +197,11 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
     let replays =
         if all == 0 { "not checked by replays".to_owned() } else { format!("fails {same} of {all} times") };
     section("minimized", &format!("from {from} to {size}{minimal}; {shown} shown; {replays}"), out);
+    if !failure.shrunk.is_empty() {
+        let changes: Vec<String> =
+            failure.shrunk.iter().map(|[name, from, to]| format!("{name}={to} (was {from})")).collect();
+        section("shrunk", &clean(&changes.join(", ")), out);
+    }
 }
 
 /// A heading with its text, in lines.

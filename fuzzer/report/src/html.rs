@@ -239,6 +239,7 @@ mod tests {
                 evidence: text(),
                 target: text(),
                 settings: vec![(text(), text())],
+                shrunk: vec![[text(), text(), text()]],
                 commands: vec![(text(), text())],
                 meaning: text(),
                 explanation: Explanation { needs: vec![text()], ..Explanation::default() },

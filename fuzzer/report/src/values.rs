@@ -33,6 +33,8 @@ pub struct Failure {
     pub contract: String,
     /// Settings, defaults included.
     pub settings: Vec<(String, String)>,
+    /// The settings that minimizing changed: name, value before, value after.
+    pub shrunk: Vec<[String; 3]>,
     /// The schedule's seed of draws.
     #[serde(skip)]
     pub seed: u64,
@@ -66,6 +68,8 @@ pub struct Explanation {
     pub steps: Vec<usize>,
     /// The fields that the violation is about, with their nodes: `n2.log`.
     pub fields: Vec<String>,
+    /// For a panic, the numbers of the requests that led to it.
+    pub requests: Vec<usize>,
     /// The message that was taken after a newer one of its link.
     pub late: Option<Late>,
     /// A schedule that differs in one place and does not fail.

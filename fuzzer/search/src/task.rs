@@ -8,7 +8,7 @@ use crate::seeds::Find;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::summary::Summary;
-use misrule_engine::{Attempts, Capture, Class, Failure, Fingerprint, Source};
+use misrule_engine::{Attempts, Capture, Class, Failure, Fingerprint, Opened, Source};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Expectation, Violation, mix};
 use serde::{Deserialize, Serialize};
@@ -200,7 +200,7 @@ impl Job {
                 let (seed, budget) = (own.unwrap_or(mix(campaign.options.seed)), campaign.options.minimize);
                 let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
                 let failure = Failure::examine_captured(
-                    &mut *run,
+                    Opened { target: campaign.target, setup: campaign.setup, run: &mut *run },
                     seed,
                     violation,
                     choices,

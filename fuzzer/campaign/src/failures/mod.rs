@@ -5,8 +5,10 @@
 
 mod files;
 mod name;
+mod origin;
 mod record;
 mod replace;
+pub mod shrunk;
 
 pub use files::log_lines;
 pub(crate) use files::pretty;
@@ -32,6 +34,7 @@ use misrule_host::{build, interrupt};
 use misrule_report::{self as report, Style};
 use misrule_search::Found;
 use misrule_world::{Choice, Header, Run, Schedule, Setup, Target, Violation, histories, mix};
+use origin::Origin;
 use record::RECORD;
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -213,7 +216,7 @@ impl<'a> Saver<'a> {
     fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let violation = &failure.violation;
         let (origin, name) = (self.origin(violation), Name::new(slot.number, violation));
-        let run = origin.open()?;
+        let smaller = origin.shrunk(&failure.shrunk)?;
         let path = self.shown(&name, MINIMIZED).display().to_string();
         let next = match self.program {
             Some(program) => format!("minimize   {program} minimize {}", quoted(&path)),
@@ -221,9 +224,9 @@ impl<'a> Saver<'a> {
         };
         let record = Record::new(failure, &self.told(failure, report::Failure::default()), path);
         let files = [
-            (MINIMIZED, origin.text(&*run, &failure.minimized)),
+            (MINIMIZED, smaller.text(&*smaller.open()?, &failure.minimized)),
             (RECORD, pretty(&record.json())),
-            (AS_FOUND, origin.text(&*run, &failure.found)),
+            (AS_FOUND, origin.text(&*origin.open()?, &failure.found)),
         ];
         let problem = self.write(&name, &files).err().map(|error| error.to_string());
         let steps = report::terminal::grouped(failure.minimized.len() as u64);
@@ -245,13 +248,14 @@ impl<'a> Saver<'a> {
         if Source::of(&failure.violation) == Some(Source::Process) {
             return self.save_unreplayed(failure, slot);
         }
-        let mut origin = self.origin(&failure.violation);
+        let as_found = self.origin(&failure.violation);
+        let mut origin = as_found.shrunk(&failure.shrunk)?;
         let seed = origin.header.seed;
         let run = &mut brake.hold(origin.open()?, self.target.processes);
         let Some((replay, replayed)) = self.replay(failure, run, seed, brake) else {
             return self.save_unreplayed(failure, slot);
         };
-        let found = origin.files_found(run, &failure.found, failure.captured.as_ref());
+        let found = as_found.files_found(&*as_found.open()?, &failure.found, failure.captured.as_ref());
         let is_flaky = failure.capture().is_some() && replayed.0 < replayed.1;
         if is_flaky {
             // That a variant passes would prove nothing.
@@ -264,7 +268,7 @@ impl<'a> Saver<'a> {
         let seen = history.as_ref().filter(|history| !history.operations().is_empty());
         let specification = seen.and_then(|history| self.specification(history));
         let name = Name::new(slot.number, &failure.violation);
-        let shown = shown::replayed(self.target, origin.setup, &*run, seed, &replay);
+        let shown = shown::replayed(self.target, &origin.setup, &*run, seed, &replay);
         let minimal = failure.minimal && !is_flaky;
         let mut report = report::Failure {
             name: name.to_string(),
@@ -363,14 +367,9 @@ impl<'a> Saver<'a> {
     fn origin(&self, violation: &Violation) -> Origin<'_> {
         match self.recorded(violation) {
             Some(Loaded { attached, setup, spec, file, .. }) => {
-                Origin { target: attached, setup, spec: spec.as_ref(), header: file.header.clone() }
+                Origin::new(attached, setup, spec.as_ref(), file.header.clone())
             }
-            None => Origin {
-                target: self.target,
-                setup: self.setup,
-                spec: self.spec,
-                header: self.header(violation),
-            },
+            None => Origin::new(self.target, self.setup, self.spec, self.header(violation)),
         }
     }
 
@@ -406,47 +405,11 @@ impl<'a> Saver<'a> {
             target: format!("{} {}", self.target.name, self.target.version),
             build: build::version(),
             steps_found: failure.found.len(),
+            shrunk: shrunk::shown(&failure.shrunk),
             executions_minimize: failure.executions_minimize,
             minimal: failure.minimal,
             ..shown
         }
-    }
-}
-
-/// What the schedules of a failure run on: the campaign's target, or that of a corpus entry.
-struct Origin<'a> {
-    target: &'a Target,
-    setup: &'a Setup,
-    spec: Option<&'a Spec>,
-    header: Header,
-}
-
-impl Origin<'_> {
-    fn open(&self) -> Result<Box<dyn Run>, Error> {
-        misrule_search::open(self.target, self.setup).map_err(|error| Error::Internal(error.to_string()))
-    }
-
-    /// The files of the execution that found a failure.
-    fn files_found(
-        &self,
-        run: &dyn Run,
-        choices: &[Choice],
-        captured: Option<&Capture>,
-    ) -> Vec<(&'static str, String)> {
-        let vocabulary = run.about().vocabulary;
-        // The capture has the names of messages, so it is read first.
-        let log = captured.map(|captured| log_lines(&shown::steps(captured.trace(vocabulary), vocabulary)));
-        [(AS_FOUND, self.text(run, choices))].into_iter().chain(log.map(|log| (LOG_AS_FOUND, log))).collect()
-    }
-
-    /// The text of a schedule.
-    fn text(&self, run: &dyn Run, choices: &[Choice]) -> String {
-        schedules::print(
-            run,
-            self.header.clone(),
-            self.spec,
-            Schedule { choices: choices.to_vec(), tail: None },
-        )
     }
 }
 

@@ -1,7 +1,7 @@
 //! `failure.json`.
 
 use crate::early_run::Layout;
-use misrule_engine::{Failure, Source};
+use misrule_engine::{Failure, Shrunk, Source};
 use misrule_report as report;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -32,6 +32,7 @@ pub struct Record {
     pub cpu_seconds_found: Option<f64>,
     pub steps_execution: usize,
     pub steps_minimized: usize,
+    pub shrunk: Vec<Shrunk>,
     pub executions_minimize: u64,
     pub minimal: bool,
     pub replayed: u32,
@@ -48,6 +49,7 @@ pub struct Record {
 pub struct Explanation {
     steps: Vec<usize>,
     fields: Vec<String>,
+    requests: Vec<usize>,
     late: Option<[String; 2]>,
     passes: Option<String>,
     needs: Vec<String>,
@@ -58,6 +60,7 @@ impl From<&report::Explanation> for Explanation {
         Self {
             steps: explanation.steps.clone(),
             fields: explanation.fields.clone(),
+            requests: explanation.requests.clone(),
             late: explanation.late.as_ref().map(|late| late.names.clone()),
             passes: explanation.passing.as_ref().map(|passing| passing.change.clone()),
             needs: explanation.needs.clone(),
@@ -83,6 +86,7 @@ impl Record {
             steps_found: failure.steps_found,
             steps_execution: report.steps_found,
             steps_minimized: failure.minimized.len(),
+            shrunk: failure.shrunk.clone(),
             executions_minimize: report.executions_minimize,
             minimal: report.minimal,
             replayed: report.replayed.0,

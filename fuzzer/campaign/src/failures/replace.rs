@@ -5,20 +5,32 @@ use super::{AS_FOUND, MINIMIZED, Name, Record, Saver, pretty};
 use crate::brake::Brake;
 use crate::folder::{FAILURES, Folder, write};
 use crate::schedules::{self, Loaded};
-use misrule_engine::{Failure, Minimized};
+use misrule_engine::{Failure, Minimized, Shrunk};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
+use misrule_world::Setup;
 use std::path::Path;
 use std::time::Duration;
 
 /// If `loaded` is the minimized schedule of a failure in a run, writes all files of that failure again, for `shorter`.
-/// Returns whether it is.
-pub fn replace(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Failure) -> Result<bool, Error> {
+/// Returns whether it is. `smallest` is what `shorter` runs on.
+pub fn replace(
+    session: &Session<'_>,
+    loaded: &Loaded<'_>,
+    shorter: &Failure,
+    smallest: &Setup,
+) -> Result<bool, Error> {
     let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
     let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
     let found = schedules::load_with(session, &found, Some(loaded.target), loaded.spec.as_ref());
+    // The schedule that was found keeps its own settings.
+    let (settings, found) = match found {
+        Ok(found) => (found.setup.settings, found.file.schedule.choices),
+        Err(_) => (loaded.setup.settings.clone(), shorter.found.clone()),
+    };
     let failure = Failure {
-        found: found.map_or_else(|_| shorter.found.clone(), |found| found.file.schedule.choices),
+        found,
+        shrunk: Shrunk::between(&settings, &smallest.settings),
         executions_minimize: before.executions_minimize + shorter.executions_minimize,
         execution_found: before.execution_found,
         steps_found: before.steps_found,
@@ -31,7 +43,7 @@ pub fn replace(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Failure) ->
     let saver = Saver {
         target: &loaded.attached,
         spec: loaded.spec.as_ref(),
-        setup: &loaded.setup,
+        setup: &Setup { settings, ..loaded.setup.clone() },
         seed: loaded.file.header.seed,
         corpus: &[],
         folder: &folder,

@@ -12,16 +12,20 @@ use crate::session::Session;
 use crate::shown;
 use clap::Args;
 use misrule_campaign::brake::{Brake, EXPLAIN_FOR};
+use misrule_campaign::failures::shrunk;
+use misrule_campaign::spec::Spec;
 use misrule_campaign::watchdog::Watchdog;
 use misrule_campaign::{commands, failures, fatal};
-use misrule_engine::{Attempts, Budget, Capture, Failure, Fingerprint, Replay, replay_recorded};
+use misrule_engine::{
+    Attempts, Budget, Capture, Failure, Fingerprint, Opened, Replay, Shrunk, replay_recorded,
+};
 use misrule_report as report;
-use misrule_world::{Choice, Header, Run, Schedule, Violation};
+use misrule_world::{Choice, Header, Schedule, ScheduleFile, Settings, Violation, text};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Minimizes a failing schedule: fewer and simpler choices that fail in the same way
+/// Minimizes a failing schedule: fewer and simpler choices and smaller settings that fail in the same way
 ///
 /// Ctrl-C and `--time` end the search; the best schedule so far is kept. Exits with 0 if the file was written, or if the
 /// schedule does not fail and nothing was written.
@@ -78,29 +82,37 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         interrupt::install();
     }
     let expect = schedules::expects(&violation.property, Fingerprint::of(&violation));
-    let mut header = schedules::header(target, &loaded.setup, seed, expect);
+    loaded.file.header.expect = expect;
+    let comments = loaded.file.comments.iter().map(|comment| comment.text.as_str());
+    let as_found = shrunk::as_found(target, &loaded.setup.settings, comments);
     // A failure's own schedule must agree with its report at all times.
     let interim = if is_in_place { out.with_file_name("shorter.schedule") } else { out.clone() };
     let _watchdog = watchdog(arguments, session, &interim, &file);
     let (path, interim) = (session.at(&out), session.at(&interim));
     let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
     // One world minimizes, the other knows the words of schedules.
-    let run = brake.on(&loaded.attached).open(&loaded.setup);
-    let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
-    let text = |header: &Header, choices: &[Choice]| {
-        let schedule = Schedule { choices: choices.to_vec(), tail: None };
-        schedules::print(&*loaded.run, header.clone(), loaded.spec.as_ref(), schedule)
-    };
-    let keep = |choices: &[Choice]| folder::write(&interim, &text(&header, choices));
-    let failure = shorten(arguments, session, &mut *run, seed, violation, checked.replay, &keep);
+    let braked = brake.on(&loaded.attached);
+    let open = |setup| braked.open(setup).map_err(|error| Error::Internal(error.to_string()));
+    let opened = Opened { target: &braked, setup: &loaded.setup, run: &mut *open(&loaded.setup)? };
+    let keep = |choices: &[Choice]| folder::write(&interim, &text(&loaded, &as_found, choices, None));
+    let mut failure = shorten(arguments, session, opened, seed, violation, checked.replay, &keep);
+    let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;
+    failure.shrunk = Shrunk::between(&as_found, &smallest.settings);
+    let mut run = open(&smallest)?;
     brake.arm(target.processes.then_some(EXPLAIN_FOR));
     let fingerprint = failure.fingerprint.to_string();
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
     let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
     let same = (!brake.has_cut()).then(|| replay.fingerprint() == Some(failure.fingerprint));
-    header.trace_hash = target.recorded(&replay.trace_hash);
-    if !(is_in_place && failures::replace(session, &loaded, &failure)?) {
-        folder::write(&path, &text(&header, &failure.minimized))?;
+    let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest)?;
+    let settings: Vec<_> =
+        smallest.settings.iter().map(|(name, value)| (name.into(), value.into())).collect();
+    loaded.reopen(&settings, None)?;
+    if !is_replaced {
+        folder::write(
+            &path,
+            &text(&loaded, &as_found, &failure.minimized, target.recorded(&replay.trace_hash)),
+        )?;
     }
     if is_in_place {
         let _ = std::fs::remove_file(&interim);
@@ -120,6 +132,19 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(if same == Some(false) { DIVERGED } else { OK })
 }
 
+/// The text of a minimized schedule, whose failure was found with the settings `as_found`.
+fn text(loaded: &Loaded<'_>, as_found: &Settings, choices: &[Choice], trace_hash: Option<String>) -> String {
+    let Header { seed, expect, .. } = loaded.file.header.clone();
+    let file = ScheduleFile {
+        header: Header { trace_hash, ..schedules::header(loaded.target, &loaded.setup, seed, expect) },
+        schedule: Schedule { choices: choices.to_vec(), tail: None },
+        comments: shrunk::comments(&Shrunk::between(as_found, &loaded.setup.settings)),
+        lines: Vec::new(),
+    };
+    let spec = loaded.spec.as_ref().map(Spec::lines);
+    text::print_with_spec(&file, spec.as_ref(), loaded.run.about().vocabulary)
+}
+
 /// Ends the command after a signal, even if a step hangs.
 fn watchdog(arguments: &Arguments, session: &Session<'_>, interim: &Path, file: &str) -> Option<Watchdog> {
     let (path, interim, file) = (session.at(interim), interim.display().to_string(), file.to_owned());
@@ -132,7 +157,7 @@ fn watchdog(arguments: &Arguments, session: &Session<'_>, interim: &Path, file: 
 fn shorten(
     arguments: &Arguments,
     session: &mut Session<'_>,
-    run: &mut dyn Run,
+    opened: Opened<'_>,
     seed: u64,
     violation: Violation,
     Replay { choices, trace, .. }: Replay,
@@ -148,9 +173,16 @@ fn shorten(
         can_write && in_time && !interrupt::requested()
     };
     // Only the steps of processes were kept.
-    let captured = (!trace.steps.is_empty()).then(|| Capture::new(trace, run.about().vocabulary));
-    let failure =
-        Failure::examine_captured(run, seed, violation, choices, captured, Budget::default(), &mut goes_on);
+    let captured = (!trace.steps.is_empty()).then(|| Capture::new(trace, opened.run.about().vocabulary));
+    let failure = Failure::examine_captured(
+        opened,
+        seed,
+        violation,
+        choices,
+        captured,
+        Budget::default(),
+        &mut goes_on,
+    );
     minimizing.end(session);
     failure
 }
@@ -219,6 +251,7 @@ impl Told<'_> {
             "class": self.failure.class.name(),
             "steps_before": self.failure.found.len(),
             "steps_minimized": self.failure.minimized.len(),
+            "shrunk": self.failure.shrunk,
             "executions": self.failure.executions_minimize,
             "minimal": self.failure.minimal,
             "trace_hash": self.replay.trace_hash,
@@ -230,6 +263,7 @@ impl Told<'_> {
         if let Some(shown) = shown {
             let shown = report::Failure {
                 steps_found: failure.found.len(),
+                shrunk: shrunk::shown(&failure.shrunk),
                 minimal: failure.minimal,
                 replayed: self.same.map_or((0, 0), |same| (u32::from(same), 1)),
                 ..shown

@@ -5,6 +5,7 @@ mod fields;
 mod late;
 mod needs;
 mod passing;
+mod requests;
 mod steps;
 
 pub use late::Late;
@@ -12,7 +13,7 @@ pub use passing::{Change, Passing};
 pub use steps::causes;
 
 use crate::execute::{Execution, Misfit, Mode, execute_explicit};
-use crate::failure::{FULL, watches};
+use crate::failure::{FULL, Source, watches};
 use crate::replay::Replay;
 use misrule_world::{NodeId, Run, Watch};
 
@@ -26,6 +27,8 @@ pub struct Explanation {
     pub steps: Vec<usize>,
     /// The fields to look at: those that the violation names, and what each node is doing.
     pub fields: Vec<FieldOf>,
+    /// For a panic, the requests that led to it.
+    pub requests: Vec<usize>,
     /// A message that was taken after a newer one.
     pub late: Option<Late>,
     /// The nearest schedule that does not fail.
@@ -33,6 +36,9 @@ pub struct Explanation {
     /// The faults of its schedule, and the links whose disorder it needs, a phrase each.
     pub needs: Vec<String>,
 }
+
+/// What a panic breaks if it ends a node's process or task, where misrule cannot catch it.
+const NODE_RUNS: &str = "node-runs";
 
 /// A late message counts as the cause if it is among this many last steps of the violating node.
 const RECENT: usize = 3;
@@ -49,10 +55,13 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let passing = passing::nearest(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);
     steps.extend(passing.iter().flat_map(|passing| passing.change.steps()));
+    let is_panic = Source::of(violation) == Some(Source::Panic) || violation.property == NODE_RUNS;
+    let requests = if is_panic { requests::before_last(trace) } else { Vec::new() };
+    steps.extend(&requests);
     steps.sort_unstable();
     steps.dedup();
     let fields = fields.into_iter().chain(fields::roles(trace)).collect();
-    Explanation { steps, needs: needs::needs(run, seed, replay), passing, fields, late }
+    Explanation { steps, needs: needs::needs(run, seed, replay), passing, fields, requests, late }
 }
 
 /// What must be watched to see the failure of a replay: one checker may hide another.

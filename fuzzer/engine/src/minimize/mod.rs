@@ -1,21 +1,31 @@
-//! Minimizes a failing schedule: fewer choices, simpler choices, the same failure.
+//! Minimizes a failing schedule: fewer choices, simpler choices, smaller settings, the same failure.
 //!
 //! After Zeller and Hildebrandt, "Simplifying and Isolating Violation-Inducing Input" (2002), section 3.2, with
-//! the order of DEMi (Scott et al. 2016): the causal past first, then external choices, then deliveries. Each
-//! candidate is executed and counts only as a legal execution with the same fingerprint; what is kept is what
-//! was executed.
+//! the order of DEMi (Scott et al. 2016): the causal past first, then external choices, then deliveries. A local
+//! search goes on where deleting is stuck. Each candidate is executed and counts only as a legal execution with the
+//! same fingerprint; what is kept is what was executed.
 
 mod brief;
+mod delete;
 mod item;
+mod mutate;
+mod nearby;
+mod nodes;
+mod order;
+mod pins;
+mod pull;
+mod settings;
 mod simpler;
 
+pub(crate) use settings::minimize_with_settings;
+
 use crate::capture::{Capture, has_processes};
-use crate::draw::Drawer;
 use crate::execute::apart;
 use crate::fingerprint::Fingerprint;
-use item::{Item, ItemRun, Substitute, cone, unnamed};
-use misrule_world::{Choice, ChoiceKind, FaultProfile, NodeId, Rng, Role, Run, Violation, Watch, whole_core};
-use simpler::{FIRST, is_simpler, renamed, simpler};
+use item::{Candidate, Item, ItemRun, Pick, Repair, choices_of, unnamed};
+use misrule_models::stable_hash;
+use misrule_world::{Choice, Run, Violation, Watch};
+use simpler::is_simpler;
 use std::collections::BTreeSet;
 
 /// How much work a minimization may do.
@@ -85,10 +95,8 @@ pub fn minimize(
     budget: Budget,
     goes_on: &mut GoesOn<'_>,
 ) -> Option<Minimized> {
-    let faulty = choices.iter().any(|choice| choice.kind().is_fault());
-    let faults = if faulty { FaultProfile::Default } else { FaultProfile::None };
     let watch = Watch { trace: has_processes(run), ..watch };
-    let executor = Executor::Here { seed, watch, fingerprint, faults };
+    let executor = Executor::Here(Wanted { seed, watch, fingerprint });
     Search::new(run, executor, choices, budget, goes_on).minimize()
 }
 
@@ -107,30 +115,18 @@ pub fn minimize_with(
     Search::new(run, Executor::Elsewhere(attempt), choices, budget, goes_on).minimize()
 }
 
-/// Chunks of up to this many choices are tried in every size.
-const SMALL_CHUNK: usize = 6;
-
-/// In the first rounds a chunk is at least this part of the schedule; later rounds go as much finer.
-const GRAIN: usize = 16;
-
-/// The search nearby ends after this many steps for each choice beyond [`SHORT`], when none of them helped.
-const WALK_STEPS: u64 = 1_000_000;
-
-/// Lengths of walks that start afresh: no length fits all targets.
-const WALK_LENGTHS: [usize; 3] = [100, 200, 400];
-
-/// A schedule of this many choices is short enough not to be searched for a shorter one.
-const SHORT: usize = 32;
+/// The failure that candidates must show, and how they are executed.
+#[derive(Clone, Copy)]
+pub(crate) struct Wanted {
+    pub(crate) seed: u64,
+    pub(crate) watch: Watch,
+    pub(crate) fingerprint: Fingerprint,
+}
 
 /// What executes candidates.
 enum Executor<'a> {
-    /// The search's own world. Its walks draw `faults`: none if the schedule that was found had none.
-    Here {
-        seed: u64,
-        watch: Watch,
-        fingerprint: Fingerprint,
-        faults: FaultProfile,
-    },
+    /// The search's own world.
+    Here(Wanted),
     Elsewhere(&'a mut Attempt<'a>),
 }
 
@@ -142,17 +138,23 @@ struct Search<'a> {
     stopped: bool,
     steps: u64,
     executions: u64,
+    /// The schedule that candidates are made from. It may be longer than the best one.
+    current: Vec<Item>,
+    /// The simplest schedule so far. It only changes to one that [`is_simpler`].
     best: Vec<Item>,
+    /// The kinds of faults in the schedule that was found, as a bit set. The search adds no others.
+    faults: u32,
+    /// How many times less patience than usual the search nearby has.
+    haste: u64,
+    /// Whether the draws of `current` are [pinned](pins).
+    is_pinned: bool,
+    /// Hashes of the candidates that did not help. Passes overlap, and would try many again.
+    tried: BTreeSet<u64>,
     items: ItemRun,
     /// The violation of the last candidate.
     violation: Option<Violation>,
     /// That of the best one, and its steps, if they are traced.
     captured: Option<(Violation, Capture)>,
-}
-
-/// Choices that come from outside the protocol; deliveries and timers follow from them.
-fn is_external(choice: Choice) -> bool {
-    choice.kind().row().role != Role::Protocol
 }
 
 impl<'a> Search<'a> {
@@ -163,8 +165,7 @@ impl<'a> Search<'a> {
         budget: Budget,
         goes_on: &'a mut GoesOn<'a>,
     ) -> Self {
-        let (best, items) = (unnamed(choices), ItemRun::default());
-        let (steps, executions, violation, captured) = Default::default();
+        let (steps, executions, tried, items, violation, captured) = Default::default();
         Self {
             run,
             executor,
@@ -173,40 +174,75 @@ impl<'a> Search<'a> {
             stopped: false,
             steps,
             executions,
-            best,
+            current: unnamed(choices),
+            best: unnamed(choices),
+            faults: item::faults(choices.iter().copied()),
+            haste: 1,
+            is_pinned: false,
+            tried,
             items,
             violation,
             captured,
         }
     }
 
-    fn minimize(mut self) -> Option<Minimized> {
-        if !self.fails(&self.best.clone(), Substitute::InFront) {
+    fn minimize(&mut self) -> Option<Minimized> {
+        if !self.fails(&Candidate::of(&self.current.clone(), Repair::InFront, usize::MAX)) {
             return None;
         }
-        self.accept();
+        self.begin();
         let minimal = if let Executor::Elsewhere(_) = self.executor {
             self.reduce_briefly()
         } else if self.captured.is_some() {
             self.reduce_processes()
         } else {
-            self.widen_core();
-            self.reduce();
-            self.search_nearby();
-            self.delete_singly()
+            self.reduce_fully()
         };
-        Some(Minimized {
-            choices: self.choices(),
-            executions: self.executions,
-            minimal,
-            captured: self.captured,
-        })
+        let (choices, captured) = (choices_of(&self.best), self.captured.take());
+        Some(Minimized { choices, executions: self.executions, minimal, captured })
     }
 
-    /// Makes the last candidate the best one.
+    /// Returns whether no single choice can go at the end.
+    fn reduce_fully(&mut self) -> bool {
+        self.widen_core();
+        self.reduce_pinned();
+        self.reduce_coarsely();
+        self.reduce();
+        self.search_nearby();
+        self.delete_singly()
+    }
+
+    /// Lets a new search work on another run. Its executions count as those of this one, whose best schedule stays on show.
+    fn beside<R>(&mut self, run: &mut dyn Run, wanted: Wanted, work: impl FnOnce(&mut Search<'_>) -> R) -> R {
+        let mut goes_on = |attempts: &Attempts<'_>| {
+            (self.goes_on)(&Attempts { executions: self.executions + attempts.executions, best: &self.best })
+        };
+        let budget = Budget {
+            stop_after_steps: self.budget.stop_after_steps.saturating_sub(self.steps),
+            stop_after_executions: self.budget.stop_after_executions.saturating_sub(self.executions),
+        };
+        let other = Search::new(run, Executor::Here(wanted), &[], budget, &mut goes_on);
+        let mut other = Search { faults: self.faults, stopped: self.stopped, ..other };
+        let result = work(&mut other);
+        let Search { steps, executions, stopped, .. } = other;
+        (self.steps, self.executions, self.stopped) =
+            (self.steps + steps, self.executions + executions, stopped);
+        result
+    }
+
+    /// Starts from the last candidate.
+    fn begin(&mut self) {
+        self.accept();
+        self.best.clone_from(&self.current);
+    }
+
+    /// Goes on from the last candidate.
     fn accept(&mut self) {
-        self.best.clone_from(&self.items.executed);
+        self.current.clone_from(&self.items.executed);
         self.captured = self.violation.take().zip(self.items.capturing.capture(self.run));
+        if is_simpler(&self.current, &self.best) {
+            self.best.clone_from(&self.current);
+        }
     }
 
     fn exhausted(&self) -> bool {
@@ -216,22 +252,24 @@ impl<'a> Search<'a> {
     }
 
     fn choices(&self) -> Vec<Choice> {
-        self.best.iter().map(|item| item.choice).collect()
+        choices_of(&self.current)
     }
 
-    fn fails(&mut self, items: &[Item], substitute: Substitute) -> bool {
+    fn fails(&mut self, candidate: &Candidate<'_>) -> bool {
+        self.fails_with(candidate, &mut |_| None)
+    }
+
+    /// Whether a candidate fails in the wanted way. `pick` fills its gaps.
+    fn fails_with(&mut self, candidate: &Candidate<'_>, pick: &mut Pick<'_>) -> bool {
         let fails = match &mut self.executor {
-            // A second way to make up for a message that is gone is not worth starting processes.
-            Executor::Here { watch, .. } if watch.trace && substitute == Substitute::Similar => return false,
-            Executor::Here { seed, watch, fingerprint, .. } => {
-                self.violation =
-                    apart(self.run, |run| self.items.execute(run, *seed, *watch, items, substitute));
-                self.violation.as_ref().is_some_and(|violation| Fingerprint::of(violation) == *fingerprint)
+            Executor::Here(wanted) => {
+                self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
+                self.violation
+                    .as_ref()
+                    .is_some_and(|violation| Fingerprint::of(violation) == wanted.fingerprint)
             }
-            // It has only one way to make up for a message that is gone.
-            Executor::Elsewhere(_) if substitute == Substitute::Similar => return false,
             Executor::Elsewhere(attempt) => {
-                let executed = attempt(&items.iter().map(|item| item.choice).collect::<Vec<_>>());
+                let executed = attempt(&choices_of(candidate.items));
                 self.items.executed = unnamed(executed.as_deref().unwrap_or_default());
                 executed.is_some()
             }
@@ -248,246 +286,36 @@ impl<'a> Search<'a> {
         self.stopped |= !(self.goes_on)(&attempts);
     }
 
-    /// Executes a candidate, with two paths to make up for messages that are gone, and keeps what was
-    /// executed when it fails the same way and `better` says so.
-    fn attempt(&mut self, candidate: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
-        for substitute in [Substitute::InFront, Substitute::Similar] {
-            if self.fails(candidate, substitute) && better(&self.items.executed, &self.best) {
-                self.accept();
-                return true;
+    /// Whether each candidate starts processes, and may not do the same twice.
+    fn is_slow(&self) -> bool {
+        !matches!(self.executor, Executor::Here(wanted) if !wanted.watch.trace)
+    }
+
+    /// Executes a candidate with each repair that makes a difference. Keeps what was executed if that fails the same way
+    /// and `better` says so.
+    fn attempt(&mut self, items: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
+        let is_slow = self.is_slow();
+        let key = stable_hash(&(choices_of(items), self.is_pinned));
+        if !is_slow && self.tried.contains(&key) {
+            return false;
+        }
+        let limit = if is_slow { usize::MAX } else { self.current.len() };
+        let (mut repair, mut has_failed) = (Some(Repair::InFront), false);
+        while let Some(now) = repair {
+            if self.fails(&Candidate::of(items, now, limit)) {
+                if better(&self.items.executed, &self.current) {
+                    self.accept();
+                    return true;
+                }
+                has_failed = true;
             }
+            repair = self.items.next_repair(now).filter(|_| !is_slow && !self.exhausted());
+            // Steps that a repair adds have no pins.
+            repair = repair.filter(|next| *next != Repair::Pull || !self.is_pinned);
+        }
+        if !has_failed {
+            self.tried.insert(key);
         }
         false
     }
-
-    /// Deletes and simplifies until nothing helps. Coarse first: while the schedule is long, candidates are
-    /// expensive, and large chunks may still go.
-    fn reduce(&mut self) {
-        let mut grain = GRAIN;
-        loop {
-            let before = self.choices();
-            let smallest = (before.len() / grain).max(1);
-            self.keep_cone();
-            self.drop_kinds();
-            self.delete(is_external, smallest);
-            self.keep_cone();
-            self.delete(|_| true, smallest);
-            self.delete_groups(smallest);
-            if smallest == 1 {
-                self.simplify();
-            }
-            if self.exhausted() || (smallest == 1 && self.choices() == before) {
-                return;
-            }
-            if smallest > 1 && self.best.len() * 10 > before.len() * 9 {
-                grain *= GRAIN;
-            }
-        }
-    }
-
-    /// Has all nodes come back in a recovery: a stall in spite of that says more than a short schedule does.
-    fn widen_core(&mut self) {
-        let mut candidate = self.best.clone();
-        if let Some(Item { choice: Choice::Recover { core }, .. }) = candidate.last_mut() {
-            *core = whole_core(self.run.enabled().nodes);
-            self.attempt(&candidate, is_simpler);
-        }
-    }
-
-    /// Keeps the causal past of the failing step, or that together with the past of another node's last step.
-    fn keep_cone(&mut self) {
-        let nodes = self.run.enabled().nodes;
-        for also in std::iter::once(None).chain((0..nodes).map(Some)) {
-            if self.exhausted() || self.attempt_cone(also) {
-                return;
-            }
-        }
-    }
-
-    fn attempt_cone(&mut self, also: Option<NodeId>) -> bool {
-        let kept = cone(&self.best, also);
-        if kept.len() == self.best.len() {
-            return false;
-        }
-        let candidate: Vec<Item> = kept.into_iter().map(|at| self.best[at]).collect();
-        self.attempt(&candidate, shorter)
-    }
-
-    /// Leaves out every choice of one kind at once: cheap, and often right for faults that play no part.
-    fn drop_kinds(&mut self) {
-        for kind in ChoiceKind::all() {
-            if self.exhausted() || !self.best.iter().any(|item| item.choice.kind() == kind) {
-                continue;
-            }
-            let candidate: Vec<Item> =
-                self.best.iter().filter(|item| item.choice.kind() != kind).copied().collect();
-            self.attempt(&candidate, shorter);
-        }
-    }
-
-    /// Deletes within each group of like choices: the timers of one node, the deliveries of one link. Targets
-    /// count ticks, and what happens every fifth tick needs five deleted at once to stay in step.
-    fn delete_groups(&mut self, smallest: usize) {
-        let group = |choice: &Choice| (choice.kind(), choice.about());
-        let groups: BTreeSet<_> = self.best.iter().map(|item| group(&item.choice)).collect();
-        for wanted in groups {
-            self.delete(|choice| group(&choice) == wanted, smallest);
-        }
-    }
-
-    /// Deletes chunks of the choices that `among` selects, large ones first, down to `smallest`.
-    fn delete(&mut self, among: impl Fn(Choice) -> bool, smallest: usize) {
-        let mut chunk = self.selected(&among).max(1);
-        while chunk >= smallest.max(1) {
-            self.sweep(&among, chunk);
-            // Halves, then every small size: see `delete_groups`.
-            chunk = if chunk > 2 * SMALL_CHUNK { chunk / 2 } else { (chunk - 1).min(SMALL_CHUNK) };
-        }
-    }
-
-    /// Tries once to delete each chunk of this size.
-    fn sweep(&mut self, among: &impl Fn(Choice) -> bool, chunk: usize) {
-        // A chunk that went is followed by its neighbor at the same place.
-        let mut passed = 0;
-        while passed < self.selected(among) && !self.exhausted() {
-            if !self.attempt(&self.without(among, passed, chunk), shorter) {
-                passed += chunk;
-            }
-        }
-    }
-
-    fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
-        self.best.iter().filter(|item| among(item.choice)).count()
-    }
-
-    /// The best schedule without `chunk` of the choices that `among` selects, from the `from`-th on.
-    fn without(&self, among: &impl Fn(Choice) -> bool, from: usize, chunk: usize) -> Vec<Item> {
-        let mut at = 0;
-        let mut kept = Vec::with_capacity(self.best.len());
-        for item in &self.best {
-            let selected = among(item.choice);
-            if !selected || at < from || at >= from + chunk {
-                kept.push(*item);
-            }
-            at += usize::from(selected);
-        }
-        kept
-    }
-
-    /// Deleting is greedy and gets stuck. Moving choices about and walking from some step on sometimes help; then
-    /// deleting goes on from there. Schedules that a person can take in are left as they are.
-    fn search_nearby(&mut self) {
-        let Executor::Here { fingerprint, faults, .. } = self.executor else { return };
-        let mut rng = Rng::new(fingerprint.0);
-        let mut drawer = Drawer::new(faults);
-        let mut spent = self.steps;
-        while self.steps - spent < WALK_STEPS * self.best.len().saturating_sub(SHORT) as u64
-            && !self.exhausted()
-        {
-            let before = self.best.len();
-            if rng.chance(1, 2) {
-                self.shake(&mut rng);
-            } else {
-                self.walk(&mut drawer, &mut rng);
-            }
-            if self.best.len() < before {
-                spent = self.steps;
-            }
-        }
-    }
-
-    /// Moves up to two choices elsewhere and leaves out up to three. What fails the same way and is no longer is the
-    /// new best, so that one move may prepare the next.
-    fn shake(&mut self, rng: &mut Rng) {
-        let mut candidate = self.best.clone();
-        let (moves, deletions) = (rng.below(3), rng.below(4));
-        for _ in 0..deletions.min(candidate.len() as u32 - 1) {
-            candidate.remove(rng.below(candidate.len() as u32) as usize);
-        }
-        for _ in 0..moves {
-            let item = candidate.remove(rng.below(candidate.len() as u32) as usize);
-            candidate.insert(rng.below(candidate.len() as u32 + 1) as usize, item);
-        }
-        if self.fails(&candidate, Substitute::InFront) && self.items.executed.len() <= self.best.len() {
-            let shorter = self.items.executed.len() < self.best.len();
-            self.best.clone_from(&self.items.executed);
-            if shorter {
-                self.reduce();
-            }
-        }
-    }
-
-    /// Leaves the schedule at some step and goes on at random for less than what is left of it, or starts afresh and
-    /// goes on for not long.
-    fn walk(&mut self, drawer: &mut Drawer, rng: &mut Rng) {
-        let Executor::Here { seed, watch, fingerprint, .. } = self.executor else { return };
-        let afresh = rng.chance(1, 2);
-        let cut = if afresh { 0 } else { rng.below(self.best.len() as u32) as usize };
-        let afresh_room = WALK_LENGTHS[rng.below(WALK_LENGTHS.len() as u32) as usize];
-        let room = if afresh { afresh_room } else { self.best.len() - 1 - cut };
-        let prefix: Vec<Item> = self.best[..cut].to_vec();
-        let (items, last) = (&mut self.items, self.best.last());
-        let walked = apart(self.run, |run| {
-            if items.execute(run, seed, watch, &prefix, Substitute::InFront).is_some() {
-                return None;
-            }
-            drawer.reset(run.enabled(), rng);
-            let violation = items.walk(run, room, |enabled| drawer.pick(enabled, rng));
-            Some(match (violation, last) {
-                (None, Some(Item { choice: Choice::Recover { core }, .. })) => items.recover(run, *core),
-                (violation, _) => violation,
-            })
-        });
-        let Some(violation) = walked else { return };
-        self.spend(self.items.executed.len() as u64 + u64::from(self.items.recovering));
-        if violation.is_some_and(|violation| Fingerprint::of(&violation) == fingerprint) {
-            let before = std::mem::replace(&mut self.best, self.items.executed.clone());
-            self.reduce();
-            if self.best.len() >= before.len() {
-                self.best = before;
-            }
-        }
-    }
-
-    /// Deletes single choices until none can be deleted; returns whether it got that far.
-    fn delete_singly(&mut self) -> bool {
-        let mut passed = 0;
-        while passed < self.best.len() && !self.exhausted() {
-            let shorter = self.attempt(&self.without(&|_| true, passed, 1), shorter);
-            passed = if shorter { 0 } else { passed + 1 };
-        }
-        !self.exhausted()
-    }
-
-    /// Makes single choices simpler: smaller arguments, crashes that lose everything, the first message of a
-    /// kind instead of a later one, a plain delivery instead of a loss or a duplicate, fewer clients.
-    fn simplify(&mut self) {
-        let renamed = renamed(&self.best, &self.run.enabled().operations);
-        if renamed != self.best {
-            self.attempt(&renamed, is_simpler);
-        }
-        let mut at = 0;
-        while at < self.best.len() && !self.exhausted() {
-            // As long as some form helps: each is simpler than the last.
-            if !self.simplify_at(at) {
-                at += 1;
-            }
-        }
-    }
-
-    /// Makes the choice at `at` simpler by one step, if that fails the same way.
-    fn simplify_at(&mut self, at: usize) -> bool {
-        simpler(&self.best, at, &self.run.enabled().operations).into_iter().any(|choice| {
-            let mut candidate = self.best.clone();
-            candidate[at].choice = choice;
-            if choice.message().is_some_and(|id| id.count() == FIRST) {
-                candidate[at].sent_at = None;
-            }
-            !self.exhausted() && self.attempt(&candidate, is_simpler)
-        })
-    }
-}
-
-fn shorter(candidate: &[Item], best: &[Item]) -> bool {
-    candidate.len() < best.len()
 }

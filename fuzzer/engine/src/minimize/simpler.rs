@@ -27,6 +27,7 @@ fn cost(choice: Choice) -> (u8, [u32; 3]) {
         Choice::CrashAt { keep, at, .. } => (1, keep_cost(keep, at)),
         Choice::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
         Choice::Draw { value, .. } => (0, [value, 0, 0]),
+        Choice::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
         // A stall although more nodes came back says more.
         Choice::Recover { core } => (0, [core.count_zeros(), 0, 0]),
         _ => (0, [0; 3]),
@@ -45,8 +46,8 @@ fn keep_cost(keep: Keep, at: u16) -> [u32; 3] {
     [rank, listed, u32::from(at)]
 }
 
-/// What a enabled says of the operations of the workload: weight and argument.
-type Operations = [(u16, Argument)];
+/// The operations of the workload: weight and argument.
+pub(super) type Operations = [(u16, Argument)];
 
 /// Simpler forms of the choice at `at`, simplest first; none when it is simple already.
 pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec<Choice> {
@@ -70,6 +71,10 @@ pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec
         }
         Choice::Disk { node, outcome, at } if at > 1 => vec![Choice::Disk { node, outcome, at: 1 }],
         Choice::Draw { node, name, value } if value > 0 => vec![Choice::Draw { node, name, value: 0 }],
+        Choice::Jump { node, ticks } => smaller_numbers(ticks.unsigned_abs().into())
+            .skip(1)
+            .map(|by| Choice::Jump { node, ticks: (by as u32).cast_signed() * ticks.signum() })
+            .collect(),
         Choice::Drop(id) | Choice::Duplicate(id) => vec![Choice::Deliver(id)],
         Choice::Deliver(id) if overtakes(&items[..at], id) => {
             vec![Choice::Deliver(MessageId::new(id.from, id.to, id.kind, FIRST))]
@@ -91,7 +96,7 @@ fn overtakes(before: &[Item], id: MessageId) -> bool {
 }
 
 /// Simpler arguments for a request, simplest first. Values that no other request may use are renumbered in the
-/// order of their size; other arguments may also become 0. Keys and their values are left to [`renamed`].
+/// order of their size; other arguments, such as sizes, go down to 0. Keys and their values are left to [`renamed`].
 fn simpler_arguments(items: &[Item], operation: u8, argument: u32, operations: &Operations) -> Vec<u32> {
     let smaller: BTreeSet<u32> = items
         .iter()
@@ -104,9 +109,28 @@ fn simpler_arguments(items: &[Item], operation: u8, argument: u32, operations: &
     let simpler = match operations.get(usize::from(operation)) {
         Some((_, Argument::Keyed { .. })) => Vec::new(),
         Some((_, Argument::Fresh)) => vec![rank],
-        _ => vec![0, rank],
+        _ => smaller_numbers(argument.into()).map(|smaller| smaller as u32).collect(),
     };
     simpler.into_iter().filter(|simple| *simple < argument).collect()
+}
+
+/// 0, 1, and then numbers ever closer to `number`: taking the first that still fails is a binary search.
+pub(super) fn smaller_numbers(number: u64) -> impl Iterator<Item = u64> {
+    let closer = (1..u64::BITS).map(move |shift| number - (number >> shift)).filter(|closer| *closer > 1);
+    [0, 1].into_iter().chain(closer).filter(move |smaller| *smaller < number)
+}
+
+/// The same items with all requests on the first key.
+pub(super) fn on_one_key(items: &[Item], operations: &Operations) -> Vec<Item> {
+    let mut items = items.to_vec();
+    for item in &mut items {
+        if let Choice::Request { operation, argument, .. } = &mut item.choice
+            && let Some((_, Argument::Keyed { .. })) = operations.get(usize::from(*operation))
+        {
+            *argument = Keyed { key: 0, ..Keyed::of(*argument) }.argument();
+        }
+    }
+    items
 }
 
 /// The same items with clients and keys numbered in the order in which they appear, and the values of keys in the

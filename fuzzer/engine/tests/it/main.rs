@@ -7,6 +7,7 @@ mod disk;
 mod explain;
 mod jumps;
 mod limits;
+mod minimize;
 mod network;
 mod recovery;
 mod threads;

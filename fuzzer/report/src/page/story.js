@@ -195,6 +195,7 @@ function drawAbout() {
         fact("replayed", failure.replayed[1] > 0 && `${failure.replayed[0]} of ${failure.replayed[1]} times`),
         code("contract", failure.contract),
         code("settings", settings),
+        code("found with", failure.shrunk.map(([name, before]) => `${name}=${before}`).join(" ")),
         code("seed", data.seed),
         code("fingerprint", failure.fingerprint),
         fact("misrule", failure.build),

@@ -62,13 +62,13 @@ fn random(kind: ChoiceKind, rng: &mut Rng) -> Choice {
 
 fn schedule(rng: &mut Rng) -> Vec<Item> {
     let kind = |rng: &mut Rng| ChoiceKind::all().nth(rng.below(ChoiceKind::COUNT as u32) as usize).unwrap();
-    (1..13).map(|step| Item { step, choice: random(kind(rng), rng), sent_at: None }).collect()
+    (1..13).map(|step| Item { step, ..Item::new(random(kind(rng), rng)) }).collect()
 }
 
 /// Every form that is tried is simpler, for every choice of every kind, and so no search goes round in circles.
 #[test]
 fn every_simpler_form_is_simpler() {
-    use ChoiceKind::{Crash, Deliver, Disk, Draw, Drop, Duplicate, Request};
+    use ChoiceKind::{Crash, Deliver, Disk, Draw, Drop, Duplicate, Jump, Request};
     let (mut rng, mut simplified) = (Rng::new(3), [0; ChoiceKind::COUNT]);
     for _ in 0..3_000 {
         let items = schedule(&mut rng);
@@ -85,7 +85,7 @@ fn every_simpler_form_is_simpler() {
             }
         }
     }
-    for kind in [Crash, Deliver, Disk, Draw, Drop, Duplicate, Request] {
+    for kind in [Crash, Deliver, Disk, Draw, Drop, Duplicate, Jump, Request] {
         assert!(simplified[kind as usize] > 500, "{kind:?}: {simplified:?}");
     }
 }
@@ -97,7 +97,7 @@ fn sets_are_simple_after_few_steps() {
     for _ in 0..2_000 {
         let (mut steps, mut choice) = (0, Choice::CrashAt { node: 0, at: 63, keep: keep(&mut rng) });
         loop {
-            let items = [Item { step: 1, choice, sent_at: None }];
+            let items = [Item::new(choice)];
             // The worst case: of all forms that help, the one that helps least.
             let Some(next) = simpler(&items, 0, OPERATIONS).pop() else { break };
             (steps, choice) = (steps + 1, next);

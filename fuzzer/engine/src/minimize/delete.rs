@@ -1,0 +1,189 @@
+//! Deletes and simplifies choices, greedily.
+
+use super::Search;
+use super::item::{Item, cone};
+use super::pins::{fewer_steps, without_loose_pins};
+use super::simpler::{FIRST, is_simpler, on_one_key, renamed, simpler};
+use misrule_world::{Choice, ChoiceKind, NodeId, Role, whole_core};
+use std::collections::BTreeSet;
+
+/// Chunks of up to this many choices are tried in every size.
+const SMALL_CHUNK: usize = 6;
+
+/// In the first rounds a chunk is at least this part of the schedule; later rounds go as much finer.
+const GRAIN: usize = 16;
+
+/// Choices that come from outside the protocol; deliveries and timers follow from them.
+fn is_external(choice: Choice) -> bool {
+    choice.kind().row().role != Role::Protocol
+}
+
+impl Search<'_> {
+    /// Keeps what a candidate executes, if that fails the same way in fewer steps.
+    pub(super) fn attempt_shorter(&mut self, candidate: Vec<Item>) -> bool {
+        if self.is_pinned {
+            return self.attempt(&without_loose_pins(candidate), fewer_steps);
+        }
+        self.attempt(&candidate, |candidate, current| candidate.len() < current.len())
+    }
+
+    /// Deletes and simplifies until nothing helps. Coarse first: while the schedule is long, candidates are
+    /// expensive, and large chunks may still go.
+    pub(super) fn reduce(&mut self) {
+        let mut grain = GRAIN;
+        loop {
+            let before = self.choices();
+            let smallest = (self.selected(&|_| true) / grain).max(1);
+            self.reduce_once(smallest);
+            self.delete_groups(smallest);
+            if smallest == 1 && !self.is_pinned {
+                self.simplify();
+            }
+            if self.exhausted() || (smallest == 1 && self.choices() == before) {
+                return;
+            }
+            if smallest > 1 && self.current.len() * 10 > before.len() * 9 {
+                grain *= GRAIN;
+            }
+        }
+    }
+
+    /// Deletes chunks of at least `smallest` choices.
+    pub(super) fn reduce_once(&mut self, smallest: usize) {
+        self.keep_cone();
+        self.drop_kinds();
+        self.delete(is_external, smallest);
+        self.keep_cone();
+        self.delete(|_| true, smallest);
+    }
+
+    /// Has all nodes come back in a recovery: a stall in spite of that says more than a short schedule does.
+    pub(super) fn widen_core(&mut self) {
+        let mut candidate = self.current.clone();
+        if let Some(Item { choice: Choice::Recover { core }, .. }) = candidate.last_mut() {
+            *core = whole_core(self.run.enabled().nodes);
+            self.attempt(&candidate, is_simpler);
+        }
+    }
+
+    /// Keeps the causal past of the failing step, or that together with the past of another node's last step.
+    pub(super) fn keep_cone(&mut self) {
+        let nodes = self.run.enabled().nodes;
+        for also in std::iter::once(None).chain((0..nodes).map(Some)) {
+            if self.exhausted() || self.attempt_cone(also) {
+                return;
+            }
+        }
+    }
+
+    pub(super) fn attempt_cone(&mut self, also: Option<NodeId>) -> bool {
+        let kept = cone(&self.current, also);
+        if kept.len() == self.current.len() {
+            return false;
+        }
+        let candidate: Vec<Item> = kept.into_iter().map(|at| self.current[at]).collect();
+        self.attempt_shorter(candidate)
+    }
+
+    /// Leaves out every choice of one kind at once: cheap, and often right for faults that play no part.
+    pub(super) fn drop_kinds(&mut self) {
+        for kind in ChoiceKind::all() {
+            if self.exhausted() || !self.current.iter().any(|item| item.choice.kind() == kind) {
+                continue;
+            }
+            let candidate: Vec<Item> =
+                self.current.iter().filter(|item| item.choice.kind() != kind).copied().collect();
+            self.attempt_shorter(candidate);
+        }
+    }
+
+    /// Deletes within each group of like choices: the timers of one node, the deliveries of one link. Targets
+    /// count ticks, and what happens every fifth tick needs five deleted at once to stay in step.
+    fn delete_groups(&mut self, smallest: usize) {
+        let group = |choice: &Choice| (choice.kind(), choice.about());
+        let groups: BTreeSet<_> = self.current.iter().map(|item| group(&item.choice)).collect();
+        for wanted in groups {
+            self.delete(|choice| group(&choice) == wanted, smallest);
+        }
+    }
+
+    /// Deletes chunks of the choices that `among` selects, large ones first, down to `smallest`.
+    pub(super) fn delete(&mut self, among: impl Fn(Choice) -> bool, smallest: usize) {
+        let mut chunk = self.selected(&among).max(1);
+        while chunk >= smallest.max(1) {
+            self.sweep(&among, chunk);
+            // Halves, then every small size: see `delete_groups`.
+            chunk = if chunk > 2 * SMALL_CHUNK { chunk / 2 } else { (chunk - 1).min(SMALL_CHUNK) };
+        }
+    }
+
+    /// Tries once to delete each chunk of this size.
+    pub(super) fn sweep(&mut self, among: &impl Fn(Choice) -> bool, chunk: usize) {
+        // A chunk that went is followed by its neighbor at the same place.
+        let mut passed = 0;
+        while passed < self.selected(among) && !self.exhausted() {
+            if !self.attempt_shorter(self.without(among, passed, chunk)) {
+                passed += chunk;
+            }
+        }
+    }
+
+    fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
+        self.current.iter().filter(|item| among(item.choice) && !self.is_pin(item)).count()
+    }
+
+    /// The schedule without `chunk` of the choices that `among` selects, from the `from`-th on.
+    pub(super) fn without(&self, among: &impl Fn(Choice) -> bool, from: usize, chunk: usize) -> Vec<Item> {
+        let mut at = 0;
+        let mut kept = Vec::with_capacity(self.current.len());
+        for item in &self.current {
+            let selected = among(item.choice) && !self.is_pin(item);
+            if !selected || at < from || at >= from + chunk {
+                kept.push(*item);
+            }
+            at += usize::from(selected);
+        }
+        kept
+    }
+
+    /// Deletes single choices until none can be deleted; returns whether it got that far.
+    pub(super) fn delete_singly(&mut self) -> bool {
+        self.tried.clear();
+        let mut passed = 0;
+        while passed < self.current.len() && !self.exhausted() {
+            let shorter = self.attempt_shorter(self.without(&|_| true, passed, 1));
+            passed = if shorter { 0 } else { passed + 1 };
+        }
+        !self.exhausted()
+    }
+
+    /// Makes single choices simpler: smaller arguments, crashes that lose everything, the first message of a
+    /// kind instead of a later one, a plain delivery instead of a loss or a duplicate, fewer clients and keys.
+    pub(super) fn simplify(&mut self) {
+        for rename in [on_one_key, renamed] {
+            let renamed = rename(&self.current, &self.run.enabled().operations);
+            if renamed != self.current && !self.exhausted() {
+                self.attempt(&renamed, is_simpler);
+            }
+        }
+        let mut at = 0;
+        while at < self.current.len() && !self.exhausted() {
+            // As long as some form helps: each is simpler than the last.
+            if !self.simplify_at(at) {
+                at += 1;
+            }
+        }
+    }
+
+    /// Makes the choice at `at` simpler by one step, if that fails the same way.
+    fn simplify_at(&mut self, at: usize) -> bool {
+        simpler(&self.current, at, &self.run.enabled().operations).into_iter().any(|choice| {
+            let mut candidate = self.current.clone();
+            candidate[at].choice = choice;
+            if choice.message().is_some_and(|id| id.count() == FIRST) {
+                candidate[at].sent_at = None;
+            }
+            !self.exhausted() && self.attempt(&candidate, is_simpler)
+        })
+    }
+}

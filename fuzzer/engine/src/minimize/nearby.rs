@@ -1,0 +1,181 @@
+//! Searches near a schedule for a shorter one, where deleting does not help.
+//!
+//! A mutant that fails and is no longer replaces the schedule, so that one change may prepare the next. A longer one gets a
+//! chance if it does without some step of the schedule: then it fails in a new way, and may reduce further.
+
+use super::item::{Candidate, Item, Repair};
+use super::mutate::{Mutant, Picker, below};
+use super::order::regrouped;
+use super::{Executor, Search};
+use misrule_world::{Choice, Rng};
+use std::collections::BTreeMap;
+
+/// A schedule of more choices than this is cut coarsely first.
+const LONG: usize = 100;
+
+/// Its first chunks are at least this part of it.
+const GRAIN: usize = 8;
+
+/// A schedule of this many choices gets no walks: they may lead to another bug, and seldom to a shorter schedule.
+const SHORT: usize = 20;
+
+/// The shortest walk or excerpt. Each doubling is half as likely, so all lengths get the same share of steps.
+const ROOM: usize = 50;
+
+/// The search ends after this many steps without a gain, times the cube of the length: a change has about two positions,
+/// and each try runs the whole schedule.
+const PATIENCE: u64 = 3;
+const PATIENCE_MAX: u64 = 500_000;
+
+/// Where a step runs a whole service, the search has this many times less patience.
+const SLOWER: u64 = 8;
+
+/// At least this many mutants are tried to carry a schedule over to other settings.
+const TRIES: u64 = 128;
+
+impl Search<'_> {
+    /// Random numbers that depend only on the failure.
+    fn chance(&self) -> (Rng, Picker) {
+        let seed = if let Executor::Here(wanted) = self.executor { wanted.fingerprint.0 } else { 0 };
+        (Rng::new(seed), Picker::new(self.faults))
+    }
+
+    /// Cuts large parts out of a long schedule. Where deleting chunks hardly helps, excerpts get as many steps as it took:
+    /// they are short, so many more of them can be tried.
+    pub(super) fn reduce_coarsely(&mut self) {
+        let ((mut rng, mut picker), mut grain) = (self.chance(), GRAIN);
+        while self.current.len() > LONG.max(2 * grain) && !self.exhausted() {
+            let (length, begun) = (self.current.len(), self.steps);
+            self.reduce_once(length / grain);
+            let (reduced, until) = (self.current.len(), 2 * self.steps - begun);
+            if reduced * 4 < length * 3 {
+                continue;
+            }
+            while self.steps < until && self.current.len() == reduced && !self.exhausted() {
+                let mutant = self.leap(&mut rng);
+                if self.mutant_fails(&mutant, reduced * 3 / 4, &mut picker, &mut rng) {
+                    self.accept();
+                }
+            }
+            grain = if self.current.len() < reduced { GRAIN } else { grain * 4 };
+        }
+    }
+
+    /// An excerpt of the schedule, or a walk from one of its first steps.
+    fn leap(&self, rng: &mut Rng) -> Mutant {
+        let room = ROOM << rng.next().trailing_zeros().min(6);
+        if rng.chance(1, 4) {
+            Mutant::walk(&self.current, below(room.min(self.current.len()), rng), room)
+        } else {
+            Mutant::excerpt(&self.current, room, self.run.enabled(), rng)
+        }
+    }
+
+    pub(super) fn search_nearby(&mut self) {
+        let (mut rng, mut picker) = self.chance();
+        let mut gained = self.steps;
+        while self.steps - gained < self.patience(self.best.len()) && !self.exhausted() {
+            let (shortest, length) = (self.best.len(), self.current.len());
+            let fails = match rng.below(24) {
+                0 => {
+                    let items = regrouped(&self.current, self.run.enabled(), &mut rng);
+                    self.fails(&Candidate::of(&items, Repair::InFront, length))
+                }
+                1 | 2 if length > SHORT => {
+                    self.mutant_fails(&self.leap(&mut rng), usize::MAX, &mut picker, &mut rng)
+                }
+                _ => {
+                    let mutant = Mutant::of(&self.current, 1 + rng.below(3), self.run.enabled(), &mut rng);
+                    let limit = length + if rng.chance(1, 2) { length / 2 } else { 0 };
+                    self.mutant_fails(&mutant, limit, &mut picker, &mut rng)
+                }
+            };
+            if fails {
+                self.consider(&mut rng);
+            }
+            if self.best.len() < shortest {
+                gained = self.steps;
+            }
+        }
+        self.current.clone_from(&self.best);
+        self.reduce();
+    }
+
+    /// Looks for the failure near items that come from other settings, and starts from it. They were `length` long there.
+    pub(super) fn seek(&mut self, items: &[Item], length: usize) -> bool {
+        let (mut rng, mut picker) = self.chance();
+        while !self.exhausted() && (self.executions < TRIES || self.steps < self.patience(length)) {
+            // The first ones differ only in their repair.
+            let changes =
+                if self.executions < TRIES / 16 { Some(0) } else { Some(rng.below(3)).filter(|it| *it > 0) };
+            let mutant = match changes {
+                None if !items.is_empty() => Mutant::excerpt(items, length, self.run.enabled(), &mut rng),
+                _ => Mutant::of(items, changes.unwrap_or(0), self.run.enabled(), &mut rng),
+            };
+            if self.mutant_fails(&mutant, 2 * length, &mut picker, &mut rng) {
+                self.begin();
+                return true;
+            }
+        }
+        false
+    }
+
+    /// After how many steps without a gain the search near a schedule of this length ends.
+    fn patience(&self, length: usize) -> u64 {
+        let steps = (length as u64).saturating_pow(3).saturating_mul(PATIENCE).min(PATIENCE_MAX) / self.haste;
+        if self.run.enabled().has_long_calls() { steps / SLOWER } else { steps }
+    }
+
+    /// Whether a mutant fails within `limit` steps.
+    fn mutant_fails(&mut self, mutant: &Mutant, limit: usize, picker: &mut Picker, rng: &mut Rng) -> bool {
+        picker.reset(mutant, self.run.enabled());
+        let Mutant { items, gaps, repair, efforts } = mutant;
+        let candidate = Candidate { items, repair: *repair, limit, efforts: *efforts, gaps };
+        self.fails_with(&candidate, &mut |enabled| picker.pick(enabled, rng))
+    }
+
+    /// Decides whether to go on from the mutant that has just failed.
+    fn consider(&mut self, rng: &mut Rng) {
+        let (before, length) = (self.current.clone(), self.items.executed.len());
+        let is_new = lacks_a_step(&self.items.executed, &before);
+        if length > before.len() && !is_new {
+            return;
+        }
+        self.accept();
+        if length != before.len() || is_new && rng.chance(1, 2) {
+            self.reduce_quickly(before.len());
+        }
+        if self.current.len() > before.len() {
+            self.current = before;
+        }
+    }
+
+    /// Deletes chunks while the schedule is much longer than `goal`, then makes one pass from the end.
+    fn reduce_quickly(&mut self, goal: usize) {
+        if !self.exhausted() {
+            self.attempt_cone(None);
+        }
+        let mut chunk = self.current.len().saturating_sub(goal) / 2;
+        while chunk > 1 {
+            self.sweep(&|_| true, chunk);
+            chunk = (chunk / 2).min(self.current.len().saturating_sub(goal) / 2);
+        }
+        for at in (0..self.current.len()).rev() {
+            if at < self.current.len() && !self.exhausted() {
+                self.attempt_shorter(self.without(&|_| true, at, 1));
+            }
+        }
+    }
+}
+
+/// Whether some node has fewer steps of some sort in `after` than in `before`.
+fn lacks_a_step(after: &[Item], before: &[Item]) -> bool {
+    let sort = |choice: Choice| {
+        (choice.kind(), choice.node(), choice.message().map_or(choice.about().1, |id| id.kind))
+    };
+    let mut counts = BTreeMap::new();
+    for (items, sign) in [(before, 1), (after, -1)] {
+        items.iter().for_each(|item| *counts.entry(sort(item.choice)).or_insert(0) += sign);
+    }
+    counts.values().any(|count| *count > 0)
+}

@@ -1,0 +1,59 @@
+//! Gives the nodes of a schedule other numbers.
+
+use super::item::Item;
+use misrule_world::{Argument, Choice, Core, Enabled, MessageId, NodeId};
+use std::cmp::Reverse;
+
+/// For each node its new number; none if its choices are dropped.
+pub(super) type Numbers = [Option<NodeId>];
+
+/// Keeps the `count` nodes that run most often, in their order.
+pub(super) fn busiest(items: &[Item], nodes: NodeId, count: NodeId) -> Vec<Option<NodeId>> {
+    let calls = |node: NodeId| items.iter().filter(|item| item.choice.caller() == Some(node)).count();
+    let mut kept: Vec<NodeId> = (0..nodes).collect();
+    kept.sort_by_key(|node| Reverse(calls(*node)));
+    kept.truncate(count.into());
+    kept.sort_unstable();
+    (0..nodes).map(|node| kept.binary_search(&node).ok().map(|at| at as NodeId)).collect()
+}
+
+/// The item with other numbers, unless it names a node that is dropped. `enabled` is that of the old numbers.
+pub(super) fn renumbered(item: &Item, numbers: &Numbers, enabled: &Enabled) -> Option<Item> {
+    let cause = item.cause.and_then(|choice| renumber(choice, numbers, enabled));
+    Some(Item { choice: renumber(item.choice, numbers, enabled)?, cause, ..*item })
+}
+
+fn renumber(mut choice: Choice, numbers: &Numbers, enabled: &Enabled) -> Option<Choice> {
+    let number = |node: NodeId| *numbers.get(usize::from(node))?;
+    match &mut choice {
+        Choice::Deliver(MessageId { from, to, .. })
+        | Choice::Drop(MessageId { from, to, .. })
+        | Choice::Duplicate(MessageId { from, to, .. })
+        | Choice::Cut { from, to }
+        | Choice::Heal { from, to }
+        | Choice::Clog { from, to }
+        | Choice::Unclog { from, to } => (*from, *to) = (number(*from)?, number(*to)?),
+        Choice::Request { node, operation, argument, .. } => {
+            *node = number(*node)?;
+            // A number below the count of nodes is probably a node, as in a change of members.
+            let (_, kind) = enabled.operations.get(usize::from(*operation))?;
+            if [Argument::Peer, Argument::Below(enabled.nodes.into())].contains(kind) {
+                *argument = number(*argument as NodeId)?.into();
+            }
+        }
+        Choice::Timer { node, .. }
+        | Choice::Local { node, .. }
+        | Choice::Crash { node, .. }
+        | Choice::CrashAt { node, .. }
+        | Choice::Restart { node }
+        | Choice::Draw { node, .. }
+        | Choice::Disk { node, .. }
+        | Choice::Retry { node, .. }
+        | Choice::Jump { node, .. } => *node = number(*node)?,
+        Choice::Recover { core } => {
+            *core = Core(*core).nodes().filter_map(number).fold(0, |core, node| core | 1 << node);
+        }
+        Choice::Abandon { .. } => {}
+    }
+    Some(choice)
+}

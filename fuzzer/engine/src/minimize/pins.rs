@@ -1,0 +1,91 @@
+//! Pins draws while steps are deleted.
+//!
+//! A node's n-th draw depends only on the seed, so deleting a step that draws gives all later steps of that node other
+//! values. A pin is a [`Choice::Draw`] right before a step, with the value that the step had. Pins do not count as steps,
+//! and go with their step. In the end, few of them are needed.
+
+use super::item::{Candidate, Item, Repair};
+use super::{Executor, Search};
+use crate::replay::{Step, replay};
+use misrule_world::{Choice, ChoiceKind, Schedule, Vocabulary};
+
+/// This many first steps tell whether most steps draw.
+const PROBE_STEPS: usize = 64;
+
+impl Search<'_> {
+    /// Reduces with pinned draws, if most steps draw. Then deletes the pins that are not needed.
+    pub(super) fn reduce_pinned(&mut self) {
+        let choices = self.choices();
+        let start = &choices[..choices.len().min(PROBE_STEPS)];
+        if self.run.enabled().draws.is_empty() || self.pinned(start).len() * 2 <= start.len() * 3 {
+            return;
+        }
+        let pinned = self.pinned(&choices);
+        if self.exhausted() || !self.fails(&Candidate::of(&pinned, Repair::InFront, usize::MAX)) {
+            return;
+        }
+        self.accept();
+        self.is_pinned = true;
+        self.reduce();
+        self.is_pinned = false;
+        self.delete(is_draw, 1);
+        self.current.clone_from(&self.best);
+    }
+
+    /// The choices with their pins; nothing if the search must end.
+    fn pinned(&mut self, choices: &[Choice]) -> Vec<Item> {
+        let (Executor::Here(wanted), false) = (&self.executor, self.exhausted()) else { return Vec::new() };
+        let vocabulary = self.run.about().vocabulary.clone();
+        let (schedule, mut pinned) = (Schedule { choices: choices.to_vec(), tail: None }, Vec::new());
+        replay(self.run, wanted.seed, &schedule, wanted.watch, false, &mut |_, step| {
+            let Some(choice) = step.choice.filter(|choice| !step.recovery && !is_draw(*choice)) else {
+                return;
+            };
+            pinned.extend(pins(step, &vocabulary).chain([choice]).map(Item::new));
+        });
+        self.spend(choices.len() as u64);
+        pinned
+    }
+
+    pub(super) fn is_pin(&self, item: &Item) -> bool {
+        self.is_pinned && is_draw(item.choice)
+    }
+}
+
+/// The first value that a step drew under each name. A choice cannot fix later ones.
+fn pins(step: &Step, vocabulary: &Vocabulary) -> impl Iterator<Item = Choice> {
+    (0..).zip(&vocabulary.draws).filter_map(|(name, draw)| {
+        let value = |line: &String| {
+            line.strip_prefix("draw ")?.strip_prefix(draw.name)?.strip_prefix(" = ")?.parse().ok()
+        };
+        Some(Choice::Draw {
+            node: step.choice?.caller()?,
+            name,
+            value: step.told.effects.iter().find_map(value)?,
+        })
+    })
+}
+
+fn is_draw(choice: Choice) -> bool {
+    choice.kind() == ChoiceKind::Draw
+}
+
+/// Whether `candidate` is shorter than `current`, pins aside.
+pub(super) fn fewer_steps(candidate: &[Item], current: &[Item]) -> bool {
+    let steps = |items: &[Item]| items.iter().filter(|item| !is_draw(item.choice)).count();
+    steps(candidate) < steps(current)
+}
+
+/// The items without the pins whose step is gone.
+pub(super) fn without_loose_pins(mut items: Vec<Item>) -> Vec<Item> {
+    let mut next: Option<Item> = None;
+    items.reverse();
+    items.retain(|item| {
+        let is_next = |next: Item| next.step == item.step + 1 && next.choice.node() == item.choice.node();
+        let stays = !is_draw(item.choice) || next.is_some_and(is_next);
+        next = Some(*item).filter(|_| stays);
+        stays
+    });
+    items.reverse();
+    items
+}

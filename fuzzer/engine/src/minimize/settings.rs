@@ -1,0 +1,358 @@
+//! Shrinks the settings of a minimized schedule.
+//!
+//! The engine does not know what a setting means, and a smaller quorum or timeout may fail with the same fingerprint for
+//! another reason. So only two kinds of changes may change the steps: fewer nodes, and a move toward the target's defaults
+//! that leaves no odd mixture behind. The result must need the same kinds of faults, and have the same class. Any other
+//! change must leave all steps as they are, and as needed as they are.
+
+use super::item::{Item, choices_of, faults};
+use super::nodes::{busiest, renumbered};
+use super::simpler::smaller_numbers;
+use super::{Budget, Executor, GoesOn, Minimized, Search, Wanted};
+use crate::classify::{Class, classify};
+use crate::failure::{PLAIN, settings_with};
+use crate::replay::{Replay, Step, replay};
+use misrule_world::{
+    Choice, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, TOKIO_RULES, Tail, Target,
+    Vocabulary, whole_core,
+};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// The setting that plants a bug.
+const BUG: &str = "bug";
+const OFF: &str = "off";
+
+/// While settings change, the search nearby has this many times less patience.
+const HASTE: u64 = 8;
+
+/// The length of the walk that shows whether a setting changes what nodes do.
+const PROBE_STEPS: u32 = 200;
+
+/// A setting and its new value.
+type Change = (&'static str, String);
+
+/// A target that is open with some settings.
+pub(crate) struct Variant {
+    pub(crate) settings: Settings,
+    pub(crate) run: Box<dyn Run>,
+}
+
+/// Like [`minimize`](super::minimize), where `run` is `target` with `setup`. Also returns the target with smaller settings,
+/// if the choices are for those. `goes_on` sees only choices for `setup`.
+pub(crate) fn minimize_with_settings(
+    run: &mut dyn Run,
+    (target, setup): (&Target, &Setup),
+    wanted: Wanted,
+    choices: &[Choice],
+    budget: Budget,
+    goes_on: &mut GoesOn<'_>,
+) -> Option<(Minimized, Option<Variant>)> {
+    let mut search = Search::new(run, Executor::Here(wanted), choices, budget, goes_on);
+    let minimized = search.minimize()?;
+    // The constants of a specification may repeat any setting.
+    if search.exhausted() || target.has_observer() || target.settings.is_empty() {
+        return Some((minimized, None));
+    }
+    let Some(mut shrinker) = Shrinker::new(&mut search, target, setup, wanted) else {
+        return Some((minimized, None));
+    };
+    shrinker.shrink();
+    let Shrinker { now, items, .. } = shrinker;
+    let minimized = Minimized { choices: choices_of(&items), executions: search.executions, ..minimized };
+    Some((minimized, (now.settings != setup.settings).then_some(now)))
+}
+
+struct Shrinker<'s, 'a> {
+    /// The search that has ended. It keeps the counts.
+    search: &'s mut Search<'a>,
+    target: &'s Target,
+    setup: &'s Setup,
+    wanted: Wanted,
+    now: Variant,
+    /// A minimal schedule for `now`, and its replay.
+    items: Vec<Item>,
+    shown: Replay,
+    class: Class,
+}
+
+impl<'s, 'a> Shrinker<'s, 'a> {
+    fn new(search: &'s mut Search<'a>, target: &'s Target, setup: &'s Setup, wanted: Wanted) -> Option<Self> {
+        let (mut now, items) = (open(target, setup, &setup.settings, &[])?, search.best.clone());
+        let shown = show(search, &mut now, wanted, &items);
+        let class = classify(&mut *now.run, wanted.seed, shown.violation.as_ref()?, &shown.choices).0;
+        Some(Self { search, target, setup, wanted, now, items, shown, class })
+    }
+
+    /// Each change lowers a number or resets a word, so this ends.
+    fn shrink(&mut self) {
+        while self.drop_nodes() || self.approach_defaults() {}
+        if self.now.settings != self.setup.settings
+            && let Some(same) = self.with(&[])
+        {
+            self.carry_over(same, 1);
+        }
+        for setting in &self.target.settings {
+            while self.trim(setting) {}
+        }
+    }
+
+    /// The target with these changes; none if it refuses them, or the search must end.
+    fn with(&self, changes: &[Change]) -> Option<Variant> {
+        (!self.search.exhausted()).then(|| open(self.target, self.setup, &self.now.settings, changes))?
+    }
+
+    fn nodes(&self) -> u8 {
+        self.now.run.enabled().nodes
+    }
+
+    /// The core of the recovery, if the failure is a stall.
+    fn core(&self) -> Option<u32> {
+        self.items
+            .last()
+            .and_then(|item| if let Choice::Recover { core } = item.choice { Some(core) } else { None })
+    }
+
+    /// Lowers a number that counts nodes, if one can go lower.
+    fn drop_nodes(&mut self) -> bool {
+        // Fewer nodes tolerate fewer that stay away.
+        if self.core().is_some_and(|core| core != whole_core(self.nodes())) {
+            return false;
+        }
+        for setting in &self.target.settings {
+            let Some((min, _, value)) = self.integer(setting) else { continue };
+            for lower in between(min, value) {
+                let Some(variant) = self.with(&[(setting.name, lower.to_string())]) else { continue };
+                if variant.run.enabled().nodes >= self.nodes() {
+                    break;
+                } else if self.carry_over(variant, HASTE) {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Resets the settings that change how nodes behave: all of them, or all but one, which may get smaller.
+    fn approach_defaults(&mut self) -> bool {
+        // A timeout that is too short for the rest stalls a correct system.
+        if self.core().is_some() {
+            return false;
+        }
+        let departs = |setting: &&Setting| self.departs(setting);
+        let departures: Vec<&Setting> = self.target.settings.iter().filter(departs).collect();
+        let departures: Vec<&Setting> =
+            departures.into_iter().filter(|it| self.changes_behavior(it)).collect();
+        let is_below =
+            |setting: &&Setting| self.integer(setting).is_some_and(|(_, default, value)| value < default);
+        // The default of a threshold fits the default number of nodes.
+        let usual = Settings::resolve(&self.target.settings, &[]).ok();
+        let usual = usual.and_then(|usual| open(self.target, self.setup, &usual, &[]));
+        if departures.is_empty()
+            || departures.iter().any(is_below)
+            || usual.is_none_or(|usual| usual.run.enabled().nodes < self.nodes())
+        {
+            return false;
+        }
+        let reset: Vec<Change> = departures.iter().map(|it| (it.name, it.default_value())).collect();
+        let mut candidates = vec![reset.clone()];
+        for (at, setting) in departures.iter().enumerate() {
+            let lower = self
+                .integer(setting)
+                .into_iter()
+                .flat_map(|(_, default, value)| between(default, value).skip(1));
+            let same = (departures.len() > 1).then(|| self.now.settings.word(setting.name).to_owned());
+            for value in lower.map(|lower| lower.to_string()).chain(same) {
+                let mut changes = reset.clone();
+                changes[at].1 = value;
+                candidates.push(changes);
+            }
+        }
+        candidates
+            .iter()
+            .any(|changes| self.with(changes).is_some_and(|variant| self.carry_over(variant, HASTE)))
+    }
+
+    /// Shrinks a setting, if all steps then stay the same.
+    fn trim(&mut self, setting: &Setting) -> bool {
+        let values: Vec<String> = match &setting.kind {
+            SettingKind::Integer { .. } => {
+                let lower = self.integer(setting).into_iter().flat_map(|(min, default, value)| {
+                    let mut lower: Vec<u64> =
+                        between(min, value).chain((default < value).then_some(default)).collect();
+                    lower.sort_unstable();
+                    lower.dedup();
+                    lower
+                });
+                lower.map(|lower| lower.to_string()).collect()
+            }
+            SettingKind::Words { words, default }
+                if setting.name != BUG && self.now.settings.word(setting.name) != OFF =>
+            {
+                let is_other =
+                    |word: &&str| words.contains(word) && *word != self.now.settings.word(setting.name);
+                let words =
+                    [Some(OFF), Some(*default).filter(|default| *default != OFF)].into_iter().flatten();
+                words.filter(is_other).map(str::to_owned).collect()
+            }
+            _ => Vec::new(),
+        };
+        for value in values {
+            let Some(mut variant) = self.with(&[(setting.name, value.clone())]) else { continue };
+            if variant.run.enabled().nodes != self.nodes() || !self.means_the_same(&variant, &self.items) {
+                continue;
+            }
+            let shown = show(self.search, &mut variant, self.wanted, &self.items);
+            if is_alike(&shown, &self.shown)
+                && self.is_gain(setting, &value, &mut variant, &shown)
+                && self.has_same_class(&mut variant, &shown)
+                && self.stays_minimal(&mut variant)
+            {
+                (self.now, self.shown) = (variant, shown);
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a value that leaves all steps as they are tells the reader something. A switch that nodes do not notice belongs
+    /// to a checker.
+    fn is_gain(&mut self, setting: &Setting, value: &str, variant: &mut Variant, shown: &Replay) -> bool {
+        if variant.run.about().vocabulary != self.now.run.about().vocabulary {
+            return true;
+        }
+        let is_default = value == setting.default_value();
+        match self.integer(setting) {
+            Some((_, default, _)) if value.parse().is_ok_and(|value: u64| value >= default) => true,
+            Some(_) => differ(shown, &self.shown) && self.core().is_none(),
+            None => is_default && (differ(shown, &self.shown) || self.walks_differ(variant)),
+        }
+    }
+
+    /// Smallest value, default and value of a number that may shrink.
+    fn integer(&self, setting: &Setting) -> Option<(u64, u64, u64)> {
+        let SettingKind::Integer { min, default, .. } = setting.kind else { return None };
+        (setting.name != TOKIO_RULES).then(|| (min, default, self.now.settings.integer(setting.name)))
+    }
+
+    /// Whether a setting has neither its default nor is off, and is free to change.
+    fn departs(&self, setting: &Setting) -> bool {
+        let value = self.now.settings.word(setting.name);
+        let is_word =
+            matches!(setting.kind, SettingKind::Words { .. }) && setting.name != BUG && value != OFF;
+        (is_word || self.integer(setting).is_some()) && value != setting.default_value()
+    }
+
+    /// Whether the default of a setting changes more than a checker or the number of nodes, clients or keys.
+    fn changes_behavior(&mut self, setting: &Setting) -> bool {
+        let Some(mut usual) = self.with(&[(setting.name, setting.default_value())]) else { return true };
+        if usual.run.about().vocabulary != self.now.run.about().vocabulary {
+            return self.integer(setting).is_none();
+        }
+        differ(&show(self.search, &mut usual, self.wanted, &self.items), &self.shown)
+    }
+
+    /// Whether nodes do something else in a random walk.
+    fn walks_differ(&mut self, variant: &mut Variant) -> bool {
+        let tail = Tail { seed: self.wanted.seed, steps: PROBE_STEPS, faults: FaultProfile::None };
+        let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
+        let [one, other] = [&mut self.now, variant].map(|it| {
+            self.search.spend(PROBE_STEPS.into());
+            replay(&mut *it.run, self.wanted.seed, &schedule, PLAIN, true, &mut |_, _| {})
+        });
+        differ(&one, &other)
+    }
+
+    /// Whether the numbers in choices name the same things there, and its clients still ask for what `items` ask.
+    fn means_the_same(&self, variant: &Variant, items: &[Item]) -> bool {
+        let (one, other) = (self.now.run.about().vocabulary, variant.run.about().vocabulary);
+        let is_asked = |item: &Item| {
+            let Choice::Request { operation, .. } = item.choice else { return true };
+            let name = |of: &Vocabulary| {
+                of.operations.get(usize::from(operation)).map(|it| (it.name, it.weight > 0))
+            };
+            name(one) == name(other)
+        };
+        (&one.kinds, &one.timers, &one.locals) == (&other.kinds, &other.timers, &other.locals)
+            && items.iter().all(is_asked)
+    }
+
+    fn has_same_class(&self, variant: &mut Variant, shown: &Replay) -> bool {
+        let class = |violation| classify(&mut *variant.run, self.wanted.seed, violation, &shown.choices).0;
+        shown.violation.as_ref().map(class) == Some(self.class)
+    }
+
+    /// Whether the failure still needs each of its steps there. If not, it may be another bug.
+    fn stays_minimal(&mut self, variant: &mut Variant) -> bool {
+        self.search.beside(&mut *variant.run, self.wanted, |other| {
+            (other.current, other.best) = (self.items.clone(), self.items.clone());
+            other.drop_kinds();
+            other.delete_singly() && other.best.len() == self.items.len()
+        })
+    }
+
+    /// Moves to `variant` if the schedule can be repaired for it, and then minimizes to the same failure.
+    fn carry_over(&mut self, mut variant: Variant, haste: u64) -> bool {
+        let enabled = self.now.run.enabled();
+        let numbers = busiest(&self.items, enabled.nodes, variant.run.enabled().nodes);
+        let items: Vec<Item> =
+            self.items.iter().filter_map(|item| renumbered(item, &numbers, enabled)).collect();
+        if variant.run.enabled().nodes > enabled.nodes || !self.means_the_same(&variant, &items) {
+            return false;
+        }
+        let minimal = self.search.beside(&mut *variant.run, self.wanted, |other| {
+            other.haste = haste;
+            (other.seek(&items, self.items.len()) && other.reduce_fully()).then(|| other.best.clone())
+        });
+        let Some(items) = minimal else { return false };
+        if items.len() > self.items.len() || faults(choices_of(&items)) != faults(choices_of(&self.items)) {
+            return false;
+        }
+        let shown = show(self.search, &mut variant, self.wanted, &items);
+        let is_same =
+            shown.fingerprint() == Some(self.wanted.fingerprint) && self.has_same_class(&mut variant, &shown);
+        if is_same {
+            (self.now, self.items, self.shown) = (variant, items, shown);
+        }
+        is_same
+    }
+}
+
+/// The target with `changes` over `settings`, unless it refuses them.
+fn open(target: &Target, setup: &Setup, settings: &Settings, changes: &[Change]) -> Option<Variant> {
+    let settings =
+        settings_with(target, settings, changes.iter().map(|(name, value)| (*name, &**value))).ok()?;
+    let setup = Setup { settings, contract: setup.contract, lenses: Vec::new() };
+    // Nobody may have tried these settings before, and an adapter may refuse them with an assertion.
+    let run = catch_unwind(AssertUnwindSafe(|| target.open(&setup))).ok()?.ok()?;
+    Some(Variant { run, settings: setup.settings })
+}
+
+fn show(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &[Item]) -> Replay {
+    let schedule = Schedule { choices: choices_of(items), tail: None };
+    let shown = replay(&mut *variant.run, wanted.seed, &schedule, wanted.watch, true, &mut |_, _| {});
+    search.spend(shown.trace.steps.len() as u64);
+    shown
+}
+
+/// Whether nodes do something else in one of two replays. That a checker ends one earlier does not count.
+fn differ(one: &Replay, other: &Replay) -> bool {
+    let mut steps =
+        one.trace.steps.iter().zip(&other.trace.steps).map(|(one, other)| (&one.told, &other.told));
+    steps.any(|(one, other)| (&one.effects, &one.changes) != (&other.effects, &other.changes))
+}
+
+/// Whether two replays fail alike, and each step sends the same messages and changes the same fields.
+fn is_alike(one: &Replay, other: &Replay) -> bool {
+    fn shape(step: &Step) -> impl PartialEq {
+        let fields: Vec<&str> = step.told.changes.iter().map(|change| change.field.as_str()).collect();
+        (step.choice, &step.sent, fields, &step.told.clients)
+    }
+    one.fingerprint() == other.fingerprint()
+        && one.choices == other.choices
+        && one.trace.steps.iter().map(shape).eq(other.trace.steps.iter().map(shape))
+}
+
+/// Some numbers from `low` up to below `high`, for a binary search.
+fn between(low: u64, high: u64) -> impl Iterator<Item = u64> {
+    smaller_numbers(high - low).map(move |step| low + step)
+}

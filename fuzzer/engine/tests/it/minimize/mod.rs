@@ -1,0 +1,120 @@
+//! Minimizing beyond deletion: settings, arguments and draws. And the requests behind a panic.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+mod relay;
+
+use crate::common::{MODE, drawn, setup};
+use misrule_engine::explain::explain;
+use misrule_engine::{
+    Attempts, Budget, Execution, Failure, GoesOn, Opened, execute_explicit, replay, settings_with,
+};
+use misrule_world::{Choice, ChoiceKind, FaultProfile, MessageId, NO_CLIENT, Run, Schedule, Setup};
+use relay::{LARGE, relay};
+
+fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
+    relay().open(&setup(&relay(), settings, &[])).unwrap()
+}
+
+/// The first failure of a drawn execution, minimized. Checks that it replays under the settings that it names.
+fn minimized(
+    settings: &[(&str, &str)],
+    faults: FaultProfile,
+    budget: Budget,
+    goes_on: &mut GoesOn<'_>,
+) -> Failure {
+    let (target, mut run) = (&relay(), open(settings));
+    let setup = &setup(target, settings, &[]);
+    let found =
+        (0..).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
+    let Execution { violation, choices, .. } = found.unwrap();
+    let opened = Opened { target, setup, run: &mut *run };
+    let failure =
+        Failure::examine_captured(opened, MODE.seed, violation.unwrap(), choices, None, budget, goes_on);
+
+    let changes = failure.shrunk.iter().map(|it| (&*it.name, &*it.to));
+    let smaller =
+        Setup { settings: settings_with(target, &setup.settings, changes).unwrap(), ..setup.clone() };
+    let mut execution = Execution::default();
+    execute_explicit(&mut *target.open(&smaller).unwrap(), MODE, &failure.minimized, &mut execution);
+    assert_eq!(
+        (execution.fingerprint(), &execution.choices),
+        (Some(failure.fingerprint), &failure.minimized)
+    );
+    failure
+}
+
+fn fully(settings: &[(&str, &str)], faults: FaultProfile) -> Failure {
+    minimized(settings, faults, Budget::default(), &mut |_| true)
+}
+
+fn shrunk(failure: &Failure) -> String {
+    failure
+        .shrunk
+        .iter()
+        .map(|it| format!("{} {}->{}", it.name, it.from, it.to))
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+const WIDE: [(&str, &str); 5] =
+    [("nodes", "7"), ("clients", "9"), ("batch", "6"), ("audit", "strict"), ("motto", "hi")];
+
+#[test]
+fn nodes_clients_batches_and_payloads_shrink_and_other_settings_stay() {
+    let failure = fully(&WIDE, FaultProfile::None);
+    assert_eq!(shrunk(&failure), "batch 6->2, clients 9->2, nodes 7->2, padding 50->1, pings on->off");
+    let size =
+        |choice: &Choice| if let Choice::Request { argument, .. } = choice { Some(*argument) } else { None };
+    assert_eq!(failure.minimized.iter().filter_map(size).collect::<Vec<_>>(), [LARGE; 2]);
+    assert_eq!((failure.minimized.len(), failure.minimal), (4, true));
+    assert_eq!(failure, fully(&WIDE, FaultProfile::None));
+}
+
+#[test]
+fn a_setting_stays_if_the_failure_would_need_other_faults() {
+    let failure = fully(&[("nodes", "5"), ("batch", "2"), ("guard", "on")], FaultProfile::Default);
+    assert_eq!(shrunk(&failure), "nodes 5->3, padding 50->1, pings on->off");
+    assert_eq!(failure.needs(), [ChoiceKind::Crash]);
+}
+
+#[test]
+fn every_limit_leaves_a_schedule_that_fits_its_settings() {
+    let (all, mut original) = (fully(&WIDE, FaultProfile::None).executions_minimize, open(&WIDE));
+    for limit in (2..all).step_by(all as usize / 5) {
+        let budget = Budget { stop_after_executions: limit, ..Budget::default() };
+        let (mut best, mut asked) = (Vec::new(), 0);
+        let mut goes_on = |attempts: &Attempts<'_>| {
+            (best, asked) = (attempts.choices(), asked + 1);
+            asked < limit
+        };
+        let stopped = minimized(&WIDE, FaultProfile::None, Budget::default(), &mut goes_on);
+        for failure in [&stopped, &minimized(&WIDE, FaultProfile::None, budget, &mut |_| true)] {
+            assert!(failure.executions_minimize <= limit + 2, "{} of {limit}", failure.executions_minimize);
+        }
+        // Whoever saves the best schedule so far knows only the campaign's settings.
+        let mut execution = Execution::default();
+        execute_explicit(&mut *original, MODE, &best, &mut execution);
+        assert_eq!(execution.fingerprint(), Some(stopped.fingerprint));
+    }
+}
+
+#[test]
+fn steps_that_only_shift_later_draws_are_deleted_quickly() {
+    let budget = Budget { stop_after_executions: 400, ..Budget::default() };
+    let failure = minimized(&[("batch", "2"), ("noise", "on")], FaultProfile::None, budget, &mut |_| true);
+    // Two requests, a delivery and a tick, and a pin for each step that needs luck.
+    assert!(failure.found.len() > 100 && failure.minimized.len() <= 7, "{:?}", failure.minimized);
+}
+
+#[test]
+fn a_panic_names_the_requests_in_its_causal_past() {
+    let add = |node, argument| Choice::Request { node, operation: 0, client: NO_CLIENT, argument };
+    let (batch, tick) = (Choice::Deliver(MessageId::new(0, 1, 0, 1)), Choice::Timer { node: 1, timer: 0 });
+    let choices = vec![add(0, 50), add(2, 1), add(0, 60), add(0, 2), batch, add(2, 3), tick];
+    let (mut run, schedule) = (open(&[("batch", "2")]), Schedule { choices, tail: None });
+    let shown = replay(&mut *run, MODE.seed, &schedule, MODE.watch, true, &mut |_, _| {});
+    let told = explain(&mut *run, MODE.seed, &shown);
+    assert_eq!(told.requests, [1, 3]);
+    assert!(told.requests.iter().all(|step| told.steps.contains(step)), "{:?}", told.steps);
+}
