@@ -20,7 +20,7 @@ use misrule_engine::{
     Attempts, Budget, Capture, Failure, Fingerprint, Opened, Replay, Shrunk, replay_recorded,
 };
 use misrule_report as report;
-use misrule_world::{Choice, Header, Schedule, ScheduleFile, Settings, Violation, text};
+use misrule_world::{Choice, Header, Run, Schedule, ScheduleFile, Settings, Setup, Target, Violation, text};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -81,8 +81,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if session.program.is_some() {
         interrupt::install();
     }
-    let expect = schedules::expects(&violation.property, Fingerprint::of(&violation));
-    loaded.file.header.expect = expect;
+    loaded.file.header.expect = schedules::expects(&violation.property, Fingerprint::of(&violation));
     let comments = loaded.file.comments.iter().map(|comment| comment.text.as_str());
     let as_found = shrunk::as_found(target, &loaded.setup.settings, comments);
     // A failure's own schedule must agree with its report at all times.
@@ -92,27 +91,22 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
     // One world minimizes, the other knows the words of schedules.
     let braked = brake.on(&loaded.attached);
-    let open = |setup| braked.open(setup).map_err(|error| Error::Internal(error.to_string()));
-    let opened = Opened { target: &braked, setup: &loaded.setup, run: &mut *open(&loaded.setup)? };
+    let opened = Opened { target: &braked, setup: &loaded.setup, run: &mut *open(&braked, &loaded.setup)? };
     let keep = |choices: &[Choice]| folder::write(&interim, &text(&loaded, &as_found, choices, None));
     let mut failure = shorten(arguments, session, opened, seed, violation, checked.replay, &keep);
     let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;
     failure.shrunk = Shrunk::between(&as_found, &smallest.settings);
-    let mut run = open(&smallest)?;
+    let mut run = open(&braked, &smallest)?;
     brake.arm(target.processes.then_some(EXPLAIN_FOR));
     let fingerprint = failure.fingerprint.to_string();
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
     let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
     let same = (!brake.has_cut()).then(|| replay.fingerprint() == Some(failure.fingerprint));
     let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest)?;
-    let settings: Vec<_> =
-        smallest.settings.iter().map(|(name, value)| (name.into(), value.into())).collect();
-    loaded.reopen(&settings, None)?;
+    (loaded.setup, loaded.run) = (smallest.clone(), open(&loaded.attached, &smallest)?);
     if !is_replaced {
-        folder::write(
-            &path,
-            &text(&loaded, &as_found, &failure.minimized, target.recorded(&replay.trace_hash)),
-        )?;
+        let hash = target.recorded(&replay.trace_hash);
+        folder::write(&path, &text(&loaded, &as_found, &failure.minimized, hash))?;
     }
     if is_in_place {
         let _ = std::fs::remove_file(&interim);
@@ -130,6 +124,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         told.in_words(session, shown)?;
     }
     Ok(if same == Some(false) { DIVERGED } else { OK })
+}
+
+fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, Error> {
+    target.open(setup).map_err(|error| Error::Internal(error.to_string()))
 }
 
 /// The text of a minimized schedule, whose failure was found with the settings `as_found`.

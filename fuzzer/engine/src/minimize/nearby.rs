@@ -175,7 +175,9 @@ fn lacks_a_step(after: &[Item], before: &[Item]) -> bool {
     };
     let mut counts = BTreeMap::new();
     for (items, sign) in [(before, 1), (after, -1)] {
-        items.iter().for_each(|item| *counts.entry(sort(item.choice)).or_insert(0) += sign);
+        for item in items {
+            *counts.entry(sort(item.choice)).or_insert(0) += sign;
+        }
     }
     counts.values().any(|count| *count > 0)
 }

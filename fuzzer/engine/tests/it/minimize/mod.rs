@@ -26,7 +26,7 @@ fn minimized(
     let (target, mut run) = (&relay(), open(settings));
     let setup = &setup(target, settings, &[]);
     let found =
-        (0..).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
+        (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
     let Execution { violation, choices, .. } = found.unwrap();
     let opened = Opened { target, setup, run: &mut *run };
     let failure =
