@@ -205,7 +205,9 @@ impl<'a> Search<'a> {
     /// Returns whether no single choice can go at the end.
     fn reduce_fully(&mut self) -> bool {
         self.widen_core();
-        self.reduce_pinned();
+        if self.draws_often() {
+            self.reduce_pinned();
+        }
         self.reduce_coarsely();
         self.reduce();
         self.search_nearby();

@@ -13,7 +13,10 @@ use std::collections::BTreeMap;
 /// A schedule of more choices than this is cut coarsely first.
 const LONG: usize = 100;
 
-/// Its first chunks are at least this part of it.
+/// In a schedule of more choices than this, even rare draws may keep chunks from going.
+const VERY_LONG: usize = 500;
+
+/// The first chunks are at least this part of a long schedule.
 const GRAIN: usize = 8;
 
 /// A schedule of this many choices gets no walks: they may lead to another bug, and seldom to a shorter schedule.
@@ -50,6 +53,9 @@ impl Search<'_> {
             let (reduced, until) = (self.current.len(), 2 * self.steps - begun);
             if reduced * 4 < length * 3 {
                 continue;
+            }
+            if reduced > VERY_LONG && grain == GRAIN && !self.run.enabled().draws.is_empty() {
+                self.reduce_pinned();
             }
             while self.steps < until && self.current.len() == reduced && !self.exhausted() {
                 let mutant = self.leap(&mut rng);

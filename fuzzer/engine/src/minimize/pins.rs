@@ -13,14 +13,16 @@ use misrule_world::{Choice, ChoiceKind, Schedule, Vocabulary};
 const PROBE_STEPS: usize = 64;
 
 impl Search<'_> {
-    /// Reduces with pinned draws, if most steps draw. Then deletes the pins that are not needed.
-    pub(super) fn reduce_pinned(&mut self) {
+    /// Whether most steps draw.
+    pub(super) fn draws_often(&mut self) -> bool {
         let choices = self.choices();
         let start = &choices[..choices.len().min(PROBE_STEPS)];
-        if self.run.enabled().draws.is_empty() || self.pinned(start).len() * 2 <= start.len() * 3 {
-            return;
-        }
-        let pinned = self.pinned(&choices);
+        !self.run.enabled().draws.is_empty() && self.pinned(start).len() * 2 > start.len() * 3
+    }
+
+    /// Reduces with pinned draws. Then deletes the pins that are not needed.
+    pub(super) fn reduce_pinned(&mut self) {
+        let pinned = self.pinned(&self.choices());
         if self.exhausted() || !self.fails(&Candidate::of(&pinned, Repair::InFront, usize::MAX)) {
             return;
         }
