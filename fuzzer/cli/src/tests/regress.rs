@@ -65,7 +65,7 @@ fn a_fixed_bug_becomes_a_guard() {
     let ran = sandbox.run(&format!("regress {fixed} --update"));
     assert_eq!((ran.code, ran.last("updated")), (0, "1"), "{ran:?}");
     let text = sandbox.read(fixed);
-    assert!(text.contains("\nexpect pass\n") && text.ends_with("\n# why\n"), "{text}");
+    assert!(text.contains("\nexpect pass\n") && text.contains("\n# why\n# states "), "{text}");
     let ran = sandbox.run(&format!("regress {fixed}"));
     assert_eq!((ran.code, ran.out.lines().count()), (0, 1), "{ran:?}");
     let before = sandbox.read("corpus/toy/fails-now.schedule");
