@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what a corpus is worth after the code has changed. Prints one JSON object per row.
 
-usage: pairs.py regain|bugs|repair|minimize OLD NEW DIRECTORY [PAIR...]
+usage: pairs.py regain|bugs|repair|minimize OLD NEW DIRECTORY [TARGET_OR_BUG...]
 
 OLD is a misrule with omnipaxos 0.2.3, raft 0.4.3, openraft 0.9.24 and redb 4.1.0; or a directory with one
 misrule for each target, named after it. NEW has today's releases, and small-raft.patch applied. DIRECTORY keeps
@@ -40,8 +40,9 @@ DEEP_BUGS = [
     ("small-raft", "--set nodes=5 --contract fifo,clock=within-10%", "read-confirmed-in-older-term", ""),
     ("raft", "", "read-asked-again", "--until linearizable"),
     ("kv", "--set snapshot-every=500", "snapshot-ahead", ""),
-    ("kv", "--set snapshot-every=500", "snapshot-without-calls", ""),
-    ("kv", "--set snapshot-every=500", "recovery-without-dir-sync", ""),
+    ("small-raft", "", "commit-old-term", ""),
+    ("small-raft", "", "commit-term-of-acknowledged", ""),
+    ("small-raft", "", "progress-kept-from-older-term", ""),
 ]
 # Campaigns that find bugs of the old releases themselves.
 REAL_BUGS = {
@@ -105,8 +106,10 @@ def regain(bench: Bench, targets: list[str]) -> Iterator[Row]:
                 yield {"pair": target, "warm": bool(seeds), "seed": seed, "points": sum(told["cells"].values()), "cpu": told["cpu"]}
 
 
-def bugs(bench: Bench, _: list[str]) -> Iterator[Row]:
+def bugs(bench: Bench, names: list[str]) -> Iterator[Row]:
     for target, flags, bug, until in DEEP_BUGS:
+        if target not in names and bug not in names:
+            continue
         corpus = bench.corpus(target, flags)
         for seed in BUG_SEEDS:
             for seeds in (None, corpus):
@@ -197,7 +200,7 @@ def main() -> None:
         sys.exit(__doc__)
     old, new, directory = (Path(path).resolve() for path in sys.argv[2:5])
     directory.mkdir(parents=True, exist_ok=True)
-    for row in parts[sys.argv[1]](Bench(old, new, directory), sys.argv[5:] or list(PAIRS)):
+    for row in parts[sys.argv[1]](Bench(old, new, directory), sys.argv[5:] or list(PAIRS) + ["kv"] * (sys.argv[1] == "bugs")):
         print(json.dumps(row), flush=True)
 
 
