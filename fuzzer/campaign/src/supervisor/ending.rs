@@ -8,7 +8,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_search::{Done, TaskResult, Work};
-use misrule_world::Violation;
+use misrule_world::{Choice, Violation};
 use std::time::Duration;
 
 /// After the time of a campaign, minimizing may continue for this long.
@@ -117,17 +117,7 @@ impl Supervisor<'_, '_> {
                 }
                 self.take(work, Done::Task(result.into()), true);
             }
-            Some(Asked::Job(work @ Work::Minimize(key), _)) => {
-                let found = self.tasks.found().find(|found| found.key == key);
-                // A capture fits only its own schedule.
-                let failure = found.map(|found| match shortest.filter(|_| found.captured.is_none()) {
-                    Some(minimized) => Failure { minimized, ..found.as_found() },
-                    None => found.as_found(),
-                });
-                if let Some(failure) = failure {
-                    self.take(work, Done::Minimize(failure.into()), true);
-                }
-            }
+            Some(Asked::Job(Work::Minimize(key), _)) => self.end_minimizing(key, shortest, true),
             Some(Asked::Save(failure, slot)) => {
                 self.take_saved(&failure, self.saver.save_at_once(&failure, slot));
             }
@@ -135,6 +125,19 @@ impl Supervisor<'_, '_> {
             None => {}
         }
         Ok(())
+    }
+
+    /// Gives a failure whose worker is gone the shortest schedule that it has reported.
+    pub(super) fn end_minimizing(&mut self, key: u64, shortest: Option<Vec<Choice>>, was_stopped: bool) {
+        let found = self.tasks.found().find(|found| found.key == key);
+        // A capture fits only its own schedule.
+        let failure = found.map(|found| match shortest.filter(|_| found.captured.is_none()) {
+            Some(minimized) => Failure { minimized, ..found.as_found() },
+            None => found.as_found(),
+        });
+        if let Some(failure) = failure {
+            self.take(Work::Minimize(key), Done::Minimize(failure.into()), was_stopped);
+        }
     }
 
     pub(super) fn warn_of_witness(&mut self) -> Result<(), Error> {

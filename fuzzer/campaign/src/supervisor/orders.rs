@@ -185,6 +185,7 @@ impl Supervisor<'_, '_> {
 
     /// The target has ended a worker's process.
     fn died(&mut self, worker: usize, violation: Violation) -> Result<(), Error> {
+        let shortest = self.shortest.remove(&worker);
         match self.release(worker) {
             // It did not end the process before, so it fails in more than one way.
             Some(Asked::Save(failure, slot)) => {
@@ -195,11 +196,8 @@ impl Supervisor<'_, '_> {
             }
             // The execution is looked for briefly when the time is over, but not after Ctrl-C. A resumed campaign finds it.
             _ if self.wants_end() => {}
-            Some(Asked::Job(work @ Work::Minimize(key), _)) => {
-                let failure = self.tasks.found().find(|found| found.key == key).map(Found::as_found);
-                if let Some(failure) = failure {
-                    self.take(work, Done::Minimize(failure.into()), false);
-                }
+            Some(Asked::Job(Work::Minimize(key), _)) => {
+                self.end_minimizing(key, shortest, false);
             }
             Some(Asked::Job(work, _)) if self.campaign.target.processes && was_silent(&violation) => {
                 self.doubt("a task was given up: one of its steps took too long for --hang-after");

@@ -210,6 +210,7 @@ fn ends_process(
             "steps_minimized": steps,
             "executions": executions,
             "minimal": minimal,
+            "shrunk": [],
         });
         write_json(session, &object)?;
     } else {

@@ -1,8 +1,8 @@
 //! Shrinks the settings of a minimized schedule.
 //!
 //! The engine does not know what a setting means, and a smaller quorum or timeout may fail with the same fingerprint for
-//! another reason. So only two kinds of changes may change the steps: fewer nodes, and a move toward the target's defaults
-//! that leaves no odd mixture behind. The result must need the same kinds of faults, and have the same class. Any other
+//! another reason. So only two kinds of changes may change the steps: fewer nodes, and a move of all settings, or all but one,
+//! to the target's defaults. The result must need the same kinds of faults, and have the same class. Any other
 //! change must leave all steps as they are, and as needed as they are.
 
 use super::item::{Item, choices_of, faults};
@@ -58,7 +58,8 @@ pub(crate) fn minimize_with_settings(
     };
     shrinker.shrink();
     let Shrinker { now, items, .. } = shrinker;
-    let minimized = Minimized { choices: choices_of(&items), executions: search.executions, ..minimized };
+    let (executions, minimal) = (search.executions, minimized.minimal && !search.exhausted());
+    let minimized = Minimized { choices: choices_of(&items), executions, minimal, ..minimized };
     Some((minimized, (now.settings != setup.settings).then_some(now)))
 }
 
@@ -119,8 +120,14 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             return false;
         }
         for setting in &self.target.settings {
-            let Some((min, _, value)) = self.integer(setting) else { continue };
-            for lower in between(min, value) {
+            let Some((min, default, value)) = self.integer(setting) else { continue };
+            // A correct system stalls too with fewer nodes than its quorum.
+            let is_other =
+                |it: &Setting| it.name != setting.name && self.integer(it).is_some_and(|it| it.1 != it.2);
+            if self.core().is_some() && (value <= default || self.target.settings.iter().any(is_other)) {
+                continue;
+            }
+            for lower in between(if self.core().is_some() { default } else { min }, value) {
                 let Some(variant) = self.with(&[(setting.name, lower.to_string())]) else { continue };
                 if variant.run.enabled().nodes >= self.nodes() {
                     break;

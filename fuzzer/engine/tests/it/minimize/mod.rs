@@ -91,6 +91,7 @@ fn every_limit_leaves_a_schedule_that_fits_its_settings() {
         let stopped = minimized(&WIDE, FaultProfile::None, Budget::default(), &mut goes_on);
         for failure in [&stopped, &minimized(&WIDE, FaultProfile::None, budget, &mut |_| true)] {
             assert!(failure.executions_minimize <= limit + 2, "{} of {limit}", failure.executions_minimize);
+            assert!(!failure.minimal, "{limit} of {all}");
         }
         // Whoever saves the best schedule so far knows only the campaign's settings.
         let mut execution = Execution::default();
