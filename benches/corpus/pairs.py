@@ -174,7 +174,9 @@ def repair(bench: Bench, targets: list[str]) -> Iterator[Row]:
                    "how": told["text"].removeprefix(f"{file}: ")[:100]}
             if told["outcome"] not in ("fails-as-recorded", "repairable"):
                 until = name.rpartition("-")[0]
-                again = fuzz(bench.new, f"{target} {flags} --seed 1 --time 10s --until {until}")
+                is_listed = until in subprocess.check_output([bench.new, "list", target], text=True)
+                ending = f"--until {until}" if is_listed else "--stop-after 0"
+                again = fuzz(bench.new, f"{target} {flags} --seed 1 --time 10s {ending}")
                 row["still_exists"] = any(it["property"] == until for it in again["failures"])
             yield row | guard(bench, target, text, file)
 
