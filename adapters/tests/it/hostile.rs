@@ -245,7 +245,7 @@ const COMMANDS: [(&str, &str); 13] = [
 /// Values that no option of this kind takes.
 fn wrong_values(option: &str, kind: &str) -> &'static [&'static str] {
     match (option, kind) {
-        ("--out", _) => &["", "x.schedule", "x.schedule/y"],
+        ("--out" | "--corpus", _) => &["", "x.schedule", "x.schedule/y"],
         ("--schedule", _) => &[""],
         ("--seed" | "--stop-after" | "--workers", _) => &["", "x", "-1", "1.5", "99999999999999999999"],
         (_, "N") => &["", "x", "-1", "1.5", "0", "99999999999999999999"],

@@ -7,14 +7,13 @@ use misrule_engine::{Budget, Candidate, Drifted, Fingerprint, Script, Worth, min
 use misrule_host::clock::Stopwatch;
 use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
 use misrule_world::{Choice, Setup, Violation, Watch};
-use std::cmp::Reverse;
 use std::time::Duration;
 
 /// Steps of one search near a schedule. An execution counts as 50 more.
 const NEAR_STEPS: u64 = 1_000_000;
 /// Steps of the guided search that follows it; fewer if the bug is probably fixed.
 const GUIDED_STEPS: (u64, u64) = (5_000_000, 200_000);
-/// After the first repair of a guard, this many candidates may still beat it with more of the old steps, or fewer new ones.
+/// After the first repair of a guard, this many candidates may still beat it with more of the old steps.
 const RIVALS: u32 = 1_000;
 /// A panic may have moved to any line up to this one.
 const LINES_MAX: u32 = 50_000;
@@ -150,7 +149,8 @@ impl Search<'_, '_> {
     /// What the best candidate lacks.
     pub(super) fn guard(&mut self, record: Option<&States>) -> Result<Repair, String> {
         let mut record = record.and_then(|states| Some((Recorder::of(self.loaded, states)?, &states.hashes)));
-        let all = record.as_ref().map_or(self.script.choices().len(), |(_, hashes)| hashes.len());
+        let steps = self.script.choices().len();
+        let all = record.as_ref().map_or(steps, |(_, hashes)| hashes.len());
         let (has_record, mut best, mut found) = (record.is_some(), 0, None);
         let mut more = if self.loaded.target.processes { 1 } else { RIVALS };
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
@@ -165,14 +165,16 @@ impl Search<'_, '_> {
                 None => candidate.followed,
             };
             best = best.max(part);
-            if part == all && candidate.has_ended && !execution.disk_full {
-                let rank = (candidate.followed, Reverse(execution.choices.len()));
-                if found.as_ref().is_none_or(|(best, _)| rank > *best) {
-                    found = Some((rank, execution.choices.clone()));
-                }
+            let is_whole = part == all && candidate.has_ended && !execution.disk_full;
+            if is_whole && found.as_ref().is_none_or(|(most, _)| candidate.followed > *most) {
+                found = Some((candidate.followed, execution.choices.clone()));
             }
             more -= u32::from(found.is_some());
-            if more == 0 { Worth::Enough } else { Worth::Part(part) }
+            if more == 0 || is_whole && candidate.followed == steps {
+                Worth::Enough
+            } else {
+                Worth::Part(part)
+            }
         });
         let seed = self.loaded.file.header.seed;
         found.map(|(_, choices)| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {

@@ -42,11 +42,14 @@ fn watched(stop_after: Option<u64>) -> (Watching, Failure) {
     let mut watching = Watching { stop_after, ..Watching::default() };
     let asked = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
     let failure = campaign(&asked, &mut watching).unwrap().failures.remove(0);
-    let mut run = target.open(&setup).unwrap();
+    let shrunk = failure.shrunk.iter().map(|it| (&*it.name, &*it.to));
+    let settings = misrule_engine::settings_with(&target, &setup.settings, shrunk).unwrap();
+    let smallest = misrule_world::Setup { settings, ..setup.clone() };
     let (violation, found) = &watching.found[0];
     let fingerprint = Fingerprint::of(violation);
     // What was found fails, and so does the best schedule at any moment.
-    for choices in [found, &watching.better, &failure.minimized] {
+    for (setup, choices) in [(&setup, found), (&setup, &watching.better), (&smallest, &failure.minimized)] {
+        let mut run = target.open(setup).unwrap();
         let schedule = Schedule { choices: choices.clone(), tail: None };
         let wanted = fingerprint.to_string();
         let replay = replay_recorded(&mut *run, mix(1), &schedule, Some(&wanted), false, &mut |_, _| {});
