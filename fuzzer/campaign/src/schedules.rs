@@ -365,7 +365,7 @@ pub fn print(run: &dyn Run, header: Header, spec: Option<&Spec>, schedule: Sched
 }
 
 /// The text of a file, whose header names `spec`.
-pub(crate) fn print_file(run: &dyn Run, file: &ScheduleFile, spec: Option<&Spec>) -> String {
+pub fn print_file(run: &dyn Run, file: &ScheduleFile, spec: Option<&Spec>) -> String {
     text::print_with_spec(file, spec.map(Spec::lines).as_ref(), run.about().vocabulary)
 }
 

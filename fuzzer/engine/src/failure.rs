@@ -63,7 +63,7 @@ pub struct Opened<'a> {
 }
 
 /// Only the target's own checkers.
-pub(crate) const PLAIN: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
+pub const PLAIN: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
 
 /// Those, and its model.
 pub(crate) const MODEL: Watch = Watch { model: true, ..PLAIN };
@@ -72,7 +72,7 @@ pub(crate) const MODEL: Watch = Watch { model: true, ..PLAIN };
 pub const SPEC: Watch = Watch { conformance: true, ..PLAIN };
 
 /// Everything that can show a violation.
-pub(crate) const FULL: Watch = Watch { conformance: true, ..MODEL };
+pub const FULL: Watch = Watch { conformance: true, ..MODEL };
 
 /// What an execution may compute when it is to show a known violation again, cheapest first. A violation of the
 /// model's checkers needs the model; one checker may hide another, so that no single watch shows all failures.

@@ -33,7 +33,7 @@ pub use execute::{
     Chooser, Execution, Misfit, Mode, TailChooser, Unwatched, Watcher, apart, execute, execute_explicit,
     resume,
 };
-pub use failure::{Failure, Opened, PROPERTIES, SPEC, Shrunk, Source, settings_with};
+pub use failure::{FULL, Failure, Opened, PLAIN, PROPERTIES, SPEC, Shrunk, Source, settings_with};
 pub use fingerprint::Fingerprint;
 pub use fit::{Fitter, Script};
 pub use minimize::{Attempt, Attempts, Budget, GoesOn, Minimized, minimize, minimize_with};

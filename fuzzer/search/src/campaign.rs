@@ -169,7 +169,7 @@ impl Progress {
     pub(crate) fn count(&mut self, observed: &Observed) {
         self.executions += 1;
         self.steps += u64::from(observed.execution.steps());
-        self.new_cells += u64::from(observed.new_cells);
+        self.new_cells += observed.new_points.len() as u64;
     }
 }
 

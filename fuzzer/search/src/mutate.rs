@@ -57,7 +57,7 @@ impl MutatorYield {
     pub(crate) fn count(&mut self, observed: &Observed) {
         self.executions += 1;
         self.steps += u64::from(observed.execution.steps());
-        self.new_cells += u64::from(observed.new_cells);
+        self.new_cells += observed.new_points.len() as u64;
         self.failures += u64::from(observed.execution.violation.is_some());
     }
 

@@ -24,12 +24,8 @@ pub(crate) struct Observed {
     pub(crate) keys: Vec<Key>,
     /// The steps that made them.
     pub(crate) steps: Vec<KeyedStep>,
-    /// How many cells were new.
-    pub(crate) new_cells: u32,
-    /// Those cells, each after the number of its step.
+    /// The cells that were new, each after the number of its step.
     pub(crate) new_points: Vec<(u32, Point)>,
-    /// The last step that reached a new cell.
-    pub(crate) last_new: Option<u32>,
     /// The cells that would take it as an exemplar.
     pub(crate) exemplars: Vec<(u32, Exemplar)>,
     /// Whether lenses looked at it.

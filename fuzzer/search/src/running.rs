@@ -212,13 +212,13 @@ impl Running<'_> {
         Ok(())
     }
 
-    /// Takes note of what the last execution found, and says whether the task goes on. `is_new` unless it is stored already.
-    fn conclude(&mut self, is_solution: bool, is_new: bool) -> Result<ControlFlow<()>, CampaignError> {
+    /// Takes note of what the last execution found, and says whether the task goes on. `is_unsaved` unless it is in the corpus already.
+    fn conclude(&mut self, is_solution: bool, is_unsaved: bool) -> Result<ControlFlow<()>, CampaignError> {
         let (observed, options) = (self.fuzz.observed(), self.campaign.options);
         self.progress.count(observed);
-        if observed.new_cells > 0 {
+        if !observed.new_points.is_empty() {
             self.result.last_new = self.result.summary.executions;
-            if options.keeps_finds && is_new {
+            if options.keeps_finds && is_unsaved {
                 self.result.finds.extend(Find::of(observed, &self.vocabulary));
             }
         }

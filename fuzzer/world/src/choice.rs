@@ -370,6 +370,31 @@ impl Choice {
         self.node().filter(|_| self.kind().row().when == When::Call)
     }
 
+    /// Its node, or both ends of its link. Nodes in an argument or in a core are not among them.
+    pub fn nodes_mut(&mut self) -> impl Iterator<Item = &mut NodeId> {
+        let nodes = match self {
+            Self::Deliver(MessageId { from, to, .. })
+            | Self::Drop(MessageId { from, to, .. })
+            | Self::Duplicate(MessageId { from, to, .. })
+            | Self::Cut { from, to }
+            | Self::Heal { from, to }
+            | Self::Clog { from, to }
+            | Self::Unclog { from, to } => [Some(from), Some(to)],
+            Self::Timer { node, .. }
+            | Self::Local { node, .. }
+            | Self::Request { node, .. }
+            | Self::Retry { node, .. }
+            | Self::Draw { node, .. }
+            | Self::Disk { node, .. }
+            | Self::Crash { node, .. }
+            | Self::CrashAt { node, .. }
+            | Self::Restart { node }
+            | Self::Jump { node, .. } => [Some(node), None],
+            Self::Abandon { .. } | Self::Recover { .. } => [None, None],
+        };
+        nodes.into_iter().flatten()
+    }
+
     /// The message of a message choice.
     pub fn message(&self) -> Option<MessageId> {
         match *self {

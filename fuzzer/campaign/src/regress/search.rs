@@ -3,7 +3,9 @@
 use super::states::{Recorder, States};
 use crate::resolve;
 use crate::schedules::Loaded;
-use misrule_engine::{Budget, Candidate, Drifted, Fingerprint, Script, Worth, minimize, search_near};
+use misrule_engine::{
+    Budget, Candidate, Drifted, FULL, Fingerprint, PLAIN, Script, Worth, minimize, search_near,
+};
 use misrule_host::clock::Stopwatch;
 use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
 use misrule_world::{Choice, Setup, Violation, Watch};
@@ -17,9 +19,6 @@ const GUIDED_STEPS: (u64, u64) = (5_000_000, 200_000);
 const RIVALS: u32 = 1_000;
 /// A panic may have moved to any line up to this one.
 const LINES_MAX: u32 = 50_000;
-
-const PLAIN: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
-const FULL: Watch = Watch { model: true, conformance: true, ..PLAIN };
 
 /// The failure that a header records.
 pub(super) struct Wanted<'a> {

@@ -13,14 +13,13 @@ use crate::shown;
 use clap::Args;
 use misrule_campaign::brake::{Brake, EXPLAIN_FOR};
 use misrule_campaign::failures::shrunk;
-use misrule_campaign::spec::Spec;
 use misrule_campaign::watchdog::Watchdog;
 use misrule_campaign::{commands, failures, fatal};
 use misrule_engine::{
     Attempts, Budget, Capture, Failure, Fingerprint, Opened, Replay, Shrunk, replay_recorded,
 };
 use misrule_report as report;
-use misrule_world::{Choice, Header, Run, Schedule, ScheduleFile, Settings, Setup, Target, Violation, text};
+use misrule_world::{Choice, Header, Run, Schedule, ScheduleFile, Settings, Setup, Target, Violation};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -139,8 +138,7 @@ fn text(loaded: &Loaded<'_>, as_found: &Settings, choices: &[Choice], trace_hash
         comments: shrunk::comments(&Shrunk::between(as_found, &loaded.setup.settings)),
         lines: Vec::new(),
     };
-    let spec = loaded.spec.as_ref().map(Spec::lines);
-    text::print_with_spec(&file, spec.as_ref(), loaded.run.about().vocabulary)
+    schedules::print_file(&*loaded.run, &file, loaded.spec.as_ref())
 }
 
 /// Ends the command after a signal, even if a step hangs.

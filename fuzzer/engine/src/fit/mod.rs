@@ -296,7 +296,7 @@ impl Fitter {
 }
 
 /// The messages that may be delivered from a link now.
-fn deliverable(enabled: &Enabled, from: NodeId, to: NodeId) -> impl Iterator<Item = MessageId> {
+pub(crate) fn deliverable(enabled: &Enabled, from: NodeId, to: NodeId) -> impl Iterator<Item = MessageId> {
     enabled.links.waiting(from, to).take(enabled.reach(from, to).into()).map(|(id, _)| id)
 }
 

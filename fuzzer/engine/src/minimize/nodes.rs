@@ -1,7 +1,7 @@
 //! Gives the nodes of a schedule other numbers.
 
 use super::item::Item;
-use misrule_world::{Argument, Choice, Core, Enabled, MessageId, NodeId};
+use misrule_world::{Argument, Choice, Core, Enabled, NodeId};
 use std::cmp::Reverse;
 
 /// For each node its new number; none if its choices are dropped.
@@ -25,35 +25,21 @@ pub(super) fn renumbered(item: &Item, numbers: &Numbers, enabled: &Enabled) -> O
 
 fn renumber(mut choice: Choice, numbers: &Numbers, enabled: &Enabled) -> Option<Choice> {
     let number = |node: NodeId| *numbers.get(usize::from(node))?;
+    for node in choice.nodes_mut() {
+        *node = number(*node)?;
+    }
     match &mut choice {
-        Choice::Deliver(MessageId { from, to, .. })
-        | Choice::Drop(MessageId { from, to, .. })
-        | Choice::Duplicate(MessageId { from, to, .. })
-        | Choice::Cut { from, to }
-        | Choice::Heal { from, to }
-        | Choice::Clog { from, to }
-        | Choice::Unclog { from, to } => (*from, *to) = (number(*from)?, number(*to)?),
-        Choice::Request { node, operation, argument, .. } => {
-            *node = number(*node)?;
+        Choice::Request { operation, argument, .. } => {
             // A number below the count of nodes is probably a node, as in a change of members.
             let (_, kind) = enabled.operations.get(usize::from(*operation))?;
             if [Argument::Peer, Argument::Below(enabled.nodes.into())].contains(kind) {
                 *argument = number(*argument as NodeId)?.into();
             }
         }
-        Choice::Timer { node, .. }
-        | Choice::Local { node, .. }
-        | Choice::Crash { node, .. }
-        | Choice::CrashAt { node, .. }
-        | Choice::Restart { node }
-        | Choice::Draw { node, .. }
-        | Choice::Disk { node, .. }
-        | Choice::Retry { node, .. }
-        | Choice::Jump { node, .. } => *node = number(*node)?,
         Choice::Recover { core } => {
             *core = Core(*core).nodes().filter_map(number).fold(0, |core, node| core | 1 << node);
         }
-        Choice::Abandon { .. } => {}
+        _ => {}
     }
     Some(choice)
 }

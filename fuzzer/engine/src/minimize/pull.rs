@@ -1,6 +1,7 @@
 //! Finds the steps that a choice of a changed schedule lacks.
 
 use super::item::Item;
+use crate::fit::deliverable;
 use misrule_world::{Choice, Enabled, MessageId, NO_CLIENT, NodeId, bits};
 
 /// How far a repair goes for one choice. The steps that it adds are in vain if the choice is no longer needed.
@@ -59,11 +60,6 @@ pub(super) fn lacking(enabled: &Enabled, item: &Item, effort: Effort) -> Option<
 fn has_local(enabled: &Enabled, node: NodeId, step: u8) -> bool {
     enabled.is_up(node)
         && enabled.locals[usize::from(node)].checked_shr(step.into()).is_some_and(|set| set & 1 != 0)
-}
-
-/// The messages that may be delivered next on a link.
-fn deliverable(enabled: &Enabled, from: NodeId, to: NodeId) -> impl Iterator<Item = MessageId> {
-    enabled.links.waiting(from, to).take(enabled.reach(from, to).into()).map(|(id, _)| id)
 }
 
 /// One more step like this one: the same timer or local step, or a message of the same kind from any node.

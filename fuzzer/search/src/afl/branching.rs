@@ -4,7 +4,7 @@ use super::input::{Candidate, Place};
 use super::mutators::{Context, Mutation};
 use crate::recipe::{Kick, Origin, Recipe, Twist};
 use crate::strategy::Part;
-use misrule_world::{Choice, MessageId, NodeId, Rng};
+use misrule_world::{Choice, NodeId, Rng};
 
 /// In the order in which they apply.
 pub(super) const BRANCHING: [(&str, Mutation); 7] = [
@@ -123,32 +123,12 @@ fn twist(input: &mut Candidate, twist: Option<Twist>) -> bool {
 
 /// The choice with two nodes exchanged.
 fn swapped(mut choice: Choice, a: NodeId, b: NodeId) -> Choice {
-    let swap = |node: &mut NodeId| {
+    for node in choice.nodes_mut() {
         if *node == a {
             *node = b;
         } else if *node == b {
             *node = a;
         }
-    };
-    match &mut choice {
-        Choice::Deliver(MessageId { from, to, .. })
-        | Choice::Drop(MessageId { from, to, .. })
-        | Choice::Duplicate(MessageId { from, to, .. })
-        | Choice::Cut { from, to }
-        | Choice::Heal { from, to }
-        | Choice::Clog { from, to }
-        | Choice::Unclog { from, to } => [from, to].into_iter().for_each(swap),
-        Choice::Timer { node, .. }
-        | Choice::Local { node, .. }
-        | Choice::Request { node, .. }
-        | Choice::Retry { node, .. }
-        | Choice::Draw { node, .. }
-        | Choice::Disk { node, .. }
-        | Choice::Crash { node, .. }
-        | Choice::CrashAt { node, .. }
-        | Choice::Restart { node }
-        | Choice::Jump { node, .. } => swap(node),
-        Choice::Abandon { .. } | Choice::Recover { .. } => {}
     }
     choice
 }

@@ -66,8 +66,10 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
                 ..Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec())
             };
         }
-        recipe.ending =
-            observed.last_new.map_or_else(Vec::new, |step| observed.choices_up_to(step, ENDING).to_vec());
+        recipe.ending = observed
+            .new_points
+            .last()
+            .map_or_else(Vec::new, |(step, _)| observed.choices_up_to(*step, ENDING).to_vec());
         testcase.set_input(Candidate::kept(recipe));
         testcase.add_metadata(Exemplifies(observed.exemplars.clone()));
         Ok(())

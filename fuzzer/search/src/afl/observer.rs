@@ -39,7 +39,6 @@ impl Named for RunObserver {
 impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
     fn post_exec(&mut self, state: &mut S, input: &Candidate, _exit: &ExitKind) -> Result<(), Error> {
         let observed = &mut self.observed;
-        (observed.new_cells, observed.last_new) = (0, None);
         observed.exemplars.clear();
         observed.new_points.clear();
         if !observed.is_keyed {
@@ -55,9 +54,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
             for key in keys.by_ref().take(step.keys as usize) {
                 let cell = match archive.meet(*key, root) {
                     Met::New(cell) => {
-                        observed.new_cells += 1;
                         observed.new_points.push((depth, (*key).into()));
-                        observed.last_new = Some(depth);
                         cell
                     }
                     Met::Known(cell) => cell,
