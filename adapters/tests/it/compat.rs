@@ -1,4 +1,4 @@
-//! What earlier releases wrote and accepted still works. `compat/` has their files.
+//! What earlier releases wrote and accepted still works. `tests/compat/` has their files.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -9,10 +9,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// Unpacks a bundle of `compat/` into a folder, and returns the text of each file by its path.
+/// Unpacks a bundle of `tests/compat/` into a folder, and returns the text of each file by its path.
 pub(crate) fn unpack(bundle: &str, folder: &Folder) -> BTreeMap<String, String> {
     let all =
-        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../compat").join(bundle)).unwrap();
+        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compat").join(bundle)).unwrap();
     let mut files: Vec<(String, String)> = Vec::new();
     for line in all.split_inclusive('\n').skip(1) {
         match line.strip_prefix("==> ") {
@@ -46,7 +46,7 @@ fn on(folder: &Folder, command: &str, name: &str, schedule: &str) -> Value {
 /// Replays every schedule of a release. Returns the files and their replays.
 fn replay_all(release: &str, folder: &Folder) -> (BTreeMap<String, String>, BTreeMap<String, Value>) {
     let mut files = unpack(&format!("{release}/schedules.txt"), folder);
-    // Their targets are in the example projects, which `compat/check` runs, or they start a node program.
+    // Their targets are in the example projects, which `tests/compat/check` runs, or they start a node program.
     files.retain(|name, schedule| {
         !name.starts_with("adapters/examples/") && header(schedule, "set node=").is_none()
     });

@@ -7,6 +7,7 @@ mod common;
 mod compat;
 mod compat_runs;
 mod crash_points;
+mod cycles;
 mod experiment;
 mod explore;
 mod failure_files;

@@ -190,16 +190,16 @@ fn models_say_what_they_leave_out() {
 fn boundaries_hold() {
     let mut problems = Vec::new();
     let pure = [
-        "fuzzer/world/src/",
-        "fuzzer/checks/src/",
+        "fuzzer/core/world/src/",
+        "fuzzer/attach/checks/src/",
         "fuzzer/executor/src/",
-        "fuzzer/engine/src/",
-        "fuzzer/search/src/",
-        "fuzzer/report/src/",
-        "fuzzer/history/src/",
-        "fuzzer/tla/src/",
-        "fuzzer/spec/src/",
-        "fuzzer/lab/src/statistics/",
+        "fuzzer/core/engine/src/",
+        "fuzzer/core/search/src/",
+        "fuzzer/run/report/src/",
+        "fuzzer/checkers/history/src/",
+        "fuzzer/checkers/tla/src/",
+        "fuzzer/attach/spec/src/",
+        "fuzzer/run/lab/src/statistics/",
         "models/src/",
     ];
     let outside = ["std::fs", "std::net", "std::process", "std::env", "Instant::now", "SystemTime::now"];
@@ -213,23 +213,23 @@ fn boundaries_hold() {
                 problems.push(format!("{path}: does input or output, or reads the clock: {line}"));
             }
             let libafl = line.contains("libafl::") || line.contains("libafl_bolts::");
-            if libafl && !path.starts_with("fuzzer/search/src/afl/") && !path.ends_with("tests/it/tidy.rs") {
+            if libafl && !path.starts_with("fuzzer/core/search/src/afl/") && !path.ends_with("tests/it/tidy.rs") {
                 problems.push(format!("{path}: names LibAFL: {line}"));
             }
         }
     }
     let allowed = [
         ("models", &[][..]),
-        ("fuzzer/report", &[]),
-        ("fuzzer/history", &[]),
-        ("fuzzer/tla", &[]),
-        ("fuzzer/interpose", &[]),
+        ("fuzzer/run/report", &[]),
+        ("fuzzer/checkers/history", &[]),
+        ("fuzzer/checkers/tla", &[]),
+        ("fuzzer/os/interpose", &[]),
         ("fuzzer/goals", &[]),
-        ("fuzzer/world", &["misrule-goals", "misrule-history", "misrule-interpose", "misrule-models"]),
-        ("fuzzer/checks", &["misrule-history", "misrule-models", "misrule-world"]),
-        ("fuzzer/engine", &["misrule-interpose", "misrule-models", "misrule-world"]),
-        ("fuzzer/search", &["misrule-edges", "misrule-engine", "misrule-models", "misrule-world"]),
-        ("fuzzer/kernel", &["misrule-interpose", "misrule-world"]),
+        ("fuzzer/core/world", &["misrule-goals", "misrule-history", "misrule-interpose", "misrule-models"]),
+        ("fuzzer/attach/checks", &["misrule-history", "misrule-models", "misrule-world"]),
+        ("fuzzer/core/engine", &["misrule-interpose", "misrule-models", "misrule-world"]),
+        ("fuzzer/core/search", &["misrule-edges", "misrule-engine", "misrule-models", "misrule-world"]),
+        ("fuzzer/attach/kernel", &["misrule-interpose", "misrule-world"]),
         ("fuzzer/edges", &[]),
     ];
     for (package, allowed) in allowed {
