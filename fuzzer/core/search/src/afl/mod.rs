@@ -2,6 +2,7 @@
 //! LibAFL is named in this module and nowhere else.
 
 mod branching;
+mod clock;
 mod executor;
 mod feedback;
 mod input;
