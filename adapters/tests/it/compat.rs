@@ -48,7 +48,8 @@ fn replay_all(release: &str, folder: &Folder) -> (BTreeMap<String, String>, BTre
     let mut files = unpack(&format!("{release}/schedules.txt"), folder);
     // Their targets are in the example projects, which `tests/compat/check` runs, or they start a node program.
     files.retain(|name, schedule| {
-        !name.starts_with("adapters/examples/") && header(schedule, "set node=").is_none()
+        let is_elsewhere = name.starts_with("adapters/examples/") || header(schedule, "set node=").is_some();
+        name.ends_with(".schedule") && !is_elsewhere
     });
     let replays =
         files.iter().map(|(name, schedule)| (name.clone(), on(folder, "replay", name, schedule))).collect();
@@ -111,6 +112,16 @@ fn schedules_of_0101add_keep_their_verdicts_and_trace_hashes() {
         {
             assert_eq!(replay["trace_hash"], hash, "{name}");
         }
+    }
+}
+
+#[test]
+fn schedules_of_b62cabf_keep_their_verdicts_and_trace_hashes() {
+    let (files, replays) = replay_all("b62cabf", &Folder::new("b62cabf"));
+    assert_eq!(files.len(), 12);
+    assert_eq!(surprises(&files, &replays), [""; 0]);
+    for (name, schedule) in &files {
+        assert_eq!(replays[name]["trace_hash"].as_str(), header(schedule, "trace "), "{name}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Run folders of earlier releases open.
+//! Run folders and coverage corpora of earlier releases open.
 
 use crate::common::{Folder, json, text};
 use crate::compat::unpack;
@@ -6,7 +6,9 @@ use std::fs;
 
 #[test]
 fn every_command_opens_a_run_folder_of_each_release() {
-    for (release, id, executions) in [("fe8df99", "15c9efe1", 7), ("0101add", "193df816", 1)] {
+    // The last number counts the schedules of an older format.
+    let releases = [("fe8df99", "15c9efe1", 7, 2), ("0101add", "193df816", 1, 2), ("b62cabf", "193df816", 1, 0)];
+    for (release, id, executions, outdated) in releases {
         let folder = Folder::new(&format!("run-{release}"));
         let files = unpack(&format!("{release}/run.txt"), &folder);
         let run = files.keys().find_map(|name| name.strip_suffix("/manifest.json")).unwrap();
@@ -37,7 +39,22 @@ fn every_command_opens_a_run_folder_of_each_release() {
         let kept = fs::read_to_string(folder.path().join(kept["file"].as_str().unwrap())).unwrap();
         assert!(!kept.contains("# Breaks"), "the comment is the failure's message: {kept}");
         ran("regress", 0);
-        assert_eq!(json(&ran(&format!("migrate {run} --json"), 0))["outcomes"]["migrated"], 2);
+        let outcomes = &json(&ran(&format!("migrate {run} --json"), 0))["outcomes"];
+        assert_eq!(outcomes["migrated"].as_u64().unwrap_or(0), outdated, "{release}: {outcomes}");
         open();
+    }
+}
+
+#[test]
+fn a_coverage_corpus_of_b62cabf_reaches_all_its_points_and_seeds_a_campaign() {
+    let folder = Folder::new("seeds-b62cabf");
+    let files = unpack("b62cabf/seeds.txt", &folder);
+    let coverage = json(&folder.run("corpus coverage seeds --json"));
+    assert_eq!([&coverage["schedules"], &coverage["points"], &coverage["lost"]], [8, 128, 0], "{coverage}");
+    let fuzz = "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 --corpus seeds --json";
+    let campaign = json(&folder.run(fuzz));
+    assert_eq!(campaign["corpus"]["replayed"], 8, "{campaign}");
+    for (name, text) in files {
+        assert_eq!(fs::read_to_string(folder.path().join(&name)).unwrap(), text, "{name}");
     }
 }
