@@ -6,6 +6,20 @@ usage: pairs.py regain|bugs|repair|minimize OLD NEW DIRECTORY [TARGET_OR_BUG...]
 OLD is a misrule with omnipaxos 0.2.3, raft 0.4.3, openraft 0.9.24 and redb 4.1.0; or a directory with one
 misrule for each target, named after it. NEW has today's releases, and small-raft.patch applied. DIRECTORY keeps
 the corpora. Preload benches/experiments/processor_clock.c, so that `--time` counts CPU time.
+
+The patch adds a handshake before each election, and renames two messages. The rows in results/ come from builds
+with opt-level 2, in one process on a busy machine.
+
+regain    Each corpus comes from one campaign of 60 s on OLD, and is minimized. A campaign can exceed 100% of its
+          points, since it finds others too. Reading and writing the corpus took up to 1.6 s beyond the budget.
+bugs      20 warm and 20 cold campaigns of 5 s per bug. The warm ones share one corpus from OLD without the bug;
+          that of kv comes from unchanged code. A warm campaign skips the first stretch of `rounds`. We added
+          three bugs after neither side found the first four, and dropped two more bugs of kv.
+repair    Takes the failure of each seeded bug that 2 s find on OLD, and real failures from campaigns of 8 s.
+          Repair gets `--time 10s`. The two new searches of omnipaxos probably found another bug: over ordered
+          links, that failure is gone. Where possible, a failure also becomes a guard on OLD. All eight guards of
+          raft miss their recorded states on NEW, although seven still catch their bug.
+minimize  Runs `corpus minimize --workers 0` on merged corpora of short campaigns of small-raft.
 """
 
 import json

@@ -5,6 +5,26 @@
 
 A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
 per bug, so that neither easy nor unfound bugs decide it. Its 95% interval is bootstrapped over the campaigns of each bug.
+
+To run an experiment, from the root of the repository. The preloaded library makes budgets count CPU time.
+
+    cargo build --release --features misrule-adapters/openraft
+    gcc -O2 -shared -fPIC -o target/processor_clock.so benches/experiments/processor_clock.c
+    export LD_PRELOAD=$PWD/target/processor_clock.so
+    target/release/misrule experiment benches/experiments/NAME.toml --out runs/NAME
+    python3 benches/experiments/rates.py save runs/NAME > benches/experiments/results/NAME.csv
+    python3 benches/experiments/rates.py benches/experiments/results/NAME.csv rounds
+
+"Times later" comes from `misrule report`, where a campaign that finds nothing counts as its budget.
+results/ has one row per campaign, but only a summary for verdicts.toml.
+
+hard.toml has 15 bugs that are modeled on other systems, and four real ones. `even` selects the half that was
+not used in tuning. The bug of redb 4.1.0 needs a build of its own, and was not run. The `rounds` rows of all
+targets but openraft come from a build without the guided search. The default gains nothing on
+`read-asked-again`, and `rounds` found the bug of two-phase-commit more often (4 to 1).
+
+In unseen.toml, a third of the budget passes before guidance begins. In views.toml, the target's own checkers
+are on.
 """
 
 import csv

@@ -5,6 +5,9 @@
 
 Clients work concurrently on a correct object, so every verdict should be `pass`.
 Some operations end with an unknown outcome; half of those took effect.
+
+The histories are EDN, with 5 clients and 1% unknown outcomes. results/scale.csv has the wall time of one run
+each, two at a time.
 """
 
 import argparse

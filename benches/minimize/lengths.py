@@ -6,6 +6,22 @@ usage: lengths.py find MISRULE DIR SEED [PATTERN]      run one campaign per bug,
        lengths.py summary CSV...                       compare each side with the shortest known schedules
 
 PATTERN is a regular expression for the names of schedules. SIDE names the build in the rows.
+
+Each schedule comes from one campaign of 4 s: for the bugs of benches/ladder.toml, with the settings of the
+schedules in adapters/tests, under `clock=within-10%`, or on tokio-kv. The campaigns found 80 of 99 bugs, and the
+bugs of older releases were not run. tuned.txt lists the bugs that the minimizer was tuned on.
+
+results/after.csv has the figures of docs/benchmarks.md. It comes from a dev build with opt-level 1, and with
+benches/experiments/processor_clock.c preloaded. The other files come from other minimizers, and supply short
+schedules for `summary results/*.csv`.
+
+A ratio divides a minimized length by the shortest known one for that bug and property, with any settings.
+Contracts with a clock or `fifo` count separately. The shortest known length is not the optimum: most bugs have
+only one schedule here. Means are geometric.
+
+The minimizer does badly on three bugs of kv. With `snapshot-without-calls`, no large chunk can be deleted.
+`snapshot-cuts-newer` and `snapshot-ahead` are found with `snapshot-every=20`, but their shortest schedules need
+2, which is below the default.
 """
 
 import csv

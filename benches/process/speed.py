@@ -9,6 +9,13 @@ With `--bugs none`, `find` is the control: each failure is a false one.
 
 The binaries take turns, with the same seeds. A campaign that still runs after --cap seconds is killed.
 Rows go to standard output, and medians to standard error. A campaign without a find counts as infinitely long.
+
+The figures of docs/benchmarks.md are the medians of the side `after`:
+
+    speed.py rate MISRULE MISRULE --sides after --time 8
+    speed.py find MISRULE MISRULE --sides after --bugs send-once --cap 30
+
+The side `before` in results/ is commit fe7bed12, whose nodes sleep in real time.
 """
 
 import argparse

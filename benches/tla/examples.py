@@ -6,6 +6,9 @@
 `survey` checks every model with a published count below 100,000 distinct states. It exits with 1 if a count or a verdict is wrong.
 `speed` alternates between misrule and TLC with one worker. Both read the same files, and times include the start of the process.
 Rows go to standard output, and a summary to standard error.
+
+results/ comes from commit 32a32c7 of Examples, and from `speed --rounds 1`. SPEED below lists the models and
+what we change in them. TLC's garbage collector and compiler use the second core.
 """
 
 import argparse

@@ -5,6 +5,11 @@
 Each case runs with and without the specification, in turn. Rows go to standard output, and medians to standard error.
 A campaign mixes executions of many lengths, so the last two cases use `misrule check`, whose executions have exactly `--steps` steps.
 It runs each several times: compare those two with each other only.
+
+The specification checks three of its invariants. The figures are medians of three seeds, in CPU time.
+Following all of `random`, up to 1,000 steps, gives 52,000 steps per second (3% of the speed without). The default
+strategy is slower, because its executions are deeper and etcdraft reads the whole log to advance the commit
+index. In random executions of 10,000 steps, a followed step costs 1.3 times as much as in those of 1,000.
 """
 
 import argparse

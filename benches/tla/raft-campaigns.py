@@ -5,6 +5,9 @@
 
 `correct` runs without a planted bug, so any failure is a false one. `bugs` runs each planted bug until the first failure.
 The specification follows every execution. `followed` counts the steps of nodes; `steps` also has drops, cuts and the like.
+
+`correct` covers six sets of settings. The mapping is adapters/raft/tla/RaftMap.tla. One of its conjuncts, not
+etcdraft itself, catches `apply-before-commit`.
 """
 
 import argparse

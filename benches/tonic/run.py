@@ -1,9 +1,30 @@
 #!/usr/bin/env python3
-"""Runs one tonic service under misrule, turmoil and madsim. docs/benchmarks.md has the method and the results.
+"""Runs one tonic service under misrule, turmoil and madsim. docs/benchmarks.md has the results.
 
     run.py prepare              copy the service into the packages of turmoil and madsim, and patch it
     run.py measure TOOL PROGRAM print a row of JSON for each campaign
     run.py table                print the table for rows.jsonl
+
+From this directory:
+
+    export CARGO_PROFILE_RELEASE_OPT_LEVEL=2
+    ./run.py prepare && cargo build --release
+    misrule new ../../../register --kind tonic && patch -d ../../../register -p1 < bugs.patch
+    cargo build --release --manifest-path ../../../register/Cargo.toml
+    ./run.py measure misrule ../../../register/target/release/register > rows.jsonl
+    for tool in turmoil madsim; do ./run.py measure $tool target/release/under-$tool >> rows.jsonl; done
+    ./run.py table
+
+The tools do different work. misrule, with its defaults, runs tonic, HTTP/2, tokio's I/O driver and its blocking
+pool. turmoil runs tonic and HTTP/2. madsim replaces tonic and tokio, and encodes no messages. Its files lose
+nothing in a crash, so its harness has a disk that we wrote.
+
+The rate of requests comes from five campaigns with faults and no bug. A request takes misrule about 25 steps.
+Linux takes 25% of its time, mainly to start and switch threads; libc 17%; h2, hyper and tonic 16%; misrule 14%;
+tokio 11%.
+
+Bugs, seeds and the time limit were committed before the first run. We decided only later that misrule's time
+ends when it has saved the failing schedule.
 """
 
 import json
