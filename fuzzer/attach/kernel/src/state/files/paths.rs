@@ -49,7 +49,8 @@ impl State {
     /// `realpath`.
     pub fn absolute(&mut self, place: Place<'_>) -> Result<Vec<u8>> {
         let found = self.find(place)?;
-        let (inode, tree) = (self.existing(&found)?, self.tree()?);
+        let inode = self.existing(&found)?;
+        let tree = self.tree()?;
         Ok(match found.name {
             Some(name) => [&tree.path(found.parent)[..], b"/", name].concat(),
             None if inode == ROOT => b"/".to_vec(),
@@ -127,7 +128,8 @@ impl State {
         Ok(())
     }
 
-    /// What a file or directory would be called on the disk at this place; `None` if the disk does not have it.
+    /// What a file or directory would be called on the disk at this place; `None` if the disk does not have
+    /// it.
     fn name_on_disk(&mut self, parent: Inode, name: &[u8], inode: Inode) -> Result<Option<String>> {
         let tree = self.tree()?;
         let id = tree.directory(inode).ok().map(|directory| directory.id.as_str());
@@ -136,9 +138,11 @@ impl State {
 
     /// `renameat2`.
     pub fn rename(&mut self, from: Place<'_>, to: Place<'_>, replaces: bool) -> Result<()> {
-        let (from, to) = (self.walk(from, false)?, self.walk(to, true)?);
+        let from = self.walk(from, false)?;
+        let to = self.walk(to, true)?;
         let (Some(old), Some(new)) = (from.name, to.name) else { return fail(EBUSY) };
-        let (inode, tree) = (from.checked()?.inode.ok_or(Errno(ENOENT))?, self.tree()?);
+        let inode = from.checked()?.inode.ok_or(Errno(ENOENT))?;
+        let tree = self.tree()?;
         let is_directory = tree.directory(inode).is_ok();
         match to.checked()?.inode.map(|known| (known, tree.directory(known).ok())) {
             Some(_) if !replaces => return fail(EEXIST),

@@ -1,9 +1,10 @@
 //! Calls on sockets.
 
-use super::{Answer, Object, options};
+use super::{Answer, options};
 use crate::machine::Machine;
-use crate::net::{Family, Protocol, SocketId};
 use crate::state::Errno;
+use crate::state::descriptors::Object;
+use crate::state::net::{Family, Protocol, SocketId};
 use libc::{
     EALREADY, EINPROGRESS, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, POLLIN, POLLOUT, SOCK_NONBLOCK,
 };
@@ -45,7 +46,8 @@ impl Machine {
     pub(super) fn on_socket(&self, fd: Fd, call: OnSocket<'_>) -> Answer {
         let used = self.with(|state| {
             let Object::Socket(id) = state.descriptors.object(fd)? else { return Err(Errno(libc::ENOTSOCK)) };
-            let (protocol, options) = (state.kind_of(id)?.0, state.options(id)?);
+            let protocol = state.kind_of(id)?.0;
+            let options = state.options(id)?;
             Ok(Used {
                 fd,
                 id,
@@ -133,8 +135,8 @@ impl Machine {
         let next = |out: &mut [u8]| {
             self.retry((used.fd, POLLIN), timeout, |state| state.receive(used.id, out, flags & MSG_PEEK != 0))
         };
-        let mut count;
-        (count, *from) = next(out)?;
+        let (mut count, sender) = next(out)?;
+        *from = sender;
         let wants_all = flags & (MSG_WAITALL | MSG_PEEK) == MSG_WAITALL && used.protocol == Protocol::Tcp;
         while wants_all
             && (1..out.len()).contains(&count)

@@ -1,14 +1,17 @@
 //! File descriptors, and what they stand for.
 
-use super::epoll::Epoll;
-use crate::files::FileId;
-use crate::net::SocketId;
+mod epoll;
+
+use crate::state::files::FileId;
+use crate::state::net::SocketId;
 use crate::state::{Errno, Result, State};
+use epoll::Epoll;
 use misrule_interpose::kernel::{FIRST_FD, Fd};
 use misrule_world::{NodeId, Rng};
 use std::collections::BTreeMap;
 
-/// Each node has its own range of descriptors, and each start begins elsewhere in it. So one left in a `static` is invalid.
+/// Each node has its own range of descriptors, and each start begins elsewhere in it. So one left in a
+/// `static` is invalid.
 const FDS_PER_NODE: Fd = 1 << 24;
 
 /// What a descriptor stands for. Copies of a descriptor share it.
@@ -24,20 +27,20 @@ pub(crate) enum Object {
     Random,
 }
 
-pub(super) struct Description {
+pub(crate) struct Description {
     descriptors: u32,
-    pub(super) is_nonblocking: bool,
+    pub(crate) is_nonblocking: bool,
 }
 
 pub(crate) struct Descriptors {
     open: BTreeMap<Fd, Object>,
     descriptions: BTreeMap<Object, Description>,
     last: Fd,
-    pub(super) epolls: BTreeMap<Fd, Epoll>,
-    pub(super) counters: BTreeMap<Fd, u64>,
+    epolls: BTreeMap<Fd, Epoll>,
+    pub(crate) counters: BTreeMap<Fd, u64>,
     /// The first epoll is that of the node's runtime.
-    pub(super) of_runtime: Option<Fd>,
-    pub(super) random: Rng,
+    pub(crate) of_runtime: Option<Fd>,
+    pub(crate) random: Rng,
     /// The last line on standard output, until it ends.
     output: Vec<u8>,
 }
@@ -57,12 +60,12 @@ impl Descriptors {
     }
 
     /// The number that the next descriptor gets. None is used twice.
-    pub(super) fn next(&self) -> Fd {
+    fn next(&self) -> Fd {
         self.last + 1
     }
 
     /// A new descriptor, or a copy of one.
-    pub(super) fn add(&mut self, object: Object, is_nonblocking: bool) -> usize {
+    pub(crate) fn add(&mut self, object: Object, is_nonblocking: bool) -> usize {
         self.last += 1;
         self.open.insert(self.last, object);
         self.descriptions
@@ -72,8 +75,23 @@ impl Descriptors {
         self.last.unsigned_abs() as usize
     }
 
+    /// A new eventfd.
+    pub(crate) fn add_counter(&mut self, count: u64, is_nonblocking: bool) -> usize {
+        let first = self.next();
+        self.counters.insert(first, count);
+        self.add(Object::Counter(first), is_nonblocking)
+    }
+
+    /// A new epoll.
+    pub(crate) fn add_epoll(&mut self) -> usize {
+        let first = self.next();
+        self.of_runtime.get_or_insert(first);
+        self.epolls.insert(first, Epoll::default());
+        self.add(Object::Epoll(first), false)
+    }
+
     /// Takes bytes for standard output, and returns the lines that they complete.
-    pub(super) fn whole_lines(&mut self, bytes: &[u8]) -> String {
+    pub(crate) fn whole_lines(&mut self, bytes: &[u8]) -> String {
         let (ended, rest) =
             bytes.split_at(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1));
         let lines =
@@ -82,20 +100,21 @@ impl Descriptors {
         String::from_utf8_lossy(&lines).into_owned()
     }
 
-    pub(super) fn object(&self, fd: Fd) -> Result<Object> {
+    pub(crate) fn object(&self, fd: Fd) -> Result<Object> {
         self.open.get(&fd).copied().ok_or(Errno(libc::EBADF))
     }
 
-    pub(super) fn description(&mut self, fd: Fd) -> Result<&mut Description> {
+    pub(crate) fn description(&mut self, fd: Fd) -> Result<&mut Description> {
         let object = self.object(fd)?;
         self.descriptions.get_mut(&object).ok_or(Errno(libc::EBADF))
     }
 }
 
 impl State {
-    pub(super) fn close(&mut self, fd: Fd) -> Result<()> {
+    pub(crate) fn close(&mut self, fd: Fd) -> Result<()> {
         let table = &mut self.descriptors;
-        let (object, description) = (table.object(fd)?, table.description(fd)?);
+        let object = table.object(fd)?;
+        let description = table.description(fd)?;
         description.descriptors -= 1;
         let is_last = description.descriptors == 0;
         table.open.remove(&fd);

@@ -1,6 +1,6 @@
 //! `epoll` and `poll`.
 
-use super::table::{Descriptors, Object};
+use super::{Descriptors, Object};
 use crate::state::{Errno, Result, State, fail};
 use libc::{EEXIST, EINVAL, ENOENT, EPERM};
 use misrule_interpose::kernel::{Event, FIRST_FD, Fd, Polled};
@@ -47,14 +47,14 @@ impl Descriptors {
     }
 
     /// The first descriptor of an epoll.
-    pub(super) fn epoll(&self, fd: Fd) -> Result<Fd> {
+    pub(crate) fn epoll(&self, fd: Fd) -> Result<Fd> {
         if let Object::Epoll(first) = self.object(fd)? { Ok(first) } else { fail(EINVAL) }
     }
 }
 
 impl State {
     /// `epoll_ctl`.
-    pub(super) fn control_epoll(
+    pub(crate) fn control_epoll(
         &mut self,
         epoll: Fd,
         operation: i32,
@@ -87,7 +87,7 @@ impl State {
     }
 
     /// `epoll_wait`, without the wait.
-    pub(super) fn take_events(&mut self, first: Fd, out: &mut Vec<Event>, room: usize) {
+    pub(crate) fn take_events(&mut self, first: Fd, out: &mut Vec<Event>, room: usize) {
         let Some(mut epoll) = self.descriptors.epolls.get_mut(&first).map(std::mem::take) else { return };
         let mut again = Vec::new();
         while out.len() < room

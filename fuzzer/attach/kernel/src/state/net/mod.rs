@@ -1,9 +1,12 @@
-//! Sockets. What nodes send each other are messages of the world; what a node sends to itself arrives at once.
+//! Sockets. What nodes send each other are messages of the world; what a node sends to itself arrives at
+//! once.
 
 mod address;
 mod arrive;
+mod datagrams;
 mod packet;
 mod socket;
+mod stream;
 mod tcp;
 mod udp;
 
@@ -61,6 +64,11 @@ impl Network {
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
         self.deadlines.values().min().copied()
+    }
+
+    /// The tasks that wait for a socket's next change. `None` if it is closed.
+    pub(super) fn wakers(&mut self, id: SocketId) -> Option<&mut Vec<Waker>> {
+        self.sockets.get_mut(&id).map(|socket| &mut socket.wakers)
     }
 
     fn add(&mut self, socket: Socket) -> SocketId {
@@ -126,15 +134,6 @@ impl State {
             }
         }
         waits
-    }
-
-    /// Tells those that wait for a socket.
-    fn changed(&mut self, id: SocketId) {
-        if let Ok(socket) = self.net.get(id) {
-            self.wakes.append(&mut socket.wakers);
-            #[cfg(target_os = "linux")]
-            self.descriptors.changed(crate::calls::Object::Socket(id));
-        }
     }
 
     /// Sends a packet. Bytes that follow others in the same step go with them.

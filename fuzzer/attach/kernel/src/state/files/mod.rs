@@ -24,7 +24,8 @@ use tree::{Inode, Tree};
 const FILE: u32 = 0o100_644;
 const DIRECTORY: u32 = 0o040_755;
 
-/// Changes that seem to succeed once the process is gone. An error could make a destructor panic while its thread unwinds.
+/// Changes that seem to succeed once the process is gone. An error could make a destructor panic while its
+/// thread unwinds.
 const PRETENDED_MAX: u32 = 1_000;
 
 /// Whether `stat` describes a directory.
@@ -117,7 +118,8 @@ impl State {
 
     fn status_of(&mut self, inode: Inode) -> Result<Status> {
         let item = &self.tree()?.items[inode];
-        let (file, links) = (item.file.filter(|_| item.directory.is_none()), item.is_linked.into());
+        let file = item.file.filter(|_| item.directory.is_none());
+        let links = item.is_linked.into();
         let len = file.map_or(Ok(4096), |file| self.on_disk(|_| file.len()))?;
         Ok(Status {
             mode: if file.is_some() { FILE } else { DIRECTORY },

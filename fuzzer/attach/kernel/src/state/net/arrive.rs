@@ -1,7 +1,7 @@
 //! What a node does with the packets that reach it.
 
 use super::socket::{Role, Socket};
-use super::tcp::{Phase, Stream};
+use super::stream::{Phase, Stream};
 use super::{Body, Ends, Packet, SocketId};
 use crate::state::{Rules, State};
 use libc::{ECONNREFUSED, ECONNRESET, EPIPE};
@@ -101,7 +101,8 @@ impl State {
                 }
             }
             (Phase::Open, Body::Close) => {
-                (stream.has_ended, socket.is_read_shut) = (true, true);
+                stream.has_ended = true;
+                socket.is_read_shut = true;
                 stream.phase = if socket.is_write_shut { Phase::Closed } else { Phase::Open };
             }
             (Phase::Open, Body::Window(read)) => stream.in_flight = stream.in_flight.saturating_sub(read),
@@ -130,8 +131,8 @@ impl State {
         }
     }
 
-    /// The resets with which a peer that has started again answers this node: it still resends what was lost, probes a full
-    /// window, or sends keepalives.
+    /// The resets with which a peer that has started again answers this node: it still resends what was lost,
+    /// probes a full window, or sends keepalives.
     pub fn resets_from(&self, peer: NodeId) -> Vec<Packet> {
         let is_heard = |socket: &Socket| match &socket.role {
             Role::Stream(stream) if stream.phase == Phase::Open => {

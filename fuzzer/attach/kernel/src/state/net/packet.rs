@@ -70,7 +70,8 @@ impl Packet {
 const SHOWN: usize = 80;
 
 impl fmt::Debug for Packet {
-    /// `Data "SET x 1\n", port 32769 to 7000`. Trace hashes cover this text, and reports read the label from it.
+    /// `Data "SET x 1\n", port 32769 to 7000`. Trace hashes cover this text, and reports read the label from
+    /// it.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.label.as_deref().unwrap_or(KINDS[usize::from(self.kind())]))?;
         match &self.body {

@@ -1,8 +1,9 @@
 //! Calls that take a path.
 
-use super::{Answer, Object};
-use crate::files::{Mode, Place};
+use super::Answer;
 use crate::machine::Machine;
+use crate::state::descriptors::Object;
+use crate::state::files::{Mode, Place};
 use crate::state::{Errno, Rules, State};
 use misrule_interpose::kernel::{self, Error, FIRST_FD, OnPath};
 use std::ffi::{CString, OsStr};

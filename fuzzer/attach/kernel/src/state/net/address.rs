@@ -48,7 +48,8 @@ pub(super) fn is_broadcast(ip: IpAddr) -> bool {
 impl State {
     /// The addresses of a name, IPv4 first. No name outside the world has any.
     pub fn addresses(&self, name: &str) -> Vec<IpAddr> {
-        let (name, both) = (name.trim_end_matches('.').to_ascii_lowercase(), [Family::V4, Family::V6]);
+        let name = name.trim_end_matches('.').to_ascii_lowercase();
+        let both = [Family::V4, Family::V6];
         if let Ok(ip) = name.parse() {
             return vec![ip];
         }

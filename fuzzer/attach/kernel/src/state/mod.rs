@@ -1,14 +1,23 @@
-//! Everything that a node's kernel knows.
+//! Everything that a node's kernel knows. Each child module has one part of [`State`], and the methods that
+//! work on it.
+
+#[cfg(target_os = "linux")]
+pub(crate) mod descriptors;
+pub mod files;
+pub mod net;
+pub(crate) mod threads;
 
 use crate::disorder::Disorder;
-use crate::files::{Files, Shared};
-use crate::net::Network;
-use crate::threads::Threads;
+#[cfg(target_os = "linux")]
+use descriptors::{Descriptors, Object};
+use files::{Files, Shared};
 use misrule_world::{DiskHandle, NodeId};
+use net::{Network, SocketId};
 use std::io;
 use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
+use threads::Threads;
 
 /// An error number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,8 +44,9 @@ pub(crate) fn fail<T>(number: i32) -> Result<T> {
 /// Which rules a node follows: the setting `tokio-rules`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rules {
-    /// Those that schedules of earlier releases need: a directory is only a part of its files' names, and a connection takes any
-    /// number of bytes.
+    /// Schedules that were stored under these rules must give the same trace. So a directory is only a part
+    /// of its files' names, a connection takes any number of bytes, and tokio's queue keeps its own order of
+    /// tasks.
     V1,
     /// Those of Linux.
     V2,
@@ -72,10 +82,11 @@ pub struct State {
     pub(crate) files: Files,
     pub(crate) threads: Threads,
     #[cfg(target_os = "linux")]
-    pub(crate) descriptors: crate::calls::Descriptors,
+    pub(crate) descriptors: Descriptors,
     /// Tasks to be woken once the state is free.
     pub(crate) wakes: Vec<Waker>,
-    /// Whether the process is gone. Its code may still run, until its tasks are dropped and its threads have ended.
+    /// Whether the process is gone. Its code may still run, until its tasks are dropped and its threads have
+    /// ended.
     pub(crate) is_dead: bool,
     /// Whether a file was used or bytes were sent since [`State::take_work`].
     pub(crate) has_worked: bool,
@@ -97,12 +108,21 @@ impl State {
             files: Files::new(disk, shared),
             threads: Threads::default(),
             #[cfg(target_os = "linux")]
-            descriptors: crate::calls::Descriptors::new(me, seed),
+            descriptors: Descriptors::new(me, seed),
             wakes: Vec::new(),
             is_dead: false,
             has_worked: false,
             refused: None,
             panic: None,
+        }
+    }
+
+    /// Tells the tasks and epolls that wait for a socket.
+    fn changed(&mut self, id: SocketId) {
+        if let Some(wakers) = self.net.wakers(id) {
+            self.wakes.append(wakers);
+            #[cfg(target_os = "linux")]
+            self.descriptors.changed(Object::Socket(id));
         }
     }
 
@@ -139,7 +159,8 @@ impl State {
         self.threads.deadline().into_iter().chain(self.net.deadline()).min()
     }
 
-    /// Whether something is held back that [`catch_up`](Self::catch_up) would let go: bytes, datagrams or threads.
+    /// Whether something is held back that [`catch_up`](Self::catch_up) would let go: bytes, datagrams or
+    /// threads.
     pub fn has_late(&self) -> bool {
         self.net.has_late() || self.threads.has_late()
     }

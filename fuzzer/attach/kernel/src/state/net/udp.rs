@@ -5,30 +5,14 @@ use super::socket::{Role, Socket};
 use super::{Body, Ends, Packet, SocketId};
 use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{EACCES, EAGAIN, EBADF, ECONNREFUSED, EDESTADDRREQ, EINVAL, EMSGSIZE, EPIPE};
-use std::collections::VecDeque;
 use std::net::SocketAddr;
-
-/// Bytes that a socket holds before it drops datagrams, as on Linux.
-const RECEIVE_BUFFER: usize = 212_992;
-
-/// The datagrams that wait in a socket, with their senders.
-#[derive(Default)]
-pub(super) struct Datagrams {
-    queue: VecDeque<(SocketAddr, Vec<u8>)>,
-    bytes: usize,
-}
-
-impl Datagrams {
-    pub(super) fn is_empty(&self) -> bool {
-        self.queue.is_empty()
-    }
-}
 
 impl State {
     pub(super) fn connect_datagrams(&mut self, id: SocketId, to: SocketAddr) -> Result<()> {
         let (from, to) = self.route(id, to)?;
         let socket = self.net.get(id)?;
-        (socket.local, socket.peer) = (Some(from), Some(to));
+        socket.local = Some(from);
+        socket.peer = Some(to);
         Ok(())
     }
 
@@ -53,13 +37,15 @@ impl State {
         if socket.is_write_shut {
             return fail(EPIPE);
         }
-        let (is_connected, broadcasts) = (socket.peer == Some(to), socket.options.broadcasts);
+        let is_connected = socket.peer == Some(to);
+        let broadcasts = socket.options.broadcasts;
         let body =
             Body::Datagram { bytes: bytes.to_vec(), is_connected: is_connected && self.rules == Rules::V2 };
         if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);
         } else if broadcasts {
-            let (packet, me) = (Packet::new(from, to, body), self.me);
+            let packet = Packet::new(from, to, body);
+            let me = self.me;
             self.net
                 .outbox
                 .extend((0..self.nodes).filter(|node| *node != me).map(|node| (node, packet.clone())));
@@ -79,12 +65,12 @@ impl State {
         let socket = self.net.get(id)?;
         socket.take_error()?;
         let Role::Datagrams(datagrams) = &mut socket.role else { return fail(EBADF) };
-        let (from, bytes) = datagrams.queue.front().ok_or(Errno(EAGAIN))?;
-        let (from, len, fits) = (*from, bytes.len(), bytes.len().min(out.len()));
+        let (from, bytes) = datagrams.first().ok_or(Errno(EAGAIN))?;
+        let len = bytes.len();
+        let fits = len.min(out.len());
         out[..fits].copy_from_slice(&bytes[..fits]);
         if !peeks {
-            datagrams.queue.pop_front();
-            datagrams.bytes -= len;
+            datagrams.remove_first();
         }
         Ok((len, Some(socket.shown(from))))
     }
@@ -113,10 +99,9 @@ impl State {
             return;
         };
         if let Ok(Socket { role: Role::Datagrams(datagrams), .. }) = self.net.get(id)
-            && datagrams.bytes < RECEIVE_BUFFER
+            && datagrams.has_room()
         {
-            datagrams.bytes += bytes.len();
-            datagrams.queue.push_back((from, bytes));
+            datagrams.push(from, bytes);
             self.changed(id);
         }
     }

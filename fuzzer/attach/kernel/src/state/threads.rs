@@ -2,8 +2,8 @@
 
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "nodes have no threads there"))]
 
-use crate::files::Ticket;
 use crate::state::State;
+use crate::state::files::Ticket;
 use misrule_interpose::kernel::{Polled, Thread};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -110,7 +110,8 @@ impl State {
         }
         let (at, is_met) = *able.get(self.disorder.position(able.len()))?;
         let thread = self.threads.waiting.remove(at)?.thread;
-        (self.threads.running, self.threads.is_met) = (Some(thread.clone()), is_met);
+        self.threads.running = Some(thread.clone());
+        self.threads.is_met = is_met;
         Some(thread)
     }
 }

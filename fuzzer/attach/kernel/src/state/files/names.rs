@@ -1,8 +1,9 @@
 //! How directories are kept on a disk whose names are flat.
 //!
-//! Each directory has an id, which is the name that it was made with unless that is taken. A file `log` in the directory
-//! `data` is `data/log`. A directory `old` in it is the empty file `data/old/`, or `data/old=ID/` if it has another id. So
-//! renaming a directory changes one name, and a crash cannot tear it. The root's id is empty.
+//! Each directory has an id, which is the name that it was made with unless that is taken. A file `log` in
+//! the directory `data` is `data/log`. A directory `old` in it is the empty file `data/old/`, or
+//! `data/old=ID/` if it has another id. So renaming a directory changes one name, and a crash cannot tear it.
+//! The root's id is empty.
 
 use std::fmt::Write;
 
@@ -27,7 +28,8 @@ impl<'a> Entry<'a> {
     }
 
     pub(super) fn print(&self) -> String {
-        let (Self { parent, name, id }, slash) = (self, if self.parent.is_empty() { "" } else { "/" });
+        let Self { parent, name, id } = self;
+        let slash = if self.parent.is_empty() { "" } else { "/" };
         match id {
             None => format!("{parent}{slash}{name}"),
             Some(id) if id == name => format!("{parent}{slash}{name}/"),

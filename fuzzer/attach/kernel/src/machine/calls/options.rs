@@ -1,6 +1,6 @@
 //! Socket options.
 
-use crate::net::{Family, Options, Protocol, SEND_BUFFER, SocketId};
+use crate::state::net::{Family, Options, Protocol, SEND_BUFFER, SocketId};
 use crate::state::{Errno, State};
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 use misrule_interpose::kernel::Error;

@@ -1,9 +1,13 @@
-//! A node's kernel as its threads share it. They take turns: the main thread resumes one, and waits until it stops.
+//! A node's kernel as its threads share it. They take turns: the main thread resumes one, and waits until it
+//! stops.
 
 #![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "nodes have no threads there"))]
 
+#[cfg(target_os = "linux")]
+mod calls;
+
+use crate::state::threads::{Until, Waiting};
 use crate::state::{Setup, State};
-use crate::threads::{Until, Waiting};
 use misrule_interpose::kernel::{self, Call, Error, Kernel, OnThread};
 use misrule_interpose::timeless;
 use misrule_world::{Locals, caught_panic};
@@ -12,7 +16,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::task::Waker;
 use std::time::Duration;
 
-/// Turns that the threads of a process get to end in, once it is gone. They sleep as usual at first, since a flag may stop them.
+/// Turns that the threads of a process get to end in, once it is gone. They sleep as usual at first, since a
+/// flag may stop them.
 const LAST_TURNS: usize = 500;
 const LAST_SLEEPS: u32 = 50;
 
@@ -41,12 +46,12 @@ pub trait Hooks: Send + Sync {
 pub struct Machine {
     state: Mutex<State>,
     locals: Mutex<Locals>,
-    pub(crate) hooks: Box<dyn Hooks>,
+    hooks: Box<dyn Hooks>,
 }
 
 /// How a wait has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Waited {
+enum Waited {
     Met,
     /// The time is up, or the process is gone.
     Expired,
@@ -85,7 +90,8 @@ impl Machine {
         result
     }
 
-    /// Runs one of the other threads until it waits or ends. Returns whether any could run. On the main thread only.
+    /// Runs one of the other threads until it waits or ends. Returns whether any could run. On the main
+    /// thread only.
     pub fn run_thread(&self) -> bool {
         let Some(thread) = self.with(State::pick_thread) else { return false };
         thread.resume(self);
@@ -103,7 +109,8 @@ impl Machine {
         }
     }
 
-    /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside [`enter`](Self::enter) only.
+    /// Ends the process: `drop` drops its tasks, and then its threads get to end. Inside
+    /// [`enter`](Self::enter) only.
     pub fn kill(&self, drop: impl FnOnce()) {
         self.with(|state| state.is_dead = true);
         timeless(|| {
@@ -119,12 +126,12 @@ impl Machine {
         }
     }
 
-    pub(crate) fn is_on_main_thread(&self) -> bool {
+    fn is_on_main_thread(&self) -> bool {
         self.with(|state| state.threads.running.is_none())
     }
 
     /// Holds the current thread.
-    pub(crate) fn wait(&self, until: Until, timeout: Option<Duration>) -> Waited {
+    fn wait(&self, until: Until, timeout: Option<Duration>) -> Waited {
         let (running, now) = self.with(|state| (state.threads.running.clone(), state.now));
         let deadline = timeout.map(|timeout| now.saturating_add(timeout));
         let Some(thread) = running else { return self.wait_in_step(&until, timeout) };
@@ -133,7 +140,8 @@ impl Machine {
         if self.with(|state| state.threads.is_met) { Waited::Met } else { Waited::Expired }
     }
 
-    /// The step cannot end while the main thread waits. So threads run, syncs finish and time passes inside it.
+    /// The step cannot end while the main thread waits. So threads run, syncs finish and time passes inside
+    /// it.
     fn wait_in_step(&self, until: &Until, mut left: Option<Duration>) -> Waited {
         let word = if let Until::Word(word) = until { Some(*word) } else { None };
         self.with(|state| state.threads.main_word = word);
@@ -153,7 +161,7 @@ impl Machine {
     }
 
     /// Lets the schedule run something else before the current thread continues.
-    pub(crate) fn preempt(&self) {
+    fn preempt(&self) {
         match self.with(|state| if state.threads.running.is_some() { state.disorder.below(4) } else { 0 }) {
             1 => self.wait(Until::Now, None),
             2 => self.wait(Until::Late, None),
@@ -161,7 +169,7 @@ impl Machine {
         };
     }
 
-    pub(crate) fn on_thread_call(&self, call: OnThread) -> Result<usize, Error> {
+    fn on_thread_call(&self, call: OnThread) -> Result<usize, Error> {
         let (until, timeout) = match call {
             OnThread::Started(thread) => {
                 let waiting = Waiting { thread, until: Until::Now, deadline: None };
@@ -190,7 +198,8 @@ impl Machine {
                 return Err(Error::Code(if ends { libc::EINVAL } else { libc::ETIMEDOUT }));
             }
             OnThread::Join(id) => (Until::Ended(id), None),
-            // `parking_lot` makes no call for this wait. The same here keeps traces independent of tokio's features.
+            // `parking_lot` makes no call for this wait. The same here keeps traces independent of tokio's
+            // features.
             OnThread::Wait { timeout: Some(Duration::ZERO), .. } => return Err(Error::Code(libc::ETIMEDOUT)),
             OnThread::Wait { word, timeout } => (Until::Word(word), timeout),
         };
@@ -226,7 +235,8 @@ impl State {
         has_late || self.sync_next()
     }
 
-    /// Lets time pass for the threads until the first of them stops waiting. Returns false if `left` is over first.
+    /// Lets time pass for the threads until the first of them stops waiting. Returns false if `left` is over
+    /// first.
     fn skip_to_timeout(&mut self, left: &mut Option<Duration>) -> bool {
         let first = self.threads.deadline().map(|first| first.saturating_sub(self.now));
         let Some(time) = first.into_iter().chain(*left).min() else { return false };
@@ -263,7 +273,10 @@ impl Kernel for Machine {
 
     fn unwound(&self) {
         let panic = caught_panic();
-        self.with(|state| (state.is_dead, state.panic) = (true, state.panic.take().or(panic)));
+        self.with(|state| {
+            state.is_dead = true;
+            state.panic = state.panic.take().or(panic);
+        });
     }
 
     fn on_thread(self: Arc<Self>, run: &mut dyn FnMut()) {

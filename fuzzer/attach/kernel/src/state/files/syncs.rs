@@ -1,4 +1,5 @@
-//! Syncs. One that a task or thread waits for takes a step of its own, so that the node may crash or do other things first.
+//! Syncs. One that a task or thread waits for takes a step of its own, so that the node may crash or do other
+//! things first.
 
 use super::Files;
 use super::names::{Entry, escape};
@@ -75,9 +76,10 @@ impl State {
     }
 
     fn sync_inode(&mut self, inode: Inode, with_metadata: bool) -> Result<()> {
-        let (rules, tree) = (self.rules, self.tree()?);
-        let (file, id) =
-            (tree.items[inode].file, tree.directory(inode).ok().map(|directory| directory.id.clone()));
+        let rules = self.rules;
+        let tree = self.tree()?;
+        let file = tree.items[inode].file;
+        let id = tree.directory(inode).ok().map(|directory| directory.id.clone());
         let shown = if inode == ROOT { "/".to_owned() } else { escape(&tree.path(inode)) };
         self.change(|disk| {
             let synced = match (id, file) {

@@ -104,7 +104,9 @@ impl State {
         if bytes.is_empty() {
             return Ok(0);
         }
-        let (file, mut start, mut count) = (self.content(id)?, at.unwrap_or(position), bytes.len());
+        let file = self.content(id)?;
+        let mut start = at.unwrap_or(position);
+        let mut count = bytes.len();
         self.change(|_| {
             start = if appends { file.len()? } else { start };
             match file.write_at(start, bytes) {
@@ -147,7 +149,8 @@ impl State {
 
     /// The entries of a directory, in the order of their names.
     pub fn list(&mut self, id: FileId) -> Result<Vec<(Vec<u8>, Status)>> {
-        let (inode, tree) = (self.opened(id)?.inode, self.tree()?);
+        let inode = self.opened(id)?.inode;
+        let tree = self.tree()?;
         let entries = tree.directory(inode)?.entries.clone();
         entries.into_iter().map(|(name, inode)| Ok((name, self.status_of(inode)?))).collect()
     }

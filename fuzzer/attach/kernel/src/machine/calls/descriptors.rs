@@ -1,10 +1,11 @@
 //! Calls that any descriptor takes.
 
-use super::{Answer, Object};
-use crate::files::{FileId, Lock};
+use super::Answer;
 use crate::machine::Machine;
+use crate::state::descriptors::Object;
+use crate::state::files::{FileId, Lock};
+use crate::state::threads::Until;
 use crate::state::{Errno, State};
-use crate::threads::Until;
 use libc::{EINVAL, ENOTDIR, ESPIPE};
 use misrule_interpose::kernel::{Error, Fd, OnDescriptor, OnSocket, Status};
 use misrule_world::DISK_BYTES_MAX;

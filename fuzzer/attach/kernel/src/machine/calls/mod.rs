@@ -1,20 +1,16 @@
 //! The system calls of Linux: descriptors, flags and blocking on top of [`State`].
 
 mod descriptors;
-mod epoll;
 mod options;
 mod paths;
 mod sockets;
-mod table;
 
 use crate::machine::{Machine, Waited};
+use crate::state::threads::Until;
 use crate::state::{Errno, State};
-use crate::threads::Until;
-use epoll::Epoll;
 use misrule_interpose::kernel::{Call, Error, Event, Fd, OnDescriptor, Polled};
 use misrule_world::log;
 use std::time::Duration;
-pub(crate) use table::{Descriptors, Object};
 
 type Answer = Result<usize, Error>;
 
@@ -25,7 +21,7 @@ impl From<Errno> for Error {
 }
 
 impl Machine {
-    pub(crate) fn answer(&self, call: Call<'_>) -> Answer {
+    pub(super) fn answer(&self, call: Call<'_>) -> Answer {
         match call {
             Call::Descriptor(libc::STDOUT_FILENO, OnDescriptor::Write { bytes, .. }) => {
                 if log::wanted() {
@@ -42,15 +38,11 @@ impl Machine {
             Call::NewCounter { flags, .. } if flags & libc::EFD_SEMAPHORE != 0 => {
                 Err(Error::Unsupported("an eventfd as a semaphore"))
             }
-            Call::NewCounter { count, flags } => self.with(|State { descriptors: table, .. }| {
-                table.counters.insert(table.next(), count.into());
-                Ok(table.add(Object::Counter(table.next()), flags & libc::EFD_NONBLOCK != 0))
-            }),
-            Call::NewEpoll => self.with(|State { descriptors: table, .. }| {
-                table.of_runtime = table.of_runtime.or(Some(table.next()));
-                table.epolls.insert(table.next(), Epoll::default());
-                Ok(table.add(Object::Epoll(table.next()), false))
-            }),
+            Call::NewCounter { count, flags } => {
+                let is_nonblocking = flags & libc::EFD_NONBLOCK != 0;
+                Ok(self.with(|state| state.descriptors.add_counter(count.into(), is_nonblocking)))
+            }
+            Call::NewEpoll => Ok(self.with(|state| state.descriptors.add_epoll())),
             Call::Watch { fd, .. } if self.with(|state| state.descriptors.epoll(fd)).is_ok() => {
                 Err(Error::Unsupported("an epoll inside an epoll"))
             }

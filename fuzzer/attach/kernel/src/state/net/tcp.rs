@@ -1,6 +1,7 @@
 //! TCP as its user sees it. Links keep order and lose nothing, so there are no sequence numbers.
 
 use super::socket::{Role, Socket};
+use super::stream::{Phase, Stream};
 use super::{Body, Ends, SocketId};
 use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{
@@ -19,54 +20,6 @@ pub(crate) const SEND_BUFFER: usize = 1 << 20;
 
 /// The receiver's buffer. It sends a window update whenever it has read half of this.
 const RECEIVE_WINDOW: usize = 64 << 10;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Phase {
-    #[default]
-    Connecting,
-    Open,
-    /// Reset, timed out, or shut down from both ends.
-    Closed,
-}
-
-/// One end of a connection.
-#[derive(Default)]
-pub(super) struct Stream {
-    pub(super) phase: Phase,
-    /// Whether `connect` has said that it is connected.
-    pub(super) is_announced: bool,
-    pub(super) received: VecDeque<u8>,
-    /// Bytes that have arrived and cannot be read yet.
-    pub(super) late: Vec<u8>,
-    /// The peer has nothing more to say.
-    pub(super) has_ended: bool,
-    /// Packets that have not reached the peer: this node would send them again.
-    pub(super) unacknowledged: u32,
-    /// Bytes sent that the peer has not said it has read.
-    pub(super) in_flight: usize,
-    /// Bytes read that the peer has not been told of.
-    untold: usize,
-    /// Whether the last call was a write, or a read that got nothing.
-    expects: bool,
-}
-
-impl Stream {
-    pub(super) fn accepted() -> Self {
-        Self { phase: Phase::Open, is_announced: true, ..Self::default() }
-    }
-
-    pub(super) fn has_unread(&self) -> bool {
-        !self.received.is_empty() || !self.late.is_empty()
-    }
-
-    pub(super) fn waits_for(&self) -> Option<&'static str> {
-        match self.phase {
-            Phase::Connecting => Some("a connection to"),
-            Phase::Open if self.expects => Some("data from"),
-            _ => None,
-        }
-    }
-}
 
 #[expect(clippy::missing_errors_doc, reason = "as in the system calls")]
 impl State {
@@ -127,7 +80,10 @@ impl State {
             }
             Role::Stream(Stream { is_announced: false, .. }) => {
                 let error = socket.take_error().and(fail(ECONNABORTED));
-                (socket.role, socket.is_read_shut, socket.is_write_shut) = (Role::Fresh, false, false);
+                // After a failed connect, the socket may connect again.
+                socket.role = Role::Fresh;
+                socket.is_read_shut = false;
+                socket.is_write_shut = false;
                 if let Some(ends) = socket.local.zip(socket.peer.take()) {
                     self.forget(id, ends);
                 }
@@ -143,9 +99,11 @@ impl State {
             return fail(libc::EADDRNOTAVAIL);
         }
         let socket = self.net.get(id)?;
-        (socket.local, socket.peer, socket.role) =
-            (Some(ends.0), Some(ends.1), Role::Stream(Stream::default()));
-        (socket.is_read_shut, socket.is_write_shut) = (false, false);
+        socket.local = Some(ends.0);
+        socket.peer = Some(ends.1);
+        socket.role = Role::Stream(Stream::default());
+        socket.is_read_shut = false;
+        socket.is_write_shut = false;
         self.net.connections.insert(ends, id);
         if self.rules == Rules::V2 {
             self.net.deadlines.insert(id, self.now + CONNECTS_WITHIN);
@@ -154,7 +112,8 @@ impl State {
         fail(EINPROGRESS)
     }
 
-    /// Nothing will come from these nodes any more. Connections to them time out as Linux's retransmissions and keepalives would.
+    /// Nothing will come from these nodes any more. Connections to them time out as Linux's retransmissions
+    /// and keepalives would.
     pub fn lose_touch(&mut self, is_gone: impl Fn(NodeId) -> bool) {
         for ((_, peer), id) in &self.net.connections {
             let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
@@ -184,9 +143,12 @@ impl State {
         {
             stream.phase = Phase::Closed;
             if is_v1 {
-                (stream.received, stream.has_ended) = (VecDeque::new(), false);
+                stream.received = VecDeque::new();
+                stream.has_ended = false;
             }
-            (socket.error, socket.is_read_shut, socket.is_write_shut) = (Some(Errno(error)), true, true);
+            socket.error = Some(Errno(error));
+            socket.is_read_shut = true;
+            socket.is_write_shut = true;
         }
         self.changed(id);
     }
@@ -227,7 +189,8 @@ impl State {
             return fail(EAGAIN);
         }
         if let Some(stream) = self.stream_at(ends).filter(|_| count > 0) {
-            (stream.in_flight, stream.expects) = (stream.in_flight + count, true);
+            stream.in_flight += count;
+            stream.expects = true;
             self.has_worked = true;
             self.transmit(ends, Body::Data(bytes[..count].to_vec()));
         }

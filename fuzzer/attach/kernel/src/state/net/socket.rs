@@ -1,8 +1,8 @@
 //! What sockets of both protocols have in common.
 
 use super::address::{Family, is_broadcast};
-use super::tcp::{Phase, Stream};
-use super::udp::Datagrams;
+use super::datagrams::Datagrams;
+use super::stream::{Phase, Stream};
 use super::{Body, SocketId};
 use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{EADDRINUSE, EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, ENETUNREACH, ENOTCONN};
@@ -183,7 +183,8 @@ impl State {
         if (socket.family, Family::of(address.ip())) == (Family::V6, Family::V4) {
             return fail(EINVAL);
         }
-        let (mut address, is_bound) = (socket.given(address)?, socket.local.is_some());
+        let mut address = socket.given(address)?;
+        let is_bound = socket.local.is_some();
         if self.node_at(address.ip()) != Some(self.me) && !is_broadcast(address.ip()) {
             return fail(EADDRNOTAVAIL);
         }
@@ -343,7 +344,8 @@ impl State {
     /// `poll`.
     pub fn readiness(&self, id: SocketId) -> Readiness {
         let Some(socket) = self.net.sockets.get(&id) else { return Readiness::default() };
-        let (has_ended, has_error) = (socket.is_read_shut, socket.error.is_some());
+        let has_ended = socket.is_read_shut;
+        let has_error = socket.error.is_some();
         let has_hung_up = has_ended && socket.is_write_shut;
         let (is_readable, is_writable, has_hung_up) = match &socket.role {
             Role::Listening(queue) => {

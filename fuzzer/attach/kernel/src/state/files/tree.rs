@@ -14,7 +14,8 @@ pub(super) type Inode = usize;
 
 pub(super) const ROOT: Inode = 0;
 
-/// `/tmp`, unless the root has an entry `tmp`. The root is also the working directory, so that name must stay free.
+/// `/tmp`, unless the root has an entry `tmp`. The root is also the working directory, so that name must stay
+/// free.
 const TEMPORARY: Inode = 1;
 
 pub(super) struct Item {
@@ -58,8 +59,8 @@ pub(super) struct Tree {
 }
 
 impl Tree {
-    /// The tree of these files, and the names of those that another one hides. A crash can leave a file and a directory with one name,
-    /// or a directory under two.
+    /// The tree of these files, and the names of those that another one hides. A crash can leave a file and a
+    /// directory with one name, or a directory under two.
     pub(super) fn read(files: &[(String, DiskFile)], rules: Rules) -> (Self, Vec<&str>) {
         let given = |id: &str| {
             let directory = Some(Directory { id: id.to_owned(), ..Directory::default() });
@@ -81,8 +82,9 @@ impl Tree {
             tree.ids.extend(entry.id.into_iter().chain([entry.parent]).map(str::to_owned));
             children.entry(entry.parent).or_default().push((whole.as_str(), entry, *file));
         }
-        let (mut open, mut hidden, mut seen) =
-            (vec![(TEMPORARY, "tmp"), (ROOT, "")], Vec::new(), BTreeSet::new());
+        let mut open = vec![(TEMPORARY, "tmp"), (ROOT, "")];
+        let mut hidden = Vec::new();
+        let mut seen = BTreeSet::new();
         while let Some((parent, id)) = open.pop() {
             for (whole, entry, file) in children.remove(id).unwrap_or_default() {
                 let name = unescape(entry.name);

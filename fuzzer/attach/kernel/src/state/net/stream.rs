@@ -1,0 +1,51 @@
+//! What a TCP socket holds of its connection.
+
+use std::collections::VecDeque;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Phase {
+    #[default]
+    Connecting,
+    Open,
+    /// Reset, timed out, or shut down from both ends.
+    Closed,
+}
+
+/// One end of a connection.
+#[derive(Default)]
+pub(super) struct Stream {
+    pub(super) phase: Phase,
+    /// Whether `connect` has said that it is connected.
+    pub(super) is_announced: bool,
+    pub(super) received: VecDeque<u8>,
+    /// Bytes that have arrived and cannot be read yet.
+    pub(super) late: Vec<u8>,
+    /// The peer has nothing more to say.
+    pub(super) has_ended: bool,
+    /// Packets that have not reached the peer: this node would send them again.
+    pub(super) unacknowledged: u32,
+    /// Bytes sent that the peer has not said it has read.
+    pub(super) in_flight: usize,
+    /// Bytes read that the peer has not been told of.
+    pub(super) untold: usize,
+    /// Whether the last call was a write, or a read that got nothing.
+    pub(super) expects: bool,
+}
+
+impl Stream {
+    pub(super) fn accepted() -> Self {
+        Self { phase: Phase::Open, is_announced: true, ..Self::default() }
+    }
+
+    pub(super) fn has_unread(&self) -> bool {
+        !self.received.is_empty() || !self.late.is_empty()
+    }
+
+    pub(super) fn waits_for(&self) -> Option<&'static str> {
+        match self.phase {
+            Phase::Connecting => Some("a connection to"),
+            Phase::Open if self.expects => Some("data from"),
+            _ => None,
+        }
+    }
+}
