@@ -1,81 +1,25 @@
 //! Runs a node's tasks and threads until none can go on, and lets its clock move.
 //!
-//! Tokio's clock is paused. By itself it would run to the next timer whenever no task can go on. A hook that tokio calls
-//! just before that ends the step instead, or lets the clock run if the step is one of time.
+//! Tokio's clock is paused. By itself it would run to the next timer whenever no task can go on. A hook that
+//! tokio calls just before that ends the step instead, or lets the clock run if the step is one of time.
 
 use crate::host::{self, Host};
+use crate::park::{BUSY_POLLS, Run};
 use misrule_interpose::runtime::{self, Runtime};
 use misrule_interpose::{IS_ACTIVE, aside};
 use misrule_kernel::{Rules, State};
 use misrule_world::{mix, outside};
 use std::future::poll_fn;
 use std::io::Write;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::sync::Once;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 use tokio::runtime::Builder;
-use tokio::time::{Instant, Sleep, sleep, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
-/// Polls after which a step is cut short: a task spins, or has much to do.
-const PATIENCE: u32 = 2_000;
-/// The same for a node whose last step only spun, and the polls that a busy node gets while its clock moves.
-const BUSY_POLLS: u32 = 100;
-
-const UNCONTROLLED: &str = "misrule cannot seed this tokio or reorder its tasks, or cannot read /proc/self/mem; schedules may replay differently";
-
-/// How far the clock runs in a step.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Run {
-    /// It stands still.
-    Still,
-    /// To the next timer, but at most this far.
-    ToTimer(Duration),
-    /// This far, whatever fires on the way.
-    For(Duration),
-}
-
-/// When a step ends.
-#[derive(Default)]
-#[expect(clippy::struct_excessive_bools, reason = "each may hold with any other")]
-pub(crate) struct Park {
-    /// The node's clock when it started, and tokio's.
-    started: Duration,
-    origin: Option<Instant>,
-    /// Where the clock was when the step began, and where it stops at the latest; `None` where it stands still.
-    run: Option<(Instant, Instant)>,
-    /// Whether the first timer ends the step.
-    stops_at_timer: bool,
-    /// Whether a task or thread has run in this step.
-    pub(crate) has_run: bool,
-    /// Whether tokio asks for events because it has no task to run.
-    is_idle: bool,
-    /// Polls in this step, and how many make it a busy one.
-    polls: u32,
-    patience: u32,
-    /// Whether the step was cut short while files or sockets were in use.
-    pub(crate) is_unfinished: bool,
-    /// Stops the clock where a thread or a connection has its timeout.
-    alarm: Option<Pin<Box<Sleep>>>,
-    is_over: bool,
-    waker: Option<Waker>,
-}
-
-impl Park {
-    pub(crate) fn new(started: Duration) -> Self {
-        Self { started, ..Self::default() }
-    }
-
-    /// No task can go on. Returns whether that ends the step.
-    fn rests(&self) -> bool {
-        let Some((from, until)) = self.run else { return true };
-        let now = Instant::now();
-        // Tokio stops the clock at each multiple of 64 ms to sort its timers. Elsewhere a timer has fired, if perhaps for a task
-        // that this crate does not know.
-        let sorts = self.origin.is_none_or(|origin| (now - origin).as_millis().is_multiple_of(64));
-        now >= until || self.stops_at_timer && now > from && (self.has_run || !sorts)
-    }
-}
+const UNCONTROLLED: &str = "misrule cannot seed this tokio or reorder its tasks, or cannot read \
+    /proc/self/mem; schedules may replay differently";
 
 /// Does what must happen once a process, outside of nodes.
 pub(crate) fn prepare() {
@@ -100,11 +44,9 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     builder.on_thread_park(|| _ = host::current().inspect(|host| parks(host)));
     builder.on_thread_unpark(|| _ = host::current().inspect(|host| tell_time(host)));
     if IS_ACTIVE {
-        // No thread of the blocking pool is ever idle. With `parking_lot`, how one is woken depends on a `static`.
-        builder
-            .enable_io()
-            .thread_keep_alive(Duration::ZERO)
-            .on_thread_start(misrule_interpose::kernel::seed_thread);
+        // Each blocking closure gets a new thread, so none is ever idle. With `parking_lot`, how an idle
+        // thread is woken depends on a `static`.
+        builder.enable_io().thread_keep_alive(Duration::ZERO).on_thread_start(runtime::seed_thread);
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
@@ -233,35 +175,19 @@ fn count_poll(host: &Host) {
     interrupt(host, ends);
 }
 
-/// Does `act`, then runs tasks until none can go on, while the clock moves as told. Inside [`Host::enter`] only.
+/// Does `act`, then runs tasks until none can go on, while the clock moves as told. Inside [`Host::enter`]
+/// only.
 pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) {
-    // Tokio adds up how long tasks run, and starts to measure before they can tell the time: not from the clock of another node.
+    // Tokio adds up how long tasks run, and starts to measure before they can tell the time: not from the
+    // clock of another node.
     misrule_world::set_time(host.machine.with(|state| state.now()));
     runtime.block_on(async {
         let now = Instant::now();
-        let length = match run {
-            Run::Still => None,
-            Run::ToTimer(most) | Run::For(most) => Some(most),
-        };
-        {
-            let park = &mut host.process().park;
-            *park = Park {
-                started: park.started,
-                origin: park.origin.or(Some(now)),
-                run: length.map(|length| (now, now + length)),
-                stops_at_timer: matches!(run, Run::ToTimer(_)),
-                patience: if park.polls > park.patience && !park.is_unfinished {
-                    BUSY_POLLS
-                } else {
-                    PATIENCE
-                },
-                ..Park::default()
-            };
-        }
+        host.process().park.begin(now, run);
         tell_time(host);
         act();
         // Without any timer the thread would wait for ever.
-        let mut limit = pin!(length.map(sleep));
+        let mut limit = pin!(run.length().map(sleep));
         poll_fn(|cx| {
             if let Some(limit) = limit.as_mut().as_pin_mut()
                 && !limit.is_elapsed()
@@ -271,7 +197,8 @@ pub(crate) fn run(host: &Host, runtime: &Runtime, run: Run, act: impl FnOnce()) 
             let park = &mut host.process().park;
             if park.is_over {
                 // They would keep the runtime alive.
-                (park.waker, park.alarm) = (None, None);
+                park.waker = None;
+                park.alarm = None;
                 return Poll::Ready(());
             }
             park.waker = Some(cx.waker().clone());

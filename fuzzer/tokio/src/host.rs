@@ -1,8 +1,9 @@
-//! A running node, as its own code finds it. Sockets and files hold nothing but numbers: the thread knows which node runs.
+//! A running node, as its own code finds it. Sockets and files hold nothing but numbers: the thread knows
+//! which node runs.
 
-use crate::clock::{self, Park};
 use crate::log;
-use crate::task::Turns;
+use crate::park::Park;
+use crate::turns::Turns;
 use misrule_kernel::{Errno, Hooks, Machine, Setup, State};
 use misrule_world::{Answer, Call};
 use std::any::Any;
@@ -10,6 +11,9 @@ use std::cell::RefCell;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
+
+/// What a node does when tokio asks its epoll for events, and would wait this long.
+pub(crate) type Polls = fn(&Host, Option<Duration>);
 
 /// Everything of a running node but its tasks.
 pub(crate) struct Host {
@@ -41,10 +45,10 @@ thread_local! {
 }
 
 impl Host {
-    pub(crate) fn new(setup: Setup) -> Arc<Self> {
+    pub(crate) fn new(setup: Setup, polls: Polls) -> Arc<Self> {
         let process = Process { park: Park::new(setup.now), ..Process::default() };
         Arc::new_cyclic(|host| Self {
-            machine: Machine::new(setup, Box::new(Owner(host.clone()))),
+            machine: Machine::new(setup, Box::new(Owner { host: host.clone(), polls })),
             process: Mutex::new(process),
         })
     }
@@ -69,15 +73,18 @@ impl Host {
 }
 
 /// A host, as its kernel sees it.
-struct Owner(Weak<Host>);
+struct Owner {
+    host: Weak<Host>,
+    polls: Polls,
+}
 
 impl Hooks for Owner {
     fn polls(&self, idle: Option<Duration>) {
-        self.0.upgrade().inspect(|host| clock::polls(host, idle));
+        self.host.upgrade().inspect(|host| (self.polls)(host, idle));
     }
 
     fn on_thread(&self, run: &mut dyn FnMut()) {
-        self.0.upgrade().inspect(|host| host.enter(run));
+        self.host.upgrade().inspect(|host| host.enter(run));
     }
 }
 
@@ -112,9 +119,9 @@ pub(crate) fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::R
     })
 }
 
-/// Shows a value of this node in reports: `report("role", "leader")`. The last value of a name counts until the node stops.
-/// [`Service::guided_by_reports`](crate::Service::guided_by_reports) lets it guide the search, and a TLA+ specification
-/// finds it in `s.now`. Outside of misrule it does nothing.
+/// Shows a value of this node in reports: `report("role", "leader")`. The last value of a name counts until
+/// the node stops. [`Service::guided_by_reports`](crate::Service::guided_by_reports) lets it guide the
+/// search, and a TLA+ specification finds it in `s.now`. Outside of misrule it does nothing.
 #[expect(clippy::needless_pass_by_value, reason = "callers have values, not references")]
 pub fn report(name: &'static str, value: impl ToString) {
     let Some(host) = current() else { return };
@@ -126,8 +133,9 @@ pub fn report(name: &'static str, value: impl ToString) {
     }
 }
 
-/// The node's value of this type, made at its first use after each start. Keep a client's connection pool here, since a `static`
-/// would outlive the node: `per_node(reqwest::Client::new)`. Outside of misrule it makes a new value each time.
+/// The node's value of this type, made at its first use after each start. Keep a client's connection pool
+/// here, since a `static` would outlive the node: `per_node(reqwest::Client::new)`. Outside of misrule it
+/// makes a new value each time.
 pub fn per_node<T: Clone + Send + Sync + 'static>(make: impl FnOnce() -> T) -> T {
     let known = with(|process| process.kept.iter().find_map(|kept| Arc::clone(kept).downcast::<T>().ok()));
     let value = known.flatten().unwrap_or_else(|| {

@@ -1,10 +1,10 @@
 //! Runs tokio services in the world of misrule.
 //!
-//! Describe a service with [`Service`]. On Linux with glibc it runs as it is: inside a node, libc's sockets, files and threads are
-//! simulated.
+//! Describe a service with [`Service`]. On Linux with glibc it runs as it is: inside a node, libc's sockets,
+//! files and threads are simulated.
 //!
-//! Elsewhere a service uses this crate in the place of tokio. It is tokio, except for [`net`], [`fs`], [`task::spawn`],
-//! [`task::spawn_blocking`] and [`select!`], which call the same simulation directly.
+//! Elsewhere a service uses this crate in the place of tokio. It is tokio, except for [`net`], [`fs`],
+//! [`task::spawn`], [`task::spawn_blocking`] and [`select!`], which call the same simulation directly.
 
 mod checker;
 mod clients;
@@ -15,9 +15,12 @@ mod host;
 mod labels;
 mod log;
 pub mod net;
+mod node;
+mod park;
 mod service;
 mod system;
 pub mod task;
+mod turns;
 mod view;
 
 #[doc(hidden)]
@@ -29,7 +32,8 @@ pub use clients::Request;
 pub use event::event;
 pub use host::{per_node, report};
 pub use misrule_world::Answer;
-pub use service::{Ending, Node, Service};
+pub use node::Node;
+pub use service::{Ending, Service};
 pub use task::spawn;
 
 /// tokio's `select!`, which begins with a branch that the schedule chooses, and not with a random one.

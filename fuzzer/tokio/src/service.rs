@@ -2,12 +2,11 @@
 
 use crate::checker::Watcher;
 use crate::clients::{Clients, Request};
+use crate::node::Node;
 use crate::system::{Cluster, Main};
 use misrule_history::specifications::Named;
 use misrule_kernel::files::Shared;
-use misrule_world::{
-    Answer, Control, NodeId, Setting, Settings, SetupError, TOKIO_RULES, Target, outside, target,
-};
+use misrule_world::{Answer, Control, NodeId, Setting, SetupError, TOKIO_RULES, Target, outside, target};
 use std::fmt::Display;
 use std::io;
 use std::path::PathBuf;
@@ -16,7 +15,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 /// A tokio service under test.
 ///
-/// Its nodes are called `n1`, `n2` and so on. A node fails if a task panics, or if the service ends with an error.
+/// Its nodes are called `n1`, `n2` and so on. A node fails if a task panics, or if the service ends with an
+/// error.
 pub struct Service {
     name: &'static str,
     nodes: NodeId,
@@ -35,41 +35,6 @@ const DELAY_MAX: Duration = Duration::from_hours(100 * 365 * 24);
 
 /// The lens over what services report.
 const REPORTED: &str = "reported@impl";
-
-/// The node that a service runs on.
-#[derive(Clone, Debug)]
-pub struct Node {
-    pub(crate) number: NodeId,
-    pub(crate) nodes: NodeId,
-    pub(crate) settings: Arc<Settings>,
-}
-
-impl Node {
-    /// Its position among the nodes, from 0.
-    pub fn number(&self) -> usize {
-        self.number.into()
-    }
-
-    /// Its name, which is its host name too: `n1`.
-    pub fn name(&self) -> String {
-        format!("n{}", self.number + 1)
-    }
-
-    /// The names of all nodes.
-    pub fn names(&self) -> Vec<String> {
-        (1..=self.nodes).map(|number| format!("n{number}")).collect()
-    }
-
-    /// The names of the other nodes.
-    pub fn peers(&self) -> Vec<String> {
-        self.names().into_iter().filter(|name| *name != self.name()).collect()
-    }
-
-    /// The value of a setting of the target, such as `bug`.
-    pub fn setting(&self, name: &str) -> &str {
-        self.settings.word(name)
-    }
-}
 
 /// How a service may end: like a `main`.
 pub trait Ending {
@@ -131,8 +96,8 @@ impl Service {
         }
     }
 
-    /// Adds clients, which ask for `operations`: some of `get`, `put`, `cas` and `delete`. What they see must be
-    /// linearizable, and when faults have stopped they must be answered again.
+    /// Adds clients, which ask for `operations`: some of `get`, `put`, `cas` and `delete`. What they see must
+    /// be linearizable, and when faults have stopped they must be answered again.
     ///
     /// # Panics
     /// If there is no such operation: an error of the adapter.
@@ -146,38 +111,40 @@ impl Service {
         self
     }
 
-    /// Lets clients ask again when no answer comes. Only for a service that knows a request when it comes again, by
-    /// [`Request::id`].
+    /// Lets clients ask again when no answer comes. Only for a service that knows a request when it comes
+    /// again, by [`Request::id`].
     #[must_use]
     pub fn clients_ask_again(mut self) -> Self {
         self.ask_again = true;
         self
     }
 
-    /// Says that clients are answered while so many nodes are down. Without it they only must be when all run.
+    /// Says that clients are answered while so many nodes are down. Without it they only must be when all
+    /// run.
     #[must_use]
     pub fn may_stay_down(mut self, nodes: u8) -> Self {
         self.may_stay_down = nodes;
         self
     }
 
-    /// Guides the search by what the nodes [report](crate::report): schedules that lead to a new combination are kept. For a
-    /// service that reports a few small values, such as roles.
+    /// Guides the search by what the nodes [report](crate::report): schedules that lead to a new combination
+    /// are kept. For a service that reports a few small values, such as roles.
     #[must_use]
     pub fn guided_by_reports(mut self) -> Self {
         self.is_guided = true;
         self
     }
 
-    /// Lets nodes read a real file or directory, such as their configuration or certificates. A relative path starts at the
-    /// working directory. Nodes cannot change it: what they write goes to their own disk.
+    /// Lets nodes read a real file or directory, such as their configuration or certificates. A relative path
+    /// starts at the working directory. Nodes cannot change it: what they write goes to their own disk.
     #[must_use]
     pub fn reads(mut self, path: impl Into<PathBuf>) -> Self {
         self.reads.push(path.into());
         self
     }
 
-    /// Starts the clocks on a later day than 2026-01-01, such as `"2027-03-01"`: one on which the service's certificates are valid.
+    /// Starts the clocks on a later day than 2026-01-01, such as `"2027-03-01"`: one on which the service's
+    /// certificates are valid.
     ///
     /// # Panics
     /// If that is no date, or an earlier one: an error of the adapter.

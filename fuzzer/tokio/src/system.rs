@@ -1,10 +1,11 @@
 //! The nodes of a service in a world.
 
 use crate::clients::Clients;
-use crate::clock::{self, Run};
+use crate::clock;
 use crate::host::{self, Host};
 use crate::labels::Labels;
-use crate::service::Node;
+use crate::node::Node;
+use crate::park::Run;
 use crate::view::View;
 use misrule_interpose::runtime::Runtime;
 use misrule_kernel::files::Shared;
@@ -29,8 +30,8 @@ const SYNC: u8 = 1;
 const SEED: u8 = 0;
 const DISORDER: u8 = 1;
 
-/// How far a clock runs in a step of a recovery, and under a contract that orders timers: all clocks must run equally fast
-/// there.
+/// How far a clock runs in a step of a recovery, and under a contract that orders timers: all clocks must run
+/// equally fast there.
 const TICK: Duration = Duration::from_millis(10);
 
 /// What runs on each node; returns the error with which the service ends, if any.
@@ -153,7 +154,8 @@ impl Cluster {
     fn step(&self, server: &mut Server, run: Run, cx: &mut Context<Packet>, act: impl FnOnce(&Host)) {
         // Destructors that panicked when a process died say nothing about this step.
         let _ = caught_panic();
-        let (host, disorder) = (&server.host, cx.draw(DISORDER));
+        let host = &server.host;
+        let disorder = cx.draw(DISORDER);
         host.machine.with(|state| state.begin(disorder));
         host.enter(|| match &server.runtime {
             Some(runtime) => clock::run(host, runtime, run, || act(host)),
@@ -228,7 +230,8 @@ impl System for Cluster {
     }
 
     fn boot(&self, cx: &mut Context<Packet>) -> Result<Server, BootError> {
-        let (number, nodes) = (cx.me(), cx.nodes());
+        let number = cx.me();
+        let nodes = cx.nodes();
         self.greet(cx);
         // A clock does not go back because its node starts again.
         let now = if cx.restarts() { self.latest.get() } else { self.first };
@@ -236,9 +239,12 @@ impl System for Cluster {
         if number == 0 && !cx.restarts() {
             self.labels.take();
         }
-        let (seed, shared) = (cx.draw(SEED), Arc::clone(&self.shared));
-        let (rules, disk) = (self.rules, cx.disk());
-        let host = Host::new(misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now });
+        let seed = cx.draw(SEED);
+        let shared = Arc::clone(&self.shared);
+        let rules = self.rules;
+        let disk = cx.disk();
+        let setup = misrule_kernel::Setup { me: number, nodes, rules, disk, shared, seed, now };
+        let host = Host::new(setup, clock::polls);
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
         // Tokio reads the clock when it makes a runtime.
         if self.rules == Rules::V2 {
@@ -247,8 +253,8 @@ impl System for Cluster {
         let runtime = host.enter(|| clock::runtime(&host, seed));
         let runtime = runtime.map_err(|error| BootError(format!("no tokio runtime: {error}")))?;
         let mut server = Server { runtime: Some(runtime), host, idle: 0, ticks: 0, view: View::default() };
-        let (main, node) =
-            (Arc::clone(&self.main), Node { number, nodes, settings: Arc::clone(&self.settings) });
+        let main = Arc::clone(&self.main);
+        let node = Node { number, nodes, settings: Arc::clone(&self.settings) };
         cx.set_timer(CLOCK);
         self.step(&mut server, Run::Still, cx, |_| {
             crate::task::spawn_local(async move {
@@ -275,7 +281,8 @@ impl System for Cluster {
                     server.host.machine.with(|state| state.lose_touch(|node| self.is_gone(node)));
                 }
                 let run = if self.recovers.get().is_some() {
-                    // Timers of a recovery take more rounds the oftener they fire, and a round must not get shorter.
+                    // Timers of a recovery take more rounds the oftener they fire, and a round must not get
+                    // shorter.
                     server.ticks += 1;
                     Run::For(TICK * (1 + server.ticks / 16))
                 } else if self.has_clock {
@@ -285,7 +292,8 @@ impl System for Cluster {
                 };
                 self.step(server, run, cx, |_| {});
                 let has_run = server.host.process().park.has_run;
-                // An `interval` fires once for each tick that it has missed, so an idle clock jumps about a minute at most.
+                // An `interval` fires once for each tick that it has missed, so an idle clock jumps about a
+                // minute at most.
                 let most = if self.rules == Rules::V1 { 16 } else { 6 };
                 server.idle = if has_run { 0 } else { (server.idle + 1).min(most) };
             }

@@ -1,11 +1,10 @@
 //! tokio's `task`, whose tasks run in an order that schedules choose.
 
 use crate::host;
-use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::ops::{Deref, DerefMut};
 use std::pin::pin;
-use std::task::{Poll, Waker};
+use std::task::Poll;
 
 pub use tokio::task::*;
 
@@ -98,54 +97,19 @@ impl<T> DerefMut for JoinSet<T> {
     }
 }
 
-/// The tasks of [`in_turn`] that can go on. They run one at a time, in an order that does not depend on who woke them.
-#[derive(Default)]
-pub(crate) struct Turns {
-    /// Whether tokio's own queue follows the schedule, so that no task needs a turn.
-    pub(crate) are_skipped: bool,
-    ready: BTreeMap<u32, Waker>,
-    /// Whose turn it is.
-    turn: Option<u32>,
-    last: u32,
-    /// Tasks so far.
-    count: u32,
-}
-
-impl Turns {
-    /// Whether a task that was woken may run now. Otherwise it is woken when it may.
-    fn may_run(&mut self, task: u32, waker: &Waker) -> bool {
-        let may = self.turn.take_if(|turn| *turn == task).is_some();
-        if !may {
-            self.ready.insert(task, waker.clone());
-        }
-        may
-    }
-
-    /// Picks the task that runs next, and returns its waker. `skip` gets the number of ready tasks.
-    pub(crate) fn pick(&mut self, skip: impl FnOnce(usize) -> usize) -> Option<Waker> {
-        let behind = self.ready.range(self.last + 1..).chain(self.ready.range(..=self.last));
-        let task = *behind.map(|(task, _)| task).nth(skip(self.ready.len()))?;
-        (self.turn, self.last) = (Some(task), task);
-        self.ready.remove(&task)
-    }
-}
-
-/// A task among the [`Turns`].
+/// A task among the [`Turns`](crate::turns::Turns).
 struct Number(u32);
 
 impl Drop for Number {
     /// An aborted task must not be picked: waking it would wake nobody.
     fn drop(&mut self) {
-        drop(host::with(|process| process.turns.ready.remove(&self.0)));
+        drop(host::with(|process| process.turns.remove(self.0)));
     }
 }
 
 /// Lets a task run only when it is its turn.
 fn in_turn<F: Future>(task: F) -> impl Future<Output = F::Output> {
-    let number = host::with(|process| {
-        process.turns.count += 1;
-        (!process.turns.are_skipped).then(|| Number(process.turns.count))
-    });
+    let number = host::with(|process| process.turns.add().map(Number));
     async move {
         let (number, mut task) = (number.flatten(), pin!(task));
         poll_fn(|cx| {

@@ -1,6 +1,5 @@
 //! Whose code this thread runs, and the answers that it gets.
 
-use crate::generators;
 use std::cell::Cell;
 use std::time::Duration;
 
@@ -25,9 +24,10 @@ pub(crate) struct Here {
     pub(crate) in_execution: Cell<bool>,
     /// Whether thread-locals may hold something that was asked for.
     pub(crate) is_used: Cell<bool>,
-    answered: Cell<bool>,
+    pub(crate) answered: Cell<bool>,
     pub(crate) seed: Cell<u64>,
-    /// Since the start of the execution, in nanoseconds: what the adapter says, and what nodes have waited besides.
+    /// Since the start of the execution, in nanoseconds: what the adapter says, and what nodes have waited
+    /// besides.
     time: Cell<u64>,
     waited: Cell<u64>,
     /// How many words of entropy each node has got. Those of one do not depend on what others do.
@@ -55,14 +55,14 @@ pub fn inside<R>(node: u8, run: impl FnOnce() -> R) -> R {
     run_as(node + 1, run)
 }
 
-/// Runs code of an adapter that deals with the system itself, such as one whose nodes are processes. It may start threads, and
-/// sees the real time.
+/// Runs code of an adapter that deals with the system itself, such as one whose nodes are processes. It may
+/// start threads, and sees the real time.
 pub fn outside<R>(run: impl FnOnce() -> R) -> R {
     run_as(0, run)
 }
 
-/// Runs code of a node that draws random numbers of which nothing remains, since the adapter puts others in their place. They are
-/// real ones, and executions need no threads of their own for them.
+/// Runs code of a node that draws random numbers of which nothing remains, since the adapter puts others in
+/// their place. They are real ones, and executions need no threads of their own for them.
 #[inline]
 pub fn with_any_entropy<R>(run: impl FnOnce() -> R) -> R {
     run_as(ANY_ENTROPY, run)
@@ -82,17 +82,8 @@ fn run_as<R>(who: u8, run: impl FnOnce() -> R) -> R {
     run()
 }
 
-/// Begins an execution: entropy depends on the seed of its schedule, and its clocks show the start.
-pub fn seed(seed: u64) {
-    HERE.with(|here| {
-        here.seed.set(seed);
-        here.time.set(0);
-    });
-    generators::seed(seed);
-}
-
-/// Says what time it is in the node whose code runs: so long after the start of the execution. All clocks that it can look at
-/// show that until the next call.
+/// Says what time it is in the node whose code runs: so long after the start of the execution. All clocks
+/// that it can look at show that until the next call.
 pub fn set_time(since_start: Duration) {
     HERE.with(|here| here.time.set(nanoseconds(since_start)));
 }
@@ -110,11 +101,6 @@ pub fn in_execution() -> bool {
     HERE.with(|here| here.in_execution.get())
 }
 
-/// Whether this thread has given a fixed answer or random number, which thread-locals may hold now.
-pub fn has_answered() -> bool {
-    HERE.with(|here| here.answered.get()) || generators::are_used()
-}
-
 fn nanoseconds(time: Duration) -> u64 {
     time.as_nanos().try_into().unwrap_or(u64::MAX)
 }
@@ -123,12 +109,15 @@ fn nanoseconds(time: Duration) -> u64 {
 pub(crate) fn without_trace(draw: impl FnOnce()) {
     HERE.with(|here| {
         let words = &here.words[usize::from(CHECKER) + 1];
-        let before = (here.seed.replace(0), words.replace(0), here.is_used.get(), here.answered.get());
+        let seed = here.seed.replace(0);
+        let drawn = words.replace(0);
+        let is_used = here.is_used.get();
+        let answered = here.answered.get();
         inside(CHECKER, draw);
-        here.seed.set(before.0);
-        words.set(before.1);
-        here.is_used.set(before.2);
-        here.answered.set(before.3);
+        here.seed.set(seed);
+        words.set(drawn);
+        here.is_used.set(is_used);
+        here.answered.set(answered);
     });
 }
 
@@ -156,12 +145,19 @@ impl Here {
         self.words.iter().zip(&other.words).for_each(|(own, other)| own.swap(other));
     }
 
+    /// Begins an execution with this seed, at the start of time.
+    pub(crate) fn begin(&self, seed: u64) {
+        self.seed.set(seed);
+        self.time.set(0);
+    }
+
     fn answers(&self) {
         self.is_used.set(true);
         self.answered.set(true);
     }
 
-    /// Whether entropy is fixed for whoever runs. If not, thread-locals may hold some that is real from now on.
+    /// Whether entropy is fixed for whoever runs. If not, thread-locals may hold some that is real from now
+    /// on.
     pub(crate) fn fixes_entropy(&self) -> bool {
         if self.who.get() == ANY_ENTROPY {
             return false;

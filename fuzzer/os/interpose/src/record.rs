@@ -1,14 +1,25 @@
 //! Writes down what nodes ask the system for, with the place in the code.
 
+mod frame;
+#[cfg(not(feature = "places"))]
+mod no_stack;
+#[cfg(feature = "places")]
+mod stack;
+
 use crate::here::outside;
-use backtrace::Backtrace;
+use frame::Frame;
+#[cfg(not(feature = "places"))]
+use no_stack::{Stack, UNKNOWN_CALLER, UNKNOWN_PLACE};
+#[cfg(feature = "places")]
+use stack::{Stack, UNKNOWN_CALLER, UNKNOWN_PLACE};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 /// Calls of one function are written down up to this number: each takes some 20 µs.
 const CALLS_MAX: u64 = 10_000;
 
-/// Crates that people call to get something random or the time: the place in the code is where they are called from.
+/// Crates that people call to get something random or the time: the place in the code is where they are
+/// called from.
 const SOURCES: [&str; 13] = [
     "std",
     "core",
@@ -62,7 +73,8 @@ pub struct Asked {
     pub kind: Kind,
     /// The function as people know it, such as `SystemTime::now`; `HashMap` for the order of one.
     pub call: String,
-    /// The code that called it: `crate/src/file.rs:line`, or a function where the program has no line numbers.
+    /// The code that called it: `crate/src/file.rs:line`, or a function where the program has no line
+    /// numbers. It is unknown without the feature `places`.
     pub place: String,
     /// Who called that code, the nearest first.
     pub callers: Vec<String>,
@@ -82,7 +94,7 @@ struct Calls {
     count: u64,
     /// The number of the last one among all calls.
     last: u64,
-    trace: Backtrace,
+    stack: Stack,
 }
 
 /// A recording in progress.
@@ -116,10 +128,9 @@ pub fn recorded() -> Vec<Asked> {
     let mut ways: Vec<_> = notes.ways.into_iter().collect();
     ways.sort_by_key(|(_, calls)| std::cmp::Reverse(calls.last));
     let mut all: Vec<Asked> = Vec::new();
-    for ((function, _), Calls { kind, call, count, mut trace, .. }) in ways {
-        trace.resolve();
+    for ((function, _), Calls { kind, call, count, stack, .. }) in ways {
         let is_often = notes.counts.get(function).is_some_and(|count| *count > CALLS_MAX);
-        let asked = Asked { count, is_often, ..told(kind, function, call, &trace) };
+        let asked = Asked { count, is_often, ..told(kind, function, call, stack) };
         match all.iter_mut().find(|known| (&known.call, &known.place) == (&asked.call, &asked.place)) {
             Some(known) => known.count += count,
             None => all.push(asked),
@@ -128,18 +139,19 @@ pub fn recorded() -> Vec<Asked> {
     all
 }
 
-/// Writes down that a node calls a function of libc, which `call` stands for in Rust.
+/// Whether this thread records.
 #[inline]
-pub(crate) fn note(kind: Kind, function: &'static str, call: &'static str) {
-    // With a kernel, clocks follow the schedule and real files are those that the adapter has named: there is nothing to tell.
-    if IS_ON.get() && !(matches!(kind, Kind::Clock | Kind::Sleep | Kind::File) && crate::kernel::is_present())
-    {
-        // Calls made while recording are not the node's.
-        outside(|| NOTES.with_borrow_mut(|notes| write_down(notes.as_mut(), kind, function, call)));
-    }
+pub(crate) fn is_on() -> bool {
+    IS_ON.get()
 }
 
+/// Adds a call to this thread's recording.
 #[cold]
+pub(crate) fn add(kind: Kind, function: &'static str, call: &'static str) {
+    // Calls made while recording are not the node's.
+    outside(|| NOTES.with_borrow_mut(|notes| write_down(notes.as_mut(), kind, function, call)));
+}
+
 fn write_down(notes: Option<&mut Notes>, kind: Kind, function: &'static str, call: &'static str) {
     let Some(notes) = notes else { return };
     notes.calls += 1;
@@ -148,63 +160,16 @@ fn write_down(notes: Option<&mut Notes>, kind: Kind, function: &'static str, cal
     if *count > CALLS_MAX {
         return;
     }
-    let trace = Backtrace::new_unresolved();
-    let addresses = trace.frames().iter().map(|frame| frame.ip().addr()).collect();
-    let calls =
-        notes.ways.entry((function, addresses)).or_insert(Calls { kind, call, count: 0, last: 0, trace });
+    let stack = Stack::capture();
+    let way = (function, stack.addresses());
+    let calls = notes.ways.entry(way).or_insert(Calls { kind, call, count: 0, last: 0, stack });
     calls.count += 1;
     calls.last = notes.calls;
 }
 
-/// A function that was running.
-#[derive(Debug)]
-struct Frame {
-    name: String,
-    /// Its file and line, where the program has them.
-    place: Option<String>,
-}
-
-impl Frame {
-    /// The crate that it is of, as far as file and name tell.
-    fn package(&self) -> &str {
-        match &self.place {
-            Some(place) => place.split('/').next().unwrap_or_default(),
-            None => self.name.trim_start_matches(['<', '&']).split("::").next().unwrap_or_default(),
-        }
-    }
-
-    fn is_at(&self, file: &str) -> bool {
-        self.place.as_ref().is_some_and(|place| place.starts_with(file))
-    }
-
-    /// The last part of its name without type parameters. Names of functions that were inlined have no other.
-    fn function(&self) -> &str {
-        let mut depth = 0;
-        let parts = self.name.split(|c| {
-            depth += i32::from(c == '<') - i32::from(c == '>');
-            depth == 0 && c == ':'
-        });
-        let last = parts.filter(|part| !part.is_empty() && !part.starts_with(['<', '{'])).last();
-        last.and_then(|part| part.split('<').next()).unwrap_or(&self.name)
-    }
-
-    fn told(&self) -> String {
-        self.place.clone().unwrap_or_else(|| self.name.clone())
-    }
-}
-
 /// The functions from the one that called libc outwards to the node's own.
-fn frames(trace: &Backtrace, function: &str) -> Vec<Frame> {
-    let symbols = trace.frames().iter().flat_map(backtrace::BacktraceFrame::symbols);
-    let frames: Vec<Frame> = symbols
-        .filter_map(|symbol| {
-            // Without the hash at its end.
-            let name = format!("{:#}", symbol.name()?);
-            let file = symbol.filename().map(|file| normalized(&file.to_string_lossy()));
-            let place = file.zip(symbol.lineno()).map(|(file, line)| format!("{file}:{line}"));
-            Some(Frame { name, place })
-        })
-        .collect();
+fn frames(stack: Stack, function: &str) -> Vec<Frame> {
+    let frames = stack.frames();
     let called =
         frames.iter().rposition(|frame| frame.is_at("interpose/src/libc_calls/") || frame.name == function);
     let frames = frames.into_iter().skip(called.map_or(0, |at| at + 1));
@@ -215,8 +180,8 @@ fn frames(trace: &Backtrace, function: &str) -> Vec<Frame> {
     frames.take_while(|frame| !is_misrule(frame)).collect()
 }
 
-fn told(kind: Kind, function: &str, call: &str, trace: &Backtrace) -> Asked {
-    let frames = frames(trace, function);
+fn told(kind: Kind, function: &str, call: &str, stack: Stack) -> Asked {
+    let frames = frames(stack, function);
     let is_source = |frame: &Frame| SOURCES.contains(&frame.package());
     let sources = frames.iter().take_while(|frame| is_source(frame)).count();
     let is_order =
@@ -228,14 +193,14 @@ fn told(kind: Kind, function: &str, call: &str, trace: &Backtrace) -> Asked {
         None => call.to_owned(),
     };
     let mut callers = frames[sources..].iter().filter(|frame| !is_source(frame)).map(Frame::told);
-    let place = callers.next().unwrap_or_else(|| "unknown".to_owned());
+    let place = callers.next().unwrap_or_else(|| UNKNOWN_PLACE.to_owned());
     Asked { kind, call, place, callers: callers.collect(), count: 1, is_often: false }
 }
 
 /// Who has called this function of libc: the place, and the first one above it that is in another crate.
 pub(crate) fn caller(function: &str) -> String {
     const PASSES_ON: [&str; 6] = ["libc", "mio", "socket2", "tokio", "rustix", "misrule_tokio"];
-    let frames = outside(|| frames(&Backtrace::new(), function));
+    let frames = outside(|| frames(Stack::capture(), function));
     let is_own = |frame: &&Frame| {
         let package = frame.package();
         let is_known = SOURCES.contains(&package) || PASSES_ON.contains(&package);
@@ -245,7 +210,7 @@ pub(crate) fn caller(function: &str) -> String {
     };
     let mut own = frames.iter().filter(is_own);
     let Some(first) = own.next() else {
-        return "code without debug information".to_owned();
+        return UNKNOWN_CALLER.to_owned();
     };
     match own.find(|frame| frame.package() != first.package()) {
         Some(above) if !above.told().contains("misrule") && above.package() != "kernel" => {
@@ -255,7 +220,8 @@ pub(crate) fn caller(function: &str) -> String {
     }
 }
 
-/// The path of a file of code from its crate's folder on, without machine, registry and version: `crate/src/file.rs`.
+/// The path of a file of code from its crate's folder on, without machine, registry and version:
+/// `crate/src/file.rs`.
 pub fn normalized(file: &str) -> String {
     let file = file.replace('\\', "/");
     let parts: Vec<&str> = file.split('/').collect();

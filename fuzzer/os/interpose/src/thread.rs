@@ -1,6 +1,6 @@
 //! Runs each execution with empty thread-locals, on a new thread if this one has been used.
 
-use crate::here::{HERE, outside};
+use crate::here::{HERE, in_execution, outside};
 use crate::{generators, record};
 use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -32,8 +32,8 @@ impl Drop for Parked {
     }
 }
 
-/// Keeps threads that [`lend`] has started alive, and with them their thread-locals. Declare it after the values that it
-/// protects, so that it is dropped last.
+/// Keeps threads that [`lend`] has started alive, and with them their thread-locals. Declare it after the
+/// values that it protects, so that it is dropped last.
 #[derive(Default)]
 pub struct KeepAlive(Vec<Arc<Parked>>);
 
@@ -48,6 +48,17 @@ impl KeepAlive {
     }
 }
 
+/// Begins an execution: entropy depends on the seed of its schedule, and its clocks show the start.
+pub fn seed(seed: u64) {
+    HERE.with(|here| here.begin(seed));
+    generators::seed(seed);
+}
+
+/// Whether this thread has given a fixed answer or random number, which thread-locals may hold now.
+pub fn has_answered() -> bool {
+    HERE.with(|here| here.answered.get()) || generators::are_used()
+}
+
 /// Ends the execution, after a panic too.
 struct Ends;
 impl Drop for Ends {
@@ -58,8 +69,8 @@ impl Drop for Ends {
 
 /// Runs a whole execution, so that the same schedule leaves the same values in thread-locals.
 ///
-/// `run` runs on this thread if the thread has never asked for entropy and no node on it has read a clock. Otherwise it
-/// runs on a new thread. An execution inside another one is part of the outer one.
+/// `run` runs on this thread if the thread has never asked for entropy and no node on it has read a clock.
+/// Otherwise it runs on a new thread. An execution inside another one is part of the outer one.
 ///
 /// ```
 /// assert_eq!(*misrule_interpose::execution(|| std::sync::Arc::new(7)), 7);
@@ -85,34 +96,40 @@ pub fn execution<R: Send>(run: impl FnOnce() -> R + Send) -> R {
 
 /// Like [`execution`], for a closure and a result that are not `Send`.
 ///
-/// The caller is blocked while `run` runs, so `Rc`, `Cell` and the like are never used by two threads at once.
+/// The caller is blocked while `run` runs, so `Rc`, `Cell` and the like are never used by two threads at
+/// once.
 ///
 /// ```compile_fail,E0133
 /// misrule_interpose::lend(|| std::rc::Rc::new(7));
 /// ```
 ///
 /// # Safety
-/// `run` may be called on another thread, which ends when this call has returned and no [`KeepAlive`] holds it.
+/// `run` may be called on another thread, which ends when this call has returned and no [`KeepAlive`] holds
+/// it.
 ///
-/// - A value that `run` returns or stores, and that may point into thread-locals, must be dropped before that thread
-///   ends. Call [`KeepAlive::add_current`] inside `run`, and keep the `KeepAlive` for as long as the value.
+/// - A value that `run` returns or stores, and that may point into thread-locals, must be dropped before that
+///   thread ends. Call [`KeepAlive::add_current`] inside `run`, and keep the `KeepAlive` for as long as the
+///   value.
 /// - The memory safety of what `run` captures or returns must not depend on which thread uses it.
 ///
 /// # Panics
 /// If `run` does, or if the system cannot start a thread.
 pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
     generators::install();
-    let (in_execution, is_used) = HERE.with(|here| (here.in_execution.get(), here.is_used.get()));
-    if in_execution {
+    if in_execution() {
         return run();
     }
+    // A new thread costs as much as a short execution, so this one serves until its thread-locals are used.
+    let is_used = HERE.with(|here| here.is_used.get());
     if !(is_used && crate::IS_ACTIVE) {
         return here(run);
     }
-    let (seed, mut notes) = (HERE.with(|here| here.seed.get()), record::swap(None));
-    let (mut run, mut result) = (Some(run), None);
+    let inherited = HERE.with(|here| here.seed.get());
+    let mut notes = record::swap(None);
+    let mut run = Some(run);
+    let mut result = None;
     let mut job = || {
-        crate::seed(seed);
+        seed(inherited);
         record::swap(notes.take());
         result = run.take().map(|run| catch_unwind(AssertUnwindSafe(|| here(run))));
         notes = record::swap(None);
@@ -125,9 +142,11 @@ pub unsafe fn lend<R>(run: impl FnOnce() -> R) -> R {
     result.expect("the thread has run the job").unwrap_or_else(|panic| resume_unwind(panic))
 }
 
-/// Runs `run` on a new thread, outside of any node, and waits for it. `None` if it panics or no thread can start.
+/// Runs `run` on a new thread, outside of any node, and waits for it. `None` if it panics or no thread can
+/// start.
 ///
-/// For what a process finds out once: it leaves no mark on the thread-locals of an execution, and is in no tokio runtime.
+/// For what a process finds out once: it leaves no mark on the thread-locals of an execution, and is in no
+/// tokio runtime.
 pub fn aside<R: Send + 'static>(run: fn() -> R) -> Option<R> {
     outside(|| Builder::new().spawn(run).ok()?.join().ok())
 }
@@ -158,9 +177,11 @@ impl Job {
 /// # Safety
 /// As for [`lend`].
 unsafe fn on_new_thread(mut job: &mut dyn FnMut()) -> Arc<Parked> {
-    let ((release, released), (running, finished)) = (channel(), channel::<()>());
+    let (release, released) = channel();
+    let (running, finished) = channel::<()>();
     let parked = Arc::new(Parked { release: Some(release), thread: OnceLock::new() });
-    let (this, job) = (Arc::downgrade(&parked), Job((&raw mut job).cast()));
+    let this = Arc::downgrade(&parked);
+    let job = Job((&raw mut job).cast());
     // With the same name, a panic or a stack overflow prints the same on either thread.
     let name = current().name().unwrap_or("execution").to_owned();
     let thread = Builder::new().name(name).stack_size(STACK).spawn(move || {

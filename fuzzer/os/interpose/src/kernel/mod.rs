@@ -10,7 +10,7 @@ pub use call::{
 use std::cell::Cell;
 use std::ptr::NonNull;
 use std::sync::Arc;
-pub use threads::{Thread, seed_thread, suspend};
+pub use threads::{Thread, suspend};
 
 /// Answers a node's calls on sockets, files and threads.
 pub trait Kernel: Send + Sync {
@@ -29,8 +29,8 @@ pub trait Kernel: Send + Sync {
     /// Runs a new thread of the node, from its start to its end.
     fn on_thread(self: Arc<Self>, run: &mut dyn FnMut());
 
-    /// Exchanges thread-locals of the step with those that the kernel holds. Where threads take turns, the one that stops calls
-    /// it, and then the one that continues.
+    /// Exchanges thread-locals of the step with those that the kernel holds. Where threads take turns, the
+    /// one that stops calls it, and then the one that continues.
     fn swap_locals(&self);
 }
 
@@ -66,6 +66,7 @@ pub(crate) fn is_present() -> bool {
 /// Asks the kernel of the node whose code runs; `None` if there is none.
 pub(crate) fn current<R>(ask: impl FnOnce(&Arc<dyn Kernel>) -> R) -> Option<R> {
     let kernel = KERNEL.get().filter(|_| is_present())?;
-    // SAFETY: whoever has set the pointer keeps the kernel there: `with` further up this stack, or this thread until it ends.
+    // SAFETY: whoever has set the pointer keeps the kernel there: `with` further up this stack, or this
+    // thread until it ends.
     Some(ask(unsafe { kernel.as_ref() }))
 }

@@ -1,4 +1,5 @@
-//! The threads of a node. They are real, since each needs its own stack and thread-locals, but only one runs at a time.
+//! The threads of a node. They are real, since each needs its own stack and thread-locals, but only one runs
+//! at a time.
 
 use super::Kernel;
 use crate::here::{HERE, Here, outside};
@@ -71,8 +72,8 @@ impl Turn {
 
     /// The whole life of a new thread.
     pub(crate) fn live(self: Arc<Self>, kernel: Arc<dyn Kernel>, run: &mut dyn FnMut()) {
-        // Thread-locals are dropped in reverse order of their first use. So those of the step outlive `OWN`, and the node's own are
-        // dropped before it, while the thread still has its turn and its kernel.
+        // Thread-locals are dropped in reverse order of their first use. So those of the step outlive `OWN`,
+        // and the node's own are dropped before it, while the thread still has its turn and its kernel.
         self.continue_after(Phase::Stopped, &*kernel);
         OWN.set(Some(Own { turn: self, kernel: Arc::clone(&kernel) }));
         OWN.with_borrow(|own| super::set(own.as_ref().map(|own| (&own.kernel).into())));
@@ -116,12 +117,4 @@ pub fn suspend(kernel: &dyn Kernel) {
         turn.give(Phase::Stopped, Carried::take(kernel));
         turn.continue_after(Phase::Stopped, kernel);
     }
-}
-
-/// Seeds the generators that would look at this thread's id. Call it first on a new thread, once Rust has set the thread up.
-pub fn seed_thread() {
-    let seed = HERE.with(Here::entropy);
-    fastrand::seed(seed);
-    #[cfg(feature = "tokio")]
-    crate::runtime::futures::seed(seed);
 }

@@ -1,5 +1,6 @@
 //! Calls on descriptors of any kind, and waiting for several.
 
+use super::parts::{gather, scatter};
 use super::sockets::{check_own, is_kept_in};
 use super::{answer, ask, bytes, is_simulated, room};
 use crate::here::Here;
@@ -38,7 +39,8 @@ simulate! {
             on(fd, OnDescriptor::Write { bytes: &gather(parts, offset(count.into())?), at: Some(offset(at)?) })
         }
     }
-    // Rust aborts if these two say that a descriptor is not open, and a `static` may hold one of a node that is gone.
+    // Rust aborts if these two say that a descriptor is not open, and a `static` may hold one of a node that
+    // is gone.
     close: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Close).or(Ok(0)) }
     fcntl | fcntl64: (fd: c_int, command: c_int, value: c_long) -> c_int, {
         if is_simulated(fd) => match command {
@@ -46,7 +48,9 @@ simulate! {
             _ => on(fd, OnDescriptor::Control { command, value: value as c_int }),
         }
     }
-    dup: (fd: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Control { command: libc::F_DUPFD, value: 0 }) }
+    dup: (fd: c_int) -> c_int, {
+        if is_simulated(fd) => on(fd, OnDescriptor::Control { command: libc::F_DUPFD, value: 0 })
+    }
     ioctl: (fd: c_int, request: c_ulong, value: *mut c_int) -> c_int, {
         if is_simulated(fd) => match request {
             libc::FIONBIO => on(fd, OnDescriptor::SetNonblocking(value.read() != 0)),
@@ -72,7 +76,9 @@ simulate! {
         }
     }
     posix_fallocate | posix_fallocate64: (fd: c_int, at: off_t, len: off_t) -> c_int, {
-        if is_simulated(fd) => Ok(if fallocate(fd, 0, at, len) == 0 { 0 } else { super::error().unsigned_abs() as usize })
+        if is_simulated(fd) => {
+            Ok(if fallocate(fd, 0, at, len) == 0 { 0 } else { super::error().unsigned_abs() as usize })
+        }
     }
     flock: (fd: c_int, operation: c_int) -> c_int, { if is_simulated(fd) => on(fd, OnDescriptor::Lock(operation)) }
     // Hints, and what the disk does not keep.
@@ -80,10 +86,14 @@ simulate! {
         if is_simulated(fd) => Ok(0)
     }
     fchmod | fchown | futimens: (fd: c_int, first: size_t, second: size_t) -> c_int, {
-        if is_simulated(fd) || kernel::is_present() => if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
+        if is_simulated(fd) || kernel::is_present() => {
+            if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
+        }
     }
     // With these errors callers read and write instead.
-    copy_file_range: (from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint) -> ssize_t, {
+    copy_file_range: (
+        from: c_int, at: *mut off_t, to: c_int, place: *mut off_t, count: size_t, flags: c_uint
+    ) -> ssize_t, {
         else libc::syscall(libc::SYS_copy_file_range, from, at, to, place, count, flags) as ssize_t,
         if is_simulated(from.max(to)) => Err(Error::Code(libc::EXDEV))
     }
@@ -94,7 +104,9 @@ simulate! {
         if is_simulated(from.max(to)) => Err(Error::Code(libc::EINVAL))
     }
 
-    eventfd: (count: c_uint, flags: c_int) -> c_int, { if kernel::is_present() => ask(Call::NewCounter { count, flags }) }
+    eventfd: (count: c_uint, flags: c_int) -> c_int, {
+        if kernel::is_present() => ask(Call::NewCounter { count, flags })
+    }
     epoll_create | epoll_create1: (flags: c_int) -> c_int, { if kernel::is_present() => ask(Call::NewEpoll) }
     epoll_ctl: (epoll: c_int, operation: c_int, fd: c_int, event: *mut epoll_event) -> c_int, {
         if is_simulated(epoll) => {
@@ -107,7 +119,9 @@ simulate! {
         if is_simulated(epoll) => events(epoll, room(out.cast(), offset(count.into())? as usize), timeout)
     }
 
-    mmap | mmap64: (at: *mut c_void, len: size_t, protection: c_int, flags: c_int, fd: c_int, offset: off_t) -> *mut c_void, {
+    mmap | mmap64: (
+        at: *mut c_void, len: size_t, protection: c_int, flags: c_int, fd: c_int, offset: off_t
+    ) -> *mut c_void, {
         if is_simulated(fd) => {
             super::refuse("mmap", "files mapped into memory");
             Err(Error::Real(None))
@@ -174,36 +188,4 @@ fn polled(here: &Here, ready: c_int, timeout: c_int) -> c_int {
         here.wait(milliseconds(timeout).unwrap_or_default());
     }
     ready
-}
-
-/// The bytes of all parts.
-///
-/// # Safety
-/// There must be this many parts, each readable.
-pub(super) unsafe fn gather(parts: *const iovec, count: u64) -> Vec<u8> {
-    // SAFETY: as the caller says.
-    let part = |at| unsafe { bytes((*parts.add(at)).iov_base, (*parts.add(at)).iov_len) };
-    (0..count as usize).map(part).collect::<Vec<_>>().concat()
-}
-
-/// Reads into one buffer, and spreads that over the parts.
-///
-/// # Safety
-/// There must be this many parts, each writable.
-pub(super) unsafe fn scatter(
-    parts: *const iovec,
-    count: u64,
-    read: impl FnOnce(&mut [u8]) -> Result<usize, Error>,
-) -> Result<usize, Error> {
-    // SAFETY: as the caller says.
-    let part = |at| unsafe { room::<u8>((*parts.add(at)).iov_base, (*parts.add(at)).iov_len) };
-    let mut all = vec![0; (0..count as usize).map(|at| part(at).len()).sum()];
-    let read = read(&mut all)?;
-    let mut rest = &all[..read.min(all.len())];
-    for part in (0..count as usize).map(part) {
-        let (first, others) = rest.split_at(part.len().min(rest.len()));
-        part[..first.len()].copy_from_slice(first);
-        rest = others;
-    }
-    Ok(read)
 }

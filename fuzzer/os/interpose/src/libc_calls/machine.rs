@@ -1,9 +1,9 @@
 //! Entropy, clocks, and what else a process learns of its machine.
 
-use super::{answer, ask, room};
+use super::{answer, ask, note, room};
 use crate::here::Here;
 use crate::kernel::{self, Call, Error};
-use crate::record::{Kind, note};
+use crate::record::Kind;
 use libc::{c_char, c_int, c_uint, c_void, clockid_t, pid_t, size_t, ssize_t, time_t, timespec, timeval};
 use std::ptr;
 
@@ -109,7 +109,8 @@ fn watch(here: &Here, kind: Kind, function: &'static str, call: &'static str) {
     }
 }
 
-/// The variables that a node with a kernel does not see. It has no other `/tmp` and no proxy, and misrule sets up its runtime.
+/// The variables that a node with a kernel does not see. It has no other `/tmp` and no proxy, and misrule
+/// sets up its runtime.
 fn is_unset(name: &[u8]) -> bool {
     let is_proxy = name.last_chunk::<6>().is_some_and(|end| end.eq_ignore_ascii_case(b"_proxy"));
     matches!(name, b"TMPDIR" | b"RUST_MIN_STACK") || name.starts_with(b"TOKIO_") || is_proxy

@@ -1,12 +1,13 @@
 //! The functions that take the place of libc's in every program that links this crate.
 //!
-//! Each asks first whether code of a node runs. If not, it does what libc does. C functions with `...` are defined with
-//! the arguments that they may have: on the processors that Linux and Rust share, the caller passes those in the same way.
+//! Each asks first whether code of a node runs. If not, it does what libc does. C functions with `...` are
+//! defined with the arguments that they may have: on the processors that Linux and Rust share, the caller
+//! passes those in the same way.
 //!
 //! The `unsafe` here rests on one promise: callers pass what libc's function of the same name requires.
 
 use crate::kernel::{self, Call, Error, FIRST_FD};
-use crate::record::caller;
+use crate::record::{self, Kind, caller};
 use libc::{c_int, c_void};
 use std::ffi::{CStr, CString};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -56,7 +57,8 @@ impl Next {
 /// Calls libc's own function.
 macro_rules! next {
     ($name:ident($($argument:ident: $type:ty),*) -> $result:ty) => {{
-        static NEXT: super::Next = match std::ffi::CStr::from_bytes_with_nul(concat!(stringify!($name), "\0").as_bytes()) {
+        const NAME: &str = concat!(stringify!($name), "\0");
+        static NEXT: super::Next = match std::ffi::CStr::from_bytes_with_nul(NAME.as_bytes()) {
             Ok(name) => super::Next::new(name),
             Err(_) => panic!("a name has no null byte"),
         };
@@ -68,7 +70,8 @@ macro_rules! next {
     }};
 }
 
-/// Defines functions in place of libc's: the body gets the function that it replaces as `next`, and the state of the thread.
+/// Defines functions in place of libc's: the body gets the function that it replaces as `next`, and the state
+/// of the thread.
 macro_rules! replace {
     ($(fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty, |$here:ident, $next:ident| $body:expr;)*) => {$(
         #[unsafe(no_mangle)]
@@ -81,10 +84,13 @@ macro_rules! replace {
 
 /// Defines functions that a node's kernel answers: `names: (arguments) -> type, { if condition => body }`.
 ///
-/// The body gives a `Result<usize, Error>`. Libc answers if the condition is false or the error is [`Error::Real`]. In front
-/// of the condition, `reads path as "name",` is for a path that may be a real one, and `else expression,` replaces libc's answer.
+/// The body gives a `Result<usize, Error>`. Libc answers if the condition is false or the error is
+/// [`Error::Real`]. In front of the condition, `reads path as "name",` is for a path that may be a real one,
+/// and `else expression,` replaces libc's answer.
 macro_rules! simulate {
-    ($($($name:ident)|+: $arguments:tt -> $result:ty, $rule:tt)*) => {$($(simulate!(@ $name $arguments $result, $rule);)+)*};
+    ($($($name:ident)|+: $arguments:tt -> $result:ty, $rule:tt)*) => {
+        $($(simulate!(@ $name $arguments $result, $rule);)+)*
+    };
     (@ $name:ident ($($argument:ident: $type:ty),*) $result:ty, {
         $(reads $path:ident as $call:literal,)? $(else $real:expr,)? if $is_ours:expr => $body:expr
     }) => {
@@ -100,7 +106,7 @@ macro_rules! simulate {
             $(
                 let $path = elsewhere.as_ref().map_or($path, |path| path.as_ptr());
                 if crate::here::HERE.with(crate::here::Here::is_inside) {
-                    crate::record::note(crate::Kind::File, stringify!($name), $call);
+                    super::note(crate::Kind::File, stringify!($name), $call);
                 }
             )?
             simulate!(@real $name ($($argument: $type),*) $result $(, $real)?)
@@ -115,6 +121,7 @@ macro_rules! simulate {
 
 mod descriptors;
 mod machine;
+mod parts;
 mod paths;
 mod raw;
 mod refused;
@@ -174,6 +181,16 @@ fn answer<R: Returned>(
     Ok(R::FAILED)
 }
 
+/// Records that a node calls a function of libc, which `call` stands for in Rust.
+#[inline]
+fn note(kind: Kind, function: &'static str, call: &'static str) {
+    // With a kernel, clocks follow the schedule and real files are those that the adapter has named.
+    let is_expected = || matches!(kind, Kind::Clock | Kind::Sleep | Kind::File) && kernel::is_present();
+    if record::is_on() && !is_expected() {
+        record::add(kind, function, call);
+    }
+}
+
 fn refuse(function: &str, what: &str) {
     kernel::current(|kernel| {
         kernel.refuse(format!("`{function}` in {}: misrule does not simulate {what}", caller(function)));
@@ -197,7 +214,8 @@ unsafe fn bytes<'a>(start: *const c_void, count: usize) -> &'a [u8] {
 }
 
 /// # Safety
-/// This many values must be writable while the slice lives. They may be uninitialized: read none before it is written.
+/// This many values must be writable while the slice lives. They may be uninitialized: read none before it is
+/// written.
 unsafe fn room<'a, T>(start: *mut c_void, count: usize) -> &'a mut [T] {
     // SAFETY: as the caller says; only an empty buffer may be null.
     if count == 0 { &mut [] } else { unsafe { std::slice::from_raw_parts_mut(start.cast(), count) } }

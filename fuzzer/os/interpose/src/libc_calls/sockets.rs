@@ -1,10 +1,10 @@
 //! Sockets and name lookup. A node never gets a real socket: without a kernel it gets none.
 
-use super::descriptors::{gather, scatter};
-use super::{ask, bytes, is_simulated, room};
+use super::parts::{gather, scatter};
+use super::{ask, bytes, is_simulated, note, room};
 use crate::here::{HERE, Here};
 use crate::kernel::{self, Call, Error, OnSocket};
-use crate::record::{Kind, note};
+use crate::record::Kind;
 use libc::{
     addrinfo, c_char, c_int, c_uint, c_void, msghdr, size_t, sockaddr_in, sockaddr_in6, socklen_t, ssize_t,
 };
@@ -50,7 +50,9 @@ simulate! {
     send: (fd: c_int, from: *const c_void, count: size_t, flags: c_int) -> ssize_t, {
         if is_kept_in(fd) => send_to(fd, bytes(from, count), &[], flags)
     }
-    sendto: (fd: c_int, from: *const c_void, count: size_t, flags: c_int, to: *const c_void, length: socklen_t) -> ssize_t, {
+    sendto: (
+        fd: c_int, from: *const c_void, count: size_t, flags: c_int, to: *const c_void, length: socklen_t
+    ) -> ssize_t, {
         if is_kept_in(fd) => send_to(fd, bytes(from, count), bytes(to, length as usize), flags)
     }
     sendmsg: (fd: c_int, message: *const msghdr, flags: c_int) -> ssize_t, {
@@ -66,7 +68,9 @@ simulate! {
     recv: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int) -> ssize_t, {
         if is_kept_in(fd) => on(fd, OnSocket::Receive { out: room(out, count), from: &mut None, flags })
     }
-    recvfrom: (fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t) -> ssize_t, {
+    recvfrom: (
+        fd: c_int, out: *mut c_void, count: size_t, flags: c_int, name: *mut c_void, length: *mut socklen_t
+    ) -> ssize_t, {
         if is_kept_in(fd) => {
             with_address(name, length, |from| on(fd, OnSocket::Receive { out: room(out, count), from, flags }))
         }
@@ -74,7 +78,8 @@ simulate! {
     recvmsg: (fd: c_int, message: *mut msghdr, flags: c_int) -> ssize_t, {
         if is_kept_in(fd) => {
             let message = &mut *message;
-            (message.msg_controllen, message.msg_flags) = (0, 0);
+            message.msg_controllen = 0;
+            message.msg_flags = 0;
             scatter(message.msg_iov, message.msg_iovlen as u64, |out| {
                 let count = out.len();
                 let whole = with_address(message.msg_name, &raw mut message.msg_namelen, |from| {
@@ -114,7 +119,8 @@ replace! {
         if !here.is_node() {
             return next();
         }
-        // SAFETY: the caller passes null or a string for the first two, null or hints, and a place for the list.
+        // SAFETY: the caller passes null or a string for the first two, null or hints, and a place for the
+        // list.
         unsafe {
             let text = |text: *const c_char| (!text.is_null()).then(|| CStr::from_ptr(text).to_string_lossy());
             let (family, kind) = hints.as_ref().map_or((0, 0), |hints| (hints.ai_family, hints.ai_socktype));
@@ -144,7 +150,8 @@ fn has_kernel(function: &'static str, call: &'static str) -> Result<(), Error> {
 /// Whether a call that would reach the network must not go to Linux.
 pub(super) fn is_kept_in(fd: c_int) -> bool {
     let is_internet = || {
-        let (mut domain, mut length) = (0, size_of::<c_int>() as socklen_t);
+        let mut domain = 0;
+        let mut length = size_of::<c_int>() as socklen_t;
         // SAFETY: there is room for the option. If this is no socket, the call writes nothing.
         unsafe {
             libc::getsockopt(fd, libc::SOL_SOCKET, libc::SO_DOMAIN, (&raw mut domain).cast(), &raw mut length)
@@ -188,7 +195,8 @@ fn addresses(name: &str, family: c_int) -> Vec<IpAddr> {
     found
 }
 
-/// An entry of a list that libc's `freeaddrinfo` frees: as in its own, one block holds the entry and its address.
+/// An entry of a list that libc's `freeaddrinfo` frees: as in its own, one block holds the entry and its
+/// address.
 fn entry(address: SocketAddr, kind: c_int, next: *mut addrinfo) -> *mut addrinfo {
     let raw = raw_address(address);
     // SAFETY: zeros are a valid entry, and the block has room for the address behind it.
@@ -198,8 +206,9 @@ fn entry(address: SocketAddr, kind: c_int, next: *mut addrinfo) -> *mut addrinfo
         room(block.add(1).cast(), raw.len()).copy_from_slice(&raw);
         entry.ai_family = if address.is_ipv4() { libc::AF_INET } else { libc::AF_INET6 };
         entry.ai_socktype = if kind == 0 { libc::SOCK_STREAM } else { kind };
-        (entry.ai_addr, entry.ai_addrlen, entry.ai_next) =
-            (block.add(1).cast(), raw.len() as socklen_t, next);
+        entry.ai_addr = block.add(1).cast();
+        entry.ai_addrlen = raw.len() as socklen_t;
+        entry.ai_next = next;
         block
     }
 }

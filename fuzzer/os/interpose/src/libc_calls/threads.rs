@@ -1,10 +1,13 @@
 //! Threads and processes, and the calls with which a thread waits.
+//!
+//! A node without a kernel gets no thread. `pthread_create` refuses it, because it knows whose code runs. A
+//! limit set in Linux would also refuse the threads that executions need themselves.
 
-use super::{answer, ask, refuse, set_error};
+use super::{answer, ask, note, refuse, set_error};
 use crate::here::{Here, outside};
 use crate::kernel::threads::{Thread, Turn};
 use crate::kernel::{self, Call, Kernel, OnThread};
-use crate::record::{Kind, caller, note};
+use crate::record::{Kind, caller};
 use libc::{c_char, c_int, c_long, c_void, clockid_t, pid_t, pthread_attr_t, pthread_t, timespec};
 use std::cell::Cell;
 use std::io::Write;
@@ -21,7 +24,9 @@ thread_local! {
 }
 
 replace! {
-    fn pthread_create(id: *mut pthread_t, attributes: *const pthread_attr_t, start: Start, argument: *mut c_void) -> c_int,
+    fn pthread_create(
+        id: *mut pthread_t, attributes: *const pthread_attr_t, start: Start, argument: *mut c_void
+    ) -> c_int,
     |here, next| {
         if !here.is_inside() {
             LAST_START.set(start as usize);
@@ -38,16 +43,23 @@ replace! {
         if kernel::is_present() && join() == Ok(-1) && super::error() == libc::EDEADLK { libc::EDEADLK } else { next() }
     };
     fn sched_yield() -> c_int, |_here, next| {
-        if kernel::is_present() { answer("sched_yield", || ask(Call::Thread(OnThread::Yield))).unwrap_or(0) } else { next() }
+        if !kernel::is_present() {
+            return next();
+        }
+        answer("sched_yield", || ask(Call::Thread(OnThread::Yield))).unwrap_or(0)
     };
     fn posix_spawn(
         process: *mut pid_t, path: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *mut c_char, environment: *const *mut c_char
-    ) -> c_int, |here, next| if here.is_inside() { refused("posix_spawn", "Command::spawn", "processes") } else { next() };
+    ) -> c_int, |here, next| {
+        if here.is_inside() { refused("posix_spawn", "Command::spawn", "processes") } else { next() }
+    };
     fn posix_spawnp(
         process: *mut pid_t, path: *const c_char, actions: *const c_void, attributes: *const c_void,
         arguments: *const *mut c_char, environment: *const *mut c_char
-    ) -> c_int, |here, next| if here.is_inside() { refused("posix_spawnp", "Command::spawn", "processes") } else { next() };
+    ) -> c_int, |here, next| {
+        if here.is_inside() { refused("posix_spawnp", "Command::spawn", "processes") } else { next() }
+    };
     fn exit(code: c_int) -> c_int, |_here, next| {
         if kernel::is_present() {
             let text = format!("misrule: a node calls `exit({code})` in {}, which ends all nodes", caller("exit"));
@@ -70,7 +82,9 @@ replace! {
         // SAFETY: the caller passes a time.
         sleep(here, duration(unsafe { time.read() }))
     };
-    fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec) -> c_int, |here, next| {
+    fn clock_nanosleep(
+        clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec
+    ) -> c_int, |here, next| {
         if !here.is_inside() {
             return next();
         }
@@ -88,7 +102,8 @@ fn refused(function: &'static str, call: &'static str, what: &str) -> c_int {
     libc::EPERM
 }
 
-/// Whether the standard library starts this thread. Threads of C code wait inside libc, where no other could take over.
+/// Whether the standard library starts this thread. Threads of C code wait inside libc, where no other could
+/// take over.
 fn is_of_rust(start: Start) -> bool {
     static RUST: OnceLock<usize> = OnceLock::new();
     let find = || {
@@ -119,7 +134,8 @@ unsafe fn spawn(
     }
     let turn = Arc::<Turn>::default();
     let held: *mut Held = Box::into_raw(Box::new((Arc::clone(&turn), kernel, start, argument)));
-    // SAFETY: the new thread owns the box. If there is none, it is still ours; otherwise libc has written the id.
+    // SAFETY: the new thread owns the box. If there is none, it is still ours; otherwise libc has written the
+    // id.
     unsafe {
         let error = outside(|| pthread_create(id, attributes, begin, held.cast()));
         if error != 0 {
@@ -133,7 +149,8 @@ unsafe fn spawn(
     0
 }
 
-/// Lets the kernel hold this thread for at most `timeout`. `None` if it does not; the time then passes at once.
+/// Lets the kernel hold this thread for at most `timeout`. `None` if it does not; the time then passes at
+/// once.
 pub(super) fn wait(here: &Here, function: &str, timeout: Option<Duration>, call: Call<'_>) -> Option<c_int> {
     let before = here.elapsed();
     let result = kernel::is_present().then(|| answer::<c_int>(function, || ask(call)).ok()).flatten();
@@ -151,8 +168,8 @@ fn sleep(here: &Here, time: Duration) -> c_int {
     }
 }
 
-/// Answers a futex call of a node; `None` leaves it to Linux. A wait with a timeout never gets there: Linux knows only the
-/// real time, and would wait for hours or not at all.
+/// Answers a futex call of a node; `None` leaves it to Linux. A wait with a timeout never gets there: Linux
+/// knows only the real time, and would wait for hours or not at all.
 ///
 /// # Safety
 /// These must be arguments of a futex call.
@@ -196,8 +213,9 @@ pub(super) unsafe fn futex(
     })
 }
 
-/// Whether a futex word no longer has its value. A lock in a `static`, such as that of standard output, may be held by a
-/// thread outside the node, which would wake nobody in here. So with `is_patient` such a word gets a moment of real time.
+/// Whether a futex word no longer has its value. A lock in a `static`, such as that of standard output, may
+/// be held by a thread outside the node, which would wake nobody in here. So with `is_patient` such a word
+/// gets a moment of real time.
 ///
 /// # Safety
 /// The word must be valid.

@@ -1,5 +1,5 @@
-//! Seeds the `select!` of the crate `futures`. Its generator is a thread-local that a `static` counter seeds, so each execution
-//! would draw differently.
+//! Seeds the `select!` of the crate `futures`. Its generator is a thread-local that a `static` counter seeds,
+//! so each execution would draw differently.
 
 use super::layout::{Memory, WORD};
 use crate::{IS_ACTIVE, aside, outside};
@@ -20,7 +20,7 @@ fn draw() {
 }
 
 /// Seeds this thread's generator, if it can be found.
-pub(crate) fn seed(seed: u64) {
+pub(super) fn seed(seed: u64) {
     static DISTANCE: OnceLock<Option<isize>> = OnceLock::new();
     let twice = || aside(find)?.filter(|distance| IS_ACTIVE && aside(find) == Some(Some(*distance)));
     if let Some(distance) = outside(|| *DISTANCE.get_or_init(twice)) {
@@ -39,7 +39,8 @@ fn find() -> Option<isize> {
         let word = word ^ word << 25;
         word ^ word >> 27
     };
-    let (memory, anchor) = (Memory::open()?, ANCHOR.with(|anchor| anchor.as_ptr().addr()));
+    let memory = Memory::open()?;
+    let anchor = ANCHOR.with(|anchor| anchor.as_ptr().addr());
     let read = || memory.words(anchor - REACH.unsigned_abs() * WORD, 2 * REACH.unsigned_abs());
     draw();
     let before = read();

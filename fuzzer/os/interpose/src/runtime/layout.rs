@@ -1,4 +1,5 @@
-//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong guess is no fault.
+//! Finds where tokio keeps its seed and its queues. Memory is read through `/proc`, so a wrong guess is no
+//! fault.
 
 use super::{Closure, Runtime, Task, pick_task};
 use crate::{IS_ACTIVE, aside, outside};
@@ -41,12 +42,23 @@ fn find() -> Option<Layout> {
     let memory = Memory::open()?;
     let once = || Some(Layout { seed: memory.seed()?, tasks: memory.tasks()?, closures: memory.closures()? });
     let layout = once().filter(|layout| once() == Some(*layout))?;
-    let (first, again, other) = (tried(layout, 2)?, tried(layout, 2)?, tried(layout, 4)?);
-    (first == again && first.0 != other.0 && first.1 == [2, 1, 0]).then_some(layout)
+    let first = tried(layout, 2)?;
+    let again = tried(layout, 2)?;
+    let other = tried(layout, 4)?;
+    let seed_works = first == again && first.draws != other.draws;
+    let swap_works = first.order == [2, 1, 0];
+    (seed_works && swap_works).then_some(layout)
 }
 
-/// The draws of a runtime with this seed, and the order of three tasks of which the last is picked.
-fn tried(layout: Layout, seed: u64) -> Option<([u32; 4], Vec<usize>)> {
+/// What a runtime has done with a guessed layout.
+#[derive(PartialEq, Eq)]
+struct Trial {
+    draws: [u32; 4],
+    /// The order in which three tasks ran, after the last was picked to run first.
+    order: Vec<usize>,
+}
+
+fn tried(layout: Layout, seed: u64) -> Option<Trial> {
     let runtime = Runtime::with_layout(Some(layout), Builder::new_current_thread(), Some(seed)).ok()?;
     let order = Arc::new(Mutex::new(Vec::new()));
     let draws = runtime.block_on(async {
@@ -60,7 +72,8 @@ fn tried(layout: Layout, seed: u64) -> Option<([u32; 4], Vec<usize>)> {
         }
         Some([u32::MAX; 4].map(tokio::macros::support::thread_rng_n))
     })?;
-    Some((draws, order.lock().ok()?.clone()))
+    let order = order.lock().ok()?.clone();
+    Some(Trial { draws, order })
 }
 
 /// The memory of this process.
@@ -98,7 +111,8 @@ impl Memory {
                     .map(|(at, _)| at),
             );
         }
-        let (first, last) = (*changed.iter().min()?, *changed.iter().max()?);
+        let first = *changed.iter().min()?;
+        let last = *changed.iter().max()?;
         (last - first + 1 == size_of::<u64>()).then_some(first)
     }
 
@@ -135,8 +149,10 @@ impl Memory {
         own.extend([[MaybeUninit::<usize>::uninit(); WIDTH]; ENTRIES]);
         let words = self.of(&own);
         let position = |value: usize| words.iter().position(|word| *word == value);
-        let (len, head) = (position(ENTRIES)?, position(0)?);
-        let (buffer, capacity) = (position(own.as_slices().0.as_ptr().addr())?, position(own.capacity())?);
+        let len = position(ENTRIES)?;
+        let head = position(0)?;
+        let buffer = position(own.as_slices().0.as_ptr().addr())?;
+        let capacity = position(own.capacity())?;
         let holds_tasks = |buffer: usize| {
             let entries = self.words(buffer, ENTRIES * WIDTH);
             let holds =
@@ -144,7 +160,7 @@ impl Memory {
             entries.len() == ENTRIES * WIDTH && entries.chunks(WIDTH).zip(tasks).all(holds)
         };
         let is_queue = |it: &[usize]| {
-            (it[len], it[head]) == (ENTRIES, 0) && it[capacity] >= ENTRIES && holds_tasks(it[buffer])
+            it[len] == ENTRIES && it[head] == 0 && it[capacity] >= ENTRIES && holds_tasks(it[buffer])
         };
         let paths = pointers.iter().enumerate().filter_map(|(at, pointer)| {
             let offset = self.words(*pointer, REACH).windows(words.len()).position(is_queue)?;

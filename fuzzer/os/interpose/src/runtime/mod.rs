@@ -1,12 +1,13 @@
 //! A tokio runtime whose random generator can be seeded, and whose queues can be reordered.
 //!
-//! Tokio has no stable way to do the first and no way at all to do the second, so this module writes to its memory. It assumes
-//! no layout: `layout` finds the three places once a process by experiment, and tries them. If it cannot, as with a tokio that
-//! keeps them otherwise, the runtime is an ordinary one.
+//! Tokio takes a seed only with `tokio_unstable`, and has no way to reorder tasks, so this module writes to
+//! its memory. It assumes no layout: `layout` finds the three places once a process by experiment, and tries
+//! them. If it cannot, as with a tokio that keeps them otherwise, the runtime is an ordinary one.
 
-pub(crate) mod futures;
+mod futures;
 mod layout;
 
+use crate::here::{HERE, Here};
 use layout::{Layout, Path};
 use std::cell::Cell;
 use std::collections::VecDeque;
@@ -43,8 +44,17 @@ pub fn is_controlled() -> bool {
     layout::found().is_some()
 }
 
+/// Seeds the generators that would look at this thread's id. Call it first on a new thread, once Rust has set
+/// the thread up.
+pub fn seed_thread() {
+    let seed = HERE.with(Here::entropy);
+    fastrand::seed(seed);
+    futures::seed(seed);
+}
+
 impl Runtime {
-    /// Builds a runtime. `watch`, and the `select!` of tokio and of `futures`, draw from `seed`, if there is one.
+    /// Builds a runtime. `watch`, and the `select!` of tokio and of `futures`, draw from `seed`, if there is
+    /// one.
     ///
     /// # Errors
     /// Those of tokio's builder.
@@ -55,7 +65,8 @@ impl Runtime {
 
     fn with_layout(layout: Option<Layout>, mut builder: Builder, seed: Option<u64>) -> io::Result<Self> {
         if let Some((layout, seed)) = layout.zip(seed) {
-            // SAFETY: these bytes of every builder are the two `u32` of its generator, which may hold anything.
+            // SAFETY: these bytes of every builder are the two `u32` of its generator, which may hold
+            // anything.
             unsafe { (&raw mut builder).byte_add(layout.seed).cast::<u64>().write_unaligned(seed | 1) };
         }
         let runtime = builder.build_local(LocalOptions::default())?;
@@ -95,12 +106,13 @@ pub fn pick_task(pick: impl FnOnce(usize) -> usize) {
     }
 }
 
-/// Shuffles the closures that wait for the blocking pool. `pick` gets a bound. It does nothing outside of nodes with a
-/// [kernel](crate::kernel), where the threads of the pool run at the same time.
+/// Shuffles the closures that wait for the blocking pool. `pick` gets a bound. It does nothing outside of
+/// nodes with a [kernel](crate::kernel), where the threads of the pool run at the same time.
 pub fn shuffle_closures(mut pick: impl FnMut(usize) -> usize) {
     if let Some(queues) = RUNNING.get().filter(|_| crate::kernel::is_present()) {
         let mut at = 0;
-        // SAFETY: the node's other threads are suspended in system calls, which tokio does not make while it borrows the queue.
+        // SAFETY: the node's other threads are suspended in system calls, which tokio does not make while it
+        // borrows the queue.
         while unsafe { swap::<Closure>(queues.closures, at, &mut pick) } {
             at += 1;
         }
