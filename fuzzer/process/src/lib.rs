@@ -1,13 +1,15 @@
-//! Nodes in any language: each is a process that speaks JSON lines, as [Maelstrom](https://github.com/jepsen-io/maelstrom)
-//! defines them. A program written for Maelstrom runs unmodified.
+//! Nodes in any language: each is a process that speaks JSON lines, as
+//! [Maelstrom](https://github.com/jepsen-io/maelstrom) defines them. A program written for Maelstrom runs
+//! unmodified.
 //!
-//! [`targets`] has a target for each of Maelstrom's workloads. Choices deliver messages between nodes, requests of clients, and
-//! what nodes and services say to each other. After each input misrule waits until all threads of the node sleep, so that one
-//! step is over before the next begins.
+//! [`targets`] has a target for each of Maelstrom's workloads. Choices deliver messages between nodes,
+//! requests of clients, and what nodes and services say to each other. After each input misrule waits until
+//! all threads of the node sleep, so that one step is over before the next begins.
 //!
 //! This needs Linux. On other systems the targets exist, and opening one is an error.
 //!
-//! Nodes run on a simulated clock where the system allows it, and else in real time. The step `wait` lets time pass for a node.
+//! Nodes run on a simulated clock where the system allows it, and else in real time. The step `wait` lets
+//! time pass for a node.
 
 mod checker;
 mod clock;
@@ -60,6 +62,7 @@ fn target_of(entry: &'static Entry) -> Target {
     let mut target = target(entry.name, move |setup| open(entry, setup))
         .version("0.2.0")
         .description(entry.promise)
+        // The search then traces every execution: a replay takes long, and may not fail again.
         .processes()
         // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.
         .contract("reorder,no-crash,capacity=1000")

@@ -1,8 +1,11 @@
-//! Directs a recovery as Maelstrom runs a test: steady requests if the settings ask for them, a quiet time, and final reads.
-//! Messages arrive and timers fire in the order of their times.
+//! Directs a recovery as Maelstrom runs a test: steady requests if the settings ask for them, a quiet time,
+//! and final reads. Messages arrive and timers fire in the order of their times.
 //!
-//! Nodes have stalled only when final reads have shown nothing new for a long time. Time is that of the nodes, so the load of the
-//! machine plays no part.
+//! The world's own recovery counts rounds, which say nothing about nodes that keep time in seconds. So a
+//! process target picks each step itself.
+//!
+//! Nodes have stalled only when final reads have shown nothing new for a long time. Time is that of the
+//! nodes, so the load of the machine plays no part.
 
 use crate::node::{Nodes, View, WAIT};
 use crate::pace::CLIENT_TIMEOUT;
@@ -19,8 +22,8 @@ const QUIET_IN_REAL_TIME: Duration = Duration::from_millis(100);
 const QUIET_STEPS: u64 = 20;
 /// The least and the most time between two rounds of reads that show nothing new.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
-/// Nodes have stalled after the first of these times without progress, if they have also had `PATIENCE_STEPS` steps, or no timer is set. Those
-/// that do little get up to the second.
+/// Nodes have stalled after the first of these times without progress, if they have also had `PATIENCE_STEPS`
+/// steps, or no timer is set. Those that do little get up to the second.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(12), Duration::from_mins(5));
 const PATIENCE_STEPS: u64 = 600;
 /// After this many steps without a request of the steady load, a recovery is inconclusive.
@@ -119,7 +122,8 @@ impl Director {
 
     /// When the phase has something to do, unless it waits for a reply.
     fn next_turn(&self, enabled: &Enabled) -> Duration {
-        let (is_any_free, is_none_waiting) = (enabled.clients_free() != 0, enabled.clients_waiting == 0);
+        let is_any_free = enabled.clients_free() != 0;
+        let is_none_waiting = enabled.clients_waiting == 0;
         match &self.phase {
             Phase::Load { next, until } if is_any_free => *next.min(until),
             Phase::Quiet { steps_max, .. } if self.steps > *steps_max => Duration::ZERO,
@@ -200,7 +204,8 @@ impl Reads {
             return Some(Direction::Progressed);
         }
         if is_new {
-            (self.progress, self.pause) = ((time, steps), Duration::ZERO);
+            self.progress = (time, steps);
+            self.pause = Duration::ZERO;
         } else if self.is_last && self.left.iter().all(|node| play.refusing & 1 << node != 0) {
             // Any request may fail, so nothing is known of what these nodes hold.
             return Some(Direction::Inconclusive);
