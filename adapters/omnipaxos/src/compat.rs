@@ -2,7 +2,7 @@
 
 use crate::image::Operation;
 use crate::store::{Store, beyond_workload};
-use crate::system::Value;
+use crate::value::Value;
 use omnipaxos::OmniPaxos;
 use omnipaxos::ServerConfig;
 use omnipaxos::ballot_leader_election::Ballot;
@@ -13,7 +13,6 @@ use omnipaxos::storage::{StopSign, Storage, StorageResult};
 mod release {
     use super::{AcceptSync, Ballot, Message, OmniPaxos, PaxosMsg, Promise, ServerConfig};
     use super::{Operation, Store, Value};
-    use crate::system::FLUSH_TICKS;
     use omnipaxos::storage::{StorageOp, StorageResult};
 
     /// The model follows these releases: their protocol is the same.
@@ -42,9 +41,9 @@ mod release {
         paxos.take_outgoing_messages(into);
     }
 
-    pub(crate) fn finish(config: ServerConfig) -> ServerConfig {
+    pub(crate) fn finish(config: ServerConfig, flush_ticks: u64) -> ServerConfig {
         let logger = crate::logger::shared();
-        ServerConfig { flush_batch_tick_timeout: FLUSH_TICKS, custom_logger: Some(logger), ..config }
+        ServerConfig { flush_batch_tick_timeout: flush_ticks, custom_logger: Some(logger), ..config }
     }
 
     pub(crate) fn accept_sync(message: &AcceptSync<Value>) -> (usize, &[Value]) {

@@ -1,7 +1,7 @@
 //! Messages of the crate as messages of the model, in space that is used again.
 
 use crate::compat;
-use crate::system::Value;
+use crate::value::Value;
 use misrule_models::sequence_paxos::{Ballot, LogSync, Message, Sequence};
 use omnipaxos::ballot_leader_election;
 use omnipaxos::messages::sequence_paxos::PaxosMsg;

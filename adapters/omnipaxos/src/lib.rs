@@ -5,15 +5,16 @@
 //! quorums. The crate's documentation does not say whether links keep the order of messages, so the default
 //! contract lets them reorder; the protocol's paper assumes that they do not: run with `fifo` for that.
 //!
-//! The model [`sequence_paxos`](misrule_models::sequence_paxos) follows every step, with no deviation, under every
-//! setting and contract. Over links that lose order its properties break at the step where a checker fails: the
-//! protocol does not survive such links. Releases before 0.2.3 have no model.
+//! The model [`sequence_paxos`](misrule_models::sequence_paxos) follows every step, with no deviation, under
+//! every setting and contract. Over links that lose order its properties break at the step where a checker
+//! fails: the protocol does not survive such links. Releases before 0.2.3 have no model.
 //!
-//! A recovery that leaves servers out expects progress of a majority, not of each server in its core. One that has promised
-//! the ballot of a server that stays away answers `NotAccepted` to every leader with a lower one. The leader then leaves it
-//! alone (0.2.4, `handle_notaccepted`), and it does not take over either, since it hears of a leader that is content. It
-//! catches up at the next election. Nothing that the crate promises is broken by that, but the log has a copy fewer
-//! meanwhile; a test of the engine's recoveries shows it in three steps.
+//! A recovery that leaves servers out expects progress of a majority, not of each server in its core. One
+//! that has promised the ballot of a server that stays away answers `NotAccepted` to every leader with a
+//! lower one. The leader then leaves it alone (0.2.4, `handle_notaccepted`), and it does not take over
+//! either, since it hears of a leader that is content. It catches up at the next election. Nothing that the
+//! crate promises is broken by that, but the log has a copy fewer meanwhile; a test of the engine's
+//! recoveries shows it in three steps.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -38,16 +39,18 @@ mod record;
 mod replica;
 mod store;
 mod system;
+mod value;
 
 pub use image::{Image, SharedImage};
 pub use message::{Kind, Wire};
-pub use system::{Node, Omnipaxos, Role, Value, View};
+pub use system::{Node, Omnipaxos, Role, View};
+pub use value::Value;
 
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_world::{Recovery, Setting, Target};
 
-/// Rounds of a recovery between two ticks. An election takes one tick, and a heartbeat is there and back within two rounds:
-/// where ticks are faster no server ever hears of another in time.
+/// Rounds of a recovery between two ticks. An election takes one tick, and a heartbeat is there and back
+/// within two rounds: where ticks are faster no server ever hears of another in time.
 const TICK_ROUNDS: u32 = 3;
 
 /// The target `omnipaxos`.

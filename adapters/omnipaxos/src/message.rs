@@ -1,6 +1,6 @@
 //! A message on its way, and its kind.
 
-use crate::system::Value;
+use crate::value::Value;
 use misrule_models::NodeId;
 use omnipaxos::messages::Message;
 use omnipaxos::messages::ballot_leader_election::{BLEMessage, HeartbeatMsg};
@@ -8,8 +8,8 @@ use omnipaxos::messages::sequence_paxos::{PaxosMessage, PaxosMsg};
 use std::fmt;
 use std::rc::Rc;
 
-/// A message on its way. Heartbeats are most of them, and small; of the others the crate's own type is large, and
-/// behind a pointer so that links move and copy it at little cost.
+/// A message on its way. Heartbeats are most of them, and small; of the others the crate's own type is large,
+/// and behind a pointer so that links move and copy it at little cost.
 #[derive(Clone)]
 pub enum Wire {
     /// Of the ballot leader election.

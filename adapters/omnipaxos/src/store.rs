@@ -3,7 +3,7 @@
 
 use crate::image::{Operation, SharedImage};
 use crate::record::Writer;
-use crate::system::Value;
+use crate::value::Value;
 use misrule_world::DiskHandle;
 use omnipaxos::storage::StorageResult;
 

@@ -4,38 +4,29 @@ use crate::compat;
 use crate::image::{BallotWrite, Image, SharedImage};
 use crate::message::{KINDS, Kind, Wire};
 use crate::store::Store;
+use crate::value::Value;
 use misrule_models::{Fields, NodeId};
 use misrule_world::{Argument, BootError, Context, Input, Operation, Setup, System, Vocabulary};
 use omnipaxos::ballot_leader_election::Ballot;
-use omnipaxos::macros::Entry;
 use omnipaxos::messages::Message;
 use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
 use std::fmt::{self, Display};
 use std::rc::Rc;
 
-/// Ticks after which a batch that is not full is flushed. The crate's default is 200; a small number lets short
-/// schedules reach what follows.
+/// Ticks after which a batch that is not full is flushed. The crate's default is 200; a small number lets
+/// short schedules reach what follows.
 pub(crate) const FLUSH_TICKS: u64 = 3;
 /// First size of the buffers of outgoing messages; the crate's default of 100,000 makes a start slow.
 const BUFFER_SIZE: usize = 64;
 
 /// The timer that drives elections, resending and flushing.
 const TICK: u8 = 0;
-/// Ticks of simulated time in one of the crate's: a heartbeat and its answer fit into it where a message takes up to 4.
+/// Ticks of simulated time in one of the crate's: a heartbeat and its answer fit into it where a message
+/// takes up to 4.
 const TICK_TICKS: u32 = 10;
 
 pub(crate) const APPEND: u8 = 0;
 pub(crate) const RECONNECTED: u8 = 1;
-
-/// An entry of the log.
-#[derive(Clone, Entry)]
-pub struct Value(pub u32);
-
-impl fmt::Debug for Value {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Display::fmt(&self.0, f)
-    }
-}
 
 /// A cluster of omnipaxos servers.
 #[derive(Debug)]
@@ -75,20 +66,21 @@ impl Omnipaxos {
     }
 
     fn config(&self, node: NodeId) -> OmniPaxosConfig {
+        let server = ServerConfig {
+            pid: pid(node),
+            election_tick_timeout: 1,
+            resend_message_tick_timeout: u64::from(self.resend),
+            buffer_size: BUFFER_SIZE,
+            batch_size: self.batch,
+            ..ServerConfig::default()
+        };
         OmniPaxosConfig {
             cluster_config: ClusterConfig {
                 configuration_id: 1,
                 nodes: (1..=u64::from(self.vocabulary.nodes)).collect(),
                 flexible_quorum: None,
             },
-            server_config: compat::finish(ServerConfig {
-                pid: pid(node),
-                election_tick_timeout: 1,
-                resend_message_tick_timeout: u64::from(self.resend),
-                buffer_size: BUFFER_SIZE,
-                batch_size: self.batch,
-                ..ServerConfig::default()
-            }),
+            server_config: compat::finish(server, FLUSH_TICKS),
         }
     }
 }

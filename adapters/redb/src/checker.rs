@@ -2,7 +2,9 @@
 
 use crate::contents::{Contents, GARBAGE, State};
 use crate::ledger::{Ledger, Place};
-use crate::system::{self, Answer, Redb, View};
+use crate::operations;
+use crate::system::Redb;
+use crate::view::{Answer, View};
 use misrule_models::KeyWriter;
 use misrule_world::{Checker, Choice, Key, Report, Seen, Setup, SetupError, Violation};
 use std::collections::BTreeMap;
@@ -40,7 +42,7 @@ impl RedbChecker {
     /// The node stopped in the middle of a step; the view is the one before it.
     fn died(&mut self, choice: Choice, view: &View) {
         match choice {
-            Choice::Request { operation, .. } if system::commits(operation) => {
+            Choice::Request { operation, .. } if operations::commits(operation) => {
                 self.ledger.begun(&view.working);
             }
             Choice::Restart { .. } => self.deaths = self.deaths.saturating_add(1),
@@ -92,7 +94,7 @@ impl RedbChecker {
         let mut code = KeyWriter::default();
         let pending = 32 - view.writes.leading_zeros();
         let facet = match seen.choice {
-            Choice::Restart { .. } | Choice::Request { operation: system::REOPEN, .. } if !seen.died => {
+            Choice::Restart { .. } | Choice::Request { operation: operations::REOPEN, .. } if !seen.died => {
                 code.put(place as u64, 3).put(u64::from(view.repaired), 1).put(u64::from(self.deaths), 2);
                 code.put(u64::from(view.latest.saved[0] != 0), 1);
                 START
@@ -118,8 +120,8 @@ impl RedbChecker {
 /// The checker that checks an error where the disk has reported none.
 fn erring(choice: Choice) -> (&'static str, &'static str) {
     match choice {
-        Choice::Request { operation: system::REOPEN, .. } => ("opening", "opens-after-close"),
-        Choice::Request { operation: system::CHECK, .. } => ("integrity", "integrity-check-passes"),
+        Choice::Request { operation: operations::REOPEN, .. } => ("opening", "opens-after-close"),
+        Choice::Request { operation: operations::CHECK, .. } => ("integrity", "integrity-check-passes"),
         Choice::Request { .. } => ("errors", "requests-succeed"),
         _ => ("opening", "opens-after-crash"),
     }

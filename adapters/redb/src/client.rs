@@ -2,8 +2,9 @@
 
 use crate::backend::{Backend, Health};
 use crate::contents::{Contents, SAVED, State, place, split};
-use crate::system::{self, Answer, KEPT, Phase, Trouble, View};
+use crate::operations::{self, KEPT};
 use crate::tables;
+use crate::view::{Answer, Phase, Trouble, View};
 use misrule_world::{DiskError, DiskFile, DiskHandle, log};
 use redb::{
     Builder, Database, Durability, Error, ReadTransaction, ReadableDatabase, Savepoint, WriteTransaction,
@@ -32,7 +33,8 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts: opens the database, and creates it where there is none, unless that is left to the first request.
+    /// Starts: opens the database, and creates it where there is none, unless that is left to the first
+    /// request.
     pub(crate) fn start(cache: usize, creates_late: bool, disk: DiskHandle) -> Self {
         let mut node = Self {
             writing: None,
@@ -66,8 +68,8 @@ impl Node {
         self.finish(answer);
     }
 
-    /// Takes note of what a call came to. After an error of the disk the database is closed; any other is a failure, and
-    /// what the database would do in closing is of no use.
+    /// Takes note of what a call came to. After an error of the disk the database is closed; any other is a
+    /// failure, and what the database would do in closing is of no use.
     fn finish(&mut self, result: Result<Answer, Error>) {
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
@@ -98,7 +100,7 @@ impl Node {
 
     fn serve(&mut self, operation: u8, argument: u32, disk: DiskHandle) -> Result<Answer, Error> {
         self.view.answer = Answer::Done;
-        if operation == system::REOPEN {
+        if operation == operations::REOPEN {
             self.close();
             self.stopped = false;
         }
@@ -108,26 +110,26 @@ impl Node {
         if self.database.is_none() {
             let file = self.file(disk).map_err(disk_error)?;
             let opened = self.open(file)?;
-            if operation == system::REOPEN {
+            if operation == operations::REOPEN {
                 return Ok(opened);
             }
         }
         let at = argument as usize;
         match operation {
-            system::INSERT => self.insert(argument),
-            system::REMOVE => self.remove(split(at)),
-            system::DELETE_TABLE => self.delete_table(at),
-            system::ABORT => self.abort(),
-            system::BEGIN_READ => self.begin_read(),
-            system::END_READ => self.end_read(at),
-            system::COMPACT => self.compact(),
-            system::CHECK => self.check(),
-            system::SAVE => self.save(),
-            system::RESTORE => self.restore(at),
-            system::RELEASE => Ok(self.release(at)),
-            system::PERSIST => self.persist(),
-            system::RESTORE_PERSISTENT => self.restore_persistent(at),
-            system::DELETE_PERSISTENT => self.delete_persistent(at),
+            operations::INSERT => self.insert(argument),
+            operations::REMOVE => self.remove(split(at)),
+            operations::DELETE_TABLE => self.delete_table(at),
+            operations::ABORT => self.abort(),
+            operations::BEGIN_READ => self.begin_read(),
+            operations::END_READ => self.end_read(at),
+            operations::COMPACT => self.compact(),
+            operations::CHECK => self.check(),
+            operations::SAVE => self.save(),
+            operations::RESTORE => self.restore(at),
+            operations::RELEASE => Ok(self.release(at)),
+            operations::PERSIST => self.persist(),
+            operations::RESTORE_PERSISTENT => self.restore_persistent(at),
+            operations::DELETE_PERSISTENT => self.delete_persistent(at),
             _ => self.commit(operation),
         }
     }
@@ -157,7 +159,8 @@ impl Node {
     /// Reads everything that is committed, and believes it.
     fn look(&mut self) -> Result<(), Error> {
         let database = self.database()?;
-        let (read, write) = (database.begin_read()?, database.begin_write()?);
+        let read = database.begin_read()?;
+        let write = database.begin_write()?;
         let contents = tables::read(&read, &mut self.bytes)?;
         let saved = tables::saved(&write)?;
         write.abort()?;
@@ -221,12 +224,12 @@ impl Node {
 
     fn commit(&mut self, operation: u8) -> Result<Answer, Error> {
         let txn = self.begin()?;
-        let durable = operation != system::COMMIT_NONE;
+        let durable = operation != operations::COMMIT_NONE;
         if !durable {
             txn.set_durability(Durability::None)?;
         }
-        txn.set_two_phase_commit(operation == system::COMMIT_TWO_PHASE);
-        txn.set_quick_repair(operation == system::COMMIT_QUICK_REPAIR);
+        txn.set_two_phase_commit(operation == operations::COMMIT_TWO_PHASE);
+        txn.set_quick_repair(operation == operations::COMMIT_QUICK_REPAIR);
         if let Some(txn) = self.writing.take() {
             self.view.answer = Answer::Unsure;
             txn.commit()?;
@@ -260,12 +263,13 @@ impl Node {
             (self.database()?.begin_read()?, self.view.latest)
         };
         let contents = tables::read(&read, &mut self.bytes)?;
-        (self.view.found, self.view.expected) = (State { contents, ..expected }, expected);
+        self.view.found = State { contents, ..expected };
+        self.view.expected = expected;
         Ok(Answer::Read)
     }
 
-    /// Whether something lives that keeps redb from compacting and checking: before release 4.2 also commits that are
-    /// not durable.
+    /// Whether something lives that keeps redb from compacting and checking: before release 4.2 also commits
+    /// that are not durable.
     fn is_busy(&self) -> bool {
         let saved = self.view.latest.saved != [0; SAVED];
         saved || self.view.commits.1 > 0 || !self.reads.is_empty() || !self.savepoints.is_empty()
@@ -378,8 +382,9 @@ impl Node {
 }
 
 impl Drop for Node {
-    /// Closes the database, but leaves a broken one where it is, as the end of a process would: the destructors of redb
-    /// work on the file, and in a broken one they loop, or panic a second time, which ends our process.
+    /// Closes the database, but leaves a broken one where it is, as the end of a process would: the
+    /// destructors of redb work on the file, and in a broken one they loop, or panic a second time, which
+    /// ends our process.
     fn drop(&mut self) {
         if self.broken {
             std::mem::forget((self.writing.take(), self.database.take()));

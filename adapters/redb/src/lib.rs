@@ -1,43 +1,44 @@
-//! The embedded database redb as a target: one node, one file on the simulated disk, driven through the public
-//! interface as a user would.
+//! The embedded database redb as a target: one node, one file on the simulated disk, driven through the
+//! public interface as a user would.
 //!
-//! A client keeps at most one write transaction open and does one operation of it a request, over three tables whose
-//! values take from a few bytes to more than a page. It commits with both durability levels, in one phase, in two,
-//! and with quick-repair; makes, restores and drops ephemeral and persistent savepoints; reads in transactions that
-//! stay open; compacts, checks the integrity, closes and opens again.
+//! A client keeps at most one write transaction open and does one operation of it a request, over three
+//! tables whose values take from a few bytes to more than a page. It commits with both durability levels, in
+//! one phase, in two, and with quick-repair; makes, restores and drops ephemeral and persistent savepoints;
+//! reads in transactions that stay open; compacts, checks the integrity, closes and opens again.
 //!
-//! The first start creates the file, and no crash falls into that, unless the setting `create` leaves it to the first
-//! request. Then `opens-after-crash` fails, up to release 4.6.0: a process that ends after redb has set the length of
-//! the new file, and before its header is there, leaves a file that redb refuses as one that is not a database.
-//! No commit is lost, and redb does not promise to initialize a file that is not empty; but its user has to see
-//! that it may be removed, or has to create it under another name and rename it.
+//! The first start creates the file, and no crash falls into that, unless the setting `create` leaves it to
+//! the first request. Then `opens-after-crash` fails, up to release 4.6.0: a process that ends after redb has
+//! set the length of the new file, and before its header is there, leaves a file that redb refuses as one
+//! that is not a database. No commit is lost, and redb does not promise to initialize a file that is not
+//! empty; but its user has to see that it may be removed, or has to create it under another name and rename
+//! it.
 //!
 //! # What must hold
 //!
-//! - `acknowledged-commits-survive`: after a start the tables and persistent savepoints are those of a commit, not
-//!   older than the last one acknowledged as durable, and not younger than the last one begun.
+//! - `acknowledged-commits-survive`: after a start the tables and persistent savepoints are those of a
+//!   commit, not older than the last one acknowledged as durable, and not younger than the last one begun.
 //! - `transactions-are-atomic`: they are not a mixture of commits.
 //! - `opens-after-crash`, `opens-after-close`: the database opens.
 //! - `integrity-check-passes`: `check_integrity` returns `Ok(true)`.
-//! - `reads-see-one-commit`: a read transaction sees what was committed when it began, a restored savepoint is what
-//!   was saved.
+//! - `reads-see-one-commit`: a read transaction sees what was committed when it began, a restored savepoint
+//!   is what was saved.
 //! - `requests-succeed`: no other error, and no panic (the world's checker).
 //!
-//! Commits with `Durability::None` may be lost, the last ones first; a later durable commit makes them durable.
-//! What a client has seen after a start stays, whatever happens.
+//! Commits with `Durability::None` may be lost, the last ones first; a later durable commit makes them
+//! durable. What a client has seen after a start stays, whatever happens.
 //!
-//! Errors that are no failure: a savepoint that a restored older one made invalid, compaction and integrity checks while
-//! savepoints or read transactions live, a lower durability for a transaction that touched persistent savepoints.
-//! Where the contract lets the disk report an error, every error that follows is legal until the database was opened
-//! again, and the commit that met it may be there or not; a disk that returns wrong bytes is outside what redb
-//! claims to survive.
+//! Errors that are no failure: a savepoint that a restored older one made invalid, compaction and integrity
+//! checks while savepoints or read transactions live, a lower durability for a transaction that touched
+//! persistent savepoints. Where the contract lets the disk report an error, every error that follows is legal
+//! until the database was opened again, and the commit that met it may be there or not; a disk that returns
+//! wrong bytes is outside what redb claims to survive.
 //!
 //! # Contract
 //!
-//! redb claims that it needs atomic bytes, durable syncs and powersafe overwrite, nothing more. The default is
-//! `posix-min,block=64`: blocks small enough to tear a commit slot (128 bytes) and the header (320 bytes), which is
-//! what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with sectors do.
-//! The name of the file is synced by the client, as redb leaves that to its user.
+//! redb claims that it needs atomic bytes, durable syncs and powersafe overwrite, nothing more. The default
+//! is `posix-min,block=64`: blocks small enough to tear a commit slot (128 bytes) and the header (320 bytes),
+//! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
+//! sectors do. The name of the file is synced by the client, as redb leaves that to its user.
 //!
 //! Left out: multimap tables, renamed tables, several threads, the modes that share a file between processes.
 //!
@@ -64,13 +65,16 @@ mod checker;
 mod client;
 mod contents;
 mod ledger;
+mod operations;
 mod system;
 mod tables;
+mod view;
 
 pub use checker::RedbChecker;
 pub use client::Node;
 pub use contents::{Contents, KEYS, SAVED, State, TABLES};
-pub use system::{Answer, Redb, View};
+pub use system::Redb;
+pub use view::{Answer, View};
 
 use misrule_world::{Control, Setting, Target, target};
 
