@@ -11,6 +11,10 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+/// The bits of [`Image::done`].
+pub(crate) const SNAPSHOT_INSTALLED: u8 = 1;
+pub(crate) const CONFIGURATION_JOINT: u8 = 2;
+
 /// A change of what a node keeps; one record of the disk's log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Change {
@@ -26,8 +30,8 @@ pub(crate) enum Change {
     Install(SnapshotMeta, Vec<u8>),
 }
 
-/// What a node did in a step. With late flushes one step may hold the work of several messages, and no state shows which
-/// part came first.
+/// What a node did in a step. With late flushes one step may hold the work of several messages, and no state
+/// shows which part came first.
 #[derive(Clone, Debug)]
 pub(crate) enum Deed {
     Write(Change),
@@ -93,8 +97,9 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Image {
-    /// Reads what is on the disk. Where nothing is, the operator has started the cluster: one entry with its `voters`,
-    /// as `Raft::initialize` writes it on each of them. A node without voters waits until a leader adds it.
+    /// Reads what is on the disk. Where nothing is, the operator has started the cluster: one entry with its
+    /// `voters`, as `Raft::initialize` writes it on each of them. A node without voters waits until a leader
+    /// adds it.
     ///
     /// # Errors
     /// Disk errors, and records that hold no change.
@@ -155,7 +160,9 @@ impl Image {
 
     /// Everything is on the disk.
     fn keep(&mut self) {
-        (self.durable, self.stored, self.has_truncated) = (self.summary(), self.length(), false);
+        self.durable = self.summary();
+        self.stored = self.length();
+        self.has_truncated = false;
     }
 
     fn summary(&self) -> Summary {
@@ -172,7 +179,8 @@ impl Image {
         !self.waiters.is_empty() || !self.forgotten.is_empty()
     }
 
-    /// Brings about a change that is on the disk. The library promises that votes grow, and logs without holes.
+    /// Brings about a change that is on the disk. The library promises that votes grow, and logs without
+    /// holes.
     fn apply(&mut self, change: Change) {
         let first = self.purged.next_index();
         let place = |index: u64, len: usize| (index.saturating_sub(first) as usize).min(len);
@@ -193,7 +201,8 @@ impl Image {
             }
             Change::Append(entries) => {
                 for entry in entries {
-                    let (index, next) = (entry.log_id.index, self.length());
+                    let index = entry.log_id.index;
+                    let next = self.length();
                     if index != next {
                         self.contradict(format!("entry {index} is appended behind a log of {next} entries"));
                     }
@@ -202,7 +211,8 @@ impl Image {
             }
             Change::Truncate(from) => {
                 self.entries.truncate(place(from, self.entries.len()));
-                (self.stored, self.has_truncated) = (self.stored.min(from), true);
+                self.stored = self.stored.min(from);
+                self.has_truncated = true;
             }
             Change::Purge(upto) => self.purge(upto),
             Change::Committed(committed) => self.committed = committed,

@@ -1,21 +1,24 @@
-//! The crate openraft as a target: nodes of tokio tasks, each on an [executor](misrule_executor) of its own, over a
-//! simulated disk, driven through the public interface as a user would.
+//! The crate openraft as a target: nodes of tokio tasks, each on an [executor](misrule_executor) of its own,
+//! over a simulated disk, driven through the public interface as a user would.
 //!
-//! A request between nodes is a message, and so is its answer; a message that is lost lets the request run into its
-//! timeout, which is a timer. The order in which a node's tasks run is a draw (`tasks=any`), or each poll is a local
-//! step (`tasks=step`). Writes of log and vote are synced at once, or wait for a local
-//! step that syncs the disk (`flush=late`): the library answers nobody meanwhile. A crash drops everything that a node has; it starts again from its disk.
+//! A request between nodes is a message, and so is its answer; a message that is lost lets the request run
+//! into its timeout, which is a timer. The order in which a node's tasks run is a draw (`tasks=any`), or each
+//! poll is a local step (`tasks=step`). Writes of log and vote are synced at once, or wait for a local step
+//! that syncs the disk (`flush=late`): the library answers nobody meanwhile. A crash drops everything that a
+//! node has; it starts again from its disk.
 //!
-//! Elections begin by openraft's own clock (`elections=ticks`), or when the operator asks for one (`elections=trigger`).
-//! Clients put, get, and compare and set values of keys; what they see is checked.
+//! Elections begin by openraft's own clock (`elections=ticks`), or when the operator asks for one
+//! (`elections=trigger`). Clients put, get, and compare and set values of keys; what they see is checked.
 //!
-//! The cluster starts with its membership in each log, as `Raft::initialize` writes it on every node. Operators may
-//! add and remove learners and voters, ask for snapshots, after which logs are purged, and for elections.
+//! The cluster starts with its membership in each log, as `Raft::initialize` writes it on every node.
+//! Operators may add and remove learners and voters, ask for snapshots, after which logs are purged, and for
+//! elections.
 //!
 //! # What is left out
 //!
-//! `tasks=step`, `stale-appends=sent` and more than 7 nodes with the learners are not followed by the model. There is no transfer of leadership
-//! in this release: an operator asks the node that is to lead to stand for election.
+//! `tasks=step`, `stale-appends=sent` and more than 7 nodes with the learners are not followed by the model.
+//! There is no transfer of leadership in this release: an operator asks the node that is to lead to stand for
+//! election.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -33,7 +36,6 @@
 //! assert_eq!(run.enabled().waiting, 2, "two requests for votes are on their way");
 //! ```
 
-mod client;
 mod command;
 mod image;
 mod machine;
@@ -41,6 +43,7 @@ mod mapping;
 mod members;
 mod message;
 mod network;
+mod node;
 mod registers;
 mod replica;
 mod store;
@@ -49,29 +52,33 @@ mod system;
 mod tests;
 mod types;
 mod view;
+mod workload;
 
-use mapping::{Steps, changes};
+use mapping::Steps;
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, Target};
 use replica::Own;
 use system::Openraft;
+use workload::changes;
 
-/// Rounds of the timers in a recovery: a heartbeat is there and back between two ticks, and a request has failed when there
-/// was time for a flush on its way, too.
+/// Rounds of the timers in a recovery: a heartbeat is there and back between two ticks, and a request has
+/// failed when there was time for a flush on its way, too.
 const TIMER_ROUNDS: [u32; 2] = [3, 5];
 
 /// The target `openraft`.
 pub fn openraft() -> Target {
     let target = replicated("openraft", |setup| {
-        let (system, settings) = (Openraft::new(setup)?, &setup.settings);
+        let system = Openraft::new(setup)?;
+        let settings = &setup.settings;
         let mut checker = Replication::new(setup)?.with(Own::new(settings));
         if settings.is_on("history") {
             let clients = Linearizable::new(&system.vocabulary, Cell::key_value());
             checker = checker.hears(clients);
         }
-        // An operator who asks for elections has to know when, and rounds are no measure of time where each poll is a choice.
+        // An operator who asks for elections has to know when, and rounds are no measure of time where each
+        // poll is a choice.
         if settings.word("elections") == "ticks" && settings.word("tasks") != "step" && !changes(settings) {
             let nodes = settings.integer("nodes") as NodeId;
             checker =
@@ -138,19 +145,22 @@ fn settings() -> Vec<Setting> {
             "reads",
             vec!["careful", "at-once"],
             "careful",
-            "when a leader that has started again answers reads: with all that it had applied, or as soon as the library lets it",
+            "when a leader that has started again answers reads: with all that it had applied, or as soon \
+             as the library lets it",
         ),
         Setting::words(
             "stale-appends",
             vec!["dropped", "sent"],
             "dropped",
-            "what becomes of entries that a former leader sends and never had so: of a later leader, or with a hole before them",
+            "what becomes of entries that a former leader sends and never had so: of a later leader, or \
+             with a hole before them",
         ),
         Setting::words(
             "purges",
             vec!["careful", "at-once"],
             "careful",
-            "when the log goes that a leader's snapshot replaces: with its installation, or before it, when the library asks",
+            "when the log goes that a leader's snapshot replaces: with its installation, or before it, when \
+             the library asks",
         ),
         Setting::switch("history", true, "check what clients saw"),
     ]

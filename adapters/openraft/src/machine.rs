@@ -1,9 +1,8 @@
-//! The state machine: registers, and how far they are. It lives in memory; a restart builds it again from the last
-//! snapshot and the committed entries.
+//! The state machine: registers, and how far they are. It lives in memory; a restart builds it again from the
+//! last snapshot and the committed entries.
 
-use crate::image::{Change, lock};
+use crate::image::{CONFIGURATION_JOINT, Change, SNAPSHOT_INSTALLED, lock};
 use crate::registers::Registers;
-use crate::replica::{CONFIGURATION_JOINT, SNAPSHOT_INSTALLED};
 use crate::store::{Bug, Store};
 use crate::types::{Entry, LogId, SnapshotMeta, StorageError, StoredMembership, Types};
 use openraft::storage::RaftStateMachine;
@@ -42,7 +41,8 @@ impl Machine {
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
         let mut image = lock(&self.store.image);
-        (image.applied, image.registers) = (self.applied, self.registers);
+        image.applied = self.applied;
+        image.registers = self.registers;
         Some(())
     }
 
@@ -97,7 +97,8 @@ impl RaftStateMachine<Types> for Machine {
             applied.push(());
         }
         let mut image = lock(&self.store.image);
-        (image.applied, image.registers) = (self.applied, self.registers);
+        image.applied = self.applied;
+        image.registers = self.registers;
         Ok(applied)
     }
 

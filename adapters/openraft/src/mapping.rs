@@ -4,51 +4,64 @@
 //! it as actions; what a node was given and has not dealt with is `pending`.
 //!
 //! A vote of openraft is for a term and a node, and is ordered by both. It is a term of the model
-//! ([`owned_term`](model::owned_term)): so a node that has the same term has the same vote, and votes are compared with
-//! terms. Entry 0, the membership that the cluster starts with, is the beginning of the model's log.
+//! ([`owned_term`](model::owned_term)): so a node that has the same term has the same vote, and votes are
+//! compared with terms. Entry 0, the membership that the cluster starts with, is the beginning of the model's
+//! log.
 //!
 //! # Membership
 //!
 //! An entry of openraft says the whole membership: one set of voters or two, and who listens. It is a
-//! [whole](model::ChangeKind::Whole) change of the model, in force where it is in the log, at all nodes; a log that is cut
-//! takes it back, and a snapshot holds it. What the library does differently from the paper is in
-//! [`Rules::openraft_0_9`](model::Rules::openraft_0_9): a joint configuration may lead to another one, or back, as long as
-//! one set of voters stays, and a leader may change the membership before it has committed an entry of its term. A node
-//! that is no voter gives its vote, as in the model; it stands for no election, which the model would let it do. A leader
-//! that is no member leads on until its removal is applied and a tick has passed: that is told as `StepDown`. Where only
-//! learners come and go, the model knows no joint configuration.
+//! [whole](model::ChangeKind::Whole) change of the model, in force where it is in the log, at all nodes; a
+//! log that is cut takes it back, and a snapshot holds it. What the library does differently from the paper
+//! is in [`Rules::openraft_0_9`](model::Rules::openraft_0_9): a joint configuration may lead to another one,
+//! or back, as long as one set of voters stays, and a leader may change the membership before it has
+//! committed an entry of its term. A node that is no voter gives its vote, as in the model; it stands for no
+//! election, which the model would let it do. A leader that is no member leads on until its removal is
+//! applied and a tick has passed: that is told as `StepDown`. Where only learners come and go, the model
+//! knows no joint configuration.
 //!
-//! A leader drops answers to what it sent before its last change. It may wait for its disk while answers come and then
-//! write a change, and nobody sees which of these answers it dealt with first. They are told where a later commit takes
-//! them, and else never: for the model they were slow. Nothing is told that no follower has said.
+//! A leader drops answers to what it sent before its last change. It may wait for its disk while answers come
+//! and then write a change, and nobody sees which of these answers it dealt with first. They are told where a
+//! later commit takes them, and else never: for the model they were slow. Nothing is told that no follower
+//! has said.
 //!
-//! After each step the membership that a node tells of is compared with the model's (`conf`), unless the node waits for
-//! its disk and has told of nothing since. A node that has never had an entry has none yet, and the model the one of the
-//! start.
+//! After each step the membership that a node tells of is compared with the model's (`conf`), unless the node
+//! waits for its disk and has told of nothing since. A node that has never had an entry has none yet, and the
+//! model the one of the start.
 //!
 //! # Declared deviations
 //!
 //! Besides that of crash points, which every follower declares:
 //!
-//! | deviation | why |
-//! | --- | --- |
-//! | [`KEPT_UNSYNCED`] | with late flushes, of what was written and never synced a crash may keep any part that the contract allows, record by record; the model's disk has it all or nothing. Only where vote or log are other than what was synced |
-//! | [`DISK_REFUSED`] | a node whose disk refuses an operation gives up and does nothing until it is started again; what of its last step is on the disk then, no action says |
+//! - [`KEPT_UNSYNCED`]: with late flushes, of what was written and never synced a crash may keep any part
+//!   that the contract allows, record by record; the model's disk has it all or nothing. Only where vote or
+//!   log are other than what was synced.
+//! - [`DISK_REFUSED`]: a node whose disk refuses an operation gives up and does nothing until it is started
+//!   again; what of its last step is on the disk then, no action says.
 //!
 //! # Ignored by declaration
 //!
-//! | ignored | why nothing of the model can change |
-//! | --- | --- |
-//! | [`LINKS`] | messages on links are not in an open model; a delivery carries its contents |
-//! | [`UNHEARD`] | an answer that nobody waits for, or to a request of an earlier start, never reaches the library |
-//! | [`REFUSED`] | a request for a vote that is refused, a part of a snapshot: the node stays in its term, as if the message were lost |
-//! | [`QUIET`] | a tick after which the node is as it was, a request of a client that it did not take; with late flushes what comes while the node waits for its disk, and is told when it is dealt with |
-//! | [`LATE`] | tasks of a leader go on when it leads no more, in a later term or as it is no member, until what they were given is sent: as if the message had been late. Entries must be such as a leader of that term can have. A snapshot may also hold what a later leader has committed, which is safe to install. With late flushes also the answer to a part of a snapshot: it says a vote that the node had after the request came |
-//! | [`STALE`] | an answer to what a leader sent for an earlier membership: the library drops it, as if it were lost |
-//! | [`HALTED`] | see [`DISK_REFUSED`] |
+//! Each of these changes nothing in the model:
+//!
+//! - [`LINKS`]: messages on links are not in an open model; a delivery carries its contents.
+//! - [`UNHEARD`]: an answer that nobody waits for, or to a request of an earlier start, never reaches the
+//!   library.
+//! - [`REFUSED`]: a request for a vote that is refused, a part of a snapshot: the node stays in its term, as
+//!   if the message were lost.
+//! - [`QUIET`]: a tick after which the node is as it was, a request of a client that it did not take; with
+//!   late flushes what comes while the node waits for its disk, and is told when it is dealt with.
+//! - [`LATE`]: tasks of a leader go on when it leads no more, in a later term or as it is no member, until
+//!   what they were given is sent: as if the message had been late. Entries must be such as a leader of that
+//!   term can have. A snapshot may also hold what a later leader has committed, which is safe to install.
+//!   With late flushes also the answer to a part of a snapshot: it says a vote that the node had after the
+//!   request came.
+//! - [`STALE`]: an answer to what a leader sent for an earlier membership: the library drops it, as if it
+//!   were lost.
+//! - [`HALTED`]: see [`DISK_REFUSED`].
 //!
 //! Not followed: `tasks=step`, where a node is given more before its tasks have dealt with what they have;
-//! `stale-appends=sent`, which no leader of the model does; and more than 7 nodes with the learners, which the model does not have.
+//! `stale-appends=sent`, which no leader of the model does; and more than 7 nodes with the learners, which
+//! the model does not have.
 
 mod messages;
 mod pending;
@@ -60,6 +73,7 @@ mod tests;
 use crate::image::Image;
 use crate::system::Openraft;
 use crate::view::View;
+use crate::workload::changes;
 pub(crate) use messages::to_entry;
 use messages::{commit_of, rank_of};
 use misrule_models::raft::{self as model, Action, Configuration, Membership, Projection, Rules, State};
@@ -80,11 +94,6 @@ const STALE: &str = "an answer to what a leader sent for an earlier membership";
 const KEPT_UNSYNCED: &str = "a node starts from a disk that has kept what was never synced";
 const DISK_REFUSED: &str = "a node starts after its disk has refused an operation";
 
-/// Whether operators change the membership.
-pub(crate) fn changes(settings: &Settings) -> bool {
-    settings.word("membership") != "off" || settings.integer("learners") > 0
-}
-
 /// Whether the model has what the settings ask for.
 pub(crate) fn is_modelled(settings: &Settings) -> bool {
     settings.word("tasks") != "step"
@@ -92,7 +101,8 @@ pub(crate) fn is_modelled(settings: &Settings) -> bool {
         && settings.integer("nodes") + settings.integer("learners") <= u64::from(model::Raft::NODES_MAX)
 }
 
-/// The model of the cluster that the setup describes; `None` where there are settings that the model does not have.
+/// The model of the cluster that the setup describes; `None` where there are settings that the model does not
+/// have.
 pub(crate) fn model(setup: &Setup) -> Option<model::Raft> {
     let settings = &setup.settings;
     let membership = match settings.word("membership") {
@@ -167,10 +177,11 @@ fn project_node(
 }
 
 impl Steps {
-    /// Compares the membership that a node goes by. While it waits for its disk it has not told of it, and where it has none
-    /// yet the model has the first one.
+    /// Compares the membership that a node goes by. While it waits for its disk it has not told of it, and
+    /// where it has none yet the model has the first one.
     fn compare_members(&self, view: &View, node: NodeId, state: &State) -> Option<String> {
-        let (theirs, ours) = (view.members, state.node(node));
+        let theirs = view.members;
+        let ours = state.node(node);
         let tells = ours.up && theirs.id.is_some() && !view.image().is_waited_for();
         self.voters
             .filter(|_| tells)
@@ -220,8 +231,8 @@ impl Mapping<Openraft> for Steps {
         }
     }
 
-    /// The model has checked what was sent, so that only the variables of the step's node are left to compare. A vote
-    /// is compared with its term.
+    /// The model has checked what was sent, so that only the variables of the step's node are left to
+    /// compare. A vote is compared with its term.
     fn compare(&self, seen: &Seen<'_, Openraft>, state: &State, full: bool) -> Option<String> {
         let node = seen.node.filter(|_| full)?;
         let view = &seen.views[usize::from(node)];

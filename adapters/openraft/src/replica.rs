@@ -1,8 +1,10 @@
 //! A node as the kit for replicated logs sees it, and what only this library promises.
 //!
-//! openraft lets one term have several leaders, told apart by their node (`single-term-leader` is off by default): terms are
-//! votes here, ordered by term and node. Entry 0, the membership that the cluster starts with, is the first one of the kit.
+//! openraft lets one term have several leaders, told apart by their node (`single-term-leader` is off by
+//! default): terms are votes here, ordered by term and node. Entry 0, the membership that the cluster starts
+//! with, is the first one of the kit.
 
+use crate::image::{CONFIGURATION_JOINT, SNAPSHOT_INSTALLED};
 use crate::mapping::to_entry;
 use crate::message::{Body, HEARTBEAT, Wire};
 use crate::system::Openraft;
@@ -92,16 +94,13 @@ impl Replicated for Openraft {
     }
 }
 
-/// What a node has done since it started: bits.
-pub(crate) const SNAPSHOT_INSTALLED: u8 = 1;
-pub(crate) const CONFIGURATION_JOINT: u8 = 2;
-
-/// Names of these bits.
+/// Names of the bits of [`Image::done`](crate::image::Image::done).
 const SOMETIMES: [&str; 2] = ["snapshot-installed", "configuration-joint"];
 
-/// Checks what the kit does not: a node that waits for nothing answers (`no-deadlock`), the library does not give up unless
-/// its disk failed (`node-runs`), and it uses its storage as it says (`contract-of-storage`): logs have no holes, votes
-/// grow, entries are applied one after the other. Counts the executions in which [`SOMETIMES`] was seen.
+/// Checks what the kit does not: a node that waits for nothing answers (`no-deadlock`), the library does not
+/// give up unless its disk failed (`node-runs`), and it uses its storage as it says (`contract-of-storage`):
+/// logs have no holes, votes grow, entries are applied one after the other. Counts the executions in which
+/// [`SOMETIMES`] was seen.
 pub(crate) struct Own {
     /// What the settings make possible, and what this execution has seen: bits.
     possible: u8,

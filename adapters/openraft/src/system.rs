@@ -1,29 +1,23 @@
 //! openraft as a system of the world.
 
-use crate::client::{OF_CLIENTS, Outcomes, workload};
 use crate::image::{Image, SharedImage, lock};
 use crate::machine::Machine;
 use crate::message::{Body, KINDS, Wire};
 use crate::network::{Network, SharedPost};
+use crate::node::{HEARTBEAT_MS, Node, Outcomes, PICK};
 use crate::store::{Bug, Store};
-use crate::types::{Types, Vote, number};
+use crate::types::number;
 use crate::view::View;
-use misrule_executor::{EventId, EventKind, Executor, spawn_named};
+use crate::workload::{OF_CLIENTS, workload};
+use misrule_executor::{Executor, spawn_named};
 use misrule_models::NodeId;
 use misrule_world::{BootError, Context, DrawName, Input, Setup, SetupError, System, Vocabulary};
-use openraft::error::RaftError;
 use openraft::{Config, Raft, SnapshotPolicy};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-/// Milliseconds between heartbeats. openraft looks at its clock every three halves of this.
-const HEARTBEAT_MS: u64 = 50;
-/// Bounds of election timeouts in milliseconds. The upper one is a leader's lease too: after two ticks without a leader
-/// a node votes for another one.
+/// Bounds of election timeouts in milliseconds. The upper one is a leader's lease too: after two ticks
+/// without a leader a node votes for another one.
 const ELECTION_MS: (u64, u64) = (60, 90);
-
-/// How much later than it should a timeout may be.
-const LATEST: Duration = Duration::from_millis(2 * HEARTBEAT_MS);
 
 /// Bytes in a message with a part of a snapshot, which takes two or more.
 const SNAPSHOT_PART: u64 = 31;
@@ -40,9 +34,7 @@ const FLUSH: u8 = 0;
 /// A task that can run, where tasks run by choice.
 const RUN: u8 = 1;
 
-/// Which of several tasks or timeouts comes first.
-const PICK: u8 = 0;
-/// Divisible by each number up to 10, so that none of several has a better chance.
+/// The bound of [`PICK`]. Divisible by each number up to 10, so that none of several has a better chance.
 const PICK_BELOW: u32 = 2_520;
 /// Where a node's random numbers begin.
 const SEED: u8 = 1;
@@ -128,12 +120,17 @@ impl Openraft {
         let voters = Some(self.voters).filter(|voters| cx.me() < *voters);
         let image = Image::open(cx.disk(), voters).map_err(BootError)?;
         let image: SharedImage = Arc::new(Mutex::new(image));
-        let (flushes_late, purges_at_once) = (self.flushes_late, self.purges_at_once);
-        let store = Store { image, flushes_late, purges_at_once, bug: self.bug };
+        let store = Store {
+            image,
+            flushes_late: self.flushes_late,
+            purges_at_once: self.purges_at_once,
+            bug: self.bug,
+        };
         let machine = Machine::open(store.clone()).map_err(BootError)?;
         let post = SharedPost::new(store.image.clone());
         let mut executor = Executor::new(seed);
-        let (id, config) = (number(cx.me()), self.config.clone());
+        let id = number(cx.me());
+        let config = self.config.clone();
         let network = Network { post: post.clone(), drops_stale: self.drops_stale };
         let log = store.clone();
         let starting = executor.enter(|| spawn_named("start", Raft::new(id, config, network, log, machine)));
@@ -227,103 +224,6 @@ impl Openraft {
             let position = if ready < 2 { 0 } else { cx.draw(PICK) as usize % ready };
             node.executor.poll(position);
         }
-    }
-}
-
-/// A running node.
-pub(crate) struct Node {
-    /// Dropped first: with its tasks everything goes that the library has.
-    pub(crate) executor: Executor,
-    pub(crate) raft: Raft<Types>,
-    pub(crate) store: Store,
-    post: SharedPost,
-    /// What clients are to be told.
-    pub(crate) outcomes: Outcomes,
-    /// Whether somebody waited for the answer that came in last.
-    pub(crate) heard: bool,
-    /// Its vote after the last step.
-    vote: Option<Vote>,
-}
-
-/// The task whose timers are the ticks of openraft's clock.
-const TICK_LOOP: &str = "::tick_loop";
-
-/// The names of tasks that answer requests: what they wait for is the node itself.
-const ANSWERS: &str = "answer";
-
-impl Node {
-    /// Runs a call of the library as a task.
-    pub(crate) fn call(&mut self, name: &str, call: impl Future<Output = ()> + 'static) {
-        self.executor.enter(|| drop(spawn_named(name, call)));
-    }
-
-    fn is_leader(&self) -> bool {
-        self.raft.metrics().borrow().state.is_leader()
-    }
-
-    /// The earliest tick, or the earliest of the other timers.
-    fn find_timer(&self, is_tick: bool) -> Option<EventId> {
-        self.executor.find_event(|kind, task| {
-            matches!(kind, EventKind::Timer(_)) && task.ends_with(TICK_LOOP) == is_tick
-        })
-    }
-
-    /// Fires one of the timers that are no tick.
-    fn fire_timeout(&mut self, cx: &mut Context<Wire>) {
-        let mut events = self.executor.events();
-        events.retain(|event| matches!(event.kind, EventKind::Timer(_)) && !event.task.ends_with(TICK_LOOP));
-        let position = match events.len() {
-            0 => return,
-            1 => 0,
-            several => cx.draw(PICK) as usize % several,
-        };
-        self.executor.fire(events[position].id);
-        // No clock lets a timeout wait for ever: those that are long over fire as well.
-        let now = self.executor.now();
-        let is_over = |kind| matches!(kind, EventKind::Timer(deadline) if deadline + LATEST < now);
-        events.into_iter().filter(|event| is_over(event.kind)).for_each(|event| {
-            self.executor.fire(event.id);
-        });
-    }
-
-    /// A message has arrived.
-    fn receive(&mut self, from: NodeId, wire: Wire) {
-        if wire.body.is_answer() {
-            let post = self.post.clone();
-            self.heard = self.executor.enter(|| post.take_in(wire));
-            return;
-        }
-        let (raft, post) = (self.raft.clone(), self.post.clone());
-        self.call(ANSWERS, async move {
-            let Wire { ticket, asked, body } = wire;
-            // A node that has stopped does not answer.
-            let answer = match body {
-                Body::Append(append) => {
-                    raft.append_entries(append).await.ok().map(|answer| Body::Appended(answer.into()))
-                }
-                Body::Vote(vote) => raft.vote(vote).await.ok().map(Body::Voted),
-                Body::Install(install) => match raft.install_snapshot(install).await {
-                    Ok(response) => Some(Body::Installed(Ok(response.vote))),
-                    Err(RaftError::APIError(refusal)) => Some(Body::Installed(Err(refusal))),
-                    Err(RaftError::Fatal(_)) => None,
-                },
-                Body::Appended(_) | Body::Voted(_) | Body::Installed(_) => None,
-            };
-            if let Some(body) = answer {
-                post.answer(from, Wire { ticket, asked, body });
-            }
-        });
-    }
-
-    /// Whether requests wait for a node that waits for nothing: not for its disk, not for a timer of its own. Its
-    /// tasks then, and what they wait for.
-    pub(crate) fn deadlock(&self) -> Option<String> {
-        if !lock(&self.store.image).waiters.is_empty() || self.find_timer(false).is_some() {
-            return None;
-        }
-        self.executor.deadlock(|task| task != ANSWERS)?;
-        let tasks: Vec<String> = self.executor.tasks().map(|task| task.to_string()).collect();
-        Some(tasks.join("; "))
     }
 }
 

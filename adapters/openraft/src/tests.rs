@@ -1,9 +1,10 @@
-//! A twin of the target that is not deterministic: its library draws random numbers from where the process is, as with
-//! a runtime whose generator is not seeded. `check` must see that.
+//! A twin of the target that is not deterministic: its library draws random numbers from where the process
+//! is, as with a runtime whose generator is not seeded. `check` must see that.
 
 use crate::message::Wire;
+use crate::node::Node;
 use crate::openraft;
-use crate::system::{Node, Openraft};
+use crate::system::Openraft;
 use crate::view::View;
 use misrule_engine::check;
 use misrule_testing::{Also, Drive, Driver};
@@ -64,7 +65,8 @@ fn a_runtime_without_a_seed_is_told_from_one_with() {
     let setup = openraft().setup(&[], "", &[]).unwrap();
     for is_seeded in [true, false] {
         let twin = twin(is_seeded);
-        let (mut one, mut other) = (twin.open(&setup).unwrap(), twin.open(&setup).unwrap());
+        let mut one = twin.open(&setup).unwrap();
+        let mut other = twin.open(&setup).unwrap();
         let checked = check(one.as_mut(), other.as_mut(), 1, 50, 300, FaultProfile::Heavy);
         assert_eq!(checked.is_ok(), is_seeded, "{checked:?}");
     }

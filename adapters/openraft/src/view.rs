@@ -2,7 +2,7 @@
 
 use crate::image::{Image, SharedImage, lock};
 use crate::members::Members;
-use crate::system::Node;
+use crate::node::Node;
 use crate::types::{Entry, LogId, Vote, node as node_of};
 use misrule_models::{Fields, NodeId};
 use openraft::{EntryPayload, LogIdOptionExt, ServerState};
@@ -14,7 +14,8 @@ use std::sync::{Arc, MutexGuard};
 pub(crate) struct View {
     image: SharedImage,
     pub(crate) me: NodeId,
-    /// Role and vote, as it tells of them. While it waits for its disk or has tasks to run they are what it has written.
+    /// Role and vote, as it tells of them. While it waits for its disk or has tasks to run they are what it
+    /// has written.
     pub(crate) role: ServerState,
     pub(crate) vote: Vote,
     /// The membership that it goes by, as it tells of it.
@@ -32,7 +33,8 @@ impl View {
         if !Arc::ptr_eq(&self.image, &node.store.image) {
             self.image = Arc::clone(&node.store.image);
         }
-        (self.heard, self.deadlock) = (node.heard, node.deadlock());
+        self.heard = node.heard;
+        self.deadlock = node.deadlock();
         let metrics = node.raft.metrics();
         let metrics = metrics.borrow();
         self.me = node_of(metrics.id).unwrap_or_default();
@@ -66,7 +68,8 @@ const SHOWN: usize = 8;
 
 impl Fields for View {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
-        let (image, vote) = (self.image(), self.vote);
+        let image = self.image();
+        let vote = self.vote;
         visit("role", &format_args!("{:?}", self.role));
         let granted = if vote.committed { "" } else { "?" };
         visit("vote", &format_args!("{}.{}{granted}", vote.leader_id.term, vote.leader_id.node_id));

@@ -1,5 +1,7 @@
-//! What differs between releases of raft, and nothing else: only this file and the two behind it know which release they
-//! are built with.
+//! The functions and types of raft that differ between releases, behind one interface.
+//!
+//! Two more places know the release, since they implement what it asks for: `store` has its trait `Storage`,
+//! and `node` has a file for each order in which a ready must be processed.
 
 #[cfg(feature = "since-0-6")]
 #[path = "compat/since_0_6.rs"]
@@ -12,74 +14,3 @@ pub(crate) use release::{
     APPLIES, FLUSHES, MEMBERSHIPS, advance_apply, commit_term, open, propose_change, read_conf, reconfigure,
     settled, timeout, write_conf,
 };
-
-use crate::image::Store;
-use raft::eraftpb::{Entry, HardState, Snapshot};
-use raft::{Error, RaftState, Storage, StorageError};
-
-impl Store {
-    /// The entries of a range; the caller's limit of bytes is never reached here.
-    fn range(&self, low: u64, high: u64) -> raft::Result<Vec<Entry>> {
-        let image = self.image.borrow();
-        let first = image.base() + 1;
-        let from = low.checked_sub(first).ok_or(Error::Store(StorageError::Compacted))? as usize;
-        let found = image.entries.get(from..high.saturating_sub(first) as usize);
-        found.map(<[Entry]>::to_vec).ok_or(Error::Store(StorageError::Unavailable))
-    }
-
-    /// The snapshot, if it has what is asked for.
-    fn base(&self, request_index: u64) -> raft::Result<Snapshot> {
-        let image = self.image.borrow();
-        let has_it = image.base() > 0 && image.base() >= request_index;
-        has_it.then(|| image.base.clone()).ok_or(Error::Store(StorageError::SnapshotTemporarilyUnavailable))
-    }
-}
-
-impl Storage for Store {
-    fn initial_state(&self) -> raft::Result<RaftState> {
-        let image = self.image.borrow();
-        let hard_state: HardState = image.hard.clone();
-        Ok(RaftState { hard_state, conf_state: write_conf(image.conf.0) })
-    }
-
-    #[cfg(feature = "since-0-6")]
-    fn entries(
-        &self,
-        low: u64,
-        high: u64,
-        _: impl Into<Option<u64>>,
-        _: raft::GetEntriesContext,
-    ) -> raft::Result<Vec<Entry>> {
-        self.range(low, high)
-    }
-
-    #[cfg(not(feature = "since-0-6"))]
-    fn entries(&self, low: u64, high: u64, _: u64) -> raft::Result<Vec<Entry>> {
-        self.range(low, high)
-    }
-
-    fn term(&self, index: u64) -> raft::Result<u64> {
-        let image = self.image.borrow();
-        let is_compacted = index < image.base();
-        let error = if is_compacted { StorageError::Compacted } else { StorageError::Unavailable };
-        image.term(index).ok_or(Error::Store(error))
-    }
-
-    fn first_index(&self) -> raft::Result<u64> {
-        Ok(self.image.borrow().base() + 1)
-    }
-
-    fn last_index(&self) -> raft::Result<u64> {
-        Ok(self.image.borrow().last())
-    }
-
-    #[cfg(feature = "since-0-6")]
-    fn snapshot(&self, request_index: u64, _: u64) -> raft::Result<Snapshot> {
-        self.base(request_index)
-    }
-
-    #[cfg(not(feature = "since-0-6"))]
-    fn snapshot(&self) -> raft::Result<Snapshot> {
-        self.base(0)
-    }
-}

@@ -1,7 +1,7 @@
 //! Views and messages for a TLA+ specification. `tla/RaftMap.tla` reads them.
 
 use crate::compat;
-use crate::image::chain;
+use crate::machine::chain;
 use crate::message::{KINDS, Wire};
 use crate::view::View;
 use misrule_world::bits;
@@ -34,7 +34,8 @@ pub(crate) fn message(message: &Wire) -> Datum {
 
 /// `log` has the entries behind the snapshot, which ends at `base`.
 pub(crate) fn view(view: &View) -> Datum {
-    let (state, image) = (&view.state, view.image.borrow());
+    let state = &view.state;
+    let image = view.image.borrow();
     let synced = image.durable;
     let vote = synced.vote.map_or(0, |node| u64::from(node) + 1);
     let is_synced = (synced.term, vote, synced.length) == (state.term, state.vote, state.last);

@@ -1,13 +1,12 @@
-//! What a node keeps on its disk, as it stands in memory: hard state, configuration, snapshot and log with running
-//! prefix hashes. Every change of it is a record on the disk.
+//! What a node keeps on its disk, as it stands in memory: hard state, configuration, snapshot and log with
+//! running prefix hashes. Every change of it is a record on the disk.
 
 use crate::compat;
-use crate::machine::Machine;
+use crate::machine::{Machine, chain};
 use crate::message::node;
 use crate::steps::StepLog;
 use misrule_checks::Durable;
 use misrule_models::raft::Configuration;
-use misrule_world::{DiskError, DiskHandle, mix};
 use protobuf::CodedInputStream;
 use raft::eraftpb::{Entry, HardState, Message, Snapshot};
 use std::cell::RefCell;
@@ -26,7 +25,8 @@ pub(crate) struct Image {
     pub(crate) conf: (Configuration, u64),
     /// The entries behind the snapshot, oldest first.
     pub(crate) entries: Vec<Entry>,
-    /// For each index from 1 on the hash of the log up to and with it; 0 where it is not known, since a snapshot came.
+    /// For each index from 1 on the hash of the log up to and with it; 0 where it is not known, since a
+    /// snapshot came.
     hashes: Vec<u64>,
     /// What a crash leaves.
     pub(crate) durable: Durable,
@@ -43,7 +43,8 @@ pub(crate) enum Change<'a> {
     Entries(&'a [Entry]),
     /// Term, vote and commit.
     Hard(&'a HardState),
-    /// What entries up to an index have made, in place of them. Without data it is only the configuration that they have made.
+    /// What entries up to an index have made, in place of them. Without data it is only the configuration
+    /// that they have made.
     Snapshot(&'a Snapshot),
 }
 
@@ -53,7 +54,7 @@ const SNAPSHOT: u8 = 3;
 
 impl Change<'_> {
     /// A tag, and messages of the crate, each behind its length.
-    fn record(self) -> Vec<u8> {
+    pub(crate) fn record(self) -> Vec<u8> {
         fn bytes<M: protobuf::Message>(tag: u8, messages: &[M]) -> Vec<u8> {
             let mut bytes = Vec::with_capacity(1 + 32 * messages.len());
             bytes.push(tag);
@@ -71,7 +72,8 @@ impl Change<'_> {
 }
 
 fn messages<M: protobuf::Message>(bytes: &[u8]) -> Option<Vec<M>> {
-    let (mut input, mut messages) = (CodedInputStream::from_bytes(bytes), Vec::new());
+    let mut input = CodedInputStream::from_bytes(bytes);
+    let mut messages = Vec::new();
     while !input.eof().ok()? {
         messages.push(input.read_message().ok()?);
     }
@@ -109,7 +111,8 @@ impl Image {
 
     /// What was written is on the disk.
     pub(crate) fn synced(&mut self) {
-        let (hard, length) = (&self.hard, self.last());
+        let hard = &self.hard;
+        let length = self.last();
         self.durable = Durable { term: hard.term, vote: node(hard.vote), length, commit: hard.commit };
     }
 
@@ -139,7 +142,8 @@ impl Image {
 
     /// Entries behind the snapshot stay where it is one of this very log.
     fn rebase(&mut self, snapshot: &Snapshot) {
-        let (index, term) = (snapshot.get_metadata().index, snapshot.get_metadata().term);
+        let index = snapshot.get_metadata().index;
+        let term = snapshot.get_metadata().term;
         if self.term(index) == Some(term) {
             self.entries.drain(..(index - self.base()) as usize);
         } else {
@@ -156,7 +160,8 @@ impl Image {
         self.base.clone_from(snapshot);
         self.hard.commit = self.hard.commit.max(index);
         if self.hard.term < term {
-            (self.hard.term, self.hard.vote) = (term, 0);
+            self.hard.term = term;
+            self.hard.vote = 0;
         }
         if self.conf.1 < index {
             self.conf = conf_of(snapshot);
@@ -187,38 +192,6 @@ impl Image {
 fn conf_of(snapshot: &Snapshot) -> (Configuration, u64) {
     let metadata = snapshot.get_metadata();
     (compat::read_conf(metadata.get_conf_state()), metadata.index)
-}
-
-/// The hash of a log that ends with `entry`, from that of the log before it.
-pub(crate) fn chain(before: u64, entry: &Entry) -> u64 {
-    let hash = mix(before.rotate_left(7) ^ entry.term);
-    entry.data.iter().fold(mix(hash ^ entry.entry_type as u64), |hash, byte| {
-        (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
-    })
-}
-
-/// A node's storage: the image that the crate reads, and the disk. `compat` has the crate's `Storage` for it.
-#[derive(Debug)]
-pub(crate) struct Store {
-    pub(crate) image: SharedImage,
-    pub(crate) disk: DiskHandle,
-}
-
-impl Store {
-    pub(crate) fn write(&mut self, change: Change<'_>) -> Result<(), DiskError> {
-        self.disk.append(&change.record())?;
-        self.image.borrow_mut().apply(change);
-        Ok(())
-    }
-
-    /// Syncs what was written.
-    pub(crate) fn sync(&mut self) -> Result<(), DiskError> {
-        self.disk.sync()?;
-        let mut image = self.image.borrow_mut();
-        image.step.syncs += 1;
-        image.synced();
-        Ok(())
-    }
 }
 
 #[cfg(test)]

@@ -1,15 +1,16 @@
-//! The crate `raft` of tikv as a target: nodes over a simulated disk, driven through the public interface as a user
-//! would, in the order that the crate's documentation prescribes.
+//! The crate `raft` of tikv as a target: nodes over a simulated disk, driven through the public interface as
+//! a user would, in the order that the crate's documentation prescribes.
 //!
-//! A node's disk has a log of records: entries and hard state, each a record of its own, entries first. They are synced
-//! before anything that depends on them is told. The commit index that a leader learns after the sync is written and
-//! synced with whatever comes next, since the crate asks for no more.
+//! A node's disk has a log of records: entries and hard state, each a record of its own, entries first. They
+//! are synced before anything that depends on them is told. The commit index that a leader learns after the
+//! sync is written and synced with whatever comes next, since the crate asks for no more.
 //!
 //! The crate draws election timeouts at random. Here they are draws of the schedule.
 //!
-//! What lives where: `system` sets up the cluster, `node` drives the crate, `client` and `machine` are the service on the
-//! log, `image` is the disk; `view` is what checkers and lenses see, `own` what only this target promises; `mapping` tells
-//! the model what happened, for which `steps` takes notes; `compat` is what differs between releases.
+//! What lives where: `system` sets up the cluster, and `node` drives the crate. `workload`, `node::client`
+//! and `machine` are the service on the log; `image` and `store` are the disk. `view` and `replica` are what
+//! checkers and lenses see, `own` what only this target promises. `mapping` tells the model what happened,
+//! for which `steps` takes notes. `compat` is what differs between releases.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -28,7 +29,6 @@
 
 #![cfg_attr(not(feature = "since-0-6"), allow(dead_code, reason = "older releases have fewer settings"))]
 
-mod client;
 mod compat;
 mod datum;
 mod image;
@@ -40,18 +40,22 @@ mod mapping;
 mod message;
 mod node;
 mod own;
+mod replica;
 mod steps;
+mod store;
 mod system;
 #[cfg(all(test, feature = "since-0-6"))]
 mod tests;
 mod view;
+mod workload;
 
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, System, Target};
 
-/// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one place.
+/// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one
+/// place.
 pub const BUGS: [(&str, &str); 12] = [
     (
         "vote-not-synced",
@@ -79,7 +83,8 @@ pub const BUGS: [(&str, &str); 12] = [
     ),
     (
         "read-numbers-reused",
-        "A node matches confirmations to reads by a counter that starts again at a restart. A late one confirms a new read.",
+        "A node matches confirmations to reads by a counter that starts again at a restart. A late one \
+         confirms a new read.",
     ),
     (
         "snapshot-releases-reads",
@@ -93,7 +98,8 @@ const TICK_ROUNDS: u32 = 3;
 /// The target `raft`.
 pub fn raft() -> Target {
     let target = replicated("raft", |setup| {
-        let (system, settings) = (system::Raft::new(setup)?, &setup.settings);
+        let system = system::Raft::new(setup)?;
+        let settings = &setup.settings;
         let mut checker = Replication::new(setup)?.with(own::Own::new(settings));
         if settings.is_on("history") {
             let clients = Linearizable::new(system.vocabulary(), Cell::key_value());

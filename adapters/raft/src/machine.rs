@@ -1,8 +1,7 @@
-//! The state machine of a node: keys and values, and what each client was answered last; and the commands that change it,
-//! as they stand in entries.
+//! The state machine of a node: keys and values, and what each client was answered last; and the commands
+//! that change it, as they stand in entries.
 
-use crate::image::chain;
-use misrule_world::{Answer, Call, Keyed};
+use misrule_world::{Answer, Call, Keyed, mix};
 use raft::eraftpb::{Entry, EntryType};
 use std::fmt;
 
@@ -24,7 +23,8 @@ impl Command {
     /// The command of an entry; `None` for an entry of the crate's own and for a change of the configuration.
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
         let [compares, a, b, c, d, call @ ..] = *<&[u8; 9]>::try_from(&entry.data[..]).ok()?;
-        let (argument, call) = (u32::from_le_bytes([a, b, c, d]), u32::from_le_bytes(call));
+        let argument = u32::from_le_bytes([a, b, c, d]);
+        let call = u32::from_le_bytes(call);
         let call = Call::new((call >> 24) as u8, call & Call::NUMBER_MAX)?;
         let is_ours = entry.entry_type == EntryType::EntryNormal;
         is_ours.then_some(Self { compares: compares != 0, argument, call })
@@ -51,6 +51,14 @@ impl fmt::Display for Command {
     }
 }
 
+/// The hash of a log that ends with `entry`, from that of the log before it.
+pub(crate) fn chain(before: u64, entry: &Entry) -> u64 {
+    let hash = mix(before.rotate_left(7) ^ entry.term);
+    entry.data.iter().fold(mix(hash ^ entry.entry_type as u64), |hash, byte| {
+        (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
+    })
+}
+
 /// What entries up to an index have made of an empty machine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Machine {
@@ -65,7 +73,8 @@ pub(crate) struct Machine {
 impl Machine {
     /// Applies the next entry. A call that comes twice takes effect once.
     pub(crate) fn apply(&mut self, entry: &Entry) {
-        (self.index, self.hash) = (entry.index, chain(self.hash, entry));
+        self.index = entry.index;
+        self.hash = chain(self.hash, entry);
         let Some(Command { compares, argument, call }) = Command::of(entry) else { return };
         let last = &mut self.clients[usize::from(call.client()) % CLIENTS_MAX];
         if call.number() <= last.0 {

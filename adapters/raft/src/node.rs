@@ -1,12 +1,18 @@
 //! A running node: the crate's `RawNode`, driven in the order that its documentation prescribes.
 
+mod client;
+#[cfg(feature = "since-0-6")]
+mod since_0_6;
+#[cfg(not(feature = "since-0-6"))]
+mod until_0_5;
+
 use crate::compat;
-use crate::image::{Change, SharedImage, Store};
+use crate::image::{Change, SharedImage};
 use crate::machine::{Machine, number};
 use crate::message::{Wire, node};
-use crate::own::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, UNFOUNDED};
 use crate::steps::Turn;
-use crate::view::State;
+use crate::store::Store;
+use crate::view::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, State, UNFOUNDED};
 use misrule_world::{Call, Context, DiskError};
 use raft::eraftpb::{Entry, EntryType, HardState, Message, MessageType, Snapshot};
 use raft::{RawNode, SnapshotStatus, StateRole};
@@ -30,8 +36,9 @@ pub(crate) enum Flush {
     AtOnce,
     /// By a local step of its own, but for snapshots and where the node needs no other vote than its own.
     Later,
-    /// By a local step of its own, always. Where the node asks for votes in between the crate panics: it takes a snapshot
-    /// for neither pending nor applied, and expects of a node that is elected at once that all is on the disk.
+    /// By a local step of its own, always. Where the node asks for votes in between the crate panics: it
+    /// takes a snapshot for neither pending nor applied, and expects of a node that is elected at once that
+    /// all is on the disk.
     AlwaysLater,
 }
 
@@ -43,7 +50,8 @@ pub(crate) struct Options {
     /// Whether entries are applied by a local step of their own, one at a time.
     pub(crate) applies_later: bool,
     pub(crate) flush: Flush,
-    /// Whether the disk is synced after everything that was written, or only where the crate says that it must be.
+    /// Whether the disk is synced after everything that was written, or only where the crate says that it
+    /// must be.
     pub(crate) syncs_all: bool,
     /// Whether a leader that does not vote any more steps down.
     pub(crate) leaver_steps_down: bool,
@@ -75,7 +83,7 @@ pub(crate) struct Node {
     transfer_term: u64,
     /// Those who would vote for this node, since it asked last: bit set.
     pre_votes: u64,
-    /// What it has done since it started: bits of `own`.
+    /// What it has done since it started: the bits of [`State::done`].
     pub(crate) done: u8,
     /// Whether the node does nothing any more: its disk refused an operation.
     pub(crate) halted: bool,
@@ -104,8 +112,10 @@ impl Node {
 
     /// What is seen of the node.
     pub(crate) fn state(&self) -> State {
-        let (raft, image) = (&self.raft.raft, self.image.borrow());
-        let (conf, log) = (image.conf.0, &raft.raft_log);
+        let raft = &self.raft.raft;
+        let image = self.image.borrow();
+        let conf = image.conf.0;
+        let log = &raft.raft_log;
         // A node that knows of changes and has not applied them does not ask for votes.
         let unapplied = image.entries.iter().rev().skip_while(|entry| entry.index > log.committed);
         let mut unapplied = unapplied.take_while(|entry| entry.index > log.applied);
@@ -147,7 +157,8 @@ impl Node {
 
     /// Hands a message to the crate. What it refuses of it, it says, and nothing has changed then.
     pub(crate) fn step(&mut self, mut message: Message) {
-        let (kind, term) = (message.msg_type, self.raft.raft.term);
+        let kind = message.msg_type;
+        let term = self.raft.raft.term;
         let was_asking = self.raft.raft.state == StateRole::PreCandidate;
         if self.options.bug == Some("reject-lost") {
             message.reject &= kind != MessageType::MsgRequestVoteResponse;
@@ -174,7 +185,8 @@ impl Node {
                 // A node whose disk fails keeps its promises by doing nothing until it is started again.
                 self.halted = self.process(cx).and_then(|()| self.apply(cx)).is_err();
             } else if self.options.flush == Flush::Later && self.unsynced.is_some() && self.is_alone() {
-                // Alone it would lead as soon as it asks for votes, and the crate wants all to be on the disk then.
+                // Alone it would lead as soon as it asks for votes, and the crate wants all to be on the disk
+                // then.
                 self.flush(cx);
             } else {
                 break;
@@ -184,8 +196,8 @@ impl Node {
         self.answer(cx);
     }
 
-    /// The crate draws a timeout, at random, whenever it begins a term or follows another leader. Its bounds are such
-    /// that it is told from those that are set here: those are choices of the schedule.
+    /// The crate draws a timeout, at random, whenever it begins a term or follows another leader. Its bounds
+    /// are such that it is told from those that are set here: those are choices of the schedule.
     fn draw_timeout(&mut self, cx: &mut Context<Wire>) {
         let shortest = self.options.shortest;
         if compat::timeout(&self.raft) >= 2 * shortest {
@@ -208,7 +220,8 @@ impl Node {
         }
     }
 
-    /// Writes snapshot, entries and hard state, in this order, each a record of its own. Returns whether there was any.
+    /// Writes snapshot, entries and hard state, in this order, each a record of its own. Returns whether
+    /// there was any.
     pub(crate) fn write(
         &mut self,
         snapshot: &Snapshot,
@@ -278,14 +291,16 @@ impl Node {
         }
     }
 
-    /// Applies a change of the configuration, if the entry is one, and writes the new one. Each node refuses the same changes,
-    /// since each applies the same entries. A change that the disk knows already was applied before a restart.
+    /// Applies a change of the configuration, if the entry is one, and writes the new one. Each node refuses
+    /// the same changes, since each applies the same entries. A change that the disk knows already was
+    /// applied before a restart.
     fn reconfigure(&mut self, entry: &Entry) -> Result<(), DiskError> {
         if entry.entry_type == EntryType::EntryNormal || entry.index <= self.image.borrow().conf.1 {
             return Ok(());
         }
         let log = &self.raft.raft.raft_log;
-        let (before, last) = (log.committed, log.last_index());
+        let before = log.committed;
+        let last = log.last_index();
         let changed = self.watch_reads(|node| {
             let changed = compat::reconfigure(&mut node.raft, entry);
             let commit = (before, node.raft.raft.raft_log.committed);
@@ -308,7 +323,8 @@ impl Node {
 
     /// Writes a snapshot of what is applied in place of the entries that made it.
     pub(crate) fn compact(&mut self) -> Result<(), DiskError> {
-        let (index, image) = (self.machine.index, self.image.borrow());
+        let index = self.machine.index;
+        let image = self.image.borrow();
         let (conf, conf_index) = image.conf;
         let is_new = index > image.base() && conf_index <= index;
         let Some(term) = image.term(index).filter(|_| is_new) else { return Ok(()) };
@@ -316,7 +332,8 @@ impl Node {
         let mut snapshot = Snapshot::default();
         snapshot.set_data(self.machine.bytes().into());
         let metadata = snapshot.mut_metadata();
-        (metadata.index, metadata.term) = (index, term);
+        metadata.index = index;
+        metadata.term = term;
         metadata.set_conf_state(compat::write_conf(conf));
         let store = self.raft.mut_store();
         store.write(Change::Snapshot(&snapshot))?;

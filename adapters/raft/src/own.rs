@@ -1,17 +1,10 @@
 //! What only this target promises, and what of it is seen sometimes.
 
 use crate::system::Raft;
+use crate::view::UNFOUNDED;
 use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation};
 
-/// What a node has done since it started: bits.
-pub(crate) const READ_SERVED: u8 = 1;
-pub(crate) const SNAPSHOT_INSTALLED: u8 = 2;
-pub(crate) const LEADER_TRANSFERRED: u8 = 4;
-pub(crate) const CONFIGURATION_JOINT: u8 = 8;
-/// It has asked for votes although no quorum had said that it would vote for it.
-pub(crate) const UNFOUNDED: u8 = 16;
-
-/// Names of the first of these bits.
+/// Names of the first bits of [`State::done`](crate::view::State::done).
 const SOMETIMES: [&str; 4] =
     ["read-served", "snapshot-installed", "leader-transferred", "configuration-joint"];
 

@@ -1,11 +1,12 @@
 //! The crate as a system of the world: the public interface, driven as a user would.
 
-use crate::client::{OPERATIONS, workload};
-use crate::image::{Image, Store};
+use crate::image::Image;
 use crate::machine::Machine;
 use crate::message::{KINDS, Wire};
 use crate::node::{APPLY, Flush, Node, Options, REPORT};
+use crate::store::Store;
 use crate::view::View;
+use crate::workload::{OPERATIONS, workload};
 use crate::{compat, datum};
 use misrule_models::NodeId;
 use misrule_models::raft::Configuration;
@@ -19,7 +20,8 @@ use std::rc::Rc;
 
 /// The timer that drives elections and heartbeats.
 const TICK: u8 = 0;
-/// Ticks of simulated time in one of the crate's: a heartbeat and its answer fit into it where a message takes up to 4.
+/// Ticks of simulated time in one of the crate's: a heartbeat and its answer fit into it where a message
+/// takes up to 4.
 const TICK_TICKS: u32 = 10;
 /// The crate draws election timeouts below this: far above any that is set, so that they are told apart.
 const LONGEST_TIMEOUT: usize = 1 << 40;
@@ -39,17 +41,15 @@ impl Raft {
     /// A node set or a configuration that is refused.
     pub(crate) fn new(setup: &Setup) -> Result<Self, SetupError> {
         let settings = &setup.settings;
-        let (nodes, shortest) =
-            (settings.integer("nodes") as NodeId, settings.integer("election-ticks") as usize);
+        let nodes = settings.integer("nodes") as NodeId;
+        let shortest = settings.integer("election-ticks") as usize;
         if nodes.is_multiple_of(2) {
             return Err(SetupError("raft runs with nodes=3, 5 or 7".to_owned()));
         }
         let is_lease = settings.word("reads") == "lease";
-        let (in_flight, check_quorum, pre_vote) = (
-            settings.integer("in-flight") as usize,
-            settings.is_on("check-quorum"),
-            settings.is_on("pre-vote"),
-        );
+        let in_flight = settings.integer("in-flight") as usize;
+        let check_quorum = settings.is_on("check-quorum");
+        let pre_vote = settings.is_on("pre-vote");
         let config = move || Config {
             id: 1,
             election_tick: shortest,

@@ -1,6 +1,6 @@
 //! Messages and entries of the crate as those of the model.
 
-use crate::image::chain;
+use crate::machine::chain;
 use crate::steps::number_of;
 use misrule_models::raft::{Change, ChangeKind, LogEntry, Message};
 use protobuf::Message as _;
@@ -11,8 +11,8 @@ use raft::eraftpb::{
 /// Lists of entries that are not used any more: their memory is for the next ones.
 pub(super) type Spare = Vec<Vec<LogEntry>>;
 
-/// An entry as the model has it: an empty one is 0, a change of the configuration is the model's, and any other is told
-/// by a hash of its content.
+/// An entry as the model has it: an empty one is 0, a change of the configuration is the model's, and any
+/// other is told by a hash of its content.
 pub(super) fn to_entry(entry: &Entry) -> LogEntry {
     let value = match change(entry) {
         Some(change) => change.value(),
@@ -61,7 +61,9 @@ pub(super) fn is_answer(theirs: &Theirs) -> bool {
 
 /// The message as the model has it; `None` where it has none such.
 pub(super) fn to_model(theirs: &Theirs, spare: &mut Spare) -> Option<Message> {
-    let (term, commit, granted) = (theirs.term as u32, theirs.commit as u32, !theirs.reject);
+    let term = theirs.term as u32;
+    let commit = theirs.commit as u32;
+    let granted = !theirs.reject;
     let last = (theirs.index as u32, theirs.log_term as u32);
     let read = number_of(&theirs.context);
     Some(match theirs.msg_type {

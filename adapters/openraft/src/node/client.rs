@@ -1,46 +1,19 @@
 //! Requests of clients and operators.
 //!
-//! A client writes with `Raft::client_write` and reads with `Raft::get_read_log_id`, at whichever node it is told: one
-//! that does not lead refuses, and the client asks again elsewhere. It hears what the library answers; a read once the
-//! node has applied what it is to have seen. Errors are told to nobody, since a call that came twice may have taken
-//! effect: of a call that comes twice the registers know.
+//! A client writes with `Raft::client_write` and reads with `Raft::get_read_log_id`, at whichever node it is
+//! told: one that does not lead refuses, and the client asks again elsewhere. It hears what the library
+//! answers; a read once the node has applied what it is to have seen. Errors are told to nobody, since a call
+//! that came twice may have taken effect: of a call that comes twice the registers know.
 
+use super::Node;
 use crate::command::{Action, Command};
 use crate::image::{Image, lock};
-use crate::mapping::changes;
 use crate::message::Wire;
 use crate::store::Bug;
-use crate::system::Node;
 use crate::types::Vote;
-use misrule_world::{Answer, Argument, Call, Context, Keyed, KeyedValues, Operation, Settings};
+use misrule_world::{Answer, Call, Context, Keyed};
 use openraft::{ChangeMembers, EmptyNode, LogIdOptionExt};
 use std::sync::{Arc, Mutex};
-
-/// The operations of clients, as bits; the others are those of operators.
-pub(crate) const OF_CLIENTS: u64 = 0b111;
-
-/// The operations that the settings ask for.
-pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
-    let keyed = |values| Argument::Keyed { keys: settings.integer("keys") as u8, values };
-    let nodes = settings.integer("nodes") + settings.integer("learners");
-    let (node, membership) = (Argument::Below(nodes as u32), settings.word("membership"));
-    let (has_changes, has_voters) = (changes(settings), membership != "off");
-    let operations = [
-        (true, "put", keyed(KeyedValues::Fresh), 6),
-        (true, "get", keyed(KeyedValues::None), 4),
-        (true, "cas", keyed(KeyedValues::FromTo), 2),
-        (settings.is_on("snapshots"), "snapshot", Argument::None, 1),
-        (settings.is_on("transfer"), "elect", Argument::None, 1),
-        (has_changes, "add-learner", node, 2),
-        (has_changes, "remove-learner", node, 1),
-        (has_voters, "add-voter", node, 2),
-        (has_voters, "demote", node, 1),
-        (has_voters, "remove", node, 1),
-        (membership == "joint", "joint", Argument::Below(1 << nodes), 2),
-    ];
-    let wanted = operations.into_iter().filter(|(is_wanted, ..)| *is_wanted);
-    wanted.map(|(_, name, argument, weight)| Operation { name, argument, weight }).collect()
-}
 
 /// What became of a call.
 #[derive(Clone, Copy, Debug)]
@@ -59,8 +32,9 @@ pub(crate) struct Outcomes {
 }
 
 impl Outcomes {
-    /// None, of a node that starts with this image. A leader leads on, and knows of no commit that it has not kept: the
-    /// library leaves it to its user to answer no read by then (see `RaftLogStorage::save_committed`).
+    /// None, of a node that starts with this image. A leader leads on, and knows of no commit that it has not
+    /// kept: the library leaves it to its user to answer no read by then (see
+    /// `RaftLogStorage::save_committed`).
     pub(crate) fn new(image: &Image, me: u64, reads_at_once: bool) -> Self {
         let own = image.vote.filter(|vote| vote.committed && vote.leader_id.node_id == me && !reads_at_once);
         Self { open: Arc::default(), leads_on: own.map(|vote| (vote, image.length())) }
@@ -70,15 +44,15 @@ impl Outcomes {
         lock(&self.open).push((call, outcome));
     }
 
-    /// How many entries are to be applied, at the least, before a read is answered that is asked now. That stays so when
-    /// the node leads no more: what it was allowed to read then is no fresher.
+    /// How many entries are to be applied, at the least, before a read is answered that is asked now. That
+    /// stays so when the node leads no more: what it was allowed to read then is no fresher.
     fn least(&self, image: &Image) -> u64 {
         self.leads_on.filter(|(vote, _)| image.vote == Some(*vote)).map_or(0, |(_, length)| length)
     }
 }
 
 impl Node {
-    /// Somebody asks this node for an operation of [`workload`].
+    /// Somebody asks this node for an operation of [`workload`](crate::workload::workload).
     pub(crate) fn request(&mut self, operation: &str, argument: u32, call: Option<Call>) {
         let raft = self.raft.clone();
         let id = u64::from(argument) + 1;
@@ -103,15 +77,18 @@ impl Node {
         }
     }
 
-    /// Asks for other members; with `retain`, voters that are left out stay as learners. The library goes through a joint
-    /// configuration by itself where voters change, and what it refuses is not asked for again.
+    /// Asks for other members; with `retain`, voters that are left out stay as learners. The library goes
+    /// through a joint configuration by itself where voters change, and what it refuses is not asked for
+    /// again.
     fn change(&mut self, members: ChangeMembers<u64, EmptyNode>, retain: bool) {
         let raft = self.raft.clone();
         self.call("change", async move { drop(raft.change_membership(members, retain).await) });
     }
 
     fn command(&mut self, command: Command) {
-        let (raft, outcomes, image) = (self.raft.clone(), self.outcomes.clone(), self.store.image.clone());
+        let raft = self.raft.clone();
+        let outcomes = self.outcomes.clone();
+        let image = self.store.image.clone();
         let answers = move || {
             let answer = lock(&image).registers.answered(command);
             command.call.zip(answer).map(|(call, answer)| outcomes.tell(call, Outcome::Answer(answer)))
@@ -130,7 +107,8 @@ impl Node {
         if self.store.bug == Bug::LocalRead {
             return self.outcomes.tell(call, Outcome::Read(key, 0));
         }
-        let (raft, outcomes) = (self.raft.clone(), self.outcomes.clone());
+        let raft = self.raft.clone();
+        let outcomes = self.outcomes.clone();
         let least = outcomes.least(&lock(&self.store.image));
         self.call("read", async move {
             if let Ok((upto, _)) = raft.get_read_log_id().await {

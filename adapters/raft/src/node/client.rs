@@ -1,43 +1,16 @@
 //! Requests of clients.
 //!
-//! A command goes into the log through whichever node is asked; the crate passes proposals on to the leader. The node
-//! that was asked answers when it has applied the command. A read does not go into the log: the crate confirms an index
-//! (its `read_index`), and the node answers once it has applied that. What the crate refuses or loses is asked again by
-//! the client; a call that comes twice takes effect once.
+//! A command goes into the log through whichever node is asked; the crate passes proposals on to the leader.
+//! The node that was asked answers when it has applied the command. A read does not go into the log: the
+//! crate confirms an index (its `read_index`), and the node answers once it has applied that. What the crate
+//! refuses or loses is asked again by the client; a call that comes twice takes effect once.
 
+use super::Node;
 use crate::compat;
 use crate::machine::{Command, number};
 use crate::message::Wire;
-use crate::node::Node;
-use crate::own::READ_SERVED;
-use misrule_world::{Argument, Call, Context, Keyed, KeyedValues, Operation, Settings};
-
-/// So many operations are of clients; those behind them are what operators do to the cluster.
-pub(crate) const OPERATIONS: u8 = 3;
-
-/// The operations that the settings ask for.
-pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
-    let nodes = settings.integer("nodes") as u32;
-    let keyed = |values| Argument::Keyed { keys: settings.integer("keys") as u8, values };
-    let (node, membership) = (Argument::Below(nodes), settings.word("membership"));
-    let (changes, joint) = (membership != "off", membership == "joint");
-    [
-        (true, "put", keyed(KeyedValues::Fresh), 6),
-        (true, "get", keyed(KeyedValues::None), 4),
-        (true, "cas", keyed(KeyedValues::FromTo), 2),
-        (settings.is_on("transfer"), "transfer", node, 1),
-        (settings.is_on("snapshots"), "compact", Argument::None, 1),
-        (changes, "add-voter", node, 2),
-        (changes, "add-learner", node, 1),
-        (changes, "remove", node, 1),
-        // Who joins, who only listens from then on, and whether a client leaves the joint configuration.
-        (joint, "joint", Argument::Below(nodes * nodes * 2), 2),
-        (joint, "leave-joint", Argument::None, 1),
-    ]
-    .into_iter()
-    .filter_map(|(is_on, name, argument, weight)| is_on.then_some(Operation { name, argument, weight }))
-    .collect()
-}
+use crate::view::READ_SERVED;
+use misrule_world::{Call, Context, Keyed};
 
 impl Node {
     /// A client or an operator asks this node for an operation.
@@ -60,9 +33,10 @@ impl Node {
         }
     }
 
-    /// The crate tells reads apart by their bytes: the call, the node that was asked, and a number of this asking. Where a call
-    /// that is asked again comes with the bytes of before, an old answer to a heartbeat confirms it, and with it every read
-    /// that waits in front of it. Numbers begin anew when the node starts.
+    /// The crate tells reads apart by their bytes: the call, the node that was asked, and a number of this
+    /// asking. Where a call that is asked again comes with the bytes of before, an old answer to a heartbeat
+    /// confirms it, and with it every read that waits in front of it. Numbers begin anew when the node
+    /// starts.
     fn read(&mut self, key: u8, call: Call, cx: &Context<Wire>) {
         self.wait(call, Some(key));
         if self.options.bug == Some("read-unconfirmed") {
@@ -92,7 +66,9 @@ impl Node {
         if self.waiting.is_empty() {
             self.confirmed.clear();
         }
-        let (machine, confirmed, done) = (&self.machine, &self.confirmed, &mut self.done);
+        let machine = &self.machine;
+        let confirmed = &self.confirmed;
+        let done = &mut self.done;
         self.waiting.retain(|&(call, key)| {
             let is_due = |&(index, read): &(u64, u32)| read == number(call) && index <= machine.index;
             let answer = match key {

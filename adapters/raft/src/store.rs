@@ -1,0 +1,96 @@
+//! A node's storage, and the crate's `Storage` for it. Two of its methods differ between releases.
+
+use crate::compat::write_conf;
+use crate::image::{Change, SharedImage};
+use misrule_world::{DiskError, DiskHandle};
+use raft::eraftpb::{Entry, HardState, Snapshot};
+use raft::{Error, RaftState, Storage, StorageError};
+
+/// A node's storage: the image that the crate reads, and the disk.
+#[derive(Debug)]
+pub(crate) struct Store {
+    pub(crate) image: SharedImage,
+    pub(crate) disk: DiskHandle,
+}
+
+impl Store {
+    pub(crate) fn write(&mut self, change: Change<'_>) -> Result<(), DiskError> {
+        self.disk.append(&change.record())?;
+        self.image.borrow_mut().apply(change);
+        Ok(())
+    }
+
+    /// Syncs what was written.
+    pub(crate) fn sync(&mut self) -> Result<(), DiskError> {
+        self.disk.sync()?;
+        let mut image = self.image.borrow_mut();
+        image.step.syncs += 1;
+        image.synced();
+        Ok(())
+    }
+
+    /// The entries of a range; the caller's limit of bytes is never reached here.
+    fn range(&self, low: u64, high: u64) -> raft::Result<Vec<Entry>> {
+        let image = self.image.borrow();
+        let first = image.base() + 1;
+        let from = low.checked_sub(first).ok_or(Error::Store(StorageError::Compacted))? as usize;
+        let found = image.entries.get(from..high.saturating_sub(first) as usize);
+        found.map(<[Entry]>::to_vec).ok_or(Error::Store(StorageError::Unavailable))
+    }
+
+    /// The snapshot, if it has what is asked for.
+    fn base(&self, request_index: u64) -> raft::Result<Snapshot> {
+        let image = self.image.borrow();
+        let has_it = image.base() > 0 && image.base() >= request_index;
+        has_it.then(|| image.base.clone()).ok_or(Error::Store(StorageError::SnapshotTemporarilyUnavailable))
+    }
+}
+
+impl Storage for Store {
+    fn initial_state(&self) -> raft::Result<RaftState> {
+        let image = self.image.borrow();
+        let hard_state: HardState = image.hard.clone();
+        Ok(RaftState { hard_state, conf_state: write_conf(image.conf.0) })
+    }
+
+    #[cfg(feature = "since-0-6")]
+    fn entries(
+        &self,
+        low: u64,
+        high: u64,
+        _: impl Into<Option<u64>>,
+        _: raft::GetEntriesContext,
+    ) -> raft::Result<Vec<Entry>> {
+        self.range(low, high)
+    }
+
+    #[cfg(not(feature = "since-0-6"))]
+    fn entries(&self, low: u64, high: u64, _: u64) -> raft::Result<Vec<Entry>> {
+        self.range(low, high)
+    }
+
+    fn term(&self, index: u64) -> raft::Result<u64> {
+        let image = self.image.borrow();
+        let is_compacted = index < image.base();
+        let error = if is_compacted { StorageError::Compacted } else { StorageError::Unavailable };
+        image.term(index).ok_or(Error::Store(error))
+    }
+
+    fn first_index(&self) -> raft::Result<u64> {
+        Ok(self.image.borrow().base() + 1)
+    }
+
+    fn last_index(&self) -> raft::Result<u64> {
+        Ok(self.image.borrow().last())
+    }
+
+    #[cfg(feature = "since-0-6")]
+    fn snapshot(&self, request_index: u64, _: u64) -> raft::Result<Snapshot> {
+        self.base(request_index)
+    }
+
+    #[cfg(not(feature = "since-0-6"))]
+    fn snapshot(&self) -> raft::Result<Snapshot> {
+        self.base(0)
+    }
+}

@@ -1,0 +1,32 @@
+//! What clients and operators ask for.
+
+use misrule_world::{Argument, KeyedValues, Operation, Settings};
+
+/// So many operations are of clients; those behind them are what operators do to the cluster.
+pub(crate) const OPERATIONS: u8 = 3;
+
+/// The operations that the settings ask for.
+pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
+    let nodes = settings.integer("nodes") as u32;
+    let keyed = |values| Argument::Keyed { keys: settings.integer("keys") as u8, values };
+    let node = Argument::Below(nodes);
+    let membership = settings.word("membership");
+    let changes = membership != "off";
+    let joint = membership == "joint";
+    [
+        (true, "put", keyed(KeyedValues::Fresh), 6),
+        (true, "get", keyed(KeyedValues::None), 4),
+        (true, "cas", keyed(KeyedValues::FromTo), 2),
+        (settings.is_on("transfer"), "transfer", node, 1),
+        (settings.is_on("snapshots"), "compact", Argument::None, 1),
+        (changes, "add-voter", node, 2),
+        (changes, "add-learner", node, 1),
+        (changes, "remove", node, 1),
+        // Who joins, who only listens from then on, and whether a client leaves the joint configuration.
+        (joint, "joint", Argument::Below(nodes * nodes * 2), 2),
+        (joint, "leave-joint", Argument::None, 1),
+    ]
+    .into_iter()
+    .filter_map(|(is_on, name, argument, weight)| is_on.then_some(Operation { name, argument, weight }))
+    .collect()
+}
