@@ -1,7 +1,9 @@
 //! Checks a history against a specification.
 
+use crate::limits::{Budget, Limits};
 use crate::plan::Item;
-use crate::search::{self, Budget, Found, Plain};
+use crate::search::{self, Found};
+use crate::specification::Plain;
 use crate::whole::Whole;
 use crate::{History, Misfit, Operation, Specification, Value};
 use std::collections::BTreeMap;
@@ -14,14 +16,6 @@ pub enum Order {
     /// Sequential consistency (Lamport 1979): those of each client in its order. An operation without an answer may
     /// take effect after later ones of its client.
     PerClient,
-}
-
-/// How far a check may go; beyond, the verdict is [`Verdict::Unknown`].
-pub struct Limits<'a> {
-    /// Stop after this many looks at an operation.
-    pub stop_after_steps: u64,
-    /// Whether the time is over. Asked about once in a thousand steps; this crate reads no clock.
-    pub expired: &'a mut dyn FnMut() -> bool,
 }
 
 /// Whether a history is one that the specification allows.

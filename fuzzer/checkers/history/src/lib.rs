@@ -28,6 +28,7 @@ mod check;
 pub mod cycle;
 mod history;
 pub mod jepsen;
+mod limits;
 mod online;
 mod plan;
 mod read;
@@ -39,8 +40,9 @@ pub mod transactions;
 mod value;
 mod whole;
 
-pub use check::{Checked, Explanation, Limits, Order, Verdict, check};
+pub use check::{Checked, Explanation, Order, Verdict, check};
 pub use history::{History, Operation, OrderError, Outcome};
+pub use limits::Limits;
 pub use online::{Online, OnlineState, OnlineVerdict};
 pub use plan::{Item, Plan, Turn, Turns};
 pub use read::{BYTES_MAX, ReadError, column, print, read};

@@ -1,6 +1,7 @@
 //! What an object may answer.
 
-use crate::search::{self, Budget, Found, Plain};
+use crate::limits::Budget;
+use crate::search::{self, Found, Machine};
 use crate::{Item, Operation, Plan, Value};
 use std::hash::Hash;
 use thiserror::Error;
@@ -87,6 +88,38 @@ pub trait Specification {
     #[doc(hidden)]
     fn search(&self, items: &[Item<Self::Call>], budget: &mut Budget<'_>) -> Found {
         search::in_real_time(&Plain(self), items, self.plan(items), budget)
+    }
+}
+
+/// A specification with its own states.
+pub(crate) struct Plain<'a, S: ?Sized>(pub(crate) &'a S);
+
+impl<S: Specification + ?Sized> Machine for Plain<'_, S> {
+    type State = S::State;
+    type Call = S::Call;
+
+    fn init(&self) -> S::State {
+        self.0.init()
+    }
+
+    fn step(&self, state: &S::State, call: &S::Call) -> Option<S::State> {
+        self.0.step(state, call)
+    }
+
+    fn only_looks(&self, call: &S::Call) -> bool {
+        self.0.only_looks(call)
+    }
+
+    fn overwrites(&self, call: &S::Call) -> bool {
+        self.0.overwrites(call)
+    }
+
+    fn needs(&self, call: &S::Call) -> Option<S::State> {
+        self.0.needs(call)
+    }
+
+    fn may_give(&self, call: &S::Call, state: &S::State) -> bool {
+        self.0.may_give(call, state)
     }
 }
 

@@ -3,7 +3,7 @@
 //! Much of that is not EDN, and Jepsen puts it into errors and nemesis events. So forms are only matched by their brackets,
 //! and become values only in the fields that matter.
 
-use super::events::Event;
+use super::event::Event;
 use super::{Problem, offset};
 use crate::Value;
 

@@ -1,7 +1,7 @@
 //! Jepsen's events in JSON, as elle-cli reads them.
 
 use super::Problem;
-use super::events::{Event, Field, HARMLESS, resembles};
+use super::event::{Event, Field, HARMLESS, resembles};
 use crate::Value;
 use crate::read::{Fields, reason};
 use serde_json::{Deserializer, Value as Json};

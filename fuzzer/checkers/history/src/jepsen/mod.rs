@@ -11,9 +11,10 @@
 //! assert_eq!(recorded.history.operations()[0].to_string(), "process 0: write 7 -> ok");
 //! ```
 
+mod builder;
 mod conventions;
 mod edn;
-mod events;
+mod event;
 mod json;
 mod skipped;
 mod text;
@@ -24,7 +25,8 @@ pub use skipped::Skipped;
 pub use write::{Exported, to_edn};
 
 use crate::{History, ReadError, Value, read};
-use events::{Builder, Event, Field};
+use builder::Builder;
+use event::{Event, Field};
 
 /// [`Recorded::read`] refuses larger texts.
 pub const BYTES_MAX: usize = 1 << 30;

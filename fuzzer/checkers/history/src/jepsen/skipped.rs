@@ -1,7 +1,7 @@
 //! What a file says besides its history. It may show that a failure comes from how the file was read.
 
 use super::Recorded;
-use super::events::Field;
+use super::event::Field;
 use crate::read::short;
 use crate::{History, Outcome};
 use rustc_hash::FxHashMap;

@@ -1,6 +1,6 @@
 //! Jepsen's `history.txt`: process, type, function, value and perhaps an error on one line, separated by tabs.
 
-use super::events::Event;
+use super::event::Event;
 use super::{Problem, Visit, edn, is_comment};
 
 /// Whether a line starts like an event.

@@ -26,9 +26,9 @@ mod real_time;
 mod sequential;
 mod states;
 
-pub(crate) use machine::{Machine, Plain};
+pub(crate) use machine::Machine;
 
-use crate::Limits;
+use crate::limits::Budget;
 use crate::plan::{Item, Plan, Turn, Turns};
 use frontier::Frontier;
 use lookahead::Lookahead;
@@ -36,42 +36,6 @@ use real_time::RealTime;
 use rustc_hash::FxHashSet;
 use sequential::Sequential;
 use states::{StateId, States};
-
-/// How far a search may go. Shared by the searches of one check.
-pub struct Budget<'a> {
-    pub(crate) steps: u64,
-    pub(crate) limits: Limits<'a>,
-    pub(crate) over: bool,
-}
-
-/// How often the deadline is asked for.
-const STEPS_PER_LOOK: u64 = 1024;
-
-impl Budget<'_> {
-    /// Does something with at most so many more steps.
-    pub(crate) fn within<T>(&mut self, steps: u64, run: impl FnOnce(&mut Self) -> T) -> T {
-        let all = self.limits.stop_after_steps;
-        self.limits.stop_after_steps = all.min(self.steps.saturating_add(steps));
-        let result = run(self);
-        self.limits.stop_after_steps = all;
-        self.over = self.steps >= all;
-        result
-    }
-
-    /// Counts one step; false when it is one too many.
-    fn step(&mut self) -> bool {
-        if self.over || self.steps >= self.limits.stop_after_steps {
-            self.over = true;
-            return false;
-        }
-        if self.steps.is_multiple_of(STEPS_PER_LOOK) && (self.limits.expired)() {
-            self.over = true;
-            return false;
-        }
-        self.steps += 1;
-        true
-    }
-}
 
 /// What a search found. Orders are of positions in the items.
 #[derive(Debug, PartialEq, Eq)]

@@ -1,41 +1,12 @@
 //! Anomalies, and how they are told.
 
 use super::cycles::{Step, has_adjacent};
+use super::flaw::Example;
 use super::model::Precedence;
-use super::parts::{Parts, Txn};
-use super::{Kind, Model};
+use super::parts::Parts;
+use super::{Dependency, Kind, Txn};
 use crate::{History, Operation, Outcome};
-use std::collections::BTreeMap;
 use std::fmt;
-
-/// Why one transaction must precede another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Dependency {
-    /// The second wrote a later version than the first.
-    WriteWrite,
-    /// The second read what the first wrote.
-    WriteRead,
-    /// The second wrote a later version than the first read: an anti-dependency.
-    ReadWrite,
-    /// One process ran the first and then the second.
-    Process,
-    /// The first ended before the second began.
-    RealTime,
-}
-
-impl Dependency {
-    /// `ww`, `wr`, `rw`, `process` or `realtime`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::WriteWrite => "ww",
-            Self::WriteRead => "wr",
-            Self::ReadWrite => "rw",
-            Self::Process => "process",
-            Self::RealTime => "realtime",
-        }
-    }
-}
 
 /// An edge of a cycle.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,6 +45,10 @@ impl Anomaly {
         let operations: Vec<usize> = txns.iter().map(|txn| *txn as usize).collect();
         let shown = operations.iter().map(|at| show(&history.operations()[*at])).collect();
         Self { name, summary, operations, edges, shown }
+    }
+
+    pub(super) fn of_flaw(history: &History, example: Example) -> Self {
+        Self::new(history, example.flaw.name().into(), example.text, &example.txns, Vec::new())
     }
 
     pub(super) fn of_cycle(parts: &Parts<'_>, cycle: &[Step]) -> Self {
@@ -169,58 +144,5 @@ fn reason(parts: &Parts<'_>, step: &Step, one: usize, other: usize) -> String {
         (Kind::RwRegister, _) => {
             format!("T{one} read {first} at key {key}, and T{other} wrote {second}, {later}")
         }
-    }
-}
-
-/// An anomaly that needs no cycle, the gravest first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Flaw {
-    Garbage,
-    Duplicate,
-    Aborted,
-    Intermediate,
-    Future,
-    Internal,
-    Incompatible,
-    LostUpdate,
-}
-
-impl Flaw {
-    fn name(self) -> &'static str {
-        match self {
-            Self::Garbage => "garbage-read",
-            Self::Duplicate => "duplicate-elements",
-            Self::Aborted => "G1a",
-            Self::Intermediate => "G1b",
-            Self::Future => "future-read",
-            Self::Internal => "internal",
-            Self::Incompatible => "incompatible-order",
-            Self::LostUpdate => "lost-update",
-        }
-    }
-}
-
-/// The first example of each flaw.
-#[derive(Default)]
-pub(super) struct Flaws(BTreeMap<Flaw, (Vec<Txn>, String)>);
-
-impl Flaws {
-    pub(super) fn add(&mut self, flaw: Flaw, txns: &[Txn], text: impl FnOnce() -> String) {
-        self.0.entry(flaw).or_insert_with(|| {
-            let mut txns = txns.to_vec();
-            txns.dedup();
-            (txns, text())
-        });
-    }
-
-    pub(super) fn take(&mut self, history: &History, flaw: Flaw) -> Option<Anomaly> {
-        let (txns, text) = self.0.remove(&flaw)?;
-        Some(Anomaly::new(history, flaw.name().into(), text, &txns, Vec::new()))
-    }
-
-    pub(super) fn forbidden(mut self, history: &History, models: &[Model]) -> Vec<Anomaly> {
-        let mut flaws: Vec<Flaw> = self.0.keys().copied().collect();
-        flaws.retain(|flaw| models.iter().any(|model| model.forbids(*flaw)));
-        flaws.into_iter().filter_map(|flaw| self.take(history, flaw)).collect()
     }
 }

@@ -1,9 +1,9 @@
-//! The dependency graph. Where many transactions precede many others, their edges meet in a hub, a node that is no
-//! transaction. So the graph grows linearly with the history.
+//! The dependency graph. Where many transactions precede many others, as in real time, their edges meet in a
+//! hub, a node that is no transaction. So the graph grows linearly with the history.
 
-use super::Dependency;
 use super::model::Precedence;
-use super::parts::{PartId, Txn};
+use super::parts::PartId;
+use super::{Dependency, Txn};
 use crate::{History, Outcome};
 use rustc_hash::{FxHashMap, FxHashSet};
 

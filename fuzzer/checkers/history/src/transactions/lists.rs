@@ -1,7 +1,7 @@
 //! What the reads of one list tell. The longest gives the order of the appends; all others must be its prefixes.
 
 use super::Dependency;
-use super::anomaly::{Flaw, Flaws};
+use super::flaw::{Flaw, Flaws};
 use super::graph::{End, Graph};
 use super::model::Precedence;
 use super::parts::{Part, PartId, Parts};

@@ -29,20 +29,26 @@
 
 mod anomaly;
 mod cycles;
+mod dependency;
+mod flaw;
 mod graph;
 mod lists;
 mod model;
 mod parts;
 mod registers;
 
-pub use anomaly::{Anomaly, Dependency, Edge};
+pub use anomaly::{Anomaly, Edge};
+pub use dependency::Dependency;
 pub use model::Model;
 
 use crate::{History, Limits, Misfit, Verdict};
-use anomaly::{Flaw, Flaws};
+use flaw::{Flaw, Flaws};
 use graph::Graph;
 use model::Precedence;
 use parts::Parts;
+
+/// The position of a transaction in the history.
+type Txn = u32;
 
 /// What the keys of a database hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,7 +106,8 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
     let precedence = models.iter().map(|model| model.precedence).max().unwrap_or(Precedence::None);
     let mut meter = Meter { limits, steps: 0, is_over: false };
     let parts = Parts::of(history, kind)?;
-    let (mut graph, mut flaws) = (Graph::new(history, precedence), Flaws::default());
+    let mut graph = Graph::new(history, precedence);
+    let mut flaws = Flaws::default();
     for key in &parts.by_key {
         if !meter.spend(key.len()) {
             break;
@@ -111,8 +118,14 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
             Kind::RwRegister => registers::infer(&parts, key, precedence, &mut graph, &mut flaws),
         }
     }
-    let unexplained = if kind == Kind::RwRegister { flaws.take(history, Flaw::Garbage) } else { None };
-    let mut anomalies = flaws.forbidden(history, models);
+    let garbage = if kind == Kind::RwRegister { flaws.take(Flaw::Garbage) } else { None };
+    let unexplained = garbage.map(|example| Anomaly::of_flaw(history, example));
+    let mut anomalies = Vec::new();
+    for example in flaws.into_examples() {
+        if models.iter().any(|model| model.forbids(example.flaw)) {
+            anomalies.push(Anomaly::of_flaw(history, example));
+        }
+    }
     for model in models {
         if let Some(cycle) = cycles::find(&graph, *model, &mut meter) {
             anomalies.push(Anomaly::of_cycle(&parts, &cycle));

@@ -1,6 +1,6 @@
 //! Consistency models, by Elle's names, and what each forbids.
 
-use super::anomaly::Flaw;
+use super::flaw::Flaw;
 use std::fmt;
 
 /// Which cycles are forbidden. Each level includes those before it.

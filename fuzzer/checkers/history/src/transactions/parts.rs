@@ -1,12 +1,10 @@
 //! The micro-operations of a history, by key.
 
-use super::Kind;
-use super::anomaly::{Flaw, Flaws};
+use super::flaw::{Flaw, Flaws};
+use super::{Kind, Txn};
 use crate::{History, Misfit, Operation, Outcome, Value};
 use rustc_hash::FxHashMap;
 
-/// The position of a transaction in the history.
-pub(super) type Txn = u32;
 /// The position of a micro-operation among all.
 pub(super) type PartId = u32;
 

@@ -1,11 +1,11 @@
 //! What the reads of one register tell. Null precedes all versions, and a version that a transaction read precedes
 //! the one that it then wrote. Where a model keeps transactions in order, the versions that they saw follow it.
 
-use super::Dependency;
-use super::anomaly::{Flaw, Flaws};
+use super::flaw::{Flaw, Flaws};
 use super::graph::{End, Graph, Why};
 use super::model::Precedence;
-use super::parts::{PartId, Parts, Txn};
+use super::parts::{PartId, Parts};
+use super::{Dependency, Txn};
 use crate::Value;
 use rustc_hash::FxHashMap;
 

@@ -2,7 +2,8 @@
 
 mod observed;
 
-use crate::search::{Budget, Found};
+use crate::limits::Budget;
+use crate::search::Found;
 use crate::specification::{unknown_function, wrong_argument, wrong_result};
 use crate::{Item, Misfit, Operation, Outcome, Specification, Value};
 

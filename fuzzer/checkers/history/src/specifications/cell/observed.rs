@@ -4,7 +4,8 @@
 //! prefix of one of those texts, or [`UNSEEN`]. Appending copies nothing, and all wrong orders of appends end in one state.
 
 use super::CellCall;
-use crate::search::{self, Budget, Found, Machine};
+use crate::limits::Budget;
+use crate::search::{self, Found, Machine};
 use crate::{Item, Value};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;

@@ -5,7 +5,8 @@
 
 use super::LogCall;
 use super::plan::Facts;
-use crate::search::{self, Budget, Found, Machine};
+use crate::limits::Budget;
+use crate::search::{self, Found, Machine};
 use crate::{Item, Value};
 
 #[derive(Clone, PartialEq)]

@@ -3,8 +3,9 @@
 mod length;
 mod plan;
 
+use crate::limits::Budget;
 use crate::plan::{Item, Plan};
-use crate::search::{Budget, Found};
+use crate::search::Found;
 use crate::specification::{unknown_function, wrong_argument, wrong_result};
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 

@@ -3,8 +3,9 @@
 mod plan;
 mod shared;
 
+use crate::limits::Budget;
 use crate::plan::{Item, Plan};
-use crate::search::{Budget, Found};
+use crate::search::Found;
 use crate::specification::{unknown_function, wrong_argument};
 use crate::{Misfit, Operation, Outcome, Specification, Value};
 use std::collections::VecDeque;

@@ -4,7 +4,8 @@
 //! dequeue finds the next value in logarithmic time (Myers, "An applicative random-access stack", 1983).
 
 use super::{QueueCall, plan};
-use crate::search::{self, Budget, Found, Machine};
+use crate::limits::Budget;
+use crate::search::{self, Found, Machine};
 use crate::{Item, Turn, Value};
 use rustc_hash::FxBuildHasher;
 use std::cell::RefCell;
