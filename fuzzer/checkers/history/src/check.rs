@@ -1,8 +1,9 @@
 //! Checks a history against a specification.
 
 use crate::limits::{Budget, Limits};
-use crate::plan::Item;
+use crate::plan::{Item, answers, without_calls};
 use crate::search::{self, Found};
+use crate::sort::sort_by_number;
 use crate::specification::Plain;
 use crate::whole::Whole;
 use crate::{History, Misfit, Operation, Specification, Value};
@@ -96,14 +97,7 @@ pub fn check<S: Specification>(
     order: Order,
     limits: Limits<'_>,
 ) -> Result<Checked, Misfit> {
-    let mut objects: BTreeMap<Option<&Value>, Object<S::Call>> = BTreeMap::new();
-    for (at, operation) in history.operations().iter().enumerate() {
-        if let Some(call) = specification.call(operation)? {
-            objects.entry(specification.partition(operation)).or_default().push(at, operation, call);
-        }
-    }
-    let mut objects: Vec<Object<S::Call>> = objects.into_values().collect();
-    objects.sort_by_key(|object| object.items.len());
+    let objects = objects(specification, history)?;
     let mut budget = Budget { steps: 0, limits, over: false };
     let partitions = if order == Order::RealTime { objects.len() } else { objects.len().min(1) };
     let mut checked =
@@ -120,7 +114,8 @@ pub fn check<S: Specification>(
     } else if let [Object { items, positions }] = objects.as_slice() {
         checked.add(per_client(specification, history, items, positions, &mut budget));
     } else {
-        let (whole, mut all) = (Whole(specification), Object::default());
+        let whole = Whole(specification);
+        let mut all = Object::default();
         for (at, operation) in history.operations().iter().enumerate() {
             if let Some(call) = whole.call(operation)? {
                 all.push(at, operation, call);
@@ -168,6 +163,38 @@ impl<C> Object<C> {
     }
 }
 
+/// The objects of a history, by size and then by key.
+fn objects<S: Specification>(specification: &S, history: &History) -> Result<Vec<Object<S::Call>>, Misfit> {
+    // The map holds numbers and not objects, so that all specifications share its code.
+    let mut numbers: BTreeMap<Option<&Value>, usize> = BTreeMap::new();
+    let mut unsorted: Vec<Object<S::Call>> = Vec::new();
+    for (at, operation) in history.operations().iter().enumerate() {
+        let Some(call) = specification.call(operation)? else { continue };
+        let number = *numbers.entry(specification.partition(operation)).or_insert(unsorted.len());
+        if number == unsorted.len() {
+            unsorted.push(Object::default());
+        }
+        unsorted[number].push(at, operation, call);
+    }
+    let mut objects = Vec::with_capacity(unsorted.len());
+    for number in numbers.values() {
+        objects.push(std::mem::take(&mut unsorted[*number]));
+    }
+    sort_by_number(&mut objects, |object| object.items.len() as u64);
+    Ok(objects)
+}
+
+/// An order of an object's items, as positions in the history.
+fn in_history(order: &[usize], positions: &[usize]) -> Vec<usize> {
+    order.iter().map(|at| positions[*at]).collect()
+}
+
+/// The positions by their moments. Those with one moment keep their order.
+fn by_moment(mut moments: Vec<(u64, usize)>) -> Vec<usize> {
+    sort_by_number(&mut moments, |(moment, _)| *moment);
+    moments.iter().map(|(_, position)| *position).collect()
+}
+
 /// One order of all objects' operations in real time, if half of the steps find one. It also keeps each client's order, and
 /// is far easier to find than one that only does that.
 fn linearization<S: Specification>(
@@ -186,8 +213,7 @@ fn linearization<S: Specification>(
                 all.push((moment, positions[at]));
             }
         }
-        all.sort_by_key(|(moment, _)| *moment);
-        Some(all.into_iter().map(|(_, position)| position).collect())
+        Some(by_moment(all))
     })
 }
 
@@ -198,18 +224,22 @@ fn real_time<S: Specification>(
     positions: &[usize],
     budget: &mut Budget<'_>,
 ) -> Part {
-    let there = |order: Vec<usize>| order.into_iter().map(|at| positions[at]).collect::<Vec<usize>>();
     let (longest, stuck) = match specification.search(items, budget) {
-        Found::Order(order) => return Part::Pass(there(order)),
+        Found::Order(order) => return Part::Pass(in_history(&order, positions)),
         Found::Unknown => return Part::Unknown,
         Found::Nothing { longest, stuck } => (longest, stuck),
     };
     let (order, misplaced) = explainable(specification, items, stuck, budget).unwrap_or((longest, stuck));
     let before = items[misplaced].invoked;
-    let earlier = |item: &Item<S::Call>| item.returned.is_some_and(|returned| returned < before);
-    let allowed = allowed(specification, items, &order, misplaced, earlier);
+    let earlier = |at: usize| items[at].returned.is_some_and(|returned| returned < before);
+    let allowed = allowed(specification, items, &order, misplaced, behind(&order, &earlier));
     let key = specification.partition(&history.operations()[positions[misplaced]]).cloned();
-    Part::Fail(Explanation { key, order: there(order), misplaced: positions[misplaced], allowed })
+    Part::Fail(Explanation {
+        key,
+        order: in_history(&order, positions),
+        misplaced: positions[misplaced],
+        allowed,
+    })
 }
 
 fn per_client<S: Specification>(
@@ -219,15 +249,19 @@ fn per_client<S: Specification>(
     positions: &[usize],
     budget: &mut Budget<'_>,
 ) -> Part {
-    let there = |order: Vec<usize>| order.into_iter().map(|at| positions[at]).collect::<Vec<usize>>();
     match search::per_client(&Plain(specification), items, budget) {
-        Found::Order(order) => Part::Pass(there(order)),
+        Found::Order(order) => Part::Pass(in_history(&order, positions)),
         Found::Unknown => Part::Unknown,
         Found::Nothing { longest, stuck } => {
-            let same = |item: &Item<S::Call>| item.process == items[stuck].process;
-            let allowed = allowed(specification, items, &longest, stuck, same);
+            let same = |at: usize| items[at].process == items[stuck].process;
+            let allowed = allowed(specification, items, &longest, stuck, behind(&longest, &same));
             let key = specification.partition(&history.operations()[positions[stuck]]).cloned();
-            Part::Fail(Explanation { key, order: there(longest), misplaced: positions[stuck], allowed })
+            Part::Fail(Explanation {
+                key,
+                order: in_history(&longest, positions),
+                misplaced: positions[stuck],
+                allowed,
+            })
         }
     }
 }
@@ -241,23 +275,25 @@ fn explainable<S: Specification>(
     suspect: usize,
     budget: &mut Budget<'_>,
 ) -> Option<(Vec<usize>, usize)> {
-    let mut answers: Vec<(u64, usize)> =
-        items.iter().enumerate().filter_map(|(at, item)| Some((item.returned?, at))).collect();
-    answers.sort_unstable();
+    let answers = answers(&without_calls(items));
     let mut best = Vec::new();
     // The first `low` answers can be explained, the first `high` cannot.
-    let (mut low, mut high) = (0, answers.len());
+    let mut low = 0;
+    let mut high = answers.len();
     // The operation at which the search got stuck is often the one; otherwise bisect.
-    let suspect = answers.iter().position(|(_, at)| *at == suspect).unwrap_or_default();
+    let suspect = answers.iter().position(|(_, at)| *at as usize == suspect).unwrap_or_default();
     while low + 1 < high {
         let likely = [suspect, suspect + 1].into_iter().find(|count| (low + 1..high).contains(count));
         let middle = likely.unwrap_or(low.midpoint(high));
         let last = answers[middle - 1].0;
-        let cut: Vec<Item<S::Call>> = items
-            .iter()
-            .take_while(|item| item.invoked <= last)
-            .map(|item| Item { returned: item.returned.filter(|returned| *returned <= last), ..item.clone() })
-            .collect();
+        let mut cut = Vec::new();
+        for item in items {
+            if item.invoked > last {
+                break;
+            }
+            let returned = item.returned.filter(|returned| *returned <= last);
+            cut.push(Item { returned, ..item.clone() });
+        }
         match specification.search(&cut, budget) {
             Found::Order(order) => {
                 best = order;
@@ -267,19 +303,26 @@ fn explainable<S: Specification>(
             Found::Unknown => return None,
         }
     }
-    answers.get(low).map(|(_, misplaced)| (best, *misplaced))
+    answers.get(low).map(|(_, misplaced)| (best, *misplaced as usize))
 }
 
-/// What the misplaced operation could have been answered along an order, behind all that come before it.
+/// The first position in an order that is behind all items that must come before the misplaced one.
+fn behind(order: &[usize], comes_before: &dyn Fn(usize) -> bool) -> usize {
+    order.iter().rposition(|at| comes_before(*at)).map_or(0, |at| at + 1)
+}
+
+/// What the misplaced operation could have been answered along an order, from its position `first` on.
 fn allowed<S: Specification>(
     specification: &S,
     items: &[Item<S::Call>],
     order: &[usize],
     misplaced: usize,
-    before: impl Fn(&Item<S::Call>) -> bool,
+    first: usize,
 ) -> Vec<String> {
-    let first = order.iter().rposition(|at| before(&items[*at])).map_or(0, |at| at + 1);
-    let calls: Vec<&S::Call> = order[..first].iter().map(|at| &items[*at].call).collect();
+    let mut calls = Vec::with_capacity(first);
+    for at in &order[..first] {
+        calls.push(&items[*at].call);
+    }
     let mut state = specification.after(&calls);
     let mut answers = Vec::new();
     for at in first..=order.len() {

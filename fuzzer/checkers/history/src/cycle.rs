@@ -58,7 +58,11 @@ pub enum Broken {
 
 /// A ring at first: elements `0..elements`, each followed by the next number.
 pub fn ring(elements: u64) -> BTreeMap<u64, u64> {
-    (0..elements).map(|element| (element, (element + 1) % elements)).collect()
+    let mut pairs = BTreeMap::new();
+    for element in 0..elements {
+        pairs.insert(element, (element + 1) % elements);
+    }
+    pairs
 }
 
 /// What one transaction writes: the element behind `from` changes its place with the one behind it. `next` is what

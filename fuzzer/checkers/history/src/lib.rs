@@ -33,6 +33,7 @@ mod online;
 mod plan;
 mod read;
 mod search;
+mod sort;
 mod specification;
 pub mod specifications;
 pub mod survival;

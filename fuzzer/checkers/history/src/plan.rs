@@ -20,6 +20,27 @@ impl<C> Item<C> {
     }
 }
 
+/// The items without their calls. Code that needs only these is compiled once, not for each specification.
+pub(crate) fn without_calls<C>(items: &[Item<C>]) -> Vec<Item<()>> {
+    let mut bare = Vec::with_capacity(items.len());
+    for item in items {
+        bare.push(item.with(()));
+    }
+    bare
+}
+
+/// The time of each answer with the position of its item, the earliest first.
+pub(crate) fn answers(items: &[Item<()>]) -> Vec<(u64, u64)> {
+    let mut answers = Vec::with_capacity(items.len());
+    for (at, item) in (0..).zip(items) {
+        if let Some(returned) = item.returned {
+            answers.push((returned, at));
+        }
+    }
+    answers.sort_unstable();
+    answers
+}
+
 /// Whether an operation that can be placed is placed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {

@@ -1,5 +1,6 @@
 //! The text form of histories: one JSON object per line. `docs/histories.md` describes it.
 
+use crate::sort::sort_by_number;
 use crate::{History, Operation, Outcome, Value};
 use serde::Deserialize;
 use serde::de::{Deserializer, MapAccess, Visitor};
@@ -243,7 +244,7 @@ pub fn print(history: &History) -> String {
             _ => {}
         }
     }
-    events.sort_unstable_by_key(|(event, _)| *event);
+    sort_by_number(&mut events, |(event, _)| *event);
     events.into_iter().map(|(_, line)| line + "\n").collect()
 }
 

@@ -1,18 +1,19 @@
 //! All objects as one, for orders that cannot be checked object by object.
 
 use crate::{Misfit, Operation, Specification, Value};
-use std::collections::BTreeMap;
 
 /// The objects of a specification as one. Sequential consistency needs it: unlike linearizability it is not local,
 /// each object alone may be sequentially consistent and all together not (Herlihy and Wing 1990, section 3.3).
 pub(crate) struct Whole<'a, S>(pub(crate) &'a S);
 
-impl<S: Specification> Specification for Whole<'_, S>
-where
-    S::State: Eq,
-{
-    /// The states of the objects, without those that are as at first.
-    type State = BTreeMap<Option<Value>, S::State>;
+/// Where an object stands in a state, or would be inserted.
+fn find<T>(state: &[(Option<Value>, T)], key: Option<&Value>) -> Result<usize, usize> {
+    state.binary_search_by(|(other, _)| other.as_ref().cmp(&key))
+}
+
+impl<S: Specification> Specification for Whole<'_, S> {
+    /// The states of the objects, sorted by key, without those that are as at first.
+    type State = Vec<(Option<Value>, S::State)>;
     type Call = (Option<Value>, S::Call);
 
     fn call(&self, operation: &Operation) -> Result<Option<Self::Call>, Misfit> {
@@ -21,18 +22,24 @@ where
     }
 
     fn init(&self) -> Self::State {
-        BTreeMap::new()
+        Vec::new()
     }
 
     fn step(&self, state: &Self::State, (key, call): &Self::Call) -> Option<Self::State> {
         let init = self.0.init();
-        let before = state.get(key).unwrap_or(&init);
+        let place = find(state, key.as_ref());
+        let before = place.map_or(&init, |at| &state[at].1);
         let after = self.0.step(before, call)?;
         let mut whole = state.clone();
-        if after == init {
-            whole.remove(key);
-        } else if after != *before {
-            whole.insert(key.clone(), after);
+        match place {
+            Ok(at) if after == init => drop(whole.remove(at)),
+            Ok(at) => whole[at].1 = after,
+            Err(_) if after == init => {}
+            Err(at) => {
+                // The search keeps every state, so none may have room to spare.
+                whole.reserve_exact(1);
+                whole.insert(at, (key.clone(), after));
+            }
         }
         Some(whole)
     }
@@ -42,9 +49,9 @@ where
     }
 
     fn allowed(&self, state: &Self::State, (key, call): &Self::Call) -> String {
-        match state.get(key) {
-            Some(state) => self.0.allowed(state, call),
-            None => self.0.allowed(&self.0.init(), call),
+        match find(state, key.as_ref()) {
+            Ok(at) => self.0.allowed(&state[at].1, call),
+            Err(_) => self.0.allowed(&self.0.init(), call),
         }
     }
 }

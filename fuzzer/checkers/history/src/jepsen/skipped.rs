@@ -3,6 +3,7 @@
 use super::Recorded;
 use super::event::Field;
 use crate::read::short;
+use crate::sort::{float_order, sort_by_number};
 use crate::{History, Outcome};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeSet;
@@ -25,11 +26,14 @@ pub struct Skipped {
 impl Recorded<'_> {
     /// Reads the text again for what was skipped.
     pub fn skipped(&self) -> Skipped {
-        let operations = self.history.operations().iter();
-        let mut used: Vec<u64> =
-            operations.flat_map(|it| it.returned.into_iter().chain([it.invoked])).collect();
-        used.sort_unstable();
-        let (mut skipped, mut last) = (Skipped::default(), f64::NEG_INFINITY);
+        let mut used = Vec::new();
+        for operation in self.history.operations() {
+            used.push(operation.invoked);
+            used.extend(operation.returned);
+        }
+        sort_by_number(&mut used, |number| *number);
+        let mut skipped = Skipped::default();
+        let mut last = f64::NEG_INFINITY;
         self.reread(|number, line, event| {
             if used.binary_search(&number).is_err() {
                 return;
@@ -57,7 +61,9 @@ impl Skipped {
                 events.push((*self.times.get(&number)?, number, operation));
             }
         }
-        events.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
+        // Events with equal times keep the order of the file.
+        sort_by_number(&mut events, |(_, number, _)| *number);
+        sort_by_number(&mut events, |(time, ..)| float_order(*time));
         let mut sorted = History::new();
         for (_, number, it) in events {
             if number == it.invoked {

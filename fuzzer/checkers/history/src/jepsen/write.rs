@@ -1,5 +1,6 @@
 //! Writes a history as EDN, for Knossos and Elle.
 
+use crate::sort::sort_by_number;
 use crate::specifications::Named;
 use crate::{History, Operation, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,12 +35,12 @@ pub fn to_edn(history: &History, specification: Option<Named>) -> Exported {
         Some(Named::KeyValue) if !operations.iter().any(has_text) => Some(Named::CasRegister),
         other => other,
     };
-    let keys: BTreeSet<Option<&Value>> = operations.iter().map(|operation| operation.key.as_ref()).collect();
+    let has_several_keys = operations.iter().any(|operation| operation.key != operations[0].key);
     let mut writer = Writer {
         exported: Exported {
             text: String::new(),
             specification,
-            is_independent: keys.len() > 1 || specification == Some(Named::KeyValue),
+            is_independent: has_several_keys || specification == Some(Named::KeyValue),
             has_failed_comparison: operations.iter().any(has_compared),
         },
         is_register: matches!(specification, Some(Named::Register | Named::CasRegister)),
@@ -47,9 +48,12 @@ pub fn to_edn(history: &History, specification: Option<Named>) -> Exported {
     };
     let mut fresh =
         operations.iter().map(|operation| operation.process.saturating_add(1)).max().unwrap_or(0)..;
-    let is_seen_unset = |operation: &&Operation| writer.is_register && sees_nil(operation);
-    let unset: BTreeSet<_> =
-        operations.iter().filter(is_seen_unset).map(|operation| operation.key.as_ref()).collect();
+    let mut unset = BTreeSet::new();
+    for operation in operations {
+        if writer.is_register && sees_nil(operation) {
+            unset.insert(operation.key.as_ref());
+        }
+    }
     for (key, process) in unset.into_iter().zip(&mut fresh) {
         for kind in ["invoke", "ok"] {
             writer.line(kind, process, "write", key, UNSET, "");
@@ -65,7 +69,7 @@ pub fn to_edn(history: &History, specification: Option<Named>) -> Exported {
             *current = fresh.next().unwrap_or_default();
         }
     }
-    events.sort_by_key(|(event, ..)| *event);
+    sort_by_number(&mut events, |(event, ..)| *event);
     for (_, process, operation, is_invocation) in events {
         writer.event(process, operation, is_invocation);
     }

@@ -7,17 +7,17 @@ pub(super) struct Lists {
 }
 
 impl Lists {
-    /// `count` lists; each pair puts its second number into the list of its first. `pairs` is called twice.
-    pub(super) fn of_pairs<I: Iterator<Item = (usize, usize)>>(count: usize, pairs: impl Fn() -> I) -> Self {
+    /// `count` lists; each pair puts its second number into the list of its first.
+    pub(super) fn of_pairs(count: usize, pairs: &[(usize, usize)]) -> Self {
         let mut starts = vec![0; count + 1];
-        for (list, _) in pairs() {
+        for &(list, _) in pairs {
             starts[list] += 1;
         }
         for list in 0..count {
             starts[list + 1] += starts[list];
         }
         let mut entries = vec![0; starts[count]];
-        for (list, entry) in pairs() {
+        for &(list, entry) in pairs {
             starts[list] -= 1;
             entries[starts[list]] = entry as u32;
         }

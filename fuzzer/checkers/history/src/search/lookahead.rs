@@ -30,22 +30,33 @@ impl Lookahead {
         items: &[Item<M::Call>],
         states: &mut States<M::State>,
     ) -> Self {
-        let needed = |item: &Item<M::Call>| item.returned.and_then(|_| machine.needs(&item.call));
-        let mut needs: Vec<Option<u32>> = items.iter().map(|item| Some(states.id(needed(item)?).0)).collect();
+        let mut needs = Vec::with_capacity(items.len());
+        for item in items {
+            let needed = if item.returned.is_some() { machine.needs(&item.call) } else { None };
+            needs.push(needed.map(|state| states.id(state).0));
+        }
         let pairs = givers(machine, items, states);
+        Self::count(needs, pairs, states.len())
+    }
+
+    /// The part of [`new`](Self::new) that is the same for all machines, and so is compiled once.
+    fn count(mut needs: Vec<Option<u32>>, pairs: Option<Vec<(usize, usize)>>, states: usize) -> Self {
         let off = pairs.is_none();
-        let (pairs, count) = pairs.map_or((Vec::new(), 0), |pairs| (pairs, states.len()));
+        let pairs = pairs.unwrap_or_default();
         if off {
             needs.fill(None);
         }
-        let (mut needing, mut giving) = (vec![0; count], vec![0; count]);
+        let count = if off { 0 } else { states };
+        let mut needing = vec![0; count];
+        let mut giving = vec![0; count];
         for id in needs.iter().flatten() {
             needing[*id as usize] += 1;
         }
         for (_, id) in &pairs {
             giving[*id] += 1;
         }
-        Self { needing, giving, needs, gives: Lists::of_pairs(items.len(), || pairs.iter().copied()), off }
+        let gives = Lists::of_pairs(needs.len(), &pairs);
+        Self { needing, giving, needs, gives, off }
     }
 
     pub(super) fn place(&mut self, item: usize) {
@@ -102,11 +113,18 @@ fn givers<M: Machine>(
     let mut questions = 0;
     for (at, item) in items.iter().enumerate() {
         if let Some(given) = machine.gives(&item.call) {
-            pairs.extend(given.iter().filter_map(|state| states.find(state)).map(|id| (at, id.0 as usize)));
+            for state in &given {
+                if let Some(id) = states.find(state) {
+                    pairs.push((at, id.0 as usize));
+                }
+            }
         } else {
             questions += states.len();
-            let may_give = |id: &usize| machine.may_give(&item.call, states.state(StateId(*id as u32)));
-            pairs.extend((0..states.len()).filter(may_give).map(|id| (at, id)));
+            for id in 0..states.len() {
+                if machine.may_give(&item.call, states.state(StateId(id as u32))) {
+                    pairs.push((at, id));
+                }
+            }
         }
         if questions > QUESTIONS_MAX || pairs.len() > PAIRS_MAX + 16 * items.len() {
             return None;

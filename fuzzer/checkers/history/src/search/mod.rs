@@ -29,7 +29,7 @@ mod states;
 pub(crate) use machine::Machine;
 
 use crate::limits::Budget;
-use crate::plan::{Item, Plan, Turn, Turns};
+use crate::plan::{Item, Plan, Turn, Turns, answers, without_calls};
 use frontier::Frontier;
 use lookahead::Lookahead;
 use real_time::RealTime;
@@ -77,8 +77,8 @@ pub(crate) fn in_real_time<M: Machine>(
         if let Some(frontier) = frontier.and_then(RealTime::by_urgency) {
             return Search { turns: Some(plan.turn), ..Search::new(machine, items, frontier) }.run(budget);
         }
-        let answered = items.iter().enumerate().filter_map(|(at, item)| Some((item.returned?, at)));
-        Found::Nothing { longest: Vec::new(), stuck: answered.min().map_or(0, |(_, at)| at) }
+        let stuck = answers(&without_calls(items)).first().map_or(0, |(_, at)| *at as usize);
+        Found::Nothing { longest: Vec::new(), stuck }
     };
     if let Some(guess) = plan.guess.take() {
         let found = budget.within(STEPS_PER_GUESS * items.len() as u64, |budget| run(*guess, budget));
@@ -91,7 +91,7 @@ pub(crate) fn in_real_time<M: Machine>(
 
 /// Looks for an order that keeps each client's.
 pub(crate) fn per_client<M: Machine>(machine: &M, items: &[Item<M::Call>], budget: &mut Budget<'_>) -> Found {
-    let search = || Search::new(machine, items, Sequential::new(items));
+    let search = || Search::new(machine, items, Sequential::new(&without_calls(items)));
     let found = search().run(budget);
     if !matches!(found, Found::Nothing { .. }) {
         return found;
@@ -169,14 +169,18 @@ impl<'a, M: Machine, F: Frontier> Search<'a, M, F> {
         let mut states = States::default();
         let lookahead = Lookahead::new(machine, items, &mut states);
         let state = states.id(machine.init());
+        let mut looks = Vec::with_capacity(items.len());
+        let mut missing = 0;
+        for item in items {
+            let is_answered = item.returned.is_some();
+            looks.push(is_answered && machine.only_looks(&item.call));
+            missing += usize::from(is_answered);
+        }
         Self {
             machine,
-            looks: items
-                .iter()
-                .map(|item| item.returned.is_some() && machine.only_looks(&item.call))
-                .collect(),
+            looks,
             overwrites: overwrites(machine, items),
-            missing: items.iter().filter(|item| item.returned.is_some()).count(),
+            missing,
             items,
             turns: None,
             frontier,
@@ -359,10 +363,14 @@ fn order(frames: &[Frame]) -> Vec<usize> {
 
 /// Which operations overwrite the state, if every other one that changes or constrains anything looks for one state.
 fn overwrites<M: Machine>(machine: &M, items: &[Item<M::Call>]) -> Vec<bool> {
-    let overwrites: Vec<bool> = items.iter().map(|item| machine.overwrites(&item.call)).collect();
-    let looks = |Item { call, returned, .. }: &Item<M::Call>| {
-        machine.only_looks(call) && (returned.is_none() || machine.needs(call).is_some())
-    };
-    let all = items.iter().zip(&overwrites).all(|(item, overwrites)| *overwrites || looks(item));
-    if all { overwrites } else { vec![false; items.len()] }
+    let mut overwrites = Vec::with_capacity(items.len());
+    for Item { call, returned, .. } in items {
+        let does_overwrite = machine.overwrites(call);
+        let looks = || machine.only_looks(call) && (returned.is_none() || machine.needs(call).is_some());
+        if !does_overwrite && !looks() {
+            return vec![false; items.len()];
+        }
+        overwrites.push(does_overwrite);
+    }
+    overwrites
 }

@@ -3,7 +3,8 @@
 use super::Machine;
 use super::frontier::Frontier;
 use super::lists::Lists;
-use crate::plan::Item;
+use crate::plan::{Item, answers, without_calls};
+use crate::sort::sort_by_number;
 
 /// An unanswered operation is compared with at most this many different earlier ones.
 const TWINS_MAX: usize = 256;
@@ -22,7 +23,7 @@ pub(crate) struct RealTime {
     /// How many operations began before the first answer that is still to be placed.
     begun: usize,
     /// The answers in their order: time and operation.
-    answers: Vec<(u64, u32)>,
+    answers: Vec<(u64, u64)>,
     /// The index in `answers` of the first one still to be placed.
     first: usize,
     /// For each lifted operation, `first` before it was lifted.
@@ -37,23 +38,28 @@ impl RealTime {
     /// Operations are tried in the order in which they began, which is that of `items`. The pairs in `before` must not
     /// contradict real time.
     pub(crate) fn new<M: Machine>(machine: &M, items: &[Item<M::Call>], before: &[(usize, usize)]) -> Self {
-        let twins = twins(machine, items);
-        let edges = || before.iter().chain(&twins).copied();
+        let mut edges = before.to_vec();
+        edges.extend(twins(machine, items));
         // An unanswered operation that changes nothing is blocked for good.
-        let mut blockers: Vec<u32> = items.iter().map(|item| 1 + u32::from(is_idle(machine, item))).collect();
-        for (_, second) in edges() {
-            blockers[second] += 1;
+        let mut blockers = Vec::with_capacity(items.len());
+        for item in items {
+            blockers.push(1 + u32::from(is_idle(machine, item)));
         }
-        let mut answers: Vec<(u64, u32)> =
-            items.iter().zip(0..).filter_map(|(item, at)| Some((item.returned?, at))).collect();
-        answers.sort_unstable();
+        Self::of_edges(&without_calls(items), &edges, blockers)
+    }
+
+    /// The part of [`new`](Self::new) that is the same for all machines, and so is compiled once.
+    fn of_edges(items: &[Item<()>], edges: &[(usize, usize)], mut blockers: Vec<u32>) -> Self {
+        for (_, second) in edges {
+            blockers[*second] += 1;
+        }
         let mut frontier = Self {
             ready: Vec::new(),
             items: (0..items.len() as u32).collect(),
             positions: (0..items.len() as u32).collect(),
             invoked: items.iter().map(|item| item.invoked).collect(),
             begun: 0,
-            answers,
+            answers: answers(items),
             first: 0,
             firsts: Vec::new(),
             is_lifted: vec![false; items.len()],
@@ -80,23 +86,24 @@ impl RealTime {
         for (time, item) in &self.answers {
             deadlines[*item as usize] = *time;
         }
-        let never: Vec<u32> =
-            self.items.iter().copied().filter(|item| !self.is_lifted[*item as usize]).collect();
+        let (mut by_deadline, never): (Vec<u32>, Vec<u32>) =
+            (0..self.items.len() as u32).partition(|item| self.is_lifted[*item as usize]);
         for item in order.iter().rev().map(|item| *item as usize) {
             self.unlift(item);
             let later = self.successors.of(item).iter().map(|other| deadlines[*other as usize]);
             deadlines[item] = later.fold(deadlines[item], u64::min);
         }
-        order.sort_by_key(|item| (deadlines[*item as usize], *item));
-        order.extend(never);
-        for (item, position) in order.iter().zip(0..) {
+        // Of two with one deadline, the one that began first stays first.
+        sort_by_number(&mut by_deadline, |item| deadlines[*item as usize]);
+        by_deadline.extend(never);
+        for (item, position) in by_deadline.iter().zip(0..) {
             self.positions[*item as usize] = position;
         }
-        self.items = order;
+        self.items = by_deadline;
         for entry in &mut self.ready {
             *entry = self.positions[*entry as usize];
         }
-        self.ready.sort_unstable();
+        sort_by_number(&mut self.ready, |position| u64::from(*position));
         Some(self)
     }
 

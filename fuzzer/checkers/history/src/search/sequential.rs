@@ -27,7 +27,7 @@ struct Free {
 
 impl Sequential {
     /// `items` are in the order in which they began.
-    pub(crate) fn new<C>(items: &[Item<C>]) -> Self {
+    pub(crate) fn new(items: &[Item<()>]) -> Self {
         let mut numbers = BTreeMap::new();
         for item in items {
             let number = numbers.len();

@@ -7,6 +7,7 @@
 use super::graph::{End, Graph, Link, Why};
 use super::model::{Level, Precedence};
 use super::{Dependency, Meter, Model};
+use crate::sort::sort_by_number;
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, EdgeReference, NodeIndex};
 use petgraph::visit::EdgeRef;
@@ -111,9 +112,11 @@ impl<'a> View<'a> {
         let mut components = kosaraju_scc(&graph);
         components.retain(|nodes| nodes.len() > 1);
         for nodes in &mut components {
-            nodes.sort_unstable();
+            sort_by_number(nodes, |node| node.index() as u64);
         }
-        components.sort_by_key(|nodes| (nodes.len(), nodes[0]));
+        // By size, and then by the first node.
+        sort_by_number(&mut components, |nodes| nodes[0].index() as u64);
+        sort_by_number(&mut components, |nodes| nodes.len() as u64);
         let mut component = vec![None; nodes];
         for (at, nodes) in (0..).zip(&components) {
             for node in nodes {

@@ -7,6 +7,7 @@ use super::model::Precedence;
 use super::parts::{PartId, Parts};
 use super::{Dependency, Txn};
 use crate::Value;
+use crate::sort::sort_by_number;
 use rustc_hash::FxHashMap;
 
 /// A value that a transaction left in the register.
@@ -124,7 +125,7 @@ fn order_by_time(parts: &Parts<'_>, versions: &[Version], graph: &mut Graph) {
         })
     };
     let mut sorted: Vec<((u64, u64), &Version)> = versions.iter().map(|it| (users(it), it)).collect();
-    sorted.sort_by_key(|((_, began), _)| *began);
+    sort_by_number(&mut sorted, |((_, began), _)| *began);
     let positions: FxHashMap<Txn, usize> =
         sorted.iter().enumerate().map(|(at, (_, version))| (version.write.node, at)).collect();
     let row = graph.row(sorted.iter().map(|(_, version)| version.write).collect());

@@ -8,7 +8,6 @@ use crate::limits::Budget;
 use crate::search::{self, Found, Machine};
 use crate::{Item, Value};
 use rustc_hash::FxHashMap;
-use std::collections::BTreeSet;
 
 /// The observed values `first..end` are the texts that begin with the cell's text of `length` bytes. For any other kind of
 /// value, they are that value alone.
@@ -67,14 +66,17 @@ fn bytes(value: &Value) -> Option<&[u8]> {
 impl<'a> Observed<'a> {
     fn new(init: &Value, items: &'a [Item<CellCall>]) -> Self {
         let mut observed = Self { values: Vec::new(), endings: FxHashMap::default(), init: UNSEEN };
-        let mut lengths = BTreeSet::new();
+        // Of the appended texts: sorted, each once.
+        let mut lengths = Vec::new();
         for item in items {
             match &item.call {
                 CellCall::Read(value) | CellCall::CompareAndSet { from: value, .. } => {
                     observed.values.push(value);
                 }
                 CellCall::Append(text) => {
-                    lengths.insert(text.len());
+                    if let Err(at) = lengths.binary_search(&text.len()) {
+                        lengths.insert(at, text.len());
+                    }
                     observed.endings.insert(text.as_bytes(), Vec::new());
                 }
                 CellCall::Write(_) => {}
@@ -87,7 +89,7 @@ impl<'a> Observed<'a> {
             let value = observed.values[at];
             let Some(text) = bytes(value).filter(|_| !lengths.is_empty()) else { continue };
             let state = observed.state(value);
-            for length in lengths.range(..=text.len()) {
+            for length in lengths.iter().take_while(|length| **length <= text.len()) {
                 if let Some(states) = observed.endings.get_mut(&text[text.len() - length..]) {
                     states.push(state);
                 }

@@ -7,6 +7,7 @@
 use super::LogCall;
 use crate::Value;
 use crate::plan::{Item, Plan, Turn};
+use crate::sort::sort_by_number;
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
@@ -129,7 +130,7 @@ impl<'a> Facts<'a> {
         }
         // What nobody saw comes after what was seen. Real time already orders the reads that ended before it began.
         let last = chain.partition_point(|(position, _)| *position < self.longest).checked_sub(1);
-        last_reads.sort_unstable_by_key(|read| std::cmp::Reverse(self.items[*read].returned));
+        sort_by_number(&mut last_reads, |read| u64::MAX - self.items[*read].returned.unwrap_or(0));
         for (at, item) in self.items.iter().enumerate() {
             let LogCall::Append(entry, _) = &item.call else { continue };
             if self.find_unseen(entry).is_some() && !self.is_needless(item) {

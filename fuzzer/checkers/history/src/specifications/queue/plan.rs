@@ -12,6 +12,7 @@
 use super::QueueCall;
 use crate::Value;
 use crate::plan::{Item, Plan, Turn};
+use crate::sort::sort_by_number;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// What is done with one value.
@@ -115,7 +116,7 @@ impl<'a> Facts<'a> {
                 QueueCall::Dequeue(None) => unknown.push(item.invoked),
             }
         }
-        unknown.sort_unstable();
+        sort_by_number(&mut unknown, |invoked| *invoked);
         Self { items, lives, unknown }
     }
 
@@ -201,7 +202,8 @@ impl<'a> Facts<'a> {
                 None => lost.push((end, *enqueue)),
             }
         }
-        lost.sort_unstable_by_key(|(end, enqueue)| (*end, enqueue.item));
+        // Of those with one end, the earlier enqueue stays first.
+        sort_by_number(&mut lost, |(end, _)| *end);
         for (at, (end, enqueue)) in lost.into_iter().enumerate() {
             let begin = self.unknown.get(at).copied().filter(|begin| *begin < end)?;
             taken.push(Pair { enqueue, dequeue: Span { begin, end, item: enqueue.item }, known: false });
@@ -266,7 +268,7 @@ impl View {
         let latest = self.taken.iter().map(|pair| pair.dequeue.begin).max().unwrap_or(0);
         let mut youngest: Vec<Span> =
             self.taken.iter().filter(|pair| pair.dequeue.end >= latest).map(|pair| pair.enqueue).collect();
-        youngest.sort_unstable_by_key(|enqueue| std::cmp::Reverse(enqueue.end));
+        sort_by_number(&mut youngest, |enqueue| u64::MAX - enqueue.end);
         self.stays.iter().filter(|(_, until)| *until == u64::MAX).all(|(stays, _)| {
             let together = youngest.iter().take_while(|enqueue| enqueue.end > stays.begin);
             before.extend(together.map(|enqueue| (enqueue.item, stays.item)));
@@ -301,7 +303,7 @@ impl View {
 /// with a third in between are left out.
 fn follow(spans: &[Span], before: &mut Vec<(usize, usize)>) {
     let mut by_end: Vec<&Span> = spans.iter().collect();
-    by_end.sort_unstable_by_key(|span| span.end);
+    sort_by_number(&mut by_end, |span| span.end);
     // Up to each, the latest begin.
     let mut latest = 0;
     let latest: Vec<u64> = by_end
