@@ -1,7 +1,6 @@
 //! Which definitions are the actions of a specification, and what each definition mentions.
 
-use crate::eval::Native;
-use crate::program::{Node, Op, Program, Variables, indexes};
+use crate::program::{Native, Node, Op, Program, Variables, indexes};
 use crate::sources::Sources;
 
 /// Further actions are followed, but not counted. The other labels are left for deviations.

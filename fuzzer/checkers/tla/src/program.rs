@@ -1,9 +1,13 @@
 //! A specification with its names resolved: what the evaluator walks.
 
+mod native;
+
+pub(crate) use native::Native;
+
 use crate::error::Span;
-use crate::eval::{Memo, Native};
 use crate::value::{Merges, Value, Words};
 use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// A set of variables, by index.
@@ -199,4 +203,15 @@ pub(crate) fn indexes(mut variables: Variables) -> impl Iterator<Item = usize> {
         variables &= variables - 1;
         Some(index)
     })
+}
+
+/// The last arguments of an operator, with the result and the fuel for each. A mapping converts a node's log
+/// at every step, though it has rarely changed, and a message several times in one step.
+#[derive(Debug, Default)]
+pub(crate) struct Memo(pub VecDeque<(Value, Value, usize)>);
+
+impl Memo {
+    pub(crate) const ENTRIES: usize = 8;
+    /// A smaller argument is not worth an entry.
+    pub(crate) const MIN_ITEMS: usize = 3;
 }

@@ -1,14 +1,11 @@
 //! The steps of an action, found as TLC finds them: the first `x' = e` or `x' \in S` gives `x'` its value.
 
 use super::scope::{Env, thunk, with_value};
-use super::{Assigned, Context, Native, Path, READS_NEXT, READS_STATE, Trail, equal, expected};
+use super::{Assigned, Context, Path, READS_NEXT, READS_STATE, Then, Trail, equal, expected};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Node, Op, Variables, indexes};
+use crate::program::{Native, Node, Op, Variables, indexes};
 use crate::value::{State, Value};
 use std::rc::Rc;
-
-/// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
-pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
 
 impl Context<'_> {
     /// Whether the node is a plain formula here. Any formula of an initial predicate may give a variable its value.

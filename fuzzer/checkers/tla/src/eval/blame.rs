@@ -1,48 +1,15 @@
-//! Finds out why an action is not possible. A refused step is evaluated again with a [`Probe`].
+//! Finds out why an action is not possible. A refused step is evaluated again with a [`Probe`], so that
+//! following pays nothing for explanations.
 
-use super::action::Then;
 use super::scope::{Bound, Env, lookup, thunk, with_value};
-use super::{Context, Path};
-use crate::error::{Fallible, Span};
+use super::{Context, Miss, Then};
+use crate::error::Fallible;
 use crate::program::{Node, Op, Slot};
-use crate::value::Value;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-/// A false formula, as small as it can be told.
-pub(crate) struct Miss {
-    pub span: Span,
-    /// The operands, with their values.
-    pub sides: Vec<(Span, Value)>,
-    /// The parameters and bound names that it mentions.
-    pub bindings: Vec<(Span, Value)>,
-    /// Whether `bindings` and a state are all that its value depends on.
-    pub is_closed: bool,
-    /// The path to the state in which it is false. Its `progress` counts the conjuncts that held before.
-    pub path: Path,
-    /// The other disjuncts, which are false too.
-    pub disjuncts: Vec<Self>,
-    /// The conjunct of the action, if this is only a part of it.
-    pub guard: Option<Box<Self>>,
-}
-
 /// How many other disjuncts an explanation shows.
 const MAX_DISJUNCTS: usize = 3;
-
-impl Miss {
-    /// One that shows no values.
-    pub(crate) fn bare(span: Span, path: Path) -> Self {
-        Self {
-            span,
-            sides: Vec::new(),
-            bindings: Vec::new(),
-            is_closed: false,
-            path,
-            disjuncts: Vec::new(),
-            guard: None,
-        }
-    }
-}
 
 /// Collects the miss that got furthest.
 #[derive(Default)]

@@ -1,11 +1,10 @@
 //! `\cdot`, `Repeat` and `Each`. They take all states of one stage before the next, so that equal ones count once.
 
-use super::action::Then;
 use super::scope::{Env, with_applied};
-use super::{Context, Machine, Native, Path, Paths, READS_NEXT, READS_STATE};
+use super::{Context, Machine, Path, Paths, READS_NEXT, READS_STATE, Then};
 use crate::error::Fallible;
 use crate::labels::Labels;
-use crate::program::{Node, Op, indexes};
+use crate::program::{Native, Node, Op, indexes};
 use crate::value::Digester;
 use rustc_hash::FxHashMap;
 use std::mem::take;

@@ -2,9 +2,9 @@
 
 use super::natives::arithmetic;
 use super::scope::{Env, peek, thunk, with_value};
-use super::{Context, Native, SHOWN, equal, expected};
+use super::{Context, SHOWN, equal, expected, filled};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use crate::program::{Node, Op};
+use crate::program::{Native, Node, Op};
 use crate::value::Value;
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -29,26 +29,6 @@ fn outside_domain(function: &Value, key: &Value, span: Span) -> Box<Problem> {
         None => ErrorKind::Evaluation
             .at(span, format!("{text} is not a function or record, so it has no value for {key}")),
     }
-}
-
-/// Collects values into one allocation of the right size, which the standard library does only for infallible iterators.
-#[inline]
-pub(super) fn filled<I, T>(
-    items: &[I],
-    mut each: impl FnMut(&I) -> Fallible<Value>,
-    collect: impl FnOnce(&mut dyn FnMut(&I) -> Value, &[I]) -> T,
-) -> Fallible<T> {
-    let mut failed = None;
-    let mut next = |item: &I| match failed.is_none().then(|| each(item)) {
-        Some(Ok(value)) => value,
-        Some(Err(problem)) => {
-            failed = Some(problem);
-            Value::Bool(false)
-        }
-        None => Value::Bool(false),
-    };
-    let result = collect(&mut next, items);
-    failed.map_or(Ok(result), Err)
 }
 
 impl Context<'_> {

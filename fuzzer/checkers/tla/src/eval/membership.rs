@@ -1,9 +1,9 @@
 //! `x \in S` by the form of `S`, so that large and infinite sets are never built.
 
 use super::scope::{Bound, Env, lookup, with_value};
-use super::{Context, Native, comparable, equal, expected};
+use super::{Context, comparable, equal, expected};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Node, Op};
+use crate::program::{Native, Node, Op};
 use crate::value::Value;
 
 impl Context<'_> {

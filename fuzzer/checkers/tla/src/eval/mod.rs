@@ -14,11 +14,9 @@ mod path;
 mod scope;
 mod sets;
 
-pub(crate) use blame::{Miss, Probe};
+pub(crate) use blame::Probe;
 pub(crate) use compose::Table;
-pub(crate) use natives::Native;
-pub(crate) use once::Memo;
-pub(crate) use path::{History, Path, Paths};
+pub(crate) use path::{History, Miss, Path, Paths};
 pub(crate) use scope::with_values;
 
 use crate::error::{ErrorKind, Fallible, Problem, Span};
@@ -41,6 +39,9 @@ pub(crate) const SHOWN: usize = 400;
 /// What an evaluation has read, as bits.
 const READS_STATE: u8 = 1;
 const READS_NEXT: u8 = 2;
+
+/// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
+pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
 
 /// What one evaluation shares.
 pub(crate) struct Machine<'a> {
@@ -289,4 +290,25 @@ fn comparable(a: &Value, b: &Value, span: Span) -> Fallible<()> {
 #[inline]
 fn equal(a: &Value, b: &Value, span: Span) -> Fallible<bool> {
     if a == b { Ok(true) } else { comparable(a, b, span).map(|()| false) }
+}
+
+/// Collects values into one allocation of the right size, which the standard library does only for
+/// infallible iterators.
+#[inline]
+fn filled<I, T>(
+    items: &[I],
+    mut each: impl FnMut(&I) -> Fallible<Value>,
+    collect: impl FnOnce(&mut dyn FnMut(&I) -> Value, &[I]) -> T,
+) -> Fallible<T> {
+    let mut failed = None;
+    let mut next = |item: &I| match failed.is_none().then(|| each(item)) {
+        Some(Ok(value)) => value,
+        Some(Err(problem)) => {
+            failed = Some(problem);
+            Value::Bool(false)
+        }
+        None => Value::Bool(false),
+    };
+    let result = collect(&mut next, items);
+    failed.map_or(Ok(result), Err)
 }

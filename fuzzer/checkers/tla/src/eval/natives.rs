@@ -4,38 +4,10 @@ use super::scope::{Env, with_applied};
 use super::sets::{infinite, within_limit};
 use super::{Context, SHOWN, expected};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Node, Op};
+use crate::program::{Native, Node, Op};
 use crate::value::{Value, all_equal, merge};
 use std::iter::once;
 use std::rc::Rc;
-
-macro_rules! natives {
-    ($($variant:ident $name:literal)*) => {
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub(crate) enum Native { $($variant),* }
-
-        impl Native {
-            pub(crate) fn named(name: &str) -> Option<Self> {
-                match name {
-                    $($name => Some(Self::$variant),)*
-                    _ => None,
-                }
-            }
-        }
-    };
-}
-
-natives! {
-    Nat "Nat" Int "Int" Plus "+" Minus "-" Times "*" Power "^" Modulo "%" Divide "\\div" Negate "-." Range ".."
-    Less "<" AtMost "<=" Greater ">" AtLeast ">="
-    Seq "Seq" Len "Len" Concat "\\o" Append "Append" Head "Head" Tail "Tail" SubSeq "SubSeq" SelectSeq "SelectSeq"
-    IsFiniteSet "IsFiniteSet" Cardinality "Cardinality" Max "Max" Min "Min" FoldSet "FoldSet"
-    Pair ":>" Merge "@@" Assert "Assert" Permutations "Permutations" SortSeq "SortSeq" ToString "ToString"
-    SetToSeq "SetToSeq" IsPrefix "IsPrefix" FoldLeft "FoldLeft"
-    EmptyBag "EmptyBag" BagPlus "(+)" BagMinus "(-)" SetToBag "SetToBag" BagAdd "BagAdd" FoldBag "FoldBag"
-    IsABag "IsABag" BitAnd "&" Setting "TLCGet"
-    Repeat "Repeat" Skip "Skip" Each "Each" Deviation "Deviation"
-}
 
 #[inline]
 pub(super) fn arithmetic(native: Native, a: i64, b: i64, span: Span) -> Fallible<i64> {

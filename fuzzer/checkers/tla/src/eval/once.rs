@@ -3,23 +3,11 @@
 
 use super::memory::bound_constant;
 use super::scope::{Env, peek, with_value};
-use super::{Context, MUCH_WORK, Native, equal};
+use super::{Context, MUCH_WORK, equal};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Kept, Node, Op};
+use crate::program::{Kept, Memo, Native, Node, Op};
 use crate::value::Value;
-use std::collections::VecDeque;
 use std::rc::Rc;
-
-/// The last arguments of an operator, with the result and the fuel for each. A mapping converts a node's log at every step,
-/// though it has rarely changed, and a message several times in one step.
-#[derive(Debug, Default)]
-pub(crate) struct Memo(VecDeque<(Value, Value, usize)>);
-
-impl Memo {
-    const ENTRIES: usize = 8;
-    /// A smaller argument is not worth an entry.
-    const MIN_ITEMS: usize = 3;
-}
 
 /// The two sequences whose starts were last compared, and how many items were found equal.
 #[derive(Default)]

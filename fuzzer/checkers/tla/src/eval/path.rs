@@ -1,10 +1,10 @@
-//! States with what led to them, and sets of those.
+//! States with what led to them, sets of those, and the false formulas at which they end.
 
-use super::{Context, Machine, Miss, Trail};
+use super::{Context, Machine, Trail};
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::labels::Labels;
 use crate::program::{Node, Op, Variables, indexes};
-use crate::value::{Digester, State, all_equal};
+use crate::value::{Digester, State, Value, all_equal};
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 use std::collections::hash_map::Entry;
@@ -35,12 +35,44 @@ impl Path {
     }
 }
 
+/// A false formula, as small as it can be told.
+pub(crate) struct Miss {
+    pub span: Span,
+    /// The operands, with their values.
+    pub sides: Vec<(Span, Value)>,
+    /// The parameters and bound names that it mentions.
+    pub bindings: Vec<(Span, Value)>,
+    /// Whether `bindings` and a state are all that its value depends on.
+    pub is_closed: bool,
+    /// The path to the state in which it is false. Its `progress` counts the conjuncts that held before.
+    pub path: Path,
+    /// The other disjuncts, which are false too.
+    pub disjuncts: Vec<Self>,
+    /// The conjunct of the action, if this is only a part of it.
+    pub guard: Option<Box<Self>>,
+}
+
+impl Miss {
+    /// One that shows no values.
+    pub(crate) fn bare(span: Span, path: Path) -> Self {
+        Self {
+            span,
+            sides: Vec::new(),
+            bindings: Vec::new(),
+            is_closed: false,
+            path,
+            disjuncts: Vec::new(),
+            guard: None,
+        }
+    }
+}
+
 /// One stage of a behavior, and those before it.
 pub(crate) struct History {
     pub state: State,
     pub labels: Vec<u8>,
     /// The actions with their arguments, by definition.
-    pub calls: Vec<(usize, Vec<crate::Value>)>,
+    pub calls: Vec<(usize, Vec<Value>)>,
     pub before: Option<Rc<History>>,
 }
 

@@ -1,10 +1,9 @@
 //! Builds sets, and goes through those that need not be built.
 
-use super::expression::filled;
 use super::scope::{Env, with_value};
-use super::{Context, Native, comparable, expected};
+use super::{Context, comparable, expected, filled};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Node, Op};
+use crate::program::{Native, Node, Op};
 use crate::value::{Value, difference, intersection, union};
 use smallvec::SmallVec;
 use std::rc::Rc;

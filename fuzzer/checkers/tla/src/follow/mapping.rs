@@ -2,9 +2,9 @@
 
 use super::Following;
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::eval::{History, MUCH_WORK, Machine, Native, Path, Paths, SHOWN, Table, with_values};
+use crate::eval::{History, MUCH_WORK, Machine, Path, Paths, SHOWN, Table, with_values};
 use crate::labels::Survey;
-use crate::program::{Node, Op, Variables};
+use crate::program::{Native, Node, Op, Variables};
 use crate::resolve::Operator;
 use crate::spec::Spec;
 use crate::value::Value;

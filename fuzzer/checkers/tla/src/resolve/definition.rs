@@ -2,8 +2,7 @@
 
 use super::{Entity, Entry, Instantiated, Names, Resolver, Setting, deeper};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::eval::Native;
-use crate::program::{Definition, Op};
+use crate::program::{Definition, Native, Op};
 use crate::syntax::{self, Declared, Instance, Kind, Name, Unit};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -13,8 +13,7 @@ pub(crate) use behavior::decompose;
 
 use crate::config::Config;
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::eval::Native;
-use crate::program::{Definition, Node, Program, Variables};
+use crate::program::{Definition, Native, Node, Program, Variables};
 use crate::sources::Sources;
 use crate::syntax::{Declared, Module, Name, Parsed, Unit};
 use crate::value::Value;

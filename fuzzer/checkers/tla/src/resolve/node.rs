@@ -2,8 +2,7 @@
 
 use super::Resolver;
 use crate::error::Span;
-use crate::eval::Native;
-use crate::program::{Node, Op, Variables};
+use crate::program::{Native, Node, Op, Variables};
 
 impl Resolver<'_> {
     pub(super) fn unsupported(what: &str, span: Span) -> Node {

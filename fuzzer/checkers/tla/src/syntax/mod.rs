@@ -1,6 +1,9 @@
 //! From the text of a module to its tree.
 //!
 //! The grammar is SANY's. Where SANY's own test corpus marks its behavior as a defect, the corpus decides.
+//!
+//! The parser is our own, because `tree-sitter-tlaplus` accepts `a /\ b \/ c`, and differs from SANY on 4 of
+//! its 249 test cases.
 
 mod brackets;
 mod expressions;

@@ -1,4 +1,7 @@
 //! Values. Each has one representation, so that equal values are equal structures.
+//!
+//! A value is always finite, so it needs no closure, and it compares, hashes and shares simply. `x \in S`
+//! goes by the form of `S` instead, which lets `S` be infinite.
 
 mod order;
 mod print;
