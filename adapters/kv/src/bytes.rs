@@ -1,6 +1,4 @@
-//! Integers and values as bytes: little endian, without padding.
-
-use crate::entry::Value;
+//! Integers as bytes: little endian, without padding.
 
 /// Appends to a buffer.
 #[derive(Debug)]
@@ -22,11 +20,11 @@ impl Writer<'_> {
         self
     }
 
-    /// A value of `size` bytes.
-    pub(crate) fn value(&mut self, value: Value, size: usize) -> &mut Self {
+    /// A word again and again, until `size` bytes are full.
+    pub(crate) fn repeated(&mut self, word: u32, size: usize) -> &mut Self {
+        let word = word.to_le_bytes();
         let end = self.0.len() + size;
         while self.0.len() < end {
-            let word = value.0.to_le_bytes();
             let bytes = word.len().min(end - self.0.len());
             self.0.extend_from_slice(&word[..bytes]);
         }
@@ -39,7 +37,7 @@ impl Writer<'_> {
 pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Reader<'a> {
-    fn take(&mut self, count: usize) -> Option<&'a [u8]> {
+    pub(crate) fn take(&mut self, count: usize) -> Option<&'a [u8]> {
         let (taken, rest) = self.0.split_at_checked(count)?;
         self.0 = rest;
         Some(taken)
@@ -55,10 +53,5 @@ impl<'a> Reader<'a> {
 
     pub(crate) fn u64(&mut self) -> Option<u64> {
         self.take(8)?.try_into().ok().map(u64::from_le_bytes)
-    }
-
-    /// A value of `size` bytes.
-    pub(crate) fn value(&mut self, size: usize) -> Option<Value> {
-        self.take(size).map(Value::of)
     }
 }

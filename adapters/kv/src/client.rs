@@ -6,26 +6,13 @@
 //! that applies a call as a leader answers it; and any node that has applied it answers when it is asked again.
 
 use crate::bugs::Bug;
-use crate::entry::{Entry, Op, Value};
+use crate::disk::Trouble;
+use crate::entry::{Entry, Op};
 use crate::machine::Outcome;
-use crate::message::Message;
+use crate::message::{Message, answer};
 use crate::node::{Node, Role};
-use crate::store::Trouble;
 use misrule_goals::sometimes;
-use misrule_world::{Answer, Call, Context};
-
-/// Answers a client: the only place where one is.
-pub(crate) fn answer(call: Option<Call>, outcome: Outcome, cx: &mut Context<Message>) {
-    let Some(call) = call else { return };
-    let answer = match outcome {
-        Outcome::Done | Outcome::Found(Value(0)) => Answer::Nothing,
-        Outcome::Swapped(swapped) => Answer::Bool(swapped),
-        Outcome::Found(value) => Answer::Number(value.0),
-        Outcome::Ring(packed) => Answer::Number(packed),
-        Outcome::Refused => Answer::Failed,
-    };
-    cx.answer(call, answer);
-}
+use misrule_world::{Call, Context};
 
 impl Node {
     /// A client asks, at this node or, where `is_passed_on`, at another one.

@@ -1,10 +1,10 @@
 //! Elections.
 
 use crate::bugs::Bug;
+use crate::disk::Trouble;
 use crate::entry::{Entry, Op, Promise};
 use crate::message::Message;
 use crate::node::{ELECTION, HEARTBEAT, Node, PATIENCE, Role};
-use crate::store::Trouble;
 use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 

@@ -139,10 +139,10 @@ impl Entry {
         match self.op {
             Op::Noop | Op::Get(_) | Op::Ring => {}
             Op::Put(_, value) => {
-                out.value(value, size);
+                out.repeated(value.0, size);
             }
             Op::Cas(_, from, to) => {
-                out.u32(from.0).value(to, size);
+                out.u32(from.0).repeated(to.0, size);
             }
             Op::Rotate(_, behind) => {
                 for element in behind {
@@ -159,8 +159,8 @@ impl Entry {
         let op = match kind {
             NOOP => Op::Noop,
             GET => Op::Get(key),
-            PUT => Op::Put(key, bytes.value(size)?),
-            CAS => Op::Cas(key, Value(bytes.u32()?), bytes.value(size)?),
+            PUT => Op::Put(key, Value::of(bytes.take(size)?)),
+            CAS => Op::Cas(key, Value(bytes.u32()?), Value::of(bytes.take(size)?)),
             RING => Op::Ring,
             ROTATE => Op::Rotate(key, [bytes.u8()?, bytes.u8()?, bytes.u8()?]),
             _ => return None,
@@ -232,7 +232,7 @@ mod tests {
     #[test]
     fn bytes_that_repeat_no_word_are_another_value() {
         let mut bytes = Vec::new();
-        Writer(&mut bytes).value(Value(77), 600);
+        Writer(&mut bytes).repeated(77, 600);
         assert_eq!(Value::of(&bytes), Value(77));
         bytes[512..].fill(0);
         let mangled = Value::of(&bytes);
@@ -240,7 +240,7 @@ mod tests {
         assert_eq!(format!("{:?}", Value(77)), "77");
         assert!(format!("{mangled:?}").starts_with("mangled-"));
         let mut again = Vec::new();
-        Writer(&mut again).value(mangled, 600);
+        Writer(&mut again).repeated(mangled.0, 600);
         assert_eq!(Value::of(&again), mangled, "it stays the same from then on");
     }
 

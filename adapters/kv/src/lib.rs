@@ -12,8 +12,9 @@
 //! a checker wants one cycle of all keys in each.
 //!
 //! What lives where: `entry`, `log`, `machine` are what nodes know, `message` what they say; `node`, `elect`,
-//! `replicate`, `client` the protocol; [`Store`] the storage engine with `wal`, `scan`, `snapshot` and `recovery`;
-//! `view` what the kit for replicated logs sees, `own` and `ring` what else must hold; [`BUGS`] what can be planted.
+//! `replicate`, `client` the protocol; [`Store`] the storage engine with `disk`, `wal`, `scan`, `snapshot`
+//! and `recovery`; `view` what checkers see, `own` and `ring` what must hold besides the properties of
+//! replicated logs; [`BUGS`] what can be planted.
 //!
 //! # What disks it survives
 //!
@@ -50,6 +51,7 @@
 mod bugs;
 mod bytes;
 mod client;
+mod disk;
 mod elect;
 mod entry;
 mod log;
@@ -57,6 +59,7 @@ mod machine;
 mod message;
 mod node;
 mod own;
+mod packed;
 mod recovery;
 mod replicate;
 mod ring;
@@ -68,13 +71,14 @@ mod view;
 mod wal;
 
 pub use bugs::{BUGS, Bug};
+pub use disk::{Options, Trouble};
 pub use entry::{CLIENTS_MAX, Entry, KEYS_MAX, Op, Promise, Value};
 pub use log::{Base, Log};
 pub use machine::{Client, Machine, Outcome};
 pub use message::{BATCH_MAX, Batch, Message};
 pub use node::{NODES_MAX, Node, Role};
 pub use recovery::Recovered;
-pub use store::{Options, Store, Trouble};
+pub use store::Store;
 pub use system::{Kv, Server};
 pub use view::View;
 

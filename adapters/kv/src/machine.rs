@@ -4,7 +4,7 @@ use crate::bugs::Bug;
 use crate::bytes::{Reader, Writer};
 use crate::entry::{CLIENTS_MAX, Entry, KEYS_MAX, Op, Value};
 use crate::log::Base;
-use crate::ring;
+use crate::packed;
 use misrule_history::cycle::rearranged;
 use misrule_world::Call;
 use std::cmp::Ordering;
@@ -92,7 +92,7 @@ impl Machine {
                 }
                 Outcome::Swapped(fits)
             }
-            Op::Ring => Outcome::Ring(ring::pack(&self.values)),
+            Op::Ring => Outcome::Ring(packed::pack(&self.values)),
             Op::Rotate(element, behind) => {
                 let holds = self.behind(element) == Some(behind) || bug == Bug::ValidatedBeforeCommit;
                 if holds && self.rotate(element, behind) { Outcome::Done } else { Outcome::Refused }
@@ -142,7 +142,7 @@ impl Machine {
         let values = || (0..).zip(self.values).filter(|(_, value)| *value != Value::default());
         out.u8(values().count() as u8);
         for (key, value) in values() {
-            out.u8(key).value(value, size);
+            out.u8(key).repeated(value.0, size);
         }
         let clients = || (0..).zip(self.clients).filter(|(_, client)| client.number > 0);
         out.u8(clients().count() as u8);
@@ -163,7 +163,7 @@ impl Machine {
         let mut machine = Self { at: Base::read(bytes)?, ..Self::default() };
         for _ in 0..bytes.u8()? {
             let key = usize::from(bytes.u8()?);
-            *machine.values.get_mut(key)? = bytes.value(size)?;
+            *machine.values.get_mut(key)? = Value::of(bytes.take(size)?);
         }
         for _ in 0..bytes.u8()? {
             let client = machine.clients.get_mut(usize::from(bytes.u8()?))?;
@@ -187,7 +187,7 @@ mod tests {
     use crate::bugs::Bug;
     use crate::bytes::{Reader, Writer};
     use crate::entry::{Entry, Op, Value};
-    use crate::ring::{pack, pairs};
+    use crate::packed::{pack, pairs};
     use misrule_history::cycle::check_ring;
     use misrule_world::Call;
 

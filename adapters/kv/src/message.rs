@@ -1,8 +1,8 @@
-//! What nodes say to each other.
+//! What nodes say to each other, and to clients.
 
-use crate::entry::{Entry, Op};
-use crate::machine::Machine;
-use misrule_world::Call;
+use crate::entry::{Entry, Op, Value};
+use crate::machine::{Machine, Outcome};
+use misrule_world::{Answer, Call, Context};
 use std::fmt::{self, Debug};
 
 /// The most entries of one message.
@@ -130,4 +130,17 @@ impl Message {
             Self::Forward { .. } => 7,
         }
     }
+}
+
+/// Answers a client: the only place where one is.
+pub(crate) fn answer(call: Option<Call>, outcome: Outcome, cx: &mut Context<Message>) {
+    let Some(call) = call else { return };
+    let answer = match outcome {
+        Outcome::Done | Outcome::Found(Value(0)) => Answer::Nothing,
+        Outcome::Swapped(swapped) => Answer::Bool(swapped),
+        Outcome::Found(value) => Answer::Number(value.0),
+        Outcome::Ring(packed) => Answer::Number(packed),
+        Outcome::Refused => Answer::Failed,
+    };
+    cx.answer(call, answer);
 }

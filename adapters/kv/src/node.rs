@@ -4,12 +4,12 @@
 //! 2; section 7 for snapshots), small: `elect` has elections, `replicate` the log, `client` requests.
 
 use crate::bugs::Bug;
-use crate::client;
+use crate::disk::{Options, Trouble};
 use crate::entry::{Entry, Op, Promise};
 use crate::log::Log;
 use crate::machine::Machine;
-use crate::message::Message;
-use crate::store::{Options, Store, Trouble};
+use crate::message::{Message, answer};
+use crate::store::Store;
 use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
@@ -251,7 +251,7 @@ impl Node {
             let outcome = self.machine.apply(&entry, digest, self.bug);
             self.ahead = before.map(|before| Machine { at: self.machine.at, ..before });
             if let (Role::Leader, Some(outcome)) = (self.role, outcome) {
-                client::answer(entry.call, outcome, cx);
+                answer(entry.call, outcome, cx);
             }
             if matches!(
                 (self.bug, entry.op),

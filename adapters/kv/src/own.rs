@@ -1,6 +1,6 @@
 //! What only this target promises.
 
-use crate::store::Trouble;
+use crate::disk::Trouble;
 use crate::system::Kv;
 use misrule_world::{Checker, Report, Seen, Violation};
 

@@ -2,12 +2,12 @@
 //! interrupted. It may crash itself at any operation, and be run again.
 
 use crate::bugs::Bug;
+use crate::disk::{Options, Trouble, read_all};
 use crate::entry::Promise;
 use crate::log::{Base, Log};
 use crate::machine::Machine;
 use crate::scan::{Scan, scan};
 use crate::snapshot::{self, SNAPSHOT, UNFINISHED};
-use crate::store::{Options, Trouble, read_all};
 use crate::wal::{Wal, segment_name, segment_of};
 use misrule_goals::sometimes;
 use misrule_world::{DiskError, DiskFile, DiskHandle};

@@ -1,11 +1,11 @@
 //! Replication of the log.
 
 use crate::bugs::Bug;
+use crate::disk::Trouble;
 use crate::entry::Entry;
 use crate::machine::Machine;
 use crate::message::{Batch, Message};
 use crate::node::{HEARTBEAT, NODES_MAX, Node, Role};
-use crate::store::Trouble;
 use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 

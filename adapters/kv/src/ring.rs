@@ -1,29 +1,9 @@
-//! The ring of the cycle workload as a client is told it, and the checker of that.
-//!
-//! The keys are a ring at first: each holds the number of the next one. An answer has 32 bits, and a ring has at most
-//! eight elements: four bits each.
+//! The checker of the cycle workload. The keys are a ring at first: each holds the number of the next one.
 
-use crate::entry::{KEYS_MAX, Value};
+use crate::packed::pairs;
 use crate::system::Kv;
 use misrule_history::cycle::check_ring;
 use misrule_world::{Answer, Checker, ClientEvent, Report, Seen, Violation};
-
-/// Bits of an element.
-const BITS: usize = 4;
-/// What stands for a value that is no element.
-const STRAY: u32 = (1 << BITS) - 1;
-
-/// The ring as a number: what follows element 0 in the lowest four bits, and so on; 15 stands for a value that is no
-/// element.
-pub(crate) fn pack(values: &[Value; KEYS_MAX]) -> u32 {
-    values.iter().rev().fold(0, |packed, value| packed << BITS | value.0.min(STRAY))
-}
-
-/// The first so many pairs of what [`pack`] packed.
-pub(crate) fn pairs(packed: u32, elements: u8) -> impl Iterator<Item = (u64, u64)> {
-    (0..u64::from(elements))
-        .map(move |element| (element, u64::from(packed) >> (element * BITS as u64) & u64::from(STRAY)))
-}
 
 /// Every ring that a client is told is whole.
 #[derive(Clone, Copy, Debug)]

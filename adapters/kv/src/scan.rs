@@ -9,9 +9,9 @@
 
 use crate::bugs::Bug;
 use crate::bytes::Reader;
+use crate::disk::{Options, Trouble};
 use crate::entry::{Entry, Promise};
 use crate::log::{Base, Log};
-use crate::store::{Options, Trouble};
 use crate::wal::{ENTRIES, HEAD, Head, OPENING, PROMISE};
 use misrule_goals::sometimes;
 
@@ -120,9 +120,9 @@ mod tests {
     use super::scan;
     use crate::bugs::Bug;
     use crate::bytes::Writer;
+    use crate::disk::{Options, Trouble};
     use crate::entry::{Entry, Op, Promise, Value};
     use crate::log::Base;
-    use crate::store::{Options, Trouble};
     use crate::wal::{ENTRIES, OPENING, PROMISE, begin, seal, write_entries};
 
     const OPTIONS: Options = Options { block: 64, value: 40, bug: Bug::None };

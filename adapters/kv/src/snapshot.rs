@@ -5,8 +5,8 @@
 
 use crate::bugs::Bug;
 use crate::bytes::Reader;
+use crate::disk::{Options, Trouble, read_all};
 use crate::machine::Machine;
-use crate::store::{Options, Trouble, read_all};
 use crate::wal::{HEAD, Head, begin, seal};
 use misrule_world::{DiskError, DiskHandle};
 

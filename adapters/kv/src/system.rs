@@ -1,12 +1,13 @@
-//! The implementation as a system of the world.
+//! The implementation as a system of the world, and as a replicated log.
 
 use crate::bugs::Bug;
+use crate::disk::{Options, Trouble};
 use crate::entry::{Op, Value};
 use crate::machine::Machine;
 use crate::message::Message;
 use crate::node::{self, Node, PATIENCE_BELOW, Role};
-use crate::store::{Options, Trouble};
 use crate::view::View;
+use misrule_checks::{Durable, Entry, Facts, Promise, Replica, Replicated};
 use misrule_world::{
     Argument, BootError, Completion, Context, DrawName, Input, Keyed, KeyedValues, NodeId, Operation, Setup,
     SetupError, System, Vocabulary,
@@ -24,7 +25,7 @@ pub struct Kv {
     /// Whether they are a ring, which clients rearrange.
     pub(crate) is_ring: bool,
     /// Whether all that is written is durable at once.
-    pub(crate) writes_last: bool,
+    writes_last: bool,
 }
 
 /// What runs on a node: the service, or nothing since its disk is in trouble. It does not stop the process: a
@@ -192,5 +193,49 @@ fn deliver(
         Message::Rejected { term, hint } => node.rejected(from, term, hint, cx),
         Message::Install { term, ref machine } => node.take_install(from, term, machine, cx),
         Message::Forward { call, op } => node.request(call, op, true, cx),
+    }
+}
+
+impl Replicated for Kv {
+    fn replica(&self, view: &View) -> Replica {
+        let length = view.log.last();
+        let base = view.log.base().index;
+        let synced = if self.writes_last { view.promise } else { view.synced };
+        let durable = if self.writes_last { length } else { view.durable };
+        Replica {
+            role: view.role as u8,
+            leads: view.role == Role::Leader,
+            term: view.promise.term.into(),
+            vote: view.promise.vote,
+            log_term: view.log.last_term().into(),
+            length,
+            commit: view.commit,
+            electable: true,
+            halted: view.role == Role::Stopped,
+            // What a snapshot holds is committed.
+            durable: Durable { term: synced.term.into(), vote: synced.vote, length: durable, commit: base },
+            ..Replica::default()
+        }
+    }
+
+    fn entry(&self, view: &View, index: u64) -> Option<Entry> {
+        Some(Entry { term: view.log.term(index)?.into(), hash: view.log.digest(index)? })
+    }
+
+    fn facts(&self, message: &Message) -> Facts {
+        let (term, index, promise) = match *message {
+            Message::RequestVote { term, last, .. } => (term, Some(last), Promise::Term),
+            Message::Vote { term, granted: true } => (term, None, Promise::Vote),
+            Message::Vote { term, granted: false } => (term, None, Promise::Nothing),
+            Message::Append { term, prev, ref entries, .. } => {
+                (term, Some(prev + entries.entries().len() as u64), Promise::Nothing)
+            }
+            Message::Appended { term, matched } => (term, Some(matched), Promise::Stored(matched)),
+            Message::Rejected { term, hint } => (term, Some(hint), Promise::Nothing),
+            Message::Install { term, ref machine } => (term, Some(machine.at.index), Promise::Nothing),
+            Message::Forward { .. } => return Facts::default(),
+        };
+        let heartbeat = message.kind() == Message::HEARTBEAT;
+        Facts { term: Some(term.into()), index, heartbeat, promise }
     }
 }

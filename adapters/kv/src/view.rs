@@ -1,12 +1,9 @@
-//! What is seen of a node, and what it says to the kit for replicated logs.
+//! What is seen of a node.
 
+use crate::disk::Trouble;
 use crate::entry::{self, KEYS_MAX, Value};
 use crate::log::Log;
-use crate::message::Message;
 use crate::node::{Node, Role};
-use crate::store::Trouble;
-use crate::system::Kv;
-use misrule_checks::{Durable, Entry, Facts, Promise, Replica, Replicated};
 use misrule_world::{Fields, NodeId};
 use std::fmt::{self, Display};
 
@@ -46,49 +43,6 @@ impl View {
         (self.promise, self.synced) = (node.promise, node.synced);
         (self.durable, self.commit, self.applied) = (node.durable, node.commit, node.machine.at.index);
         (self.owed, self.values, self.keys) = (node.owed, node.machine.values, keys);
-    }
-}
-
-impl Replicated for Kv {
-    fn replica(&self, view: &View) -> Replica {
-        let (length, base) = (view.log.last(), view.log.base().index);
-        let (synced, durable) =
-            if self.writes_last { (view.promise, length) } else { (view.synced, view.durable) };
-        Replica {
-            role: view.role as u8,
-            leads: view.role == Role::Leader,
-            term: view.promise.term.into(),
-            vote: view.promise.vote,
-            log_term: view.log.last_term().into(),
-            length,
-            commit: view.commit,
-            electable: true,
-            halted: view.role == Role::Stopped,
-            // What a snapshot holds is committed.
-            durable: Durable { term: synced.term.into(), vote: synced.vote, length: durable, commit: base },
-            ..Replica::default()
-        }
-    }
-
-    fn entry(&self, view: &View, index: u64) -> Option<Entry> {
-        Some(Entry { term: view.log.term(index)?.into(), hash: view.log.digest(index)? })
-    }
-
-    fn facts(&self, message: &Message) -> Facts {
-        let (term, index, promise) = match *message {
-            Message::RequestVote { term, last, .. } => (term, Some(last), Promise::Term),
-            Message::Vote { term, granted: true } => (term, None, Promise::Vote),
-            Message::Vote { term, granted: false } => (term, None, Promise::Nothing),
-            Message::Append { term, prev, ref entries, .. } => {
-                (term, Some(prev + entries.entries().len() as u64), Promise::Nothing)
-            }
-            Message::Appended { term, matched } => (term, Some(matched), Promise::Stored(matched)),
-            Message::Rejected { term, hint } => (term, Some(hint), Promise::Nothing),
-            Message::Install { term, ref machine } => (term, Some(machine.at.index), Promise::Nothing),
-            Message::Forward { .. } => return Facts::default(),
-        };
-        let heartbeat = message.kind() == Message::HEARTBEAT;
-        Facts { term: Some(term.into()), index, heartbeat, promise }
     }
 }
 

@@ -17,9 +17,9 @@
 
 use crate::bugs::Bug;
 use crate::bytes::{Reader, Writer};
+use crate::disk::Options;
 use crate::entry::{Entry, Promise};
 use crate::log::Base;
-use crate::store::Options;
 use misrule_world::{DiskError, DiskFile, DiskHandle};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -3,7 +3,7 @@
 
 use crate::bugs::Bug;
 use crate::message::{Entry, Message, Payload, bit};
-use crate::server::{Role, Server};
+use crate::server::{Read, Role, Server};
 use misrule_goals::sometimes;
 use misrule_world::{Answer, Call, Context, DiskError, bits};
 
@@ -12,14 +12,6 @@ pub(crate) const APPEND: u8 = 0;
 pub(crate) const READ: u8 = 1;
 pub(crate) const ADD: u8 = 2;
 pub(crate) const REMOVE: u8 = 3;
-
-/// A read that waits for a majority to confirm that its leader still leads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Read {
-    call: Call,
-    /// The round of heartbeats that began with it.
-    round: u32,
-}
 
 impl Server {
     pub(crate) fn request(

@@ -1,18 +1,18 @@
-//! A server: what it knows, what is on its disk, and how inputs go in. Elections, replication and what clients ask are
-//! in modules of their own.
+//! A server: what it knows, what is on its disk, and how inputs go in.
 //!
-//! Whatever says something about the disk (votes, acknowledgements, requests for votes) waits in `held` until the local
-//! step `sync` has made it true. A leader sends entries at once: it counts itself only when they are synced (thesis,
-//! section 10.2.1).
+//! Elections, replication and what clients ask are in modules of their own.
+//!
+//! Whatever says something about the disk (votes, acknowledgements, requests for votes) waits in `held` until
+//! the local step `sync` has made it true. A leader sends entries at once: it counts itself only when they
+//! are synced (thesis, section 10.2.1).
 
 use crate::bugs::{Bug, LONG_LOG};
-use crate::client::Read;
 use crate::log::Log;
 use crate::message::{Entry, Message, Payload, bit};
 use crate::record;
 use misrule_goals::sometimes;
 use misrule_models::NodeId;
-use misrule_world::{Context, DiskError, Input};
+use misrule_world::{Call, Context, DiskError, Input};
 
 /// The most servers.
 pub const NODES_MAX: usize = 7;
@@ -351,4 +351,12 @@ impl Server {
         reads.clone_from(&other.reads);
         *self = Self { log, held, reads, peers: other.peers, ..*other };
     }
+}
+
+/// A read that waits for a majority to confirm that its leader still leads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Read {
+    pub(crate) call: Call,
+    /// The round of heartbeats that began with it.
+    pub(crate) round: u32,
 }

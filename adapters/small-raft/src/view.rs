@@ -3,9 +3,7 @@
 use crate::log::Slot;
 use crate::message::{Message, Payload, bit};
 use crate::server::{Role, Server};
-use crate::system::SmallRaft;
-use misrule_checks::{Durable, Entry, Facts, Members, Promise, Replica, Replicated};
-use misrule_models::{Fields, KeyWriter, NodeId};
+use misrule_models::{Fields, NodeId};
 use std::fmt::{self, Display};
 
 /// What is seen of a server.
@@ -100,58 +98,6 @@ impl View {
     /// The messages that wait for the sync.
     pub(crate) fn held(&self) -> &[(NodeId, Message)] {
         &self.held
-    }
-}
-
-impl Replicated for SmallRaft {
-    fn replica(&self, view: &View) -> Replica {
-        let seen = &view.state;
-        let (term, vote) = seen.synced;
-        Replica {
-            role: match seen.role {
-                Role::Follower => u8::from(seen.vote.is_some()),
-                Role::Candidate => 2,
-                Role::Leader => 3,
-            },
-            leads: seen.role == Role::Leader,
-            term: seen.term.into(),
-            vote: seen.vote,
-            log_term: seen.last_term.into(),
-            length: seen.len.into(),
-            commit: seen.commit.into(),
-            members: Members { voters: seen.members.into(), ..Members::default() },
-            electable: seen.may_campaign,
-            halted: seen.halted,
-            durable: Durable { term: term.into(), vote, length: seen.durable.into(), commit: 0 },
-            ..Replica::default()
-        }
-    }
-
-    fn entry(&self, view: &View, index: u64) -> Option<Entry> {
-        let slot = view.log.get(index as usize - 1)?;
-        Some(Entry { term: slot.entry.term.into(), hash: slot.hash })
-    }
-
-    fn timers_and_buffers(&self, view: &View) -> u64 {
-        let seen = &view.state;
-        let votes = if seen.role == Role::Candidate { seen.votes } else { 0 };
-        let mut key = KeyWriter::default();
-        key.put(seen.quiet.into(), 2).put(seen.held.into(), 2).put(seen.reads.into(), 2);
-        key.put(votes.into(), 8).code()
-    }
-
-    fn facts(&self, message: &Message) -> Facts {
-        Facts {
-            term: Some(message.term().into()),
-            index: message.index().map(u64::from),
-            heartbeat: message.kind() == Message::HEARTBEAT,
-            promise: match *message {
-                Message::RequestVote { .. } => Promise::Term,
-                Message::Vote { granted: true, .. } => Promise::Vote,
-                Message::Appended { index, .. } => Promise::Stored(index.into()),
-                _ => Promise::Nothing,
-            },
-        }
     }
 }
 

@@ -1,9 +1,9 @@
 //! The checker: properties of the views, and the lenses at the implementation.
 
-use crate::projection::{Each, NODES_MAX, Projection};
+use crate::projection::{Each, Projection};
 use crate::properties::Properties;
 use crate::recovery::Begun;
-use crate::state::LANES_MAX;
+use crate::state::{LANES_MAX, NODES_MAX};
 use crate::system::TwoPhaseCommit;
 use misrule_models::LensSet;
 use misrule_models::presets::{Delivery, Detail, Facets, Pairs, Waiting};
@@ -19,7 +19,7 @@ pub struct TwoPhaseChecker {
     checkers: Properties,
     projection: Projection,
     lenses: LensSet<Projection>,
-    pub(crate) begun: Begun,
+    begun: Begun,
 }
 
 /// What the checker remembers of an execution.
@@ -97,7 +97,7 @@ impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
     }
 
     fn recovers(&self) -> Option<&dyn Recovers<TwoPhaseCommit>> {
-        Some(self)
+        Some(&self.begun)
     }
 }
 

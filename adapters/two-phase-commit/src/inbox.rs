@@ -1,7 +1,6 @@
 //! Which messages wait for whom, counted as they come and go: links are long, and a step changes little of them.
 
-use crate::projection::NODES_MAX;
-use crate::state::{LANES_MAX, Message};
+use crate::state::{LANES_MAX, Message, NODES_MAX};
 use crate::system::TwoPhaseCommit;
 use misrule_models::{NodeId, relation};
 use misrule_world::{Choice, Input, MessageId, Seen, bits};

@@ -4,7 +4,7 @@
 //! from the nodes that a step touched.
 
 use crate::inbox::Inboxes;
-use crate::state::{COORDINATOR, LANES_MAX, Lane, Message, Phase};
+use crate::state::{COORDINATOR, LANES_MAX, Lane, Message, NODES_MAX, Phase};
 use crate::system::TwoPhaseCommit;
 use misrule_models::presets::{
     Delivered, Detail, Inbox, LastDelivery, LogRelation, Replicas, WaitingMessage, Whole,
@@ -12,9 +12,6 @@ use misrule_models::presets::{
 use misrule_models::{Key, KeyWriter, Lens, NodeId, Replica, StableHasher, relation};
 use misrule_world::{Input, MessageId, Seen, bits};
 use std::hash::Hasher;
-
-/// The most nodes: the coordinator and six managers.
-pub(crate) const NODES_MAX: usize = 7;
 
 /// All lanes.
 #[derive(Clone, Copy, Debug, Default)]

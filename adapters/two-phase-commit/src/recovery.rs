@@ -5,7 +5,6 @@
 //! and who waits for an outcome asks. A transaction that began since ends too, where all managers are back: a manager
 //! that stays away does not acknowledge, so that its lane is not free again.
 
-use crate::checker::TwoPhaseChecker;
 use crate::state::{COORDINATOR, LANES_MAX, Lane, Phase, View};
 use crate::system::TwoPhaseCommit;
 use misrule_world::{Core, NodeId, Recovering, Recovers, Recovery};
@@ -50,10 +49,10 @@ fn is_open(lane: &Lane) -> bool {
     lane.pending.is_some() || matches!(lane.phase, Phase::Preparing | Phase::Prepared)
 }
 
-impl Recovers<TwoPhaseCommit> for TwoPhaseChecker {
+impl Recovers<TwoPhaseCommit> for Begun {
     fn policy(&self) -> Recovery {
         Recovery {
-            may_stay_down: self.begun.managers(),
+            may_stay_down: self.managers(),
             needed: 1 << COORDINATOR,
             operation: Some(0),
             timers: TIMER_ROUNDS.to_vec(),
@@ -64,21 +63,21 @@ impl Recovers<TwoPhaseCommit> for TwoPhaseChecker {
     fn progressed(&self, now: &Recovering<'_, TwoPhaseCommit>) -> bool {
         let ended = |node: NodeId| {
             let lanes = now.views[usize::from(node)].lanes().iter().enumerate();
-            lanes.into_iter().all(|(at, lane)| lane.round > self.begun.round(node, at) || !is_open(lane))
+            lanes.into_iter().all(|(at, lane)| lane.round > self.round(node, at) || !is_open(lane))
         };
-        let everyone = self.begun.everyone();
+        let everyone = self.everyone();
         let new_ended = || {
             now.views[usize::from(COORDINATOR)].lanes().iter().enumerate().any(|(at, lane)| {
-                let since = lane.round.saturating_sub(self.begun.round(COORDINATOR, at));
+                let since = lane.round.saturating_sub(self.round(COORDINATOR, at));
                 since > 1 || since == 1 && lane.phase.decided() && lane.acks == everyone
             })
         };
-        let is_whole = now.core.count_ones() == u32::from(self.begun.managers()) + 1;
+        let is_whole = now.core.count_ones() == u32::from(self.managers()) + 1;
         Core(now.core).nodes().all(ended) && (!is_whole || new_ended())
     }
 
     fn waits_for(&self, now: &Recovering<'_, TwoPhaseCommit>, node: NodeId) -> String {
-        let everyone = self.begun.everyone();
+        let everyone = self.everyone();
         let managers = |set: u16| Core(u32::from(set)).to_string();
         let lanes = now.views[usize::from(node)].lanes().iter().enumerate();
         let told: Vec<String> = lanes

@@ -7,6 +7,9 @@ use std::fmt::{self, Debug, Display};
 /// The most transactions that run at once.
 pub const LANES_MAX: usize = 4;
 
+/// The most nodes: the coordinator and six managers.
+pub(crate) const NODES_MAX: usize = 7;
+
 /// The coordinator's node.
 pub(crate) const COORDINATOR: NodeId = 0;
 
