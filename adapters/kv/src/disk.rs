@@ -36,8 +36,8 @@ impl Options {
 pub enum Trouble {
     /// The disk reported an error.
     Disk(DiskError),
-    /// What stands on the disk cannot be what was written and synced: a disk that keeps its promises never shows
-    /// it. Going on might lose what others rely on.
+    /// What stands on the disk cannot be what was written and synced: a disk that keeps its promises never
+    /// shows it. Going on might lose what others rely on.
     Contradiction(&'static str),
 }
 

@@ -8,8 +8,8 @@ const BITS: usize = 4;
 /// What stands for a value that is no element.
 const STRAY: u32 = (1 << BITS) - 1;
 
-/// The ring as a number: what follows element 0 in the lowest four bits, and so on; 15 stands for a value that is no
-/// element.
+/// The ring as a number: what follows element 0 in the lowest four bits, and so on; 15 stands for a value
+/// that is no element.
 pub(crate) fn pack(values: &[Value; KEYS_MAX]) -> u32 {
     values.iter().rev().fold(0, |packed, value| packed << BITS | value.0.min(STRAY))
 }

@@ -18,9 +18,10 @@ macro_rules! natives {
 }
 
 natives! {
-    Nat "Nat" Int "Int" Plus "+" Minus "-" Times "*" Power "^" Modulo "%" Divide "\\div" Negate "-." Range ".."
-    Less "<" AtMost "<=" Greater ">" AtLeast ">="
-    Seq "Seq" Len "Len" Concat "\\o" Append "Append" Head "Head" Tail "Tail" SubSeq "SubSeq" SelectSeq "SelectSeq"
+    Nat "Nat" Int "Int" Plus "+" Minus "-" Times "*" Power "^" Modulo "%" Divide "\\div" Negate "-."
+    Range ".." Less "<" AtMost "<=" Greater ">" AtLeast ">="
+    Seq "Seq" Len "Len" Concat "\\o" Append "Append" Head "Head" Tail "Tail" SubSeq "SubSeq"
+    SelectSeq "SelectSeq"
     IsFiniteSet "IsFiniteSet" Cardinality "Cardinality" Max "Max" Min "Min" FoldSet "FoldSet"
     Pair ":>" Merge "@@" Assert "Assert" Permutations "Permutations" SortSeq "SortSeq" ToString "ToString"
     SetToSeq "SetToSeq" IsPrefix "IsPrefix" FoldLeft "FoldLeft"
