@@ -26,14 +26,11 @@ fn ours(name: &str) -> Folder {
     folder
 }
 
-/// The same with other people's specifications, and the recorded failures in `bug/`. `None` without `../shared`.
-#[expect(clippy::print_stderr, reason = "a skipped test says so")]
-fn with_shared(name: &str) -> Option<Folder> {
+/// The same with other people's specifications, and the recorded failures in `bug/`.
+/// A test that calls this is marked `#[ignore = "needs ../shared"]`.
+fn with_shared(name: &str) -> Folder {
     let shared = Path::new(ADAPTERS).join("../../shared/data/tla");
-    if !shared.is_dir() {
-        eprintln!("skipped: {} is missing", shared.display());
-        return None;
-    }
+    assert!(shared.is_dir(), "this test needs ../shared/data/tla, which is not in the repository");
     let folder = ours(name);
     let commit = "examples/transaction_commit";
     for (place, file) in [("raft", "etcdraft.tla"), (commit, "TwoPhase.tla"), (commit, "TCommit.tla")] {
@@ -42,7 +39,7 @@ fn with_shared(name: &str) -> Option<Folder> {
     let mut tar = Command::new("tar");
     tar.arg("-xzf").arg(shared.join("traces.tar.gz")).arg("bug").current_dir(folder.path());
     assert!(tar.status().unwrap().success());
-    Some(folder)
+    folder
 }
 
 fn edit(folder: &Folder, file: &str, old: &str, new: &str) {
@@ -171,9 +168,38 @@ fn a_mapping_names_the_settings_that_it_does_not_cover() {
     }
 }
 
+/// These extend other people's specifications. Without those, only their syntax can be checked.
 #[test]
+fn our_mappings_to_other_peoples_specifications_parse() {
+    let folder = ours("syntax");
+    for module in ["Commit", "TwoPhaseWire", "EtcdMap", "RaftMap"] {
+        let source = fs::read_to_string(folder.path().join(format!("{module}.tla"))).unwrap();
+        let parsed = misrule_tla::syntax::parse(&source, 0).map(drop);
+        assert!(parsed.is_ok(), "{module}: {parsed:?}");
+    }
+}
+
+#[test]
+fn a_replay_of_several_schedules_asks_only_the_specification() {
+    let folder = ours("replay");
+    fs::create_dir(folder.path().join("bug")).unwrap();
+    // The coordinator gets one vote of three. Only with the bug has it a decision to flush.
+    for (bug, last) in [("commit-on-first-yes", "local 1 flush\n"), ("none", "")] {
+        let schedule = format!(
+            "misrule schedule 2\ntarget two-phase-commit 0.1.0\nset bug={bug}\n\
+             contract reorder+loss+dup,ordered,capacity=48\nseed 1\n\n\
+             request 1 begin\nlocal 1 flush\ndeliver 1->2 Prepare 1\nlocal 2 flush\n\
+             deliver 2->1 VoteYes 1\n{last}"
+        );
+        fs::write(folder.path().join(format!("bug/two-phase-commit-{bug}.schedule")), schedule).unwrap();
+    }
+    assert_eq!(accepted(&folder, "two-phase-commit", "TwoPhaseCommitMap"), (2, vec!["none".to_owned()]));
+}
+
+#[test]
+#[ignore = "needs ../shared"]
 fn recorded_failures_are_refused_without_the_targets_checkers() {
-    let Some(folder) = with_shared("recorded") else { return };
+    let folder = with_shared("recorded");
     let cases: [(&str, &str, usize, &[&str]); 5] = [
         ("two-phase-commit", "Commit", 14, &["stale-ack-counted"]),
         (
@@ -201,16 +227,18 @@ fn recorded_failures_are_refused_without_the_targets_checkers() {
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn other_peoples_specifications_accept_correct_executions() {
-    let Some(folder) = with_shared("foreign") else { return };
+    let folder = with_shared("foreign");
     accepts(&folder, "two-phase-commit", "Commit", 500, &[]);
     accepts(&folder, "two-phase-commit", "TwoPhaseWire", 1_000, &[]);
     accepts(&folder, "small-raft", "EtcdMap", 2_000, &[]);
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn the_crate_raft_follows_etcdraft() {
-    let Some(folder) = with_shared("raft") else { return };
+    let folder = with_shared("raft");
     accepts(&folder, "raft", "RaftMap", 2_000, &[]);
     let unusual = ["--set=flush=later", "--set=pre-vote=on", "--set=check-quorum=on", "--contract=ordered"];
     accepts(&folder, "raft", "RaftMap", 2_000, &unusual);

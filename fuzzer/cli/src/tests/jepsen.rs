@@ -231,12 +231,10 @@ fn the_examples_of_the_manual_hold() {
 
 /// Other people's histories, in `shared/data/jepsen` beside the checkout.
 #[test]
-#[expect(clippy::print_stderr, reason = "a skipped test says so")]
+#[ignore = "needs ../shared"]
 fn published_histories_get_their_verdicts() {
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/jepsen");
-    if !data.is_dir() {
-        return eprintln!("skipped: {} is missing", data.display());
-    }
+    assert!(data.is_dir(), "this test needs ../shared/data/jepsen, which is not in the repository");
     let mut cases = Vec::new();
     for (folder, flags, code) in [
         ("cas-register/good", "cas-register", 0),

@@ -10,9 +10,9 @@ struct Case {
     tree: String,
 }
 
-fn cases() -> Option<Vec<Case>> {
+fn cases() -> Vec<Case> {
     let mut cases = Vec::new();
-    for path in files(&shared("syntax")?, "txt") {
+    for path in files(&shared("syntax"), "txt") {
         let mut parts = vec![String::new()];
         for line in std::fs::read_to_string(path).expect("a text").lines() {
             if line.ends_with("=|||") || line.ends_with("-|||") {
@@ -25,12 +25,13 @@ fn cases() -> Option<Vec<Case>> {
         assert!(rest.is_empty());
         cases.extend(triples.iter().cloned().map(|[title, text, tree]| Case { title, text, tree }));
     }
-    Some(cases)
+    cases
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn accepts_and_rejects_as_the_corpus_says() {
-    let Some(cases) = cases() else { return };
+    let cases = cases();
     assert!(cases.len() >= 249, "{}", cases.len());
     let wrong = cases.iter().filter_map(|case| {
         let result = parse(&case.text, 0).map(drop);
@@ -109,8 +110,9 @@ fn our_nesting(expr: &Expr, text: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn expressions_nest_as_the_corpus_says() {
-    let Some(cases) = cases() else { return };
+    let cases = cases();
     let mut compared = 0;
     for Case { title, text, tree } in cases.iter().filter(|case| !case.title.contains(":error")) {
         let tree = read_tree(tree);

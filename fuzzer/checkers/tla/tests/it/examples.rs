@@ -33,7 +33,7 @@ fn examples(directory: &Path, rows: std::ops::Range<usize>) -> impl Iterator<Ite
 }
 
 fn counts_are_tlcs(rows: std::ops::Range<usize>) {
-    let Some(directory) = shared("examples") else { return };
+    let directory = shared("examples");
     for Example { name, spec, distinct } in examples(&directory, rows) {
         let found = spec.explore(&Limits::default()).unwrap_or_else(|error| panic!("{error}"));
         assert!(found.complete && found.counterexample.is_none(), "{name}");
@@ -42,12 +42,14 @@ fn counts_are_tlcs(rows: std::ops::Range<usize>) {
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn small_models_have_tlcs_counts() {
     counts_are_tlcs(0..5);
 }
 
+/// Slow.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs ../shared"]
 fn larger_models_have_tlcs_counts() {
     counts_are_tlcs(5..18);
 }
@@ -150,7 +152,8 @@ fn bounded(name: &str, spec: Spec) -> Spec {
 }
 
 fn successors_are_tlcs(rows: std::ops::Range<usize>) {
-    let (Some(directory), Some(graphs)) = (shared("examples"), shared("graphs")) else { return };
+    let directory = shared("examples");
+    let graphs = shared("graphs");
     for Example { name, spec, distinct } in examples(&directory, rows) {
         let spec = bounded(&name, spec);
         let graph = graph(&spec, &graphs.join(format!("{name}.dot.gz")));
@@ -168,12 +171,14 @@ fn successors_are_tlcs(rows: std::ops::Range<usize>) {
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn small_models_have_tlcs_successors() {
     successors_are_tlcs(0..5);
 }
 
+/// Slow.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs ../shared"]
 fn larger_models_have_tlcs_successors() {
     successors_are_tlcs(5..12);
 }

@@ -4,6 +4,7 @@
 
 mod config;
 mod corpus;
+mod counters;
 mod evaluation;
 mod examples;
 mod follow;

@@ -18,8 +18,9 @@ struct Outcome {
 }
 
 /// Follows the executions whose path starts with `prefix`. `edit` changes the text of any module.
-fn follow(mapping: &str, prefix: &str, views: &[&str], edit: impl Fn(String) -> String) -> Option<Outcome> {
-    let (data, traces) = (shared("")?, tempfile::tempdir().unwrap());
+fn follow(mapping: &str, prefix: &str, views: &[&str], edit: impl Fn(String) -> String) -> Outcome {
+    let data = shared("");
+    let traces = tempfile::tempdir().unwrap();
     assert!(
         Command::new("tar")
             .arg("xzf")
@@ -57,7 +58,7 @@ fn follow(mapping: &str, prefix: &str, views: &[&str], edit: impl Fn(String) -> 
             }
         }
     }
-    Some(outcome)
+    outcome
 }
 
 fn execution(
@@ -80,33 +81,35 @@ fn execution(
     follower.finish()
 }
 
+/// Slow.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs ../shared"]
 fn etcdraft_accepts_all_with_the_states_that_tlc_counted() {
-    let Some(outcome) = follow("EtcdMap", "tr/small-raft", &["vars", "ViewRelations"], |text| text) else {
-        return;
-    };
+    let outcome = follow("EtcdMap", "tr/small-raft", &["vars", "ViewRelations"], |text| text);
     assert_eq!((outcome.accepted.len(), outcome.keys[0].len(), outcome.keys[1].len()), (40, 13_622, 794));
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn etcdraft_refuses_most_bugs() {
-    let Some(outcome) = follow("EtcdMap", "bug/small-raft", &[], |text| text) else { return };
+    let outcome = follow("EtcdMap", "bug/small-raft", &[], |text| text);
     assert_eq!((outcome.refused, outcome.accepted.len()), (14, 2), "{:?}", outcome.accepted);
 }
 
+/// Slow.
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs ../shared"]
 fn ongaros_raft_refuses_all() {
     let frozen = |text: String| text.replace("Stay == ", "Frozen == {\"allLogs\"}\nStay == ");
-    let Some(outcome) = follow("OngaroMap", "tr/small-raft", &[], frozen) else { return };
+    let outcome = follow("OngaroMap", "tr/small-raft", &[], frozen);
     assert_eq!((outcome.refused, outcome.accepted.len()), (40, 0));
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn the_verdict_on_a_bug_comes_from_the_guard_of_the_specification() {
     let bug = "bug/two-phase-commit-commit-on-first-yes";
-    let Some(with) = follow("Commit", bug, &[], |text| text) else { return };
-    let without = follow("Commit", bug, &[], |text| text.replace("/\\ tmPrepared = RM", "")).unwrap();
+    let with = follow("Commit", bug, &[], |text| text);
+    let without = follow("Commit", bug, &[], |text| text.replace("/\\ tmPrepared = RM", ""));
     assert_eq!((with.refused, without.accepted), (1, vec![bug.to_owned()]));
 }

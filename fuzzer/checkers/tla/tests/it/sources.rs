@@ -117,8 +117,9 @@ fn the_way_of_saving_does_not_count() {
 }
 
 #[test]
+#[ignore = "needs ../shared"]
 fn the_shared_examples_parse() {
-    let Some(directory) = shared("examples") else { return };
+    let directory = shared("examples");
     let configs = files(&directory, "cfg");
     assert!(configs.len() >= 18);
     for path in configs {

@@ -5,13 +5,11 @@ use serde_json::Value as Json;
 use std::path::{Path, PathBuf};
 
 /// A directory of other people's specifications, in `shared/data/tla` beside the checkout.
-#[expect(clippy::print_stderr, reason = "a skipped test says so")]
-pub(crate) fn shared(directory: &str) -> Option<PathBuf> {
+/// A test that calls this is marked `#[ignore = "needs ../shared"]`.
+pub(crate) fn shared(directory: &str) -> PathBuf {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../../shared/data/tla").join(directory);
-    if !path.is_dir() {
-        eprintln!("skipped: {} is missing", path.display());
-    }
-    path.is_dir().then_some(path)
+    assert!(path.is_dir(), "this test needs ../shared/data/tla/{directory}, which is not in the repository");
+    path
 }
 
 /// The files below `directory` with this extension, sorted.
