@@ -1,7 +1,6 @@
 //! Lenses: the granularity at which states are told apart.
 
 use crate::Key;
-use crate::presets::{Facets, Replicas};
 
 /// Turns an abstract state into a small set of keys.
 ///
@@ -47,18 +46,6 @@ impl<V: ?Sized> LensSet<V> {
     }
 }
 
-impl<V: Replicas + ?Sized> LensSet<V> {
-    /// Adds the lens of facets that the name with its view spells, as `role+commit@model` does; false, with nothing
-    /// added, where it spells none.
-    pub fn push_facets(&mut self, position: u8, name: &str, view: &str) -> bool {
-        let facets = Facets::at(name, view);
-        if let Some(facets) = facets {
-            self.push(position, Box::new(facets));
-        }
-        facets.is_some()
-    }
-}
-
 /// The lenses of one campaign over a projection of the implementation, apart by what makes them look again.
 pub struct ProjectionLenses<V: ?Sized> {
     /// Over the nodes themselves: they need a look only where one changed.
@@ -76,8 +63,8 @@ impl<V: ?Sized> Default for ProjectionLenses<V> {
 }
 
 impl<V: ?Sized> ProjectionLenses<V> {
-    /// Appends the keys of the lenses that need a look, where `states` is the bit set of nodes that changed, and
-    /// `inboxes` that of nodes for which other messages wait.
+    /// Appends the keys of the lenses that need a look, where `states` is the bit set of nodes that changed,
+    /// and `inboxes` that of nodes for which other messages wait.
     #[inline]
     pub fn keys(&self, view: &V, (states, inboxes): (u64, u64), out: &mut Vec<Key>) {
         if states | inboxes != 0 || !self.steps.is_empty() {

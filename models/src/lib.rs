@@ -1,9 +1,9 @@
 //! Abstract models of protocols, the lenses that say how finely their states are told apart, and the
 //! explorer of their state graphs. A model knows nothing of the simulated world.
 //!
-//! What lives where: [`Model`] is the trait; [`Predicates`], [`Lens`] and [`Key`] are the granularity; [`Walk`]
-//! follows an implementation through a model and counts the six outcomes; [`explore`] counts and checks all states of a
-//! model; [`registry`] has the built-in models by name.
+//! What lives where: [`Model`] is the trait; [`Predicates`], [`Lens`] and [`Key`] are the granularity;
+//! [`Walk`] follows an implementation through a model and counts the six outcomes; [`explore`] counts and
+//! checks all states of a model; [`registry`] has the built-in models by name.
 //!
 //! Two nodes that pass a token, explored and followed:
 //!
@@ -76,6 +76,8 @@ pub mod presets;
 pub mod raft;
 pub mod registry;
 pub mod sequence_paxos;
+mod state;
+mod tracking;
 pub mod two_phase_commit;
 mod walk;
 
@@ -85,9 +87,9 @@ pub use graph::{Bound, Checked, Exploration, Limits, StateGraph, Verdict, explor
 pub use key::{FacetId, Key, KeyWriter, StableHasher, relation, stable_hash};
 pub use lens::{Lens, LensSet, ProjectionLenses};
 pub use log::Log;
-pub use model::{Fields, Kind, Model, NodeId, Property, Refusal, Step};
+pub use model::{Kind, Model, Predicates, Property, Refusal, Step};
 pub use model_lens::{ModelLens, at_model, has_model_lens, model_lens_name};
 pub use pick::{Path, Stop};
-pub use predicates::Predicates;
 pub use presets::{LogRelation, Replica, Replicas};
+pub use state::{Fields, NodeId};
 pub use walk::{Event, Outcome, Outcomes, Position, Walk, Walked};

@@ -1,45 +1,13 @@
 //! The trait that every model implements.
 
+mod predicates;
+
+pub use predicates::{BRANCHES, Predicates};
+
 use crate::model_lens::WholeState;
-use crate::{Lens, ModelLens, Predicates};
-use std::fmt::{Debug, Display};
+use crate::{Fields, Lens, ModelLens};
+use std::fmt::Debug;
 use std::hash::Hash;
-
-/// A place in a cluster, counted from 0. Text and pages count from 1.
-pub type NodeId = u8;
-
-/// A value that can be shown field by field: states of models, views of nodes.
-pub trait Fields {
-    /// Calls `visit` with the name and value of each field, always in the same order. Values must not
-    /// contain floats, addresses or anything else that differs between two runs.
-    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display));
-}
-
-/// Implements [`Fields`] for a struct: shows these fields as `Debug` prints them. A field of a field has the name of the last.
-///
-/// ```
-/// struct Node { term: u64 }
-/// struct View { node: Node, leads: bool }
-/// misrule_models::fields!(View { node.term, leads });
-///
-/// let mut shown = String::new();
-/// let view = View { node: Node { term: 3 }, leads: true };
-/// misrule_models::Fields::fields(&view, &mut |name, value| shown += &format!("{name}={value} "));
-/// assert_eq!(shown, "term=3 leads=true ");
-/// ```
-#[macro_export]
-macro_rules! fields {
-    ($view:ident { $($($field:ident).+),+ $(,)? }) => {
-        impl $crate::Fields for $view {
-            fn fields(&self, visit: &mut dyn FnMut(&str, &dyn ::std::fmt::Display)) {
-                $(
-                    let name = [$(stringify!($field)),+];
-                    visit(name[name.len() - 1], &format_args!("{:?}", self.$($field).+));
-                )+
-            }
-        }
-    };
-}
 
 /// An abstract protocol: a labelled transition system.
 ///
@@ -65,19 +33,21 @@ pub trait Model: 'static {
     where
         Self: Sized;
 
-    /// The names of the transitions that an implementation can make the model take, so that a campaign can say which
-    /// were never taken; empty where the model does not name them. What only the explorer takes is left out.
+    /// The names of the transitions that an implementation can make the model take, so that a campaign can
+    /// say which were never taken; empty where the model does not name them. What only the explorer takes is
+    /// left out.
     fn transitions(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// The position of `action` among the [`transitions`](Self::transitions); beyond them where it is left out.
+    /// The position of `action` among the [`transitions`](Self::transitions); beyond them where it is left
+    /// out.
     fn transition(&self, _action: &Self::Action) -> usize {
         0
     }
 
-    /// The situations that should steer the search, as predicates over a node and its peers: add them to the empty `table`.
-    /// `Target::model` offers them as the lens `predicates@model`. The default adds none.
+    /// The situations that should steer the search, as predicates over a node and its peers: add them to the
+    /// empty `table`. `Target::model` offers them as the lens `predicates@model`. The default adds none.
     fn predicates(table: Predicates<Self>) -> Predicates<Self>
     where
         Self: Sized,
@@ -87,8 +57,9 @@ pub trait Model: 'static {
 
     /// The lenses over its state. `Target::model` offers each as `NAME@model`.
     ///
-    /// The default is one lens, `state`: all [fields](Fields), with numbers above 3 reduced to how they compare with each
-    /// other. A state that holds a growing list, or has many thousand values, needs a coarser lens.
+    /// The default is one lens, `state`: all [fields](Fields), with numbers above 3 reduced to how they
+    /// compare with each other. A state that holds a growing list, or has many thousand values, needs a
+    /// coarser lens.
     fn lenses() -> Vec<ModelLens<Self::State>>
     where
         Self: Sized,
@@ -117,7 +88,8 @@ pub enum Step<S> {
     Refused(Refusal),
 }
 
-/// Names the guard that failed, as a short fixed sentence fragment such as `ballot is older than the promise`.
+/// Names the guard that failed, as a short fixed sentence fragment such as `ballot is older than the
+/// promise`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Refusal(pub &'static str);
 

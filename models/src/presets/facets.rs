@@ -1,7 +1,7 @@
 //! Facets: parts of `pairs`, which users combine to a custom lens on the command line.
 
 use super::{Replica, Replicas};
-use crate::{Key, KeyWriter, Lens, NodeId};
+use crate::{Key, KeyWriter, Lens, LensSet, NodeId};
 
 /// The facets with one sentence each. A lens is some of them, joined by `+`: `role+commit`.
 pub const FACETS: [(&str, &str); 8] = [
@@ -76,6 +76,16 @@ impl Facets {
 impl<V: Replicas + ?Sized> Lens<V> for Facets {
     fn keys(&self, view: &V, touched: u64, out: &mut Vec<Key>) {
         super::pairs::each_pair(view, touched, out, |a, b, logs| self.code(a, b, logs));
+    }
+}
+
+impl<V: Replicas + ?Sized> LensSet<V> {
+    /// Adds the lens of facets with this full name, such as `role+commit@model` for the view `model`. Returns
+    /// false, and adds nothing, if the name is no such lens.
+    pub fn push_facets(&mut self, position: u8, name: &str, view: &str) -> bool {
+        let Some(facets) = Facets::at(name, view) else { return false };
+        self.push(position, Box::new(facets));
+        true
     }
 }
 

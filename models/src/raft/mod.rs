@@ -1,83 +1,100 @@
-//! Raft, after Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended version, 2014),
-//! Figure 2, with the history variables of Ongaro's TLA+ specification (his thesis, Appendix B).
+//! Raft, after Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm* (extended version,
+//! 2014), Figure 2, with the history variables of Ongaro's TLA+ specification (his thesis, Appendix B).
 //!
-//! The model keeps memory and disk apart. An action changes memory, [`Action::Persist`] writes it to disk, and only then do
-//! votes and responses leave. A leader's messages leave at once (thesis, section 10.2.1), but its own log counts toward a
-//! commit only as far as it is on disk. A crash keeps the disk. An entry is a term and a number.
+//! The model keeps memory and disk apart. An action changes memory, [`Action::Persist`] writes it to disk,
+//! and only then do votes and responses leave. A leader's messages leave at once (thesis, section 10.2.1),
+//! but its own log counts toward a commit only as far as it is on disk. A crash keeps the disk. An entry is a
+//! term and a number.
 //!
 //! # Networks
 //!
-//! [`Raft::new`] makes a model to explore. Its network is *bounded*: every message ever sent may arrive at any time, any
-//! number of times, so loss, reordering and duplication need no action. Responses leave by themselves after `Persist`.
+//! [`Raft::new`] makes a model to explore. Its network is *bounded*: every message ever sent may arrive at
+//! any time, any number of times, so loss, reordering and duplication need no action. Responses leave by
+//! themselves after `Persist`.
 //!
-//! [`Raft::open`] makes a model that validates an implementation's trace. Its network is *open*: it keeps no messages and
-//! trusts each delivery. Each message that the implementation sends is an [`Action::Send`], which the model refuses if the
-//! protocol forbids it now. The implementation decides when a leader sends and how much, so the model needs no flow control.
-//! A message that the implementation handles only in part is [`Action::Hear`]; one that it drops needs no action. The
-//! `mapping` modules of the adapters `raft` and `openraft` say how their steps become actions.
+//! [`Raft::open`] makes a model that validates an implementation's trace. Its network is *open*: it keeps no
+//! messages and trusts each delivery. Each message that the implementation sends is an [`Action::Send`],
+//! which the model refuses if the protocol forbids it now. The implementation decides when a leader sends and
+//! how much, so the model needs no flow control. A message that the implementation handles only in part is
+//! [`Action::Hear`]; one that it drops needs no action. The `mapping` modules of the adapters `raft` and
+//! `openraft` say how their steps become actions.
 //!
 //! # Rules beyond Figure 2
 //!
-//! [`Rules::paper`] has none of these switches. [`Rules::crate_0_7`] and [`Rules::openraft_0_9`] describe those crates.
+//! [`Rules::paper`] has none of these switches. [`Rules::crate_0_7`] and [`Rules::openraft_0_9`] describe
+//! those crates.
 //!
 //! | switch | on | off |
 //! | --- | --- | --- |
-//! | [`empty_entry`](Rules::empty_entry) | a new leader appends an entry of value 0 (thesis, section 6.4) | it appends nothing |
-//! | [`batch`](Rules::batch) | an `Append` carries up to this many entries | one |
-//! | [`heartbeats`](Rules::heartbeats) | an idle leader sends `Heartbeat` with the commit index, capped at what the follower has | it sends an empty `Append` |
-//! | [`hints`](Rules::hints) | the rejection of an `Append` says where to retry (section 5.3) | the leader goes back by one |
-//! | [`pre_vote`](Rules::pre_vote) | a node asks whether it would win before it starts a term (thesis, section 9.6) | it does not |
-//! | [`late_pre_votes`](Rules::late_pre_votes) | a pre-vote for a term that has since begun counts for the next one; this is safe | it does not count |
-//! | [`check_quorum`](Rules::check_quorum) | a leader may step down (thesis, section 6.2) | it leads until it sees a newer term |
-//! | [`transfer`](Rules::transfer) | a leader may hand over to a node that has its whole log (thesis, section 3.10) | it may not |
-//! | [`snapshots`](Rules::snapshots) | a leader may send a snapshot of committed entries (section 7) | it sends only entries |
-//! | [`learns_commit`](Rules::learns_commit) | any message may tell a node which of its entries are committed | only its leader's |
-//! | [`owned_terms`](Rules::owned_terms) | each term belongs to one node, which starts only its own terms | a node starts the next term |
-//! | [`cuts_refused`](Rules::cuts_refused) | a node that rejects an `Append` truncates its log at the conflict | it waits for new entries |
-//! | [`leads_again`](Rules::leads_again) | a leader still leads after a restart, in the same term | it restarts as a follower |
-//! | [`commit_kept`](Rules::commit_kept) | the commit index is on disk, where it may lag | it restarts at 0 |
-//! | [`commit_unsynced`](Rules::commit_unsynced) | a node may restart with any earlier commit index | at least that of the last sync |
-//! | [`membership`](Rules::membership) | changes of one voter (thesis, section 4.1), or also joint ones (paper, section 6) | all nodes always vote |
-//! | [`whole_configurations`](Rules::whole_configurations) | an entry holds the whole configuration, which shares a set of voters with the previous one | it holds the change |
-//! | [`applied_configuration`](Rules::applied_configuration) | a node uses the last configuration that it applied ([`Action::Reconfigure`]) | the last one in its log |
-//! | [`reads`](Rules::reads) | reads bypass the log, confirmed by a quorum (thesis, section 6.4) or a lease (6.4.1) | there are no reads |
-//! | [`late_flush`](Rules::late_flush) | in an open network, a node continues while messages wait for its disk; the model checks each when it is created | the disk backs a message in the step that sends it |
+//! | [`empty_entry`](Rules::empty_entry) | a new leader appends an entry of value 0 (thesis, section 6.4) |
+//! it appends nothing | | [`batch`](Rules::batch) | an `Append` carries up to this many entries | one | |
+//! [`heartbeats`](Rules::heartbeats) | an idle leader sends `Heartbeat` with the commit index, capped at what
+//! the follower has | it sends an empty `Append` | | [`hints`](Rules::hints) | the rejection of an `Append`
+//! says where to retry (section 5.3) | the leader goes back by one | | [`pre_vote`](Rules::pre_vote) | a node
+//! asks whether it would win before it starts a term (thesis, section 9.6) | it does not | |
+//! [`late_pre_votes`](Rules::late_pre_votes) | a pre-vote for a term that has since begun counts for the next
+//! one; this is safe | it does not count | | [`check_quorum`](Rules::check_quorum) | a leader may step down
+//! (thesis, section 6.2) | it leads until it sees a newer term | | [`transfer`](Rules::transfer) | a leader
+//! may hand over to a node that has its whole log (thesis, section 3.10) | it may not | |
+//! [`snapshots`](Rules::snapshots) | a leader may send a snapshot of committed entries (section 7) | it sends
+//! only entries | | [`learns_commit`](Rules::learns_commit) | any message may tell a node which of its
+//! entries are committed | only its leader's | | [`owned_terms`](Rules::owned_terms) | each term belongs to
+//! one node, which starts only its own terms | a node starts the next term | |
+//! [`cuts_refused`](Rules::cuts_refused) | a node that rejects an `Append` truncates its log at the conflict
+//! | it waits for new entries | | [`leads_again`](Rules::leads_again) | a leader still leads after a restart,
+//! in the same term | it restarts as a follower | | [`commit_kept`](Rules::commit_kept) | the commit index is
+//! on disk, where it may lag | it restarts at 0 | | [`commit_unsynced`](Rules::commit_unsynced) | a node may
+//! restart with any earlier commit index | at least that of the last sync | |
+//! [`membership`](Rules::membership) | changes of one voter (thesis, section 4.1), or also joint ones (paper,
+//! section 6) | all nodes always vote | | [`whole_configurations`](Rules::whole_configurations) | an entry
+//! holds the whole configuration, which shares a set of voters with the previous one | it holds the change |
+//! | [`applied_configuration`](Rules::applied_configuration) | a node uses the last configuration that it
+//! applied ([`Action::Reconfigure`]) | the last one in its log | | [`reads`](Rules::reads) | reads bypass the
+//! log, confirmed by a quorum (thesis, section 6.4) or a lease (6.4.1) | there are no reads | |
+//! [`late_flush`](Rules::late_flush) | in an open network, a node continues while messages wait for its disk;
+//! the model checks each when it is created | the disk backs a message in the step that sends it |
 //!
 //! # Membership changes
 //!
-//! A change is a log entry that makes nodes voters or learners, or removes them. A change that the current configuration
-//! forbids, such as removing the last voter, has no effect. Any node may grant a vote; the candidate counts a majority of
-//! its own configuration. A leader ignores responses from non-members, and forgets what it knew of a node when it adds it.
-//! Exploration only adds and removes voters.
+//! A change is a log entry that makes nodes voters or learners, or removes them. A change that the current
+//! configuration forbids, such as removing the last voter, has no effect. Any node may grant a vote; the
+//! candidate counts a majority of its own configuration. A leader ignores responses from non-members, and
+//! forgets what it knew of a node when it adds it. Exploration only adds and removes voters.
 //!
-//! Three rules make changes safe, and `membership/tests.rs` shows what breaks without each: [`Rules::one_change`],
-//! [`Rules::both_majorities`] and [`Rules::change_in_own_term`]. The crate `raft` does without the last because it uses
-//! applied configurations, and `openraft` because each change needs a majority of the previous configuration.
+//! Three rules make changes safe, and `membership/tests.rs` shows what breaks without each:
+//! [`Rules::one_change`], [`Rules::both_majorities`] and [`Rules::change_in_own_term`]. The crate `raft` does
+//! without the last because it uses applied configurations, and `openraft` because each change needs a
+//! majority of the previous configuration.
 //!
 //! # Properties
 //!
 //! Always:
 //!
-//! - election safety, leader append-only, log matching, leader completeness and state machine safety (Figure 3);
+//! - election safety, leader append-only, log matching, leader completeness and state machine safety (Figure
+//!   3);
 //! - a committed entry is on the disks of a majority of the configuration that committed it;
 //! - a node's term and vote never fall behind what others have heard from it;
-//! - with `reads`, a confirmed read sees every entry that any node had committed when the leader accepted the read.
+//! - with `reads`, a confirmed read sees every entry that any node had committed when the leader accepted the
+//!   read.
 //!
-//! Sometimes: a leader is elected, an entry is committed, a conflicting suffix is truncated, a node recovers its vote from
-//! disk, the configuration changes, a read is confirmed.
+//! Sometimes: a leader is elected, an entry is committed, a conflicting suffix is truncated, a node recovers
+//! its vote from disk, the configuration changes, a read is confirmed.
 //!
-//! The only voter of a group in the crate `raft` leads before its vote is on disk. That is unsafe, and the model refuses it.
+//! The only voter of a group in the crate `raft` leads before its vote is on disk. That is unsafe, and the
+//! model refuses it.
 //!
 //! # How the model is tested
 //!
-//! `models/tests/raft_naive/` is a second version for Stateright, written from the paper and the thesis alone. Both have the
-//! same numbers of states and transitions within small bounds, also with reads and single-server changes. Those bounds are
-//! too small for a conflicting suffix, so a scripted test covers Figure 8. The other switches have no independent count.
+//! `models/tests/raft_naive/` is a second version for Stateright, written from the paper and the thesis
+//! alone. Both have the same numbers of states and transitions within small bounds, also with reads and
+//! single-server changes. Those bounds are too small for a conflicting suffix, so a scripted test covers
+//! Figure 8. The other switches have no independent count.
 //!
 //! # What this model leaves out
 //!
 //! - Clocks. A leader may step down, trust its lease or ignore a vote request at any time.
-//! - The applied index, except for configuration changes. A read ends when it is confirmed, not when it is answered.
+//! - The applied index, except for configuration changes. A read ends when it is confirmed, not when it is
+//!   answered.
 //! - Compaction. The model keeps whole logs, and a snapshot stands for the committed entries.
 //! - Stopping removed nodes, and catching up new ones before they vote (thesis, section 4.2).
 //! - Pipelining in a bounded network, where a leader sends from the position of the last response.
@@ -104,9 +121,8 @@ pub use configuration::{Change, ChangeKind, Configuration};
 pub use message::{Envelope, LogEntry, Message};
 pub use owned::owned_term;
 pub use project::{Projection, Volatile};
-pub use reads::Read;
 pub use rules::{Bounds, Membership, Reads, Rules};
-pub use state::{Disk, NodeState, Role, State};
+pub use state::{Disk, NodeState, Read, Role, State};
 
 use crate::presets::Detail;
 use crate::{Lens, Model, NodeId, Predicates, Property, Refusal, Step};

@@ -1,8 +1,9 @@
-//! What the model knows beyond the replicas: risky states, guards that barely hold, and the branches of actions.
+//! What the model knows beyond the replicas: risky states, guards that barely hold, and the branches of
+//! actions.
 
 use super::membership::change_in;
 use super::{Action, Envelope, LogEntry, Message, NodeState, Raft, Role, State};
-use crate::predicates::bit_set;
+use crate::tracking::bit_set;
 use crate::{NodeId, Predicates};
 use std::cmp::Ordering;
 
@@ -81,7 +82,8 @@ fn bare_election(state: &State, action: &Action) -> bool {
     willing.count_ones() < u32::from(state.count()) && is_bare(it, willing)
 }
 
-/// A leader commits an entry that only a bare quorum has on disk, while a node without it is in a newer term or campaigns.
+/// A leader commits an entry that only a bare quorum has on disk, while a node without it is in a newer term
+/// or campaigns.
 fn bare_commit(state: &State, action: &Action) -> bool {
     let Action::AdvanceCommit { node } = *action else { return false };
     let Some(it) = state.nodes.get(usize::from(node)) else { return false };
@@ -93,7 +95,8 @@ fn bare_commit(state: &State, action: &Action) -> bool {
     }
 }
 
-/// The comparison of logs decides a vote narrowly: the candidate is one entry short, or its last term and its length disagree.
+/// The comparison of logs decides a vote narrowly: the candidate is one entry short, or its last term and its
+/// length disagree.
 fn close_vote(state: &State, action: &Action) -> bool {
     let Some((it, _, &Message::Vote { term, last })) = delivered(state, action) else { return false };
     let own = it.last();

@@ -1,30 +1,17 @@
 //! Reads that do not go into the log (thesis, section 6.4).
 //!
-//! A leader that has committed an entry of its term notes its commit index for a read, and asks the others whether it still
-//! leads: its heartbeats say which read is the newest, and an answer counts for that one and all before it. Once a quorum
-//! has answered, the leader has led after the read came, so that nobody can have committed more by then. With a lease
-//! (section 6.4.1) it asks nobody and relies on time, which the model does not have: whether that was right the property
-//! `reads-never-stale` says.
+//! A leader that has committed an entry of its term notes its commit index for a read, and asks the others
+//! whether it still leads: its heartbeats say which read is the newest, and an answer counts for that one and
+//! all before it. Once a quorum has answered, the leader has led after the read came, so that nobody can have
+//! committed more by then. With a lease (section 6.4.1) it asks nobody and relies on time, which the model
+//! does not have: whether that was right the property `reads-never-stale` says.
 
 use super::rules::Reads;
-use super::state::{NodeState, Role, State};
+use super::state::{NodeState, Read, Role, State};
 use super::{Action, Raft};
 use crate::NodeId;
 
 type Taken = Result<(), &'static str>;
-
-/// A read that a leader has taken and not confirmed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Read {
-    /// Which read it is; not 0.
-    pub number: u32,
-    /// The commit index of the leader when it took the read: what must be applied before the read is answered.
-    pub index: u32,
-    /// Bit set of nodes that have said since then that they follow this leader, with itself.
-    pub acknowledged: u64,
-    /// History: how much was committed then, by any node.
-    pub floor: u32,
-}
 
 impl NodeState {
     /// The newest read that waits, which heartbeats carry; 0 where none does.
@@ -36,7 +23,8 @@ impl NodeState {
         self.reads.iter().any(|read| read.number == number)
     }
 
-    /// A node follows this leader still, by its answer to a heartbeat that came after this read and all before it.
+    /// A node follows this leader still, by its answer to a heartbeat that came after this read and all
+    /// before it.
     pub(super) fn acknowledge_reads(&mut self, from: NodeId, number: u32) {
         let behind = self.reads.iter().position(|read| read.number == number).map_or(0, |at| at + 1);
         for read in &mut self.reads[..behind] {
@@ -50,7 +38,8 @@ impl Raft {
         self.rules.reads != Reads::Off
     }
 
-    /// Whether a leader may take reads: it has committed an entry of its term, and so knows all that was committed before.
+    /// Whether a leader may take reads: it has committed an entry of its term, and so knows all that was
+    /// committed before.
     pub(super) fn may_read(&self, node: &NodeState) -> bool {
         let knows = !self.rules.read_in_own_term || node.term_at(node.commit) == Some(node.term);
         self.has_reads() && node.role == Role::Leader && knows
@@ -103,7 +92,8 @@ impl Raft {
         out.extend(due.map(|read| Action::ConfirmRead { node, read: read.number, index: read.index }));
     }
 
-    /// Whether a leader of a bounded network sends heartbeats of their own: where it always does, and for a read.
+    /// Whether a leader of a bounded network sends heartbeats of their own: where it always does, and for a
+    /// read.
     pub(super) fn beats(&self, leader: &NodeState) -> bool {
         self.rules.heartbeats || !leader.reads.is_empty()
     }

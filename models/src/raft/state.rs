@@ -2,7 +2,6 @@
 
 use super::configuration::Configuration;
 use super::message::{Envelope, LogEntry};
-use super::reads::Read;
 use crate::presets::Delivered;
 use crate::{Fields, Log, NodeId};
 use std::collections::BTreeSet;
@@ -39,6 +38,20 @@ pub struct Disk {
     /// Up to where changes of the configuration are applied, with
     /// [`Rules::applied_configuration`](super::Rules::applied_configuration); else 0.
     pub configured: u32,
+}
+
+/// A read that a leader has taken and not confirmed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Read {
+    /// Which read it is; not 0.
+    pub number: u32,
+    /// The commit index of the leader when it took the read: what must be applied before the read is
+    /// answered.
+    pub index: u32,
+    /// Bit set of nodes that have said since then that they follow this leader, with itself.
+    pub acknowledged: u64,
+    /// History: how much was committed then, by any node.
+    pub floor: u32,
 }
 
 /// One node.
@@ -188,7 +201,8 @@ pub struct State {
     pub(super) committed: Log<LogEntry>,
     /// History: for each committed entry the term of the node that committed it first.
     pub(super) committed_by: Vec<u32>,
-    /// History: the configuration by which the last of it was committed; an empty one where that is not known.
+    /// History: the configuration by which the last of it was committed; an empty one where that is not
+    /// known.
     pub(super) committed_in: Configuration,
     pub(super) marks: Marks,
     /// What the last action delivered, for lenses.
@@ -263,8 +277,8 @@ impl State {
         &mut self.nodes[usize::from(node)]
     }
 
-    /// Leaves out what no action reads and only properties of ways do, so that states can be counted as a version of
-    /// the protocol without such variables counts them.
+    /// Leaves out what no action reads and only properties of ways do, so that states can be counted as a
+    /// version of the protocol without such variables counts them.
     pub fn forget_history(&mut self) {
         self.elected.clear();
         self.committed.truncate(0);

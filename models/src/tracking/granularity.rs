@@ -1,16 +1,17 @@
-//! Which predicates count and how many combine into a cell, as `--lens` spells it.
+//! Which predicates count and how many combine into a coverage point, as `--lens` spells it.
 
 use super::{PredicateName, bit_set};
 
-/// The most predicates in a cell.
+/// The most predicates in a coverage point. Full conjunctions would spread the budget over too many points.
 const COMBINED_MAX: u8 = 3;
 /// The predicates of a node are the bits of a `u64`.
 const PREDICATES_MAX: usize = 64;
 
 /// A lens of predicates: `predicates[:PICKS][:N]`.
 ///
-/// `PICKS` are predicates or classes, joined by `+`; `not-NAME` leaves one out. `N`, from 1 to 3, is the most predicates in
-/// a cell. The defaults are all predicates and 3: `predicates:election+restarted:2`, `predicates:not-guard`, `predicates:1`.
+/// `PICKS` are predicates or classes, joined by `+`; `not-NAME` leaves one out. `N`, from 1 to 3, is the most
+/// predicates in a coverage point. The defaults are all predicates and 3: `predicates:election+restarted:2`,
+/// `predicates:not-guard`, `predicates:1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Granularity {
     /// Bit set of the predicates that count.
@@ -49,18 +50,25 @@ impl Granularity {
         })?;
         let matching = |is: &dyn Fn(&PredicateName) -> bool| bit_set(known.iter().map(is));
         let named = |pick: &str| matching(&|it| it.name == pick || it.class == pick);
-        let (mut picked, mut left_out) = (0, 0);
+        let mut picked = 0;
+        let mut left_out = 0;
         for pick in picks.into_iter().flat_map(|picks| picks.split('+')) {
+            // A predicate's own name may begin with `not-`, so the plain name is tried first.
             match (named(pick), pick.strip_prefix("not-").map_or(0, named)) {
                 (0, 0) => return Err(unknown(pick, known)),
                 (0, set) => left_out |= set,
                 (set, _) => picked |= set,
             }
         }
-        match if picked == 0 { matching(&|_| true) } else { picked } & !left_out {
-            0 => Err("no predicate is left".to_owned()),
-            counted => Ok(Self { counted, combined }),
+        // A list with only exclusions starts from all predicates.
+        if picked == 0 {
+            picked = matching(&|_| true);
         }
+        let counted = picked & !left_out;
+        if counted == 0 {
+            return Err("no predicate is left".to_owned());
+        }
+        Ok(Self { counted, combined })
     }
 }
 

@@ -1,47 +1,10 @@
-//! Predicates: what a model says about a node and its peers. The lens `predicates` combines a few of them into a cell.
-//!
-//! [`Predicates`] is the table that a model fills in. A [`Granularity`] picks from it, and a [`Tracker`] turns the steps of an
-//! execution into keys.
+//! The table of predicates that a model declares. It is part of [`Model`]: each names the other in its
+//! signatures.
 
-mod granularity;
-mod log;
-#[cfg(test)]
-mod tests;
-mod tracker;
-
-pub use granularity::Granularity;
-pub use tracker::{ModelPart, StepFacts, Tracker};
-
+use super::Model;
 use crate::presets::LastDelivery;
-use crate::{Model, NodeId, Replicas};
-
-/// The name of a predicate, and the class that selects it together with related ones.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PredicateName {
-    /// In kebab case.
-    pub name: &'static str,
-    /// In kebab case, such as `election`.
-    pub class: &'static str,
-}
-
-/// Predicates that every target has. Their bits come first in a set.
-const OF_STEPS: [PredicateName; 4] = [
-    PredicateName { name: "answered-client", class: "client" },
-    PredicateName { name: "handled-retry", class: "client" },
-    PredicateName { name: "restarted", class: "recovery" },
-    PredicateName { name: "message-predates-restart", class: "recovery" },
-];
-
-/// The predicates of a replicated log, with those that every target has.
-pub fn of_log() -> Vec<PredicateName> {
-    [&OF_STEPS[..], log::STATES, log::CHANGES, log::MESSAGES, &[log::BACKLOG]].concat()
-}
-
-/// The positions at which `holds` is true.
-#[inline]
-pub(crate) fn bit_set(holds: impl IntoIterator<Item = bool, IntoIter: DoubleEndedIterator>) -> u64 {
-    holds.into_iter().rfold(0, |set, holds| set << 1 | u64::from(holds))
-}
+use crate::tracking::{Granularity, ModelPart, OF_STEPS, PredicateName, bit_set, of_log};
+use crate::{NodeId, Replicas};
 
 type OfNode<M, T> = fn(&<M as Model>::State, NodeId) -> T;
 type OfAction<M, T> = fn(&<M as Model>::State, &<M as Model>::Action) -> T;
@@ -55,9 +18,10 @@ struct AsLog<State> {
 
 /// The predicates of a model; see [`Model::predicates`].
 ///
-/// Name situations that are rare and risky, not every variable. A cell is one, two or three predicates that hold of one node at
-/// once, together with the node's role. misrule adds four of its own: `answered-client`, `handled-retry`, `restarted` and
-/// `message-predates-restart`. There is room for 64 in all.
+/// Name situations that are rare and risky, not every variable. A coverage point is one, two or three
+/// predicates that hold of one node at once, together with the node's role. misrule adds four of its own:
+/// `answered-client`, `handled-retry`, `restarted` and `message-predates-restart`. There is room for 64 in
+/// all.
 pub struct Predicates<M: Model> {
     states: Vec<(PredicateName, OfNode<M, bool>)>,
     actions: Vec<(PredicateName, OfAction<M, bool>)>,
@@ -72,8 +36,8 @@ impl<M: Model> Predicates<M> {
         M::predicates(Self { states: Vec::new(), actions: Vec::new(), role: None, branch: None, log: None })
     }
 
-    /// Adds the predicates and the roles of a [replicated log](of_log). The model's own state predicates are then
-    /// evaluated for the node that ran and for leaders, not for all nodes.
+    /// Adds the predicates and the roles of a [replicated log](of_log). The model's own state predicates are
+    /// then evaluated for the node that ran and for leaders, not for all nodes.
     #[must_use]
     pub fn of_log(self) -> Self
     where
@@ -86,23 +50,25 @@ impl<M: Model> Predicates<M> {
         Self { log: Some(log), ..self }
     }
 
-    /// Adds a predicate of a node's state, such as "leads, but a peer has a newer term". It is evaluated for each running node
-    /// after each step that moves the model.
+    /// Adds a predicate of a node's state, such as "leads, but a peer has a newer term". It is evaluated for
+    /// each running node after each step that moves the model.
     #[must_use]
     pub fn state(mut self, name: &'static str, class: &'static str, holds: OfNode<M, bool>) -> Self {
         self.states.push((PredicateName { name, class }, holds));
         self
     }
 
-    /// Adds a predicate of an action, such as "commits on a bare quorum". It sees the state before the action, also before one
-    /// that the model then refuses. It counts for the node that ran, in that step only.
+    /// Adds a predicate of an action, such as "commits on a bare quorum". It sees the state before the
+    /// action, also before one that the model then refuses. It counts for the node that ran, in that step
+    /// only.
     #[must_use]
     pub fn action(mut self, name: &'static str, class: &'static str, holds: OfAction<M, bool>) -> Self {
         self.actions.push((PredicateName { name, class }, holds));
         self
     }
 
-    /// Tells roles apart: the same predicates are other cells at a node of another role. Ignored for a replicated log.
+    /// Tells roles apart: the same predicates are other coverage points at a node of another role. Ignored
+    /// for a replicated log.
     #[must_use]
     pub fn role(mut self, role: OfNode<M, u8>) -> Self {
         self.role = Some(role);
@@ -110,8 +76,8 @@ impl<M: Model> Predicates<M> {
     }
 
     /// Names the branch that an action is about to take, such as `refused: older log`, or `""` if its
-    /// [transition](Model::transition) says it all. This adds the lens `branches`: a cell for each branch of each transition,
-    /// and for each two named branches that one node takes in a row.
+    /// [transition](Model::transition) says it all. This adds the lens `branches`: a coverage point for each
+    /// branch of each transition, and for each two named branches that one node takes in a row.
     #[must_use]
     pub fn branch(mut self, branch: OfAction<M, &'static str>) -> Self {
         self.branch = Some(branch);
@@ -130,7 +96,8 @@ impl<M: Model> Predicates<M> {
         self.lenses().any(|lens| lens == name)
     }
 
-    /// All predicates in the order of their bits. `is_log` adds those of a replicated log, even if the table lacks them.
+    /// All predicates in the order of their bits. `is_log` adds those of a replicated log, even if the table
+    /// lacks them.
     pub fn names(&self, is_log: bool) -> Vec<PredicateName> {
         let mut names = if is_log || self.log.is_some() { of_log() } else { OF_STEPS.to_vec() };
         names.extend(self.states.iter().map(|(name, _)| *name));
@@ -151,6 +118,7 @@ impl<M: Model> Predicates<M> {
     /// The action predicates that hold, as a bit set for [`with`](Self::with).
     #[inline]
     pub fn taken(&self, before: &M::State, action: &M::Action) -> u64 {
+        // The bits follow the order of `names`, where the state predicates come first.
         bit_set(self.actions.iter().map(|(_, holds)| holds(before, action))) << self.states.len()
     }
 
@@ -160,7 +128,8 @@ impl<M: Model> Predicates<M> {
         self.branch.map_or("", |branch| branch(before, action))
     }
 
-    /// The model's part in a step that ended in `state`; `taken` joins what [`taken`](Self::taken) returned for its actions.
+    /// The model's part in a step that ended in `state`; `taken` joins what [`taken`](Self::taken) returned
+    /// for its actions.
     pub fn with<'a>(&'a self, state: &'a M::State, taken: u64) -> impl ModelPart + 'a {
         Evaluated { table: self, state, taken }
     }

@@ -1,9 +1,11 @@
 //! The predicates of a replicated log, over the view that models and implementations share.
 
-use super::{PredicateName, StepFacts, bit_set};
+use super::step::StepFacts;
+use super::{PredicateName, bit_set};
 use crate::{LogRelation, NodeId, Replica, Replicas};
 
-/// Declares the names of some predicates, and a function that evaluates them all to a bit set without an indirect call.
+/// Declares the names of some predicates, and a function that evaluates them all to a bit set without an
+/// indirect call.
 macro_rules! table {
     ($names:ident, $evaluate:ident($it:ident: $subject:ty) { $($class:literal $name:literal => $holds:expr,)+ }) => {
         pub(super) const $names: &[PredicateName] = &[$(PredicateName { name: $name, class: $class }),+];
@@ -74,7 +76,7 @@ table!(MESSAGES, messages(it: (&StepFacts, Option<&Replica>)) {
     "election" "wrote-to-candidate" => it.1.is_some_and(|choice| !choice.leads),
 });
 
-/// Not a predicate, but picked like one: a cell for each doubling of a node's uncommitted entries.
+/// Not a predicate, but picked like one: a coverage point for each doubling of a node's uncommitted entries.
 pub(super) const BACKLOG: PredicateName = PredicateName { name: "backlog", class: "log" };
 
 /// Uncommitted entries from which a backlog is long.
@@ -130,26 +132,31 @@ impl Standings {
         }
         let before = std::mem::replace(known, now);
         let outline = |it: &Replica| (it.role, it.leads, it.term, end(it), it.commit, it.members);
-        let (for_peers, conflicts) = (outline(&before) != outline(&now), self.conflicts);
+        let for_peers = outline(&before) != outline(&now);
+        let conflicted = self.conflicts;
+        // Ranking compares all logs, so it runs only if something changed that it reads.
         if for_peers {
             self.rank(view);
         }
-        let repaired = (conflicts & !self.conflicts) >> node & 1 != 0;
-        Changed {
-            at_all: true,
-            for_peers,
-            deeds: changes(&Change { node, before: &before, now: &now, repaired }),
-        }
+        let repaired = (conflicted & !self.conflicts) >> node & 1 != 0;
+        let deeds = changes(&Change { node, before: &before, now: &now, repaired });
+        Changed { at_all: true, for_peers, deeds }
     }
 
     fn rank<V: Replicas + ?Sized>(&mut self, view: &V) {
-        let (mut top, mut newest) = (0, (0, 0));
-        (self.commit, self.led, self.conflicts) = (0, 0, 0);
+        // The node with the newest log, and the end of that log.
+        let mut top = 0;
+        let mut newest = (0, 0);
+        self.commit = 0;
+        self.led = 0;
+        self.conflicts = 0;
         for (node, it) in (0..).zip(&self.nodes) {
             if end(it) > newest {
-                (top, newest) = (node, end(it));
+                top = node;
+                newest = end(it);
             }
             self.commit = self.commit.max(it.commit);
+            // Only a leader makes entries, so the term of a log has had one.
             self.led = self.led.max(if it.leads { it.term } else { it.log_term });
         }
         // Logs that end in the same term agree.
@@ -194,7 +201,7 @@ impl Standings {
         messages((step, receiver.and_then(|peer| self.nodes.get(usize::from(peer)))))
     }
 
-    /// The cell of [`BACKLOG`].
+    /// The coverage point of [`BACKLOG`].
     pub(super) fn backlog(&self, node: NodeId) -> u64 {
         let me = &self.nodes[usize::from(node)];
         let doublings = u64::from(u64::BITS - backlog(me).leading_zeros());

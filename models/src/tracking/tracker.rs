@@ -1,67 +1,23 @@
 //! Turns the steps of an execution into the keys of the lenses `predicates` and `branches`.
 
 use super::log::{CHANGES, Changed, MESSAGES, STATES, Standings};
+use super::step::{ModelPart, StepFacts};
 use super::{Granularity, OF_STEPS, bit_set};
 use crate::{Key, NodeId, Replicas};
 
-/// Where the bits of each table begin in a set of a replicated log; the order is that of [`of_log`](super::of_log).
+/// Where the bits of each table begin in a set of a replicated log; the order is that of
+/// [`of_log`](super::of_log).
 const STATES_AT: usize = OF_STEPS.len();
 const CHANGES_AT: usize = STATES_AT + STATES.len();
 const MESSAGES_AT: usize = CHANGES_AT + CHANGES.len();
 const BACKLOG_AT: usize = MESSAGES_AT + MESSAGES.len();
-/// Facets 0 to 2 are the cells of one to three predicates.
+/// Facets 0 to 2 are the coverage points of one to three predicates.
 const BACKLOG_FACET: u8 = 3;
 
-/// What the world knows of a step, whatever the protocol.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-#[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
-pub struct StepFacts {
-    /// The node that ran, stopped or started.
-    pub node: NodeId,
-    /// Bit set of the nodes that run after the step.
-    pub up: u64,
-    /// The number of the step, counted as `sent_at` is.
-    pub number: u32,
-    /// The step that sent the delivered message.
-    pub sent_at: Option<u32>,
-    /// The receiver of the last message that the node sent.
-    pub sent_to: Option<NodeId>,
-    /// The node may be different now.
-    pub moved: bool,
-    /// The node started again.
-    pub restarted: bool,
-    /// The input was a client's retry.
-    pub retried: bool,
-    /// A client got an answer other than a refusal.
-    pub answered: bool,
-    /// The delivered message has an older term than its receiver had.
-    pub got_stale: bool,
-}
-
-/// A model's own predicates after a step, as bit sets; see [`Predicates::with`](super::Predicates::with). `()` has none.
-pub trait ModelPart {
-    /// The state predicates that hold of a node.
-    fn states(&self, _node: NodeId) -> u64 {
-        0
-    }
-
-    /// The action predicates that held in the step.
-    fn deeds(&self) -> u64 {
-        0
-    }
-
-    /// The role of a node.
-    fn role(&self, _node: NodeId) -> u8 {
-        0
-    }
-}
-
-impl ModelPart for () {}
-
-/// The lenses of predicates and branches over one view, and what they remember of an execution. A snapshot holds a clone.
+/// The lenses of predicates and branches over one view, and what they remember of an execution. A snapshot
+/// holds a clone.
 ///
-/// A cell is reported in the step where it becomes true, and mostly once per execution.
+/// A coverage point is reported in the step where it becomes true, and mostly once per execution.
 #[derive(Clone, Debug, Default)]
 pub struct Tracker {
     /// Each with its position among the lenses of the campaign.
@@ -74,7 +30,7 @@ pub struct Tracker {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Node {
-    /// The state predicates and the role at the last look. All their cells have been reported.
+    /// The state predicates and the role at the last look. All their coverage points have been reported.
     states: u64,
     role: u8,
     /// The step of its last start.
@@ -94,6 +50,7 @@ impl Reported {
     #[inline]
     fn insert(&mut self, kind: u64, value: u64) -> bool {
         let hash = mix(mix(kind + 1) ^ value);
+        // An empty slot holds 0, so no tag may be 0.
         let tag = (hash >> 32) as u32 | 1;
         std::mem::replace(&mut self.0[hash as usize % Self::SLOTS], tag) != tag
     }
@@ -147,7 +104,8 @@ impl Tracker {
         self.log.load(log);
     }
 
-    /// Appends the keys of a branch that `node` takes: facet 0 for the branch, facet 1 for it after the one before.
+    /// Appends the keys of a branch that `node` takes: facet 0 for the branch, facet 1 for it after the one
+    /// before.
     pub fn branch(&mut self, node: NodeId, transition: usize, name: &str, out: &mut Vec<Key>) {
         let Some(lens) = self.branches else { return };
         let code = xxhash_rust::xxh3::xxh3_64(name.as_bytes()) ^ mix(transition as u64);
@@ -216,8 +174,9 @@ impl Tracker {
         if step.restarted {
             node.started = step.number;
         }
-        let (reacts, old) = (changed || step.has_output(), step.sent_at.is_some_and(|at| at < node.started));
-        bit_set([step.answered, reacts && step.retried, step.restarted, reacts && old])
+        let reacts = changed || step.has_output();
+        let predates_restart = step.sent_at.is_some_and(|at| at < node.started);
+        bit_set([step.answered, reacts && step.retried, step.restarted, reacts && predates_restart])
     }
 
     fn report_backlog(&mut self, node: NodeId, out: &mut Vec<Key>) {
@@ -228,23 +187,21 @@ impl Tracker {
         }
     }
 
-    /// Reports the cells of a node that contain a deed, or a state predicate that did not hold at the last look.
+    /// Reports the coverage points of a node that contain a deed, or a state predicate that did not hold at
+    /// the last look.
     #[inline]
     fn report(&mut self, node: NodeId, role: u8, states: u64, deeds: u64, out: &mut Vec<Key>) {
         let Some(known) = self.nodes.get_mut(usize::from(node)) else { return };
-        let fresh = deeds | if known.role == role { states & !known.states } else { states };
-        (known.role, known.states) = (role, states);
+        // The role is part of every point, so all predicates are new in a new role.
+        let new_states = if known.role == role { states & !known.states } else { states };
+        let fresh = deeds | new_states;
+        known.role = role;
+        known.states = states;
         if fresh != 0 && self.reported.insert(role.into(), states | deeds) {
             for (lens, granularity) in &self.lenses {
                 subsets(*lens, *granularity, role, (states | deeds, fresh), out);
             }
         }
-    }
-}
-
-impl StepFacts {
-    fn has_output(&self) -> bool {
-        self.sent_to.is_some() || self.answered
     }
 }
 
@@ -256,8 +213,8 @@ fn pop(set: &mut u64) -> Option<u8> {
     bit
 }
 
-/// Appends a key for each small subset of `set` that has a bit of `fresh`. The bytes of a code are the role and then the
-/// positions of the predicates, in ascending order.
+/// Appends a key for each small subset of `set` that has a bit of `fresh`. The bytes of a code are the role
+/// and then the positions of the predicates, in ascending order.
 #[inline(never)]
 fn subsets(lens: u8, granularity: Granularity, role: u8, (set, fresh): (u64, u64), out: &mut Vec<Key>) {
     let mut push = |facet, bits: u64, code| {

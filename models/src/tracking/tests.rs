@@ -199,7 +199,8 @@ fn a_spelling_picks_predicates_and_classes() {
     assert!(Granularity::parse("predicates", &[names[0]; 65]).is_err());
 }
 
-/// The predicates that held in random walks through a model, through the same calls as in a campaign, and the branches taken.
+/// The predicates that held in random walks through a model, through the same calls as in a campaign, and the
+/// branches taken.
 fn walked<M: Model>(
     model: &M,
     nodes: NodeId,
