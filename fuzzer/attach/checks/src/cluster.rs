@@ -1,6 +1,6 @@
 //! What is remembered of all nodes, in one form for every target.
 
-use crate::safety::entries;
+use crate::words::entries;
 use crate::{Entry, Facts, Promise};
 use misrule_models::presets::{Delivered, Inbox, LastDelivery, Members, WaitingMessage, WaitingSet};
 use misrule_models::{LogRelation, NodeId, Replica, Replicas};
@@ -24,7 +24,8 @@ pub(crate) struct Node {
     log: Vec<Entry>,
     /// How much of the log it has ever known to be committed: that stays when a snapshot hides it.
     settled: u64,
-    /// What is on its disk is not known before it starts again: it stopped in the middle of a step, or its disk has failed.
+    /// What is on its disk is not known before it starts again: it stopped in the middle of a step, or its
+    /// disk has failed.
     pub(crate) unsure: bool,
     pub(crate) waiting: WaitingSet,
 }
@@ -61,7 +62,7 @@ impl Cluster {
         node.unsure |= cut_short;
     }
 
-    /// Takes in what a running node shows now. Returns what is another; `None` where nothing is.
+    /// Takes in the state of a running node. Returns what has changed, if anything.
     #[inline]
     pub(crate) fn take_in(
         &mut self,
@@ -92,8 +93,8 @@ impl Cluster {
         Some(Changed { node, before, from, started, kept })
     }
 
-    /// Says what of a message's promise is not on its sender's disk. Where the sender stopped right after it, its next start
-    /// shows that.
+    /// Says which part of a message's promise is not on its sender's disk. If the sender stopped in the same
+    /// step, the check waits for its next start.
     pub(crate) fn owes(
         &mut self,
         from: NodeId,
@@ -105,9 +106,17 @@ impl Cluster {
         let replica = &mut self.nodes[usize::from(from)].replica;
         let disk = &mut replica.durable;
         if cut_short {
+            // The promise stands although the disk is unknown. Noting it here lets the check of the next
+            // start enforce it.
             match facts.promise {
-                Promise::Vote if term >= disk.term => (disk.term, disk.vote) = (term, Some(to)),
-                Promise::Term if term > disk.term => (disk.term, disk.vote) = (term, None),
+                Promise::Vote if term >= disk.term => {
+                    disk.term = term;
+                    disk.vote = Some(to);
+                }
+                Promise::Term if term > disk.term => {
+                    disk.term = term;
+                    disk.vote = None;
+                }
                 _ => {}
             }
             return None;
@@ -135,14 +144,14 @@ impl Cluster {
         node.unsure || node.replica.durable.length >= index && node.agrees(index, hash)
     }
 
-    /// How many nodes there are.
+    /// All nodes.
     pub(crate) fn all(&self) -> std::ops::Range<NodeId> {
         0..self.nodes.len() as NodeId
     }
 }
 
 impl Node {
-    /// Makes the log known here that of the node. Returns the index from which on it is another.
+    /// Copies the node's log. Returns the first index that has changed.
     fn mirror(&mut self, length: u64, entry: impl Fn(u64) -> Option<Entry>) -> u64 {
         let mut same = self.log.len().min(length as usize);
         while same > 0 {
@@ -200,7 +209,8 @@ impl Replicas for Cluster {
     }
 
     fn logs(&self, a: NodeId, b: NodeId) -> LogRelation {
-        let (a, b) = (&self.nodes[usize::from(a)], &self.nodes[usize::from(b)]);
+        let a = &self.nodes[usize::from(a)];
+        let b = &self.nodes[usize::from(b)];
         let shared = a.replica.length.min(b.replica.length);
         if a.agrees(shared, b.at(shared)) {
             let same = a.replica.length == b.replica.length;

@@ -77,7 +77,8 @@ impl Lenses {
     /// Finds the set of messages that wait for a node. Returns whether it is another now.
     fn gather<S: Replicated>(&mut self, cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) -> bool {
         let node = &mut cluster.nodes[usize::from(to)];
-        let (term, length) = (node.replica.term, node.replica.length);
+        let term = node.replica.term;
+        let length = node.replica.length;
         let mut set = WaitingSet::default();
         for from in 0..seen.views.len() as NodeId {
             for (message, kind) in seen.links.waiting(from, to) {
@@ -100,9 +101,8 @@ impl Lenses {
 
 /// What the step delivered, against the node before it.
 fn delivered<S: Replicated>(seen: &Seen<'_, S>, before: &Replica, now: &Replica) -> Option<Delivered> {
-    let (Choice::Deliver(_), Some(Input::Message { message, .. })) = (seen.choice, seen.input) else {
-        return None;
-    };
+    let Choice::Deliver(_) = seen.choice else { return None };
+    let Some(Input::Message { message, .. }) = seen.input else { return None };
     let Facts { term, index, .. } = seen.system.facts(message);
     Some(Delivered {
         kind: seen.system.kind(message),
@@ -115,8 +115,8 @@ fn delivered<S: Replicated>(seen: &Seen<'_, S>, before: &Replica, now: &Replica)
     })
 }
 
-/// The lens `durable`: one key for each touched node, how what it has in memory relates to its own disk and to those of
-/// the others.
+/// The lens `durable`: one key for each touched node, how what it has in memory relates to its own disk and
+/// to those of the others.
 struct OnDisk;
 
 impl Lens<Cluster> for OnDisk {

@@ -1,19 +1,22 @@
 //! The replica kit: lenses, checkers and progress for every replicated log, from one small trait.
 //!
-//! A [`System`] that replicates a log implements [`Replicated`]: what a node knows and keeps, the entries of its log,
-//! and what its messages say. [`Replication`] is then its ready-made checker:
+//! A [`System`] that replicates a log implements [`Replicated`]: what a node knows and keeps, the entries of
+//! its log, and what its messages say. [`Replication`] is then its ready-made checker:
 //! - it computes all preset lenses ([`LENSES`], [`GRANULARITIES`]);
-//! - it checks what the published proofs of such protocols promise ([`PROPERTIES`]), which fails long before clients
-//!   notice anything; the setting `without` switches properties off;
+//! - it checks what the published proofs of such protocols promise ([`PROPERTIES`]), which fails long before
+//!   clients notice anything; the setting `without` switches properties off;
 //! - after faults stop, it expects progress ([`Replication::recovers`]);
-//! - it takes in a model that follows ([`Replication::follows`]), clients' histories ([`Replication::hears`]), and
-//!   checkers of the adapter's own ([`Replication::with`]).
+//! - it takes in a model that follows ([`Replication::follows`]), clients' histories
+//!   ([`Replication::hears`]), and checkers of the adapter's own ([`Replication::with`]).
 //!
 //! `adapters/examples/raft-register` is a complete target.
 //!
-//! What lives where: `cluster` is what is remembered of all nodes, in one form for every target; `log` the log of one
-//! node, for adapters; `safety` the checkers of properties; `lenses` and `progress` as they say; `parts` what adapters add;
-//! `kit` joins all to the world.
+//! What lives where: `cluster` holds the state of all nodes, in one form for every target; `log` is the log
+//! of one node, for adapters; `safety`, `progress` and `lenses` read the cluster; `kit` joins them to the
+//! world; `parts` adds an adapter's model and checkers; `target` makes the target.
+//!
+//! Code that is generic in the system compiles once per target. So it only reads the system, and leaves the
+//! rest to functions without a type parameter.
 
 mod cluster;
 mod kit;
@@ -22,35 +25,39 @@ mod log;
 mod parts;
 mod progress;
 mod safety;
+mod target;
 #[cfg(test)]
 mod tests;
 mod whole;
+mod words;
 
 pub use cluster::Cluster;
-pub use kit::{Replication, replicated};
+pub use kit::Replication;
 pub use lenses::LENSES;
 pub use log::Log;
 pub use misrule_models::presets::{Durable, Members, Replica};
 pub use parts::LENSES_AT_MODEL;
 pub use safety::PROPERTIES;
+pub use target::replicated;
 pub use whole::GRANULARITIES;
 
 use misrule_world::System;
 
-/// A system that replicates a log. Entries count from 1. Ballots are terms here, and what is decided is committed.
+/// A system that replicates a log. Entries count from 1. Ballots are terms here, and what is decided is
+/// committed.
 pub trait Replicated: System {
     /// What a node knows and keeps. Whether it runs is filled in by the kit.
     fn replica(&self, view: &Self::View) -> Replica;
 
-    /// The entry at an index of the log in memory, which is no longer than [`Replica::length`]; `None` where a snapshot
-    /// stands for it.
+    /// The entry at an index of the log in memory, which is no longer than [`Replica::length`]; `None` where
+    /// a snapshot stands for it.
     fn entry(&self, view: &Self::View, index: u64) -> Option<Entry>;
 
     /// What a message says.
     fn facts(&self, message: &Self::Message) -> Facts;
 
-    /// A code for the node's timers and buffers, for the lens `detailed`: ticks until a timeout, queue lengths. Cap every
-    /// number that can keep growing.
+    /// A code for the node's timers and buffers, for the lens `detailed`: ticks until a timeout, queue
+    /// lengths. Cap every number that can keep growing.
     fn timers_and_buffers(&self, _view: &Self::View) -> u64 {
         0
     }
@@ -59,7 +66,8 @@ pub trait Replicated: System {
 /// An entry of a log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Entry {
-    /// The term of the leader that made it; 0 where entries have none, and only the log has one ([`Replica::log_term`]).
+    /// The term of the leader that made it; 0 where entries have none, and only the log has one
+    /// ([`Replica::log_term`]).
     pub term: u64,
     /// A hash of all entries up to this one, or of this entry alone where that is what there is; never 0.
     pub hash: u64,

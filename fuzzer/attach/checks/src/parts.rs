@@ -1,6 +1,6 @@
 //! What an adapter adds to the kit: a model that follows, and what clients saw.
 
-use crate::kit::Part;
+use crate::kit::{Part, no_such_lens};
 use crate::{Replicated, Replication, whole};
 use misrule_history::Specification;
 use misrule_models::predicates::{BRANCHES, Granularity};
@@ -14,9 +14,9 @@ pub const LENSES_AT_MODEL: [&str; 2] = ["pairs@model", "delivery@model"];
 
 impl<S: Replicated> Replication<S> {
     /// Checks the system against a model of a replicated log, with [`LENSES_AT_MODEL`], `predicates@model`,
-    /// `branches@model`, `message@model`, `persistence@model` and `detailed@model`. For snapshots of executions that run
-    /// the model, a mapping with fields implements [`Mapping::fork`]. Any other model goes to
-    /// [`Target::model`](misrule_world::Target::model).
+    /// `branches@model`, `message@model`, `persistence@model` and `detailed@model`. For snapshots of
+    /// executions that run the model, a mapping with fields implements [`Mapping::fork`]. Any other model
+    /// goes to [`Target::model`](misrule_world::Target::model).
     ///
     /// # Errors
     /// A lens that does not exist.
@@ -35,15 +35,13 @@ impl<S: Replicated> Replication<S> {
             match (name, Facets::named(name)) {
                 ("pairs", _) => lenses.push(position, Box::new(Pairs)),
                 ("delivery", _) => lenses.push(position, Box::new(Delivery)),
+                // The follower computes these two itself.
                 (BRANCHES, _) => {}
                 _ if Granularity::is_named(name) => self.reads_predicates = true,
                 (_, Some(facets)) => lenses.push(position, Box::new(facets)),
                 _ => {
-                    let lens = whole::at_model::<M::Model>(name);
-                    lenses.push(
-                        position,
-                        lens.ok_or_else(|| SetupError(format!("there is no lens `{full}`")))?,
-                    );
+                    let lens = whole::at_model::<M::Model>(name).ok_or_else(|| no_such_lens(full))?;
+                    lenses.push(position, lens);
                 }
             }
         }

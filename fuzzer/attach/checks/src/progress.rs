@@ -1,9 +1,9 @@
-//! What a replicated log promises once faults have stopped: a leader is elected, and what clients ask for is committed.
+//! What a replicated log promises once faults have stopped: a leader is elected, and what clients ask for is
+//! committed.
 
 use crate::cluster::Cluster;
-use crate::{Replicated, Replication};
-use misrule_models::{NodeId, Replicas};
-use misrule_world::{Answer, Choice, ClientEvent, Core, Recovering, Recovers, Recovery, Seen};
+use misrule_models::{NodeId, Replica, Replicas};
+use misrule_world::{Answer, ClientEvent, Core, Recovery};
 
 /// Counts as work left until [`Progress::wanted`] is known. More than any backlog.
 const NOTHING_NEW: u64 = 1 << 62;
@@ -11,16 +11,16 @@ const NOTHING_NEW: u64 = 1 << 62;
 /// A recovery policy, and how far a recovery has come.
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
-    policy: Recovery,
+    pub(crate) policy: Recovery,
     /// The number of the last call that a client has made.
     calls: u32,
-    /// Of a recovery, that number when it began.
+    /// That number when the recovery began.
     calls_before: Option<u32>,
-    /// Where no client waits for answers: what was committed when a recovery began.
+    /// For a target without clients: how much was committed when the recovery began.
     committed_before: Option<u64>,
-    /// Each node must commit so much: what was committed when a client was first answered. Where no client waits for
-    /// answers, one entry more than the log had when something new was first committed: only from then on is it known which
-    /// log goes on.
+    /// The commit index that nodes must reach: the highest one when a client first got an answer. Without
+    /// clients, it is one more than the length of the log that first committed something new, because only
+    /// then is it known which log survives.
     wanted: Option<u64>,
     /// The length of the longest log when the recovery began. New entries commit only after these.
     backlog: u64,
@@ -41,80 +41,76 @@ impl Progress {
         self.committed_before.is_some() && self.wanted.is_none()
     }
 
-    /// Takes note of what clients did and saw, and of the beginning of a recovery.
-    pub(crate) fn after<S: Replicated>(&mut self, cluster: &Cluster, seen: &Seen<'_, S>) {
-        let farthest = || {
-            let replicas = cluster.all().map(|node| cluster.replica(node));
-            replicas.max_by_key(|replica| replica.commit).unwrap_or_default()
-        };
-        if let Choice::Recover { .. } = seen.choice {
-            self.calls_before = Some(self.calls);
-            self.backlog = cluster.all().map(|node| cluster.replica(node).length).max().unwrap_or(0);
-            let waits = seen.system.vocabulary().clients > 0;
-            (self.committed_before, self.wanted) = ((!waits).then(|| farthest().commit), None);
-        }
+    /// Takes note that a recovery begins.
+    pub(crate) fn begin(&mut self, cluster: &Cluster, has_clients: bool) {
+        self.calls_before = Some(self.calls);
+        self.backlog = cluster.all().map(|node| cluster.replica(node).length).max().unwrap_or(0);
+        self.committed_before = (!has_clients).then(|| farthest(cluster).commit);
+        self.wanted = None;
+    }
+
+    /// Takes note of a step, and of what clients did and saw in it.
+    pub(crate) fn after(&mut self, cluster: &Cluster, clients: &[ClientEvent]) {
         if self.looks() {
-            let farthest = farthest();
+            let farthest = farthest(cluster);
             if self.committed_before < Some(farthest.commit) {
                 self.wanted = Some(farthest.length + 1);
             }
         }
-        for event in seen.clients {
+        for event in clients {
             match *event {
                 ClientEvent::Asked { call, .. } => self.calls = call.number(),
-                ClientEvent::Answered { call, answer }
-                    if answer != Answer::Failed
-                        && self.wanted.is_none()
-                        && self.calls_before.is_some_and(|before| call.number() > before) =>
-                {
-                    self.wanted = Some(farthest().commit);
+                ClientEvent::Answered { call, answer } => {
+                    // An older call may have been committed before the faults stopped, so its answer proves
+                    // nothing.
+                    let is_new = self.calls_before.is_some_and(|before| call.number() > before);
+                    if is_new && answer != Answer::Failed && self.wanted.is_none() {
+                        self.wanted = Some(farthest(cluster).commit);
+                    }
                 }
                 _ => {}
             }
         }
     }
+
+    /// Whether enough nodes of `core` have committed what is wanted: all of them if all are back, else a
+    /// majority.
+    pub(crate) fn is_made(&self, cluster: &Cluster, core: u32) -> bool {
+        let Some(wanted) = self.wanted else { return false };
+        let count = u32::from(cluster.count());
+        let needed = if core.count_ones() == count { count } else { count / 2 + 1 };
+        let has_committed = |node: &NodeId| core >> node & 1 != 0 && cluster.replica(*node).commit >= wanted;
+        cluster.all().filter(has_committed).count() as u32 >= needed
+    }
+
+    /// The entries that the nodes of `core` have yet to commit: first of the backlog, then of what is wanted.
+    /// Both goals are fixed, so terms and logs that grow forever do not count as advancing.
+    pub(crate) fn remaining(&self, cluster: &Cluster, core: u32) -> u64 {
+        let goal = self.wanted.unwrap_or(self.backlog);
+        let base = if self.wanted.is_some() { 0 } else { NOTHING_NEW };
+        let lacks = Core(core).nodes().map(|node| goal.saturating_sub(cluster.replica(node).commit));
+        lacks.fold(base, u64::saturating_add)
+    }
 }
 
-impl<S: Replicated> Recovers<S> for Replication<S> {
-    fn policy(&self) -> Recovery {
-        self.progress.as_ref().map_or_else(Recovery::default, |progress| progress.policy.clone())
-    }
+/// The node that has committed the most.
+fn farthest(cluster: &Cluster) -> Replica {
+    let replicas = cluster.all().map(|node| cluster.replica(node));
+    replicas.max_by_key(|replica| replica.commit).unwrap_or_default()
+}
 
-    /// Where all nodes are back, each has committed what is new; else a majority.
-    fn progressed(&self, now: &Recovering<'_, S>) -> bool {
-        let Some(wanted) = self.progress.as_ref().and_then(|progress| progress.wanted) else { return false };
-        let (count, core) = (u32::from(self.cluster.count()), now.core.count_ones());
-        let has = self
-            .cluster
-            .all()
-            .filter(|node| now.core >> node & 1 != 0 && self.cluster.replica(*node).commit >= wanted);
-        has.count() as u32 >= if core == count { count } else { count / 2 + 1 }
-    }
-
-    /// The entries that nodes have yet to commit: first of the backlog, then of what is wanted. Both goals are fixed, so
-    /// terms and logs that grow forever do not count as advancing.
-    fn remaining(&self, now: &Recovering<'_, S>) -> Option<u64> {
-        let progress = self.progress.as_ref()?;
-        let (goal, base) = progress.wanted.map_or((progress.backlog, NOTHING_NEW), |wanted| (wanted, 0));
-        let lacks = Core(now.core).nodes().map(|node| goal.saturating_sub(self.cluster.replica(node).commit));
-        Some(lacks.fold(base, u64::saturating_add))
-    }
-
-    fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {
-        let replica = self.cluster.replica(node);
-        let leader = self.cluster.all().find(|other| {
-            let other = self.cluster.replica(*other);
-            other.up && other.leads && other.term >= replica.term
-        });
-        let what = match leader {
-            Some(leader) if leader == node => "a majority to store its entries".to_owned(),
-            Some(leader) => format!("entries of n{}", leader + 1),
-            None => "a leader".to_owned(),
-        };
-        format!("{what} ({} of {} entries committed)", replica.commit, replica.length)
-    }
-
-    fn stopped(&self, _: &Recovering<'_, S>, node: NodeId) -> bool {
-        self.cluster.replica(node).halted
-    }
+/// What a node waits for, as the message of a stall says it.
+pub(crate) fn waits_for(cluster: &Cluster, node: NodeId) -> String {
+    let replica = cluster.replica(node);
+    // A leader of an older term cannot help this node.
+    let leader = cluster.all().find(|other| {
+        let other = cluster.replica(*other);
+        other.up && other.leads && other.term >= replica.term
+    });
+    let what = match leader {
+        Some(leader) if leader == node => "a majority to store its entries".to_owned(),
+        Some(leader) => format!("entries of n{}", leader + 1),
+        None => "a leader".to_owned(),
+    };
+    format!("{what} ({} of {} entries committed)", replica.commit, replica.length)
 }

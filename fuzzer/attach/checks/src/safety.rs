@@ -1,16 +1,19 @@
 //! What the published proofs of replicated logs promise, checked where a step changed something.
 //!
-//! Sources: Ongaro, Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 3 and section 5.4;
-//! Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1 and appendix B;
-//! Ng, Haridi, Carbone, "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023, for logs that are accepted in
-//! rounds.
+//! Sources: Ongaro, Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, figure 3 and
+//! section 5.4; Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 4.1 and appendix B; Ng,
+//! Haridi, Carbone, "Omni-Paxos: Breaking the Barriers of Partial Connectivity", 2023, for logs that are
+//! accepted in rounds.
 //!
-//! What a node had in memory when it stopped in the middle of a step, or when its disk failed, tells nothing of its disk: such
-//! a node counts as one that has stored everything, and votes for nobody, until it starts again.
+//! What a node had in memory when it stopped in the middle of a step, or when its disk failed, tells nothing
+//! of its disk: such a node counts as one that has stored everything, and votes for nobody, until it starts
+//! again.
 
 use crate::cluster::{Changed, Cluster};
+use crate::words::{Nodes, entries};
 use misrule_models::{NodeId, Replica, Replicas};
 use misrule_world::{Violation, bits};
+use std::fmt::Debug;
 
 /// Names a property: a position in [`PROPERTIES`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +50,15 @@ pub(crate) type Broken = (Safe, String);
 pub(crate) fn violation((property, message): Broken) -> Violation {
     Violation::new("replication", PROPERTIES[property as usize].0, message)
 }
+
+/// The violation of a node that sends `message` while its disk `lacks` what the message promises.
+#[cold]
+pub(crate) fn broken_promise(from: NodeId, to: NodeId, message: &dyn Debug, lacks: &str) -> Violation {
+    let text = format!("n{} sends {message:?} to n{}, and {lacks}", from + 1, to + 1);
+    violation((Safe::PromisesAreDurable, text))
+}
+
+const _: () = assert!(PROPERTIES.len() <= u16::BITS as usize, "sets of properties are the bits of a `u16`");
 
 /// The checkers, and what they remember of an execution.
 #[derive(Debug, Default)]
@@ -90,14 +102,16 @@ impl Safety {
 
     /// Checks a node that has changed.
     pub(crate) fn check(&mut self, cluster: &Cluster, changed: &Changed) -> Option<Broken> {
-        let (before, now) = (&changed.before, cluster.replica(changed.node));
+        let before = &changed.before;
+        let now = cluster.replica(changed.node);
         if now.halted {
             return None;
         }
         let became_leader = now.leads && !(before.up && before.leads && before.term == now.term);
         let known = self.committed.len();
-        let (mut found, without) = (None, self.without);
-        // Each is run, since some take notes; the first that fails is told.
+        let mut found = None;
+        let without = self.without;
+        // Every check runs, because some record what later steps need. Only the first failure is reported.
         let mut tell = |broken: Option<Broken>| {
             if let Some((property, _)) = &broken
                 && found.is_none()
@@ -154,21 +168,24 @@ impl Safety {
             return None;
         }
         let differs = |first: &Committed, at: u64| !known.agrees(at, first.hash);
-        let at = (1..).zip(&self.committed).find(|(at, first)| differs(first, *at));
-        let (at, first) = at.map_or((last as u64, self.committed[last - 1]), |(at, first)| (at, *first));
+        // The first entry that differs tells the reader more than the last.
+        let earliest = (1..).zip(&self.committed).find(|(at, first)| differs(first, *at));
+        let (at, first) = earliest.unwrap_or((last as u64, &self.committed[last - 1]));
         let text = format!("n{} and n{} have committed different entries {at}", first.node + 1, node + 1);
         Some((Safe::CommittedLogsAgree, text))
     }
 
-    /// Looks at a commit that nobody knew of. Only the leader says by which members it has committed; where it stopped before
-    /// it could, nobody does.
+    /// Looks at a commit that nobody knew of. Only the leader says by which members it has committed; where
+    /// it stopped before it could, nobody does.
     fn quorum(&self, cluster: &Cluster, changed: &Changed) -> Option<Broken> {
-        let (before, now) = (&changed.before, cluster.replica(changed.node));
+        let before = &changed.before;
+        let now = cluster.replica(changed.node);
         let led = before.up && before.leads;
         if !now.leads && !led {
             return None;
         }
-        let (index, hash) = (self.committed.len() as u64, self.committed.last()?.hash);
+        let index = self.committed.len() as u64;
+        let hash = self.committed.last()?.hash;
         let stored = cluster.all().filter(|node| cluster.stores(*node, index, hash));
         let set = stored.fold(0, |set, node| set | 1 << node);
         // A step that commits may also change who decides.
@@ -189,15 +206,17 @@ impl Safety {
         if cluster.nodes[usize::from(node)].agrees(index as u64, first.hash) {
             return None;
         }
-        let (me, other) = (node + 1, first.node + 1);
+        let me = node + 1;
+        let other = first.node + 1;
         let text = format!("n{me} leads term {term} and lacks entry {index}, which n{other} has committed");
         Some((Safe::LeaderHasCommitted, text))
     }
 
-    /// Whether a node that lacks what is committed could get the votes of a majority: of each node whose log is no newer than
-    /// its own, even if a crash leaves only what is durable.
+    /// Whether a node that lacks what is committed could get the votes of a majority: of each node whose log
+    /// is no newer than its own, even if a crash leaves only what is durable.
     fn elections(&mut self, cluster: &Cluster, changed: &Changed, known: usize) -> Option<Broken> {
-        let (index, last) = (self.committed.len() as u64, self.committed.last()?);
+        let index = self.committed.len() as u64;
+        let last = self.committed.last()?;
         let lacks = |node: NodeId| {
             let lacks = !cluster.nodes[usize::from(node)].agrees(index, last.hash);
             u64::from(lacks) << node
@@ -220,7 +239,8 @@ impl Safety {
             };
             let set = cluster.all().filter(votes).fold(0, |set, node| set | 1 << node);
             if replica.members.is_quorum(set) {
-                let (me, other) = (candidate + 1, last.node + 1);
+                let me = candidate + 1;
+                let other = last.node + 1;
                 let text = format!(
                     "n{me} lacks entry {index}, which n{other} has committed, and can be elected by {}",
                     Nodes(set)
@@ -233,7 +253,8 @@ impl Safety {
 }
 
 fn restart(changed: &Changed, now: &Replica) -> Option<Broken> {
-    let (node, disk) = (changed.node + 1, &changed.before.durable);
+    let node = changed.node + 1;
+    let disk = &changed.before.durable;
     let text = if now.term < disk.term {
         format!("n{node} had term {} on its disk, and starts in term {}", disk.term, now.term)
     } else if now.term == disk.term && disk.vote.is_some() && now.vote != disk.vote {
@@ -249,7 +270,8 @@ fn restart(changed: &Changed, now: &Replica) -> Option<Broken> {
 }
 
 fn one_vote(changed: &Changed, now: &Replica) -> Option<Broken> {
-    let (before, node) = (&changed.before, changed.node + 1);
+    let before = &changed.before;
+    let node = changed.node + 1;
     let vote = before.vote.filter(|_| now.term == before.term && now.vote != before.vote)?;
     let text = format!("n{node} has voted for n{} in term {}, and goes back on it", vote + 1, now.term);
     Some((Safe::OneVotePerTerm, text))
@@ -257,7 +279,8 @@ fn one_vote(changed: &Changed, now: &Replica) -> Option<Broken> {
 
 fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
     let node = &cluster.nodes[usize::from(changed.node)];
-    let (length, round) = (node.replica.length, node.replica.log_term);
+    let length = node.replica.length;
+    let round = node.replica.log_term;
     // Where entries have no term, the whole log has that of the round in which it was accepted.
     if node.entry(length).is_some_and(|entry| entry.term == 0 && entry.hash != 0) {
         let differs = |other: &NodeId| {
@@ -265,7 +288,8 @@ fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
             let shared = length.min(its.replica.length);
             its.replica.log_term == round && !node.agrees(shared, its.at(shared))
         };
-        let (me, other) = (changed.node + 1, cluster.all().find(differs)? + 1);
+        let me = changed.node + 1;
+        let other = cluster.all().find(differs)? + 1;
         let text = format!("n{other} and n{me} have accepted different logs in round {round}");
         return Some((Safe::LogsMatch, text));
     }
@@ -274,7 +298,9 @@ fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
         for other in cluster.all() {
             let its = cluster.nodes[usize::from(other)].entry(index);
             if its.is_some_and(|its| its.term == entry.term && its.hash != entry.hash) {
-                let (me, other, term) = (changed.node + 1, other + 1, entry.term);
+                let me = changed.node + 1;
+                let other = other + 1;
+                let term = entry.term;
                 let text =
                     format!("n{other} and n{me} have entry {index} of term {term}, and differ up to it");
                 return Some((Safe::LogsMatch, text));
@@ -285,7 +311,8 @@ fn logs_match(cluster: &Cluster, changed: &Changed) -> Option<Broken> {
 }
 
 fn shrinks(changed: &Changed, now: &Replica) -> Option<Broken> {
-    let (node, before) = (changed.node + 1, &changed.before);
+    let node = changed.node + 1;
+    let before = &changed.before;
     let text = if now.commit > now.length {
         format!("n{node} has committed {}, but its log has {}", entries(now.commit), entries(now.length))
     } else if before.up && now.commit < before.commit {
@@ -294,25 +321,4 @@ fn shrinks(changed: &Changed, now: &Replica) -> Option<Broken> {
         return None;
     };
     Some((Safe::CommitNeverShrinks, text))
-}
-
-/// So many entries, for people.
-pub(crate) fn entries(count: u64) -> String {
-    match count {
-        0 => "no entry".to_owned(),
-        1 => "1 entry".to_owned(),
-        _ => format!("{count} entries"),
-    }
-}
-
-/// A set of nodes for people: `n1,n3`.
-struct Nodes(u64);
-
-impl std::fmt::Display for Nodes {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for (at, node) in bits(self.0).enumerate() {
-            write!(f, "{}n{}", if at > 0 { "," } else { "" }, node + 1)?;
-        }
-        f.write_str(if self.0 == 0 { "nobody" } else { "" })
-    }
 }

@@ -1,4 +1,5 @@
-//! The lenses `message`, `persistence` and `detailed` of replicated logs: the nodes, and what only the world knows.
+//! The lenses `message`, `persistence` and `detailed` of replicated logs: the nodes, and what only the world
+//! knows.
 
 use crate::Replicated;
 use crate::cluster::Cluster;
@@ -69,16 +70,26 @@ impl Wholes {
 
 fn code<S: Replicated>(cluster: &Cluster, seen: &Seen<'_, S>, detail: Detail) -> u64 {
     let mut hasher = StableHasher::default();
-    detail.digest_replicas(cluster, |_| 0, &mut hasher);
+    hash_nodes(cluster, detail, &mut hasher);
     for node in cluster.all() {
-        let mut kinds = 0;
-        cluster.waiting(node, &mut |message| kinds |= 1 << message.kind);
-        hasher.write_u32(kinds);
+        hasher.write_u32(waiting_kinds(cluster, node));
         if detail == Detail::Detailed {
             hasher.write_u64(timers_and_buffers(seen, node));
         }
     }
     hasher.finish()
+}
+
+/// Hashes the state of all nodes. It stands apart from [`code`], so that it compiles once for all targets.
+fn hash_nodes(cluster: &Cluster, detail: Detail, hasher: &mut StableHasher) {
+    detail.digest_replicas(cluster, |_| 0, hasher);
+}
+
+/// Bit set of the kinds of messages that wait for a node.
+fn waiting_kinds(cluster: &Cluster, node: NodeId) -> u32 {
+    let mut kinds = 0;
+    cluster.waiting(node, &mut |message| kinds |= 1 << message.kind);
+    kinds
 }
 
 /// A node's own timers and buffers, and how many messages wait for it, heartbeats and stale ones included.

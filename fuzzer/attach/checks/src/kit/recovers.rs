@@ -1,0 +1,33 @@
+//! The kit's answers to the questions of a recovery.
+
+use super::Replication;
+use crate::Replicated;
+use crate::progress::waits_for;
+use misrule_models::{NodeId, Replicas};
+use misrule_world::{Recovering, Recovers, Recovery};
+
+impl<S: Replicated> Recovers<S> for Replication<S> {
+    fn policy(&self) -> Recovery {
+        self.memory.progress.as_ref().map_or_else(Recovery::default, |progress| progress.policy.clone())
+    }
+
+    /// If all nodes are back, each must have committed something new; otherwise a majority.
+    fn progressed(&self, now: &Recovering<'_, S>) -> bool {
+        let Some(progress) = &self.memory.progress else { return false };
+        progress.is_made(&self.memory.cluster, now.core)
+    }
+
+    /// The entries that nodes have yet to commit.
+    fn remaining(&self, now: &Recovering<'_, S>) -> Option<u64> {
+        let progress = self.memory.progress.as_ref()?;
+        Some(progress.remaining(&self.memory.cluster, now.core))
+    }
+
+    fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {
+        waits_for(&self.memory.cluster, node)
+    }
+
+    fn stopped(&self, _: &Recovering<'_, S>, node: NodeId) -> bool {
+        self.memory.cluster.replica(node).halted
+    }
+}

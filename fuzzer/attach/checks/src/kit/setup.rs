@@ -1,0 +1,47 @@
+//! Reads the kit's part of a setup: the lenses to compute, and the properties to leave out.
+
+use super::memory::Memory;
+use super::predicates::granularity;
+use crate::cluster::Cluster;
+use crate::lenses::Lenses;
+use crate::safety::{PROPERTIES, Safety};
+use crate::whole::Wholes;
+use misrule_models::model_lens_name;
+use misrule_models::predicates::Tracker;
+use misrule_world::{Setting, Setup, SetupError};
+
+/// The setting that switches properties off.
+const WITHOUT: &str = "without";
+/// Its word for all of them.
+const ALL: &str = "all";
+
+/// The setting that switches properties off.
+pub(crate) fn without() -> Setting {
+    let words = std::iter::once(ALL).chain(PROPERTIES.iter().map(|(name, _)| *name)).collect();
+    Setting::some_of(WITHOUT, words, "properties that are not checked")
+}
+
+/// The kit's state before its first execution, and its lenses.
+pub(super) fn read(setup: &Setup) -> Result<(Memory, Lenses), SetupError> {
+    let mut lenses = Lenses::default();
+    lenses.wholes = Wholes::new(&setup.lenses);
+    let mut tracker = Tracker::default();
+    for (position, name) in setup.lenses.iter().enumerate() {
+        // The model comes later, in `Replication::follows`, and brings its lenses along.
+        let is_at_model = model_lens_name(name).is_some();
+        if let Some(granularity) = granularity(name)? {
+            tracker.push(position as u8, granularity);
+        } else if !is_at_model && !lenses.push(position as u8, name) {
+            return Err(no_such_lens(name));
+        }
+    }
+    let is_off = |name: &str| setup.settings.has(WITHOUT, ALL) || setup.settings.has(WITHOUT, name);
+    let off = (0..).zip(PROPERTIES).filter(|(_, (name, _))| is_off(name));
+    let safety = Safety::without(off.fold(0, |set, (at, _)| set | 1 << at));
+    let memory = Memory { cluster: Cluster::default(), safety, progress: None, tracker };
+    Ok((memory, lenses))
+}
+
+pub(crate) fn no_such_lens(name: &str) -> SetupError {
+    SetupError(format!("there is no lens `{name}`"))
+}
