@@ -1,7 +1,8 @@
-//! The persistence audit: the same operations and crash choices under several contracts, to see which failures
-//! a contract that promises too much would hide.
+//! The persistence audit: the same operations and crash choices under several contracts, to see which
+//! failures a contract that promises too much would hide.
 
-use crate::execute::{Chooser, Execution, Misfit, Mode, TailChooser, Unwatched, execute};
+use crate::execute::{Chooser, Misfit, Mode, TailChooser, execute};
+use crate::execution::{Execution, Unwatched};
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, Contract, FaultProfile, Report, Run, Schedule, Tail, Violation, Watch, mix};
 
@@ -46,12 +47,13 @@ pub struct Audit {
     pub rows: Vec<AuditRow>,
 }
 
-/// Executes the same schedules under several contracts, given as worlds of one target. A schedule is drawn under the
-/// last contract, which should permit most; under the others its choices are executed again, without what the
-/// contract excludes: crashes keep what it makes them keep. Where that goes on beyond the violation that ended the
-/// drawn execution, the rest is drawn.
+/// Executes the same schedules under several contracts, given as worlds of one target.
 ///
-/// `go_on` is asked after each schedule; when it says no, the audit is of what was done so far.
+/// Each schedule is drawn under the last contract, which should permit the most. The other contracts execute
+/// its choices again, without those that they exclude; a crash keeps whatever the contract makes it keep. If
+/// such an execution gets past the violation that ended the drawn one, the rest is drawn.
+///
+/// `go_on` is asked after each schedule. If it says no, the audit covers the schedules so far.
 pub fn audit(
     runs: &mut [Box<dyn Run>],
     options: AuditOptions,
@@ -61,6 +63,7 @@ pub fn audit(
     let mut execution = Execution::default();
     for number in 1..=options.executions {
         let mut drawn: Option<Vec<Choice>> = None;
+        // The last contract goes first, because it draws the schedule.
         for (at, run) in runs.iter_mut().enumerate().rev() {
             let choices = match &drawn {
                 None => Vec::new(),
@@ -79,7 +82,7 @@ pub fn audit(
     audit
 }
 
-/// Executes choices and draws what is missing of the length.
+/// Executes choices, and then draws more until the execution has its full length.
 fn execute_one(
     run: &mut dyn Run,
     options: AuditOptions,
@@ -97,7 +100,7 @@ fn execute_one(
     execute(run, mode, choices, chooser, &mut Unwatched, &mut Report::default(), out);
 }
 
-/// Enters the violation of an execution, if there is one.
+/// Counts the violation of an execution, if there is one.
 fn note(audit: &mut Audit, contract: usize, number: u64, execution: &mut Execution) {
     let Some(violation) = execution.violation.take() else { return };
     let fingerprint = Fingerprint::of(&violation);
@@ -115,16 +118,18 @@ fn note(audit: &mut Audit, contract: usize, number: u64, execution: &mut Executi
         audit.rows.len() - 1
     });
     let row = &mut audit.rows[at];
+    // The earliest contract promises the most, so its schedule is the strongest evidence.
     if contract < row.contract {
         row.contract = contract;
         row.choices.clone_from(&execution.choices);
     }
     row.executions[contract] += 1;
     row.first[contract].get_or_insert(number);
+    assert!(row.executions[contract] <= number, "a schedule runs once under each contract");
 }
 
-/// Those of the choices that the contract does not exclude. The world would skip the others, but then contracts that
-/// exclude more would get fewer steps: what is missing is drawn.
+/// The choices that the contract allows. The world would skip the others, but then a stricter contract would
+/// get fewer steps. Removing them here lets the tail make up for them.
 fn fitting(choices: &[Choice], contract: &Contract) -> Vec<Choice> {
     let allowed = |choice: &&Choice| match choice {
         Choice::Disk { outcome, .. } => contract.disk.allows(*outcome),

@@ -1,8 +1,7 @@
-//! Keeps what an execution did while it runs. Nodes that are processes take long to replay and may never fail the same way again,
-//! so their failures are reported from the execution that failed.
+//! Keeps what an execution did while it runs. Nodes that are processes take long to replay and may never fail
+//! the same way again, so their failures are reported from the execution that failed.
 
-use crate::execute::Watcher;
-use crate::recover::{Recovered, RecoveryEnd};
+use crate::execution::{Recovered, RecoveryEnd, Watcher};
 use crate::replay::{Replay, Step, Trace};
 use misrule_world::{Choice, Report, Run, Violation, Vocabulary};
 use serde::{Deserialize, Serialize};
@@ -11,16 +10,11 @@ use std::collections::BTreeSet;
 /// Beyond this many bytes of messages and logs, the oldest steps lose theirs.
 const BYTES_MAX: usize = 64 << 20;
 
-/// Whether the nodes are processes. Only those send kinds of messages that nobody has listed.
-pub(crate) fn has_processes(run: &dyn Run) -> bool {
-    run.about().vocabulary.open_kinds
-}
-
 /// The steps of an execution that failed, with the nodes' logs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Capture {
     trace: Trace,
-    /// The names of its messages' kinds, which the process that reads it may not have met.
+    /// The names of its messages' kinds. The process that reads the capture may never have seen them.
     kinds: Vec<String>,
 }
 
@@ -32,7 +26,7 @@ impl Capture {
         Self { kinds: kinds.map(str::to_owned).collect(), trace }
     }
 
-    /// Its steps. From now on, `vocabulary` has the names of their messages.
+    /// Its steps. Also adds the names of their messages to `vocabulary`.
     pub fn trace(&self, vocabulary: &Vocabulary) -> &Trace {
         for name in &self.kinds {
             vocabulary.kind(name);
@@ -67,6 +61,7 @@ impl Capture {
 #[derive(Clone, Debug, Default)]
 pub struct Capturing {
     trace: Trace,
+    /// The size of the messages and logs in `trace`.
     bytes: usize,
     /// How many steps have lost their text.
     stripped: usize,
@@ -88,24 +83,28 @@ impl Capturing {
 
     #[inline(never)]
     fn push(&mut self, number: u32, report: &Report, recovery: bool) {
-        let bytes =
-            |step: &Step| step.told.log.iter().chain(&step.told.effects).map(String::len).sum::<usize>();
         if number == 0 {
             *self = Self::default();
         }
         let Some(step) = Step::of(number, report, recovery) else { return };
-        self.bytes += bytes(&step);
+        self.bytes += text_bytes(&step);
+        // The failure is at the end, so the oldest text is the least useful. The steps themselves stay.
         while self.bytes > BYTES_MAX
             && let Some(oldest) = self.trace.steps.get_mut(self.stripped)
         {
-            self.bytes -= bytes(oldest);
+            self.bytes -= text_bytes(oldest);
             let note = format!("(misrule keeps the last {} MiB of messages and logs)", BYTES_MAX >> 20);
             oldest.told.log = Vec::from_iter((self.stripped == 0).then_some(note));
             oldest.told.effects = Vec::new();
             self.stripped += 1;
         }
+        debug_assert!(self.stripped <= self.trace.steps.len());
         self.trace.steps.push(step);
     }
+}
+
+fn text_bytes(step: &Step) -> usize {
+    step.told.log.iter().chain(&step.told.effects).map(String::len).sum()
 }
 
 impl Watcher for Capturing {

@@ -29,19 +29,19 @@ impl Difference {
     ) -> Self {
         let length = first.len().max(second.len());
         let step = (0..length).find(|at| first.get(*at) != second.get(*at)).unwrap_or(length);
-        let (first, second) = (first.get(step), second.get(step));
+        let first = first.get(step);
+        let second = second.get(step);
         let line = |lines: Option<&Vec<String>>, at: usize| match lines {
             None => "the execution has ended".to_owned(),
             Some(lines) => lines.get(at).cloned().unwrap_or_else(|| "nothing more".to_owned()),
         };
-        let all = |lines: Option<&Vec<String>>| lines.map_or(0, Vec::len);
-        let at =
-            (0..all(first).max(all(second))).find(|at| line(first, *at) != line(second, *at)).unwrap_or(0);
+        let lines_max = first.map_or(0, Vec::len).max(second.map_or(0, Vec::len));
+        let at = (0..lines_max).find(|at| line(first, *at) != line(second, *at)).unwrap_or(0);
         Self { execution, step, first: line(first, at), second: line(second, at), choices }
     }
 }
 
-/// What two executions are compared by: the choice of a step, its effects and the fields that it changed, a line each.
+/// The lines by which a step is compared: its choice, its effects and the fields that it changed.
 fn step_lines(step: &Step, vocabulary: &Vocabulary) -> Vec<String> {
     let choice = step.choice.map(|choice| choice_line(vocabulary, choice));
     let changes = step.told.changes.iter().map(|change| {
@@ -51,9 +51,10 @@ fn step_lines(step: &Step, vocabulary: &Vocabulary) -> Vec<String> {
     choice.into_iter().chain(step.told.effects.iter().cloned()).chain(changes).collect()
 }
 
+/// Everything is on, because any part of an adapter may be the one that is not deterministic.
 const WATCH: Watch = Watch { keys: true, model: true, conformance: true, trace: true };
 
-/// The random schedules of a check. Another process with the same ones executes the same.
+/// The random schedules of a check. Equal values give equal executions, also in another process.
 #[derive(Clone, Copy, Debug)]
 pub struct Schedules {
     /// What all of them are drawn from.
@@ -91,17 +92,21 @@ impl Schedules {
         executions: u64,
         goes_on: &mut dyn FnMut(&Replay) -> bool,
     ) -> Result<u64, Box<Difference>> {
-        let (seed, mut digest) = (self.seed, 0);
+        let seed = self.seed;
+        let mut digest = 0;
         for execution in 1..=executions {
             let first = replay(one, seed, &self.schedule(execution), WATCH, false, &mut |_, _| {});
             if !goes_on(&first) {
                 break;
             }
+            // The second world gets the executed choices. If it drew its own, one difference would change all
+            // later steps.
             let explicit = Schedule { choices: first.choices, tail: None };
             let second = replay(other, seed, &explicit, WATCH, false, &mut |_, _| {});
             if first.trace_hash != second.trace_hash || first.violation != second.violation {
-                // Again with everything recorded, to find the first step that differs.
-                let (first, second) = (lines(one, seed, &explicit).1, lines(other, seed, &explicit).1);
+                // Keeping steps is slow, so they are recorded only after a difference has shown.
+                let (_, first) = lines(one, seed, &explicit);
+                let (_, second) = lines(other, seed, &explicit);
                 return Err(Box::new(Difference::between(execution, explicit.choices, &first, &second)));
             }
             digest = mix(digest ^ u64::from_str_radix(&first.trace_hash, 16).unwrap_or(0));
@@ -117,7 +122,7 @@ fn lines(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> (Vec<Choice>, Vec
     (replay.choices, lines)
 }
 
-/// Executes so many random schedules twice each, on one world and on another, and returns the hash of all traces, for
+/// Executes `executions` random schedules on each of two worlds, and returns the hash of all traces, for
 /// comparison between processes.
 ///
 /// # Errors

@@ -1,10 +1,12 @@
-//! Classes of failures, by rule, with their evidence.
+//! Decides whose fault a failure is, and gives the evidence.
 
 mod spec;
 
-use crate::capture::has_processes;
-use crate::execute::{Chooser, Execution, Misfit, Mode, Unwatched, Watcher, execute};
-use crate::failure::{FULL, MODEL, PLAIN, Source};
+use crate::execute::{Chooser, Misfit, Mode, execute};
+use crate::execution::{Execution, Unwatched, Watcher};
+use crate::source::Source;
+use crate::target::{has_processes, has_specification};
+use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_models::Outcome;
 use misrule_world::{Choice, Report, Run, Violation, Watch};
 use serde::{Deserialize, Serialize};
@@ -59,25 +61,33 @@ struct Drain(u32);
 /// Enough for the messages in flight to have their effect. More would start to find unrelated bugs.
 const DRAINED_MAX: u32 = 32;
 
+impl Drain {
+    /// The deliveries that may follow an execution. A recovery ends a schedule, so none can follow it.
+    fn after(execution: &Execution) -> Self {
+        Self(if execution.recovery.is_some() { 0 } else { DRAINED_MAX })
+    }
+}
+
 impl Chooser for Drain {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.0 = self.0.checked_sub(1)?;
         let enabled = run.enabled();
         let links = (0..enabled.deliverable.len()).map(|link| enabled.ends(link));
-        let first = links
-            .filter(|(from, to)| enabled.reach(*from, *to) > 0)
-            .filter_map(|(from, to)| enabled.links.waiting(from, to).next());
-        first.min_by_key(|(_, sent_at)| *sent_at).map(|(message, _)| Choice::Deliver(message))
+        let open = links.filter(|(from, to)| enabled.reach(*from, *to) > 0);
+        let fronts = open.filter_map(|(from, to)| enabled.links.waiting(from, to).next());
+        let (oldest, _) = fronts.min_by_key(|(_, sent_at)| *sent_at)?;
+        Some(Choice::Deliver(oldest))
     }
 }
 
-/// Classifies a minimized failure by executing it a few more times. Returns the class and one sentence of evidence.
+/// Classifies a minimized failure by executing it a few more times. Returns the class and one sentence of
+/// evidence.
 pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[Choice]) -> (Class, String) {
     let source = Source::of(violation);
     if source == Some(Source::CheckerPanic) {
         return (Class::Adapter, "the target's checker, model or mapping panicked".to_owned());
     }
-    let is_followed = run.about().tally.of_spec().is_some();
+    let is_followed = has_specification(run);
     if has_processes(run) {
         let verdict = of_processes(violation);
         return if is_followed {
@@ -98,7 +108,8 @@ pub fn classify(run: &mut dyn Run, seed: u64, violation: &Violation, choices: &[
     spec::second_opinion(run, seed, choices, verdict)
 }
 
-/// The class where nodes are processes. It takes no execution: they have no adapter or model, and need not repeat themselves.
+/// The class if nodes are processes. It needs no execution: processes have no adapter or model, and a replay
+/// may differ.
 pub(crate) fn of_processes(violation: &Violation) -> (Class, String) {
     let (class, evidence) = match Source::of(violation) {
         Some(Source::CheckerPanic | Source::Panic) => {
@@ -116,7 +127,7 @@ pub(crate) fn of_processes(violation: &Violation) -> (Class, String) {
     (class, evidence.to_owned())
 }
 
-/// The class by what the target's checkers and its Rust model say, which `watched` turns on.
+/// The class according to the target's checkers and its Rust model, which `watched` turns on.
 fn by_checkers(
     run: &mut dyn Run,
     seed: u64,
@@ -127,12 +138,14 @@ fn by_checkers(
     let source = Source::of(violation);
     let before = run.about().tally;
     let mut watch = PropertyWatch::default();
-    let (mut first, mut second) = (Execution::default(), Execution::default());
+    let mut first = Execution::default();
+    let mut second = Execution::default();
     let mut report = Report::default();
     let mode = Mode { seed, watch: watched, misfit: Misfit::Skip };
     execute(run, mode, choices, None, &mut watch, &mut report, &mut first);
     let after = run.about().tally;
     execute(run, mode, choices, None, &mut Unwatched, &mut report, &mut second);
+    // All evidence below comes from replays, so it is worthless if they differ.
     if first.choices != second.choices || first.violation != second.violation {
         return (Class::Adapter, "two replays in a row differ".to_owned());
     }
@@ -142,6 +155,7 @@ fn by_checkers(
         let text = "the implementation takes a step that the mapping does not know: either it must not, or the mapping lacks it";
         return (Class::Unsure, text.to_owned());
     }
+    // The protocol is to blame only if the model took every step. After a refusal it is in another state.
     if let Some(property) = watch.broken.filter(|_| followed == walked) {
         let text = format!(
             "its model takes the same {walked} steps and breaks `{property}`; either the protocol is wrong, or it needs \
@@ -150,17 +164,16 @@ fn by_checkers(
         return (Class::Protocol, text);
     }
     if matches!(source, Some(Source::Refusal | Source::Conformance | Source::ModelProperty)) {
-        // A recovery ends a schedule, so nothing can be delivered after it.
-        let mut drain = Drain(if first.recovery.is_some() { 0 } else { DRAINED_MAX });
+        // The mapping may be wrong. So let the messages in flight arrive, and see whether a checker that
+        // needs no mapping fails too.
+        let mut drain = Drain::after(&first);
         let mode = Mode { watch: PLAIN, ..mode };
         execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut report, &mut second);
-        // If it fails alike without the model, it is a checker of the target that has the name of one of ours.
+        // A violation that shows without the model comes from a checker of the target that shares a name with
+        // ours.
         if second.violation.as_ref() != Some(violation) {
-            return by_model(
-                "model",
-                second.violation.as_ref(),
-                second.steps().saturating_sub(first.steps()),
-            );
+            let later = second.steps().saturating_sub(first.steps());
+            return by_model("model", second.violation.as_ref(), later);
         }
     }
     if followed == 0 {
@@ -179,12 +192,12 @@ fn by_checkers(
     (Class::Implementation, text)
 }
 
-/// The class of a failure that the model or the specification reports. `independent` is what fails without that `judge`, `later`
-/// steps after it.
-fn by_model(judge: &str, independent: Option<&Violation>, later: u32) -> (Class, String) {
+/// The class of a failure that `checker`, the model or the specification, reports. `independent` is the
+/// violation that shows without that checker, `later` steps after it.
+fn by_model(checker: &str, independent: Option<&Violation>, later: u32) -> (Class, String) {
     let Some(independent) = independent.filter(|it| Source::of(it) != Some(Source::CheckerPanic)) else {
         let text =
-            format!("only the {judge} objects; check that the mapping reports the last step correctly");
+            format!("only the {checker} objects; check that the mapping reports the last step correctly");
         return (Class::ImplementationOrMapping, text);
     };
     let when = match later {
@@ -192,5 +205,5 @@ fn by_model(judge: &str, independent: Option<&Violation>, later: u32) -> (Class,
         1 => "one delivery later".to_owned(),
         _ => format!("{later} deliveries later"),
     };
-    (Class::Implementation, format!("without the {judge}, `{}` fails {when}", independent.property))
+    (Class::Implementation, format!("without the {checker}, `{}` fails {when}", independent.property))
 }

@@ -1,10 +1,11 @@
-//! Every state that a crash may leave, of every disk operation of a short workload: each is recovered from, and
-//! checked by the checkers of a campaign.
+//! Crashes a short workload at every disk operation, restarts from every state that the contract lets the
+//! crash leave, and runs a campaign's checkers on the result.
 //!
-//! As ALICE (Pillai et al., OSDI 2014) and Ace (Mohan et al., OSDI 2018) do for file systems: exhaustive within
-//! bounds instead of random. What a crash may leave is what the contract permits.
+//! The exploration is exhaustive within bounds instead of random, as ALICE (Pillai et al., OSDI 2014) and Ace
+//! (Mohan et al., OSDI 2018) are for file systems.
 
-use crate::execute::{Execution, Misfit, Mode, execute_explicit};
+use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, Keep, NodeId, Run, Violation, Watch};
 use std::collections::BTreeSet;
@@ -12,11 +13,11 @@ use std::collections::BTreeSet;
 /// Bounds of an exploration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CrashOptions {
-    /// Sets of units gone through at one crash point.
+    /// The most sets of units to try at one crash point.
     pub sets_max: usize,
     /// How many crashes in a row: 1 is a crash of the workload, 2 also one in the middle of each recovery.
     pub crashes: u32,
-    /// Executions of all together; a workload that needs more is not explored to its end.
+    /// The most executions in all. A workload that needs more is not explored to its end.
     pub executions_max: u64,
 }
 
@@ -26,7 +27,7 @@ impl Default for CrashOptions {
     }
 }
 
-/// What an exploration went through.
+/// The counts of an exploration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CrashCounts {
     /// Crash points: between two disk operations of a call, and after each call.
@@ -61,16 +62,17 @@ pub struct BrokenStates {
 /// The result of an exploration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CrashReport {
-    /// What was gone through.
+    /// How much was explored.
     pub counts: CrashCounts,
     /// What failed, in the order found.
     pub broken: Vec<BrokenStates>,
 }
 
-/// Recovers from every state that the contract permits at every disk operation of a workload. After the restart
-/// the rest of the workload is executed; choices of it that cannot apply any more are skipped.
+/// Recovers from every state that the contract permits at every disk operation of a workload. After the
+/// restart it executes the rest of the workload, and skips the choices that cannot apply.
 ///
-/// `go_on` is asked after each crash point; when it says no, the report is of what was done so far, not complete.
+/// `go_on` is asked after each crash point. If it says no, the report covers the points so far and is not
+/// complete.
 ///
 /// # Errors
 /// When the workload itself fails, without any crash added: its violation.
@@ -98,10 +100,12 @@ pub fn crash_states(
     if let Some(violation) = explorer.execution.violation.take() {
         return Err(Box::new(violation));
     }
+    // Crash points belong to the calls that really ran, so skipped and repaired choices are settled first.
     let workload = explorer.execution.choices.clone();
     let mut before = Vec::with_capacity(workload.len() + 4);
     for (at, choice) in workload.iter().enumerate() {
         explorer.call(&mut before, *choice, &workload[at + 1..], options.crashes);
+        debug_assert_eq!(before.len(), at, "`call` restores the prefix");
         before.push(*choice);
     }
     explorer.report.counts.images = explorer.images.len() as u64;
@@ -120,16 +124,18 @@ struct Explorer<'a> {
 }
 
 impl Explorer<'_> {
-    /// Crashes the node of a call after each of its disk operations, and after the call. `before` comes back
-    /// as it was.
+    /// Crashes the node of a call after each of its disk operations, and after the call. Leaves `before` as
+    /// it was.
     fn call(&mut self, before: &mut Vec<Choice>, call: Choice, rest: &[Choice], crashes: u32) {
         let Some(node) = call.caller() else { return };
         let start = before.len();
+        // The number of operations is not known in advance. The node survives the first point beyond the last
+        // one.
         for at in 1..=u16::MAX {
             let point = |keep| Choice::CrashAt { node, at, keep };
             before.extend([point(Keep::NONE), call]);
             let holds = self.execute(before);
-            // What a point that fails by itself could leave is not known.
+            // A checker ended the execution, so the states of this point stay unknown.
             self.report.counts.complete &= holds;
             let dies = holds && self.run.enabled().up & (1 << node) == 0;
             if dies {
@@ -147,8 +153,8 @@ impl Explorer<'_> {
         before.truncate(start);
     }
 
-    /// Recovers from every state of one crash point: the choice at `crash` in `choices` is replaced by `point`
-    /// with what the crash keeps.
+    /// Recovers from every state of one crash point. For each state, `point` makes the choice that replaces
+    /// the one at `crash` in `choices`.
     fn states(
         &mut self,
         choices: &mut Vec<Choice>,
@@ -158,6 +164,7 @@ impl Explorer<'_> {
         rest: &[Choice],
         crashes: u32,
     ) {
+        debug_assert!(matches!(choices[crash], Choice::Crash { .. } | Choice::CrashAt { .. }));
         let found = self.run.crash_states(node, self.options.sets_max);
         let counts = &mut self.report.counts;
         counts.points += 1;
@@ -176,6 +183,7 @@ impl Explorer<'_> {
             let holds = self.execute(choices);
             self.report.counts.failing += u64::from(!holds);
             choices.truncate(length);
+            // A restart repairs the disk, so a crash in the middle of it leaves states of its own.
             if crashes > 1 && holds {
                 self.call(choices, Choice::Restart { node }, rest, crashes - 1);
             }

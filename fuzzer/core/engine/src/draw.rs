@@ -1,23 +1,26 @@
-//! Draws choices from a world's enabled choices by weight: the generator behind tails and every random strategy.
+//! Draws choices from a world's enabled choices by weight: the generator behind tails and every random
+//! strategy.
 
 use crate::draw_clients::{self, Operations};
 use crate::draw_disk;
 use crate::draw_links::{self, Pending};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, MessageId, NodeId, Rng};
 
-/// How much likelier than usual these kinds of choices are: each execution draws one of the factors. Systems differ, and
-/// so do bugs: no fixed rate suits them all.
+/// Each execution multiplies the weights of these kinds by one of their factors. No fixed rate suits all
+/// systems and all bugs.
 const RATES: [(ChoiceKind, [u32; 4]); 3] = [
     (ChoiceKind::Request, [1, 1, 3, 9]),
     (ChoiceKind::Timer, [1, 1, 1, 2]),
     (ChoiceKind::Crash, [1, 1, 2, 5]),
 ];
 
-/// A message on a slow link is drawn so many times less often.
+/// A message on a slow link is drawn this many times less often.
 const SLOWER: u32 = 16;
 
-/// Draws enabled choices. An isolation is drawn as a whole and expands to plain cuts, one a step, so that the
-/// minimizer can take it apart; a swizzle expands to plain clogs, with other choices between them.
+/// Draws enabled choices.
+///
+/// A *macro* is drawn as a whole and expands to plain choices, one per step, so that the minimizer can take
+/// it apart. An isolation expands to cuts. A swizzle expands to clogs, with other choices between them.
 #[derive(Clone, Debug)]
 pub struct Drawer {
     profile: FaultProfile,
@@ -27,13 +30,14 @@ pub struct Drawer {
     rates: [u32; RATES.len()],
     operations: Operations,
     pending: Pending,
-    /// For each link whether it is slow in this execution; empty where none is.
+    /// For each link, whether it is slow in this execution; empty if the profile has no slow links.
     slow: Vec<bool>,
-    /// The kinds that the contract and the target's names leave possible: bit set.
+    /// Bit set of the kinds that the contract and the target's vocabulary allow.
     possible: u32,
-    /// Which kinds had something to offer when the table was made: bit set.
+    /// Bit set of the kinds that `table` was made for.
     offered: u32,
-    /// These kinds with their weights, each added to those before it: seldom another one than the step before.
+    /// Those kinds, each with the running sum of the weights. It is cached because most steps offer the same
+    /// kinds as the step before.
     table: Vec<(u32, ChoiceKind)>,
 }
 
@@ -53,13 +57,16 @@ impl Drawer {
         }
     }
 
-    /// Forgets what is left of a macro choice, and draws what is to hold for an execution. Call it before each one.
+    /// Drops the rest of any macro, and draws the weights of an execution. Call it before each execution.
     pub fn reset(&mut self, enabled: &Enabled, rng: &mut Rng) {
         self.pending.clear();
         let faults = self.profile.weights(rng);
         let rates = RATES.map(|(_, factors)| factors[rng.below(factors.len() as u32) as usize]);
-        if (faults, rates) != (self.faults, self.rates) {
-            (self.faults, self.rates, self.offered) = (faults, rates, 0);
+        // The table stays valid as long as the weights do.
+        if faults != self.faults || rates != self.rates {
+            self.faults = faults;
+            self.rates = rates;
+            self.offered = 0;
             self.table.clear();
         }
         draw_links::slow_links(&self.faults, enabled, rng, &mut self.slow);
@@ -68,7 +75,7 @@ impl Drawer {
             ChoiceKind::Request => self.operations.any(),
             ChoiceKind::Draw => !enabled.draws.is_empty(),
             ChoiceKind::Cut | ChoiceKind::Clog => enabled.nodes > 1,
-            // It ends an execution.
+            // A recovery ends the execution, and the campaign decides when that happens.
             ChoiceKind::Recover => false,
             ChoiceKind::Retry => !enabled.asks_once,
             kind => enabled.contract.allows(*kind),
@@ -78,6 +85,13 @@ impl Drawer {
 
     /// An enabled choice, or `None` when nothing at all can happen.
     pub fn pick(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let choice = self.pick_by_weight(enabled, rng);
+        debug_assert!(choice.is_none_or(|choice| is_enabled(enabled, choice)), "{choice:?} is not enabled");
+        choice
+    }
+
+    #[inline]
+    fn pick_by_weight(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if let Some(choice) = self.pending.next(enabled) {
             return Some(choice);
         }
@@ -89,6 +103,7 @@ impl Drawer {
         // A kind may turn out to have nothing to offer, such as a cut where every link is cut already.
         for _ in 0..DRAWS {
             let found = match self.drawn(rng.below(total)) {
+                // Most picks are deliveries, so they skip the call of `choice`.
                 ChoiceKind::Deliver if self.slow.is_empty() => message(enabled, rng).map(Choice::Deliver),
                 kind => self.choice(kind, enabled, rng),
             };
@@ -96,7 +111,7 @@ impl Drawer {
                 return found;
             }
         }
-        // Perhaps all that waits is on slow links.
+        // Every waiting message may be on a slow link. That must not end the execution.
         message(enabled, rng).map(Choice::Deliver)
     }
 
@@ -110,12 +125,17 @@ impl Drawer {
         &self.faults
     }
 
-    /// A choice of that kind whatever its weight, or `None` when it has nothing to offer now.
+    /// A choice of that kind whatever its weight, or `None` if there is none now.
     pub fn of_kind(&mut self, kind: ChoiceKind, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if self.offered(enabled) & bit(kind) == 0 { None } else { self.choice(kind, enabled, rng) }
+        if self.offered(enabled) & bit(kind) == 0 {
+            return None;
+        }
+        let choice = self.choice(kind, enabled, rng);
+        debug_assert!(choice.is_none_or(|choice| is_enabled(enabled, choice)), "{choice:?} is not enabled");
+        choice
     }
 
-    /// A client asks this node, which runs: a request or a retry.
+    /// A request or a retry at this node, which must be running.
     pub fn ask(&self, kind: ChoiceKind, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         match kind {
             _ if self.offered(enabled) & bit(kind) == 0 => None,
@@ -127,6 +147,7 @@ impl Drawer {
     /// A crash of this node, which [may crash](Enabled::may_crash).
     pub fn crash(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let crash = draw_disk::crash(node, enabled, rng, &mut self.pending);
+        // A crash point hits the node's next call, and nodes write the most in local steps.
         if matches!(crash, Choice::CrashAt { .. })
             && let Some(local) = local_of(node, enabled, rng)
         {
@@ -135,24 +156,22 @@ impl Drawer {
         crash
     }
 
-    /// Which kinds have something to offer now: bit set.
+    /// Bit set of the kinds that may have a choice now.
     fn offered(&self, enabled: &Enabled) -> u32 {
         let mut offered = self.possible;
-        let mut unless = |enabled: bool, kinds: u32| offered &= if enabled { u32::MAX } else { !kinds };
-        unless(
-            enabled.waiting > 0,
-            bit(ChoiceKind::Deliver) | bit(ChoiceKind::Drop) | bit(ChoiceKind::Duplicate),
-        );
-        unless(enabled.timers_set > 0, bit(ChoiceKind::Timer));
-        unless(enabled.locals_enabled > 0, bit(ChoiceKind::Local));
-        unless(enabled.can_ask(), bit(ChoiceKind::Request));
-        unless(enabled.up != 0 && enabled.has_crashes(), bit(ChoiceKind::Crash));
-        unless(enabled.up != 0, bit(ChoiceKind::Retry) | bit(ChoiceKind::Jump));
-        unless(enabled.clients_waiting != 0, bit(ChoiceKind::Retry) | bit(ChoiceKind::Abandon));
-        unless(enabled.up != enabled.all_nodes(), bit(ChoiceKind::Restart));
-        unless(enabled.cuts > 0, bit(ChoiceKind::Heal));
-        unless(enabled.clogs > 0, bit(ChoiceKind::Unclog));
-        unless(draw_disk::has_outcomes(enabled), bit(ChoiceKind::Disk));
+        let mut require = |holds: bool, kinds: u32| offered &= if holds { u32::MAX } else { !kinds };
+        let of_messages = bit(ChoiceKind::Deliver) | bit(ChoiceKind::Drop) | bit(ChoiceKind::Duplicate);
+        require(enabled.waiting > 0, of_messages);
+        require(enabled.timers_set > 0, bit(ChoiceKind::Timer));
+        require(enabled.locals_enabled > 0, bit(ChoiceKind::Local));
+        require(enabled.can_ask(), bit(ChoiceKind::Request));
+        require(enabled.up != 0 && enabled.has_crashes(), bit(ChoiceKind::Crash));
+        require(enabled.up != 0, bit(ChoiceKind::Retry) | bit(ChoiceKind::Jump));
+        require(enabled.clients_waiting != 0, bit(ChoiceKind::Retry) | bit(ChoiceKind::Abandon));
+        require(enabled.up != enabled.all_nodes(), bit(ChoiceKind::Restart));
+        require(enabled.cuts > 0, bit(ChoiceKind::Heal));
+        require(enabled.clogs > 0, bit(ChoiceKind::Unclog));
+        require(draw_disk::has_outcomes(enabled), bit(ChoiceKind::Disk));
         offered
     }
 
@@ -177,12 +196,13 @@ impl Drawer {
         }
     }
 
-    /// The kind at a place of the summed weights.
+    /// The kind whose share of the summed weights contains `at`.
     fn drawn(&self, at: u32) -> ChoiceKind {
+        debug_assert!(self.table.last().is_some_and(|(total, _)| at < *total));
         self.table.iter().find(|(end, _)| at < *end).map_or(ChoiceKind::Deliver, |(_, kind)| *kind)
     }
 
-    /// A choice of that kind. Never inlined: it would drag its sums of bits into every pick.
+    /// A choice of that kind. It is never inlined, so that the common path of a pick stays small.
     #[inline(never)]
     fn choice(&mut self, kind: ChoiceKind, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         match kind {
@@ -212,13 +232,16 @@ impl Drawer {
             ChoiceKind::Draw => {
                 let name = rng.below(enabled.draws.len() as u32) as u8;
                 let node = rng.below(u32::from(enabled.nodes)) as NodeId;
-                Some(Choice::Draw { node, name, value: rng.below(enabled.draws[usize::from(name)]) })
+                let value = rng.below(enabled.draws[usize::from(name)]);
+                Some(Choice::Draw { node, name, value })
             }
             ChoiceKind::Disk => draw_disk::outcome(enabled, rng),
             ChoiceKind::Jump => {
                 let node = rng.bit_of(enabled.up)?;
-                // As often far as near, and as often back as forward.
-                let ticks = 1 + (rng.below(enabled.contract.clock.jumps) >> rng.below(4)).cast_signed();
+                // The shift makes short jumps about as likely as long ones.
+                let distance = rng.below(enabled.contract.clock.jumps);
+                let shift = rng.below(4);
+                let ticks = 1 + (distance >> shift).cast_signed();
                 Some(Choice::Jump { node, ticks: if rng.chance(1, 2) { ticks } else { -ticks } })
             }
             ChoiceKind::Abandon => draw_clients::abandon(enabled, rng),
@@ -227,7 +250,7 @@ impl Drawer {
         }
     }
 
-    /// A waiting message; seldom one on a slow link.
+    /// Delivers a waiting message. If that is on a slow link, the result is mostly `None`.
     fn deliver(&self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let id = message(enabled, rng)?;
         let slow = !self.slow.is_empty() && self.slow[enabled.link(id.from, id.to)];
@@ -235,14 +258,35 @@ impl Drawer {
     }
 }
 
-/// Draws until some kind has something to offer, at most so often.
+/// A pick draws at most this many kinds before it falls back to a delivery.
 const DRAWS: u32 = 64;
+
+/// Whether a drawn choice is enabled, and the contract allows its kind. Only assertions call it.
+fn is_enabled(enabled: &Enabled, choice: Choice) -> bool {
+    let applies = match choice {
+        Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
+            enabled.links.position(id).is_some_and(|at| at < enabled.contract.reach().into())
+        }
+        Choice::Timer { node, timer } => enabled.timers[usize::from(node)] & (1 << timer) != 0,
+        Choice::Request { node, client, .. } => enabled.is_up(node) && !enabled.is_waiting(client),
+        Choice::Retry { node, client } => enabled.is_up(node) && enabled.is_waiting(client),
+        Choice::Abandon { client } => enabled.is_waiting(client),
+        Choice::Disk { outcome, .. } => enabled.may_strike(outcome),
+        // It takes effect in a later call, and may be drawn for a node that is about to restart.
+        Choice::CrashAt { .. } => return true,
+        Choice::Recover { .. } => false,
+        _ => draw_links::still_applies(enabled, choice),
+    };
+    applies && enabled.contract.allows(choice.kind())
+}
+
+const _: () = assert!(ChoiceKind::COUNT <= u32::BITS as usize, "sets of kinds are the bits of a `u32`");
 
 fn bit(kind: ChoiceKind) -> u32 {
     1 << kind as u8
 }
 
-/// Every other time, a local step of a node that has a crash point now: in local steps nodes write the most.
+/// One of the node's local steps, half of the time.
 fn local_of(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     let locals = enabled.locals[usize::from(node)];
     if locals == 0 || rng.chance(1, 2) {
@@ -252,7 +296,7 @@ fn local_of(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     Some(Choice::Local { node, step })
 }
 
-/// A waiting message: a link by how many wait there, then one that the contract lets be the next, uniformly.
+/// A waiting message. Links count by their number of messages, so that a long queue drains faster.
 fn message(enabled: &Enabled, rng: &mut Rng) -> Option<MessageId> {
     if enabled.waiting == 0 {
         return None;
@@ -263,6 +307,7 @@ fn message(enabled: &Enabled, rng: &mut Rng) -> Option<MessageId> {
         for to in 0..enabled.nodes {
             let count = u32::from(*links.next()?);
             if at < count {
+                // The contract lets only the first `reach` messages of a link go next.
                 let reach = u32::from(enabled.contract.reach());
                 let position = if at < reach { at } else { at % reach };
                 return enabled.links.message(from, to, position as usize);
@@ -273,7 +318,7 @@ fn message(enabled: &Enabled, rng: &mut Rng) -> Option<MessageId> {
     None
 }
 
-/// The `number`-th set bit over all nodes, as node and bit. Sets are small: bits are counted one by one.
+/// The `number`-th set bit over all nodes, as node and bit. The sets are small, so it counts bits one by one.
 fn nth_of(sets: &[u32], mut number: u32) -> Option<(NodeId, u8)> {
     for (node, set) in sets.iter().enumerate() {
         let mut left = *set;

@@ -2,13 +2,14 @@
 
 use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
-/// Of ten requests so many go to the node that answered the client last.
+/// Of ten requests, this many go to the node that answered the client last. That node is probably the leader.
 const FAITHFUL: u32 = 9;
 
-/// Which operations clients ask for in an execution: every other time all, else about half of them.
+/// The operations that clients ask for in an execution. Half of the executions use all of them. The others
+/// use about half, because a frequent operation can hide a bug by undoing the state that it needs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Operations {
-    /// For each operation its weight, added to those before it.
+    /// For each operation, the running sum of the weights.
     sums: Vec<u32>,
 }
 
@@ -16,6 +17,7 @@ impl Operations {
     pub(crate) fn reset(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let all = rng.chance(1, 2);
         self.fill(enabled, || all || rng.chance(1, 2));
+        // An execution without requests would test little.
         if !self.any() {
             self.fill(enabled, || true);
         }
@@ -41,7 +43,7 @@ impl Operations {
     }
 }
 
-/// A request of this node, or of one that the client picks.
+/// A request to this node, or to one that the client picks.
 pub(crate) fn request(
     node: Option<NodeId>,
     enabled: &Enabled,
@@ -59,7 +61,7 @@ pub(crate) fn request(
     Some(Choice::Request { node, operation, argument, client })
 }
 
-/// A waiting client asks again, now a running node.
+/// A waiting client asks again, at this node.
 pub(crate) fn retry(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     Some(Choice::Retry { node, client: rng.bit_of(enabled.clients_waiting)? })
 }
@@ -69,13 +71,13 @@ pub(crate) fn abandon(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     Some(Choice::Abandon { client: rng.bit_of(enabled.clients_waiting)? })
 }
 
-/// A node other than `node`.
+/// A node other than `node`, unless that is the only one.
 pub(crate) fn peer(enabled: &Enabled, node: NodeId, rng: &mut Rng) -> NodeId {
     let other = rng.below(u32::from(enabled.nodes).saturating_sub(1)) as NodeId;
     if other >= node { (other + 1).min(enabled.nodes - 1) } else { other }
 }
 
-/// An argument of a request of the node.
+/// Draws the argument of a request to `node`.
 pub fn draw_argument(argument: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {
     match argument {
         Argument::None => 0,
@@ -85,19 +87,20 @@ pub fn draw_argument(argument: Argument, node: NodeId, enabled: &Enabled, rng: &
         Argument::Keyed { keys, values } => {
             let key = rng.below(u32::from(keys)) as u8;
             let fresh = enabled.fresh.min(u32::from(Keyed::VALUE_MAX)) as u16;
-            let (from, value) = match values {
-                KeyedValues::None => (0, 0),
-                KeyedValues::Fresh => (0, fresh),
-                KeyedValues::FromTo => (compared(enabled, key, fresh, rng), fresh),
+            let from = if values == KeyedValues::FromTo { compared(enabled, key, fresh, rng) } else { 0 };
+            let value = match values {
+                KeyedValues::None => 0,
+                KeyedValues::Fresh | KeyedValues::FromTo => fresh,
             };
             Keyed { key, from, value }.argument()
         }
     }
 }
 
-/// A value to compare with: mostly the one that was last asked to be put at the key, else one of late.
+/// The value that a compare-and-set expects. Mostly it is the last one written to the key, so that the
+/// operation can succeed. Otherwise it is a recent one, which a stale node may still hold.
 fn compared(enabled: &Enabled, key: u8, fresh: u16, rng: &mut Rng) -> u16 {
-    const LATE: u32 = 4;
+    const RECENT: u32 = 4;
     let last = enabled.recent.get(usize::from(key)).copied().unwrap_or(0);
-    if rng.chance(3, 4) { last } else { fresh.saturating_sub(1 + rng.below(LATE) as u16) }
+    if rng.chance(3, 4) { last } else { fresh.saturating_sub(1 + rng.below(RECENT) as u16) }
 }

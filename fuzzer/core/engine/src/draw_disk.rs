@@ -1,28 +1,28 @@
 //! Draws what happens to disks: crashes with what they keep, crash points, and outcomes of operations.
 //!
-//! Targets without files have logs, of which a crash keeps a prefix; there nothing else is drawn.
+//! A target without files has a log. A crash keeps a prefix of it, and nothing else is drawn.
 
 use crate::draw_links::Pending;
 use misrule_world::{Choice, DiskOutcome, Enabled, Keep, NodeId, Rng};
 
-/// Units that are named where it is not known yet how many there will be: so many for a target that writes records,
-/// up to 64 times as many for one that writes pages of small blocks.
+/// A crash point is drawn before the call, so the number of unsynced units is a guess. This many suit a
+/// target that writes records; one that writes pages of small blocks needs up to 64 times as many.
 const UNITS_GUESSED: u32 = 8;
 
-/// A crash of the node: now, or at a point of its next call; now and then of all nodes.
+/// A crash of the node: right away, or at a point of its next call. Sometimes all other nodes crash too.
 pub(crate) fn crash(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &mut Pending) -> Choice {
     if !has_files(node, enabled) {
         return draw_power_loss(node, enabled, rng);
     }
     match rng.below(16) {
+        // A power failure of the whole cluster leaves no node that could repair what the others lost.
         0 => {
             for other in (0..enabled.nodes).filter(|other| *other != node && enabled.is_up(*other)) {
-                pending.push(Choice::Crash {
-                    node: other,
-                    keep: draw_keep(enabled.unsynced[usize::from(other)].into(), rng),
-                });
+                let keep = draw_keep(enabled.unsynced[usize::from(other)].into(), rng);
+                pending.push(Choice::Crash { node: other, keep });
             }
         }
+        // Most crashes hit the middle of a call: between calls, a node has usually synced everything.
         1..12 => return crash_point(node, enabled, rng),
         _ => {}
     }
@@ -40,8 +40,8 @@ pub fn draw_power_loss(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice
     Choice::Crash { node, keep }
 }
 
-/// A start of the node, often after one that crashes on the way: a repair keeps things too, and nothing else leads
-/// into the middle of it.
+/// A restart of the node, often with a crash point in it. A node repairs its files when it starts, and no
+/// other choice can interrupt that.
 pub(crate) fn restart(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &mut Pending) -> Choice {
     if has_files(node, enabled) && rng.chance(3, 8) {
         pending.push(Choice::Restart { node });
@@ -53,13 +53,16 @@ pub(crate) fn restart(node: NodeId, enabled: &Enabled, rng: &mut Rng, pending: &
 /// An outcome that the contract allows, of an operation of any node that has files.
 pub(crate) fn outcome(enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
     let node = rng.bit_of(enabled.files)?;
-    Some(Choice::Disk { node, outcome: draw_outcome(enabled, rng)?, at: 1 + early(rng) })
+    let outcome = draw_outcome(enabled, rng)?;
+    let at = 1 + early(rng);
+    Some(Choice::Disk { node, outcome, at })
 }
 
 /// A way for a disk operation to go wrong that the contract allows now.
 pub fn draw_outcome(enabled: &Enabled, rng: &mut Rng) -> Option<DiskOutcome> {
     let allowed = || DiskOutcome::ALL.iter().map(|(outcome, _)| *outcome).filter(|o| enabled.may_strike(*o));
-    allowed().nth(rng.below(allowed().count() as u32) as usize)
+    let count = allowed().count() as u32;
+    allowed().nth(rng.below(count) as usize)
 }
 
 /// Whether there is a disk outcome to draw.
@@ -67,7 +70,8 @@ pub(crate) fn has_outcomes(enabled: &Enabled) -> bool {
     enabled.files != 0 && DiskOutcome::ALL.iter().any(|(outcome, _)| enabled.may_strike(*outcome))
 }
 
-/// What a crash keeps of so many units: often a shape in which bugs are known to hide.
+/// Draws which of `count` units a crash keeps. Uniform sets would almost never have the shapes that known
+/// bugs need, so most draws are such a shape.
 pub fn draw_keep(count: u32, rng: &mut Rng) -> Keep {
     if count == 0 {
         return Keep::NONE;
@@ -84,13 +88,13 @@ pub fn draw_keep(count: u32, rng: &mut Rng) -> Keep {
     }
 }
 
-/// Every unit but some of the last: what a call writes last is often what makes the rest valid.
+/// Keeps every unit but some of the last ones. A call's last write often makes the earlier ones valid.
 fn all_but_last(rng: &mut Rng) -> Keep {
     let count = 1 + rng.below(8);
     Keep::all_but_last(rng.next() as u16 & ((1 << count) - 1))
 }
 
-/// A crash point of the node's next call, mostly one that its last call had.
+/// A crash point of the node's next call. That call probably has as many disk operations as the last one.
 fn crash_point(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
     let changes = u32::from(enabled.changes[usize::from(node)]);
     let at = if changes > 0 && rng.chance(3, 4) { rng.below(changes + 1) as u16 } else { early(rng) };
@@ -124,8 +128,8 @@ mod tests {
         }
     }
 
-    /// Each of the shapes in which bugs are known to hide, whatever form it has, is a twentieth of the sets at least:
-    /// half of what is meant, since some of the sets meant are also of another shape.
+    /// Each of the shapes in which bugs are known to hide, whatever form it has, is a twentieth of the sets
+    /// at least: half of what is meant, since some of the sets meant are also of another shape.
     #[test]
     fn common_shapes_are_drawn_often() {
         let mut rng = Rng::new(2);

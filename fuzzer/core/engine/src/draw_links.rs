@@ -3,11 +3,12 @@
 use crate::draw_clients::peer;
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultKind, FaultWeights, Link, NodeId, Rng};
 
-/// What is left of macro choices: the last one comes next, after so many other choices.
+/// The choices that macros have yet to make.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pending {
+    /// The last entry comes next. Its number says how many other choices go before it.
     stack: Vec<(u32, Choice)>,
-    /// What a swizzle stops and restores; kept for the space it holds.
+    /// The nodes or links of a swizzle. The buffer is kept so that a step allocates nothing.
     units: Vec<u16>,
 }
 
@@ -21,7 +22,7 @@ impl Pending {
         self.stack.push((0, choice));
     }
 
-    /// The next choice, if its turn has come; one that does not apply any more is left out.
+    /// The next choice, if its turn has come. Skips those that other choices have disabled meanwhile.
     pub(crate) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
         while let Some((wait, choice)) = self.stack.last_mut() {
             if *wait > 0 {
@@ -38,7 +39,8 @@ impl Pending {
     }
 }
 
-fn still_applies(enabled: &Enabled, choice: Choice) -> bool {
+/// Whether a choice that a macro has planned is enabled.
+pub(crate) fn still_applies(enabled: &Enabled, choice: Choice) -> bool {
     match choice {
         Choice::Cut { from, to } => !enabled.links.get(from, to).cut.on,
         Choice::Heal { from, to } => enabled.links.get(from, to).cut.on,
@@ -59,7 +61,8 @@ pub(crate) fn cut(
     pending: &mut Pending,
 ) -> Option<Choice> {
     let node = rng.below(u32::from(enabled.nodes)) as NodeId;
-    let (isolate, cut) = (faults.of(FaultKind::Isolate), faults.of(FaultKind::One(ChoiceKind::Cut)));
+    let isolate = faults.of(FaultKind::Isolate);
+    let cut = faults.of(FaultKind::One(ChoiceKind::Cut));
     if rng.below(isolate + cut) < cut {
         let choice = Choice::Cut { from: node, to: peer(enabled, node, rng) };
         return Some(choice).filter(|choice| still_applies(enabled, *choice));
@@ -83,12 +86,14 @@ pub(crate) fn clog(
     rng: &mut Rng,
     pending: &mut Pending,
 ) -> Option<Choice> {
-    let (swizzles, clog) = (faults.of(FaultKind::Swizzle), faults.of(FaultKind::One(ChoiceKind::Clog)));
+    let swizzles = faults.of(FaultKind::Swizzle);
+    let clog = faults.of(FaultKind::One(ChoiceKind::Clog));
     if rng.below(swizzles + clog) < clog {
         let from = rng.below(u32::from(enabled.nodes)) as NodeId;
         let choice = Choice::Clog { from, to: peer(enabled, from, rng) };
         return Some(choice).filter(|choice| still_applies(enabled, *choice));
     }
+    // Swizzles take many steps. If they could nest, the links might never be restored.
     if pending.stack.is_empty() {
         swizzle(enabled, rng, pending);
     }
@@ -113,9 +118,10 @@ fn restore(
         let (from, to) = enabled.ends(at);
         undo(from, to)
     };
-    let faulty = enabled.links.all().iter().enumerate().filter(|(_, link)| is_faulty(link));
+    let mut faulty = enabled.links.all().iter().enumerate().filter(|(_, link)| is_faulty(link));
+    // Undoing one fault at a time would seldom give a whole network again.
     if rng.chance(1, 2) {
-        return faulty.into_iter().nth(rng.below(count) as usize).map(|(at, _)| undo(at));
+        return faulty.nth(rng.below(count) as usize).map(|(at, _)| undo(at));
     }
     for (at, _) in faulty {
         pending.push(undo(at));
@@ -123,16 +129,17 @@ fn restore(
     pending.next(enabled)
 }
 
-/// A swizzle stops and restores at most so many nodes or links.
+/// A swizzle clogs at most this many nodes or links.
 const UNITS_MAX: u32 = 8;
 
-/// Clogs some nodes or some links one by one, and then restores them in an order of its own: plain choices, with
-/// others between them. After FoundationDB's simulator ("swizzle-clogging").
+/// Clogs some nodes or links one by one, and then restores them in another order, with other choices in
+/// between. After FoundationDB's simulator ("swizzle-clogging").
 fn swizzle(enabled: &Enabled, rng: &mut Rng, pending: &mut Pending) {
     let nodes = u16::from(enabled.nodes);
-    let (mut units, links) = (std::mem::take(&mut pending.units), rng.chance(1, 2));
+    let mut units = std::mem::take(&mut pending.units);
+    let of_links = rng.chance(1, 2);
     units.clear();
-    if links {
+    if of_links {
         units.extend((0..nodes * nodes).filter(|link| link / nodes != link % nodes));
     } else {
         units.extend(0..nodes);
@@ -140,13 +147,13 @@ fn swizzle(enabled: &Enabled, rng: &mut Rng, pending: &mut Pending) {
     shuffle(&mut units, rng);
     let most = UNITS_MAX.min(units.len() as u32);
     units.truncate(2 + rng.below(most.saturating_sub(1)) as usize);
-    // Mean distance of two units in choices: no one scale fits all targets.
+    // The mean number of choices between two units. It varies because no one scale fits all targets.
     let interval = 1 << rng.below(7);
-    // What is pushed last comes first: units are restored after all of them are clogged.
+    // The stack reverses the order, so the choices that restore are pushed first.
     for clog in [false, true] {
         let choice = |from, to| if clog { Choice::Clog { from, to } } else { Choice::Unclog { from, to } };
         for unit in &units {
-            if links {
+            if of_links {
                 let (from, to) = enabled.ends(usize::from(*unit));
                 pending.push(choice(from, to));
             } else {
@@ -175,7 +182,8 @@ fn shuffle(units: &mut [u16], rng: &mut Rng) {
     }
 }
 
-/// For each link whether it is slow in this execution; empty where none is.
+/// Draws for each link whether it is slow in this execution. Leaves `slow` empty if the profile has no slow
+/// links.
 pub(crate) fn slow_links(faults: &FaultWeights, enabled: &Enabled, rng: &mut Rng, slow: &mut Vec<bool>) {
     slow.clear();
     let part = faults.of(FaultKind::Slow);

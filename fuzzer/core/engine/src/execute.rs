@@ -1,75 +1,18 @@
 //! The one loop that drives a world: campaigns, replay, minimizer and checks all come through here.
 
-use crate::fingerprint::Fingerprint;
-use crate::recover::{Recovered, recover};
-use misrule_world::{Choice, Effect, Report, Run, Schedule, Violation, Watch};
+use crate::draw::Drawer;
+use crate::execution::{Execution, Unwatched, Watcher};
+use crate::recover::recover;
+use misrule_world::{Choice, Effect, Report, Rng, Run, Schedule, Watch};
 
-/// What a run is to do about a choice that cannot apply.
+/// What to do with a choice that cannot apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Misfit {
     /// Skip it and count it.
     Skip,
-    /// Execute [what it may still mean](misrule_world::Enabled::fitted), or skip it. For mutants and minimizing only: a
-    /// replay never takes another message than the one named.
+    /// Execute [what it may still mean](misrule_world::Enabled::fitted), or skip it. For mutants and
+    /// minimizing only: a replay never takes another message than the one named.
     Repair,
-}
-
-/// What happened in an execution, in buffers that are reused.
-#[derive(Clone, Debug, Default)]
-pub struct Execution {
-    /// The choices that were executed. The steps of a recovery are none of them; the
-    /// choice that begins one is the last.
-    pub choices: Vec<Choice>,
-    /// How many steps had led to the snapshot that the execution began from; 0 where it began at the start.
-    pub resumed: u32,
-    /// Choices that could not apply.
-    pub skipped: u32,
-    /// The choices of the schedule that could not apply: their positions, and why.
-    pub drift: Vec<(u32, &'static str)>,
-    /// The violation that ended the execution.
-    pub violation: Option<Violation>,
-    /// What became of the recovery, where the execution ended in one.
-    pub recovery: Option<Recovered>,
-    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator or its driver cut it short.
-    pub disk_full: bool,
-}
-
-impl Execution {
-    /// Executed steps, without those of a recovery and those before a snapshot.
-    pub fn steps(&self) -> u32 {
-        self.choices.len() as u32 - u32::from(self.recovery.is_some())
-    }
-
-    /// The fingerprint of the violation, if there was one.
-    pub fn fingerprint(&self) -> Option<Fingerprint> {
-        self.violation.as_ref().map(Fingerprint::of)
-    }
-
-    pub(crate) fn clear(&mut self) {
-        self.choices.clear();
-        self.resumed = 0;
-        self.skipped = 0;
-        self.drift.clear();
-        self.violation = None;
-        self.recovery = None;
-        self.disk_full = false;
-    }
-}
-
-/// Looks at an execution while it runs.
-pub trait Watcher {
-    /// After the start (`step` 0) and after each executed step, counted from 1.
-    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report);
-
-    /// After each step of a recovery, the one that begins it included. Steps are counted on.
-    fn saw_recovery(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
-}
-
-/// A watcher that wants nothing.
-pub struct Unwatched;
-
-impl Watcher for Unwatched {
-    fn saw(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
 }
 
 /// Gives the choices that follow a schedule's explicit ones.
@@ -89,29 +32,32 @@ pub struct Mode {
     pub misfit: Misfit,
 }
 
-/// Runs a whole execution, or the rest of one from a snapshot, so that the target's thread-locals hold the same each time.
-/// Nodes that have used fixed entropy or time are dropped at the end. [`execute`] and [`resume`] call this themselves; a
-/// caller that steps the nodes afterwards wraps both parts in one call.
+/// Runs a whole execution, or the rest of one from a snapshot, so that the target's thread-locals hold the
+/// same each time. Nodes that have used fixed entropy or time are dropped at the end. [`execute`] and
+/// [`resume`] call this themselves; a caller that steps the nodes afterwards wraps both parts in one call.
+///
+/// It starts a fresh thread only when needed, because a thread costs as much as a short execution.
 ///
 /// `execution` may run on another thread while this one is blocked. Only `run` may keep values of the target.
 #[expect(unsafe_code, reason = "systems and nodes need not be `Send`")]
 pub fn apart<R: Send>(run: &mut dyn Run, execution: impl FnOnce(&mut dyn Run) -> R) -> R {
-    let is_part = misrule_interpose::in_execution();
+    let is_nested = misrule_interpose::in_execution();
     let execution = || {
         let result = execution(run);
-        if !is_part && misrule_interpose::has_answered() {
+        // Only the outermost call drops the nodes: its caller may step them after an inner call.
+        if !is_nested && misrule_interpose::has_answered() {
             run.end();
         }
         result
     };
-    // SAFETY: the result is `Send`. The world keeps each thread that has stepped it alive until that execution's nodes,
-    // messages, views and checker state are gone. `System` rules out values that keep pointers to thread-locals for
-    // longer. Our watchers and choosers use no thread-locals.
+    // SAFETY: the result is `Send`. The world keeps each thread that has stepped it alive until that
+    // execution's nodes, messages, views and checker state are gone. `System` rules out values that keep
+    // pointers to thread-locals for longer. Our watchers and choosers use no thread-locals.
     unsafe { misrule_interpose::lend(execution) }
 }
 
-/// Executes explicit choices, then what `chooser` gives, until it ends or a checker fails. A recovery that ends the
-/// choices comes after what `chooser` gives.
+/// Executes explicit choices, then what `chooser` gives, until it ends or a checker fails. A recovery that
+/// ends the choices comes after what `chooser` gives.
 pub fn execute(
     run: &mut dyn Run,
     mode: Mode,
@@ -128,6 +74,7 @@ pub fn execute(
             return;
         }
         note(run, watcher, report, out);
+        // The world does not step a recovery, and the chooser's steps must come before it.
         let (choices, core) = match choices.split_last() {
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
             _ => (choices, None),
@@ -149,24 +96,31 @@ pub fn execute(
                 }
             }
         }
+        debug_assert!(out.drift.len() <= out.skipped as usize, "every choice that drifted was skipped");
         if let Some(chooser) = chooser {
             choose(run, chooser, watcher, report, out);
         }
         conclude(run, report, out);
-        if let (Some(core), None) = (core.filter(|_| !out.disk_full), &out.violation) {
+        let is_over = out.disk_full || out.violation.is_some();
+        if !is_over && let Some(core) = core {
             recover(run, core, watcher, report, out);
         }
     });
 }
 
-/// Starts an execution. Returns false if it is over already, and undecided: its driver has cut it short.
+/// Starts an execution. Returns false if it has ended already, undecided.
+///
+/// A wrapper of [`Run`] cuts an execution short by reporting [`Effect::DISK_FULL`]. That way the engine needs
+/// no clock, and a task keeps its counts.
 pub(crate) fn start(run: &mut dyn Run, seed: u64, watch: Watch, report: &mut Report) -> bool {
+    // The report is reused, and may still hold the effect that ended the last execution.
     report.effect = Effect::Applied;
     run.reset(seed, watch, report);
     report.effect != Effect::DISK_FULL
 }
 
-/// Goes on from a snapshot that `run` has just taken up, `resumed` steps after the start, with what `chooser` gives.
+/// Continues with the choices of `chooser` from a snapshot that `run` has just restored, `resumed` steps
+/// after the start.
 pub fn resume(
     run: &mut dyn Run,
     resumed: u32,
@@ -183,7 +137,7 @@ pub fn resume(
     });
 }
 
-/// Makes the checks that were put off, unless the execution has failed.
+/// Runs the checks that a specification has put off, unless the execution has failed.
 fn conclude(run: &mut dyn Run, report: &mut Report, out: &mut Execution) {
     if out.violation.is_none() {
         run.conclude(report);
@@ -191,6 +145,7 @@ fn conclude(run: &mut dyn Run, report: &mut Report, out: &mut Execution) {
     }
 }
 
+/// Executes the chooser's choices until it has no more, or the execution ends.
 fn choose(
     run: &mut dyn Run,
     chooser: &mut dyn Chooser,
@@ -219,6 +174,7 @@ pub fn execute_explicit(run: &mut dyn Run, mode: Mode, choices: &[Choice], out: 
     execute(run, mode, choices, None, &mut Unwatched, &mut report, out);
 }
 
+/// Shows a step to the watcher. The watcher sees the violation before it moves from the report to `out`.
 fn note(run: &mut dyn Run, watcher: &mut dyn Watcher, report: &mut Report, out: &mut Execution) {
     watcher.saw(out.resumed + out.steps(), run, report);
     if report.violation.is_some() {
@@ -226,12 +182,18 @@ fn note(run: &mut dyn Run, watcher: &mut dyn Watcher, report: &mut Report, out: 
     }
 }
 
+/// Executes an explicit choice. Returns whether it applied, or its repair did.
 fn step(run: &mut dyn Run, misfit: Misfit, choice: Choice, report: &mut Report) -> bool {
     run.step(choice, report);
     if report.effect == Effect::Applied {
+        debug_assert_eq!(report.choice.message(), choice.message(), "the world took another message");
         return true;
     }
-    let fitted = if misfit == Misfit::Repair { run.enabled().fitted(choice) } else { choice };
+    // A replay never substitutes another message for the one that the schedule names.
+    if misfit == Misfit::Skip {
+        return false;
+    }
+    let fitted = run.enabled().fitted(choice);
     if fitted == choice {
         return false;
     }
@@ -239,10 +201,10 @@ fn step(run: &mut dyn Run, misfit: Misfit, choice: Choice, report: &mut Report) 
     report.effect == Effect::Applied
 }
 
-/// Draws the tail of a schedule: the chooser of replays of schedules that end in one.
+/// Draws the random tail that a schedule may end in.
 pub struct TailChooser {
-    drawer: crate::draw::Drawer,
-    rng: misrule_world::Rng,
+    drawer: Drawer,
+    rng: Rng,
     left: u32,
     started: bool,
 }
@@ -251,8 +213,8 @@ impl TailChooser {
     /// The chooser of a schedule's tail, if it has one.
     pub fn of(schedule: &Schedule) -> Option<Self> {
         schedule.tail.map(|tail| Self {
-            drawer: crate::draw::Drawer::new(tail.faults),
-            rng: misrule_world::Rng::new(tail.seed),
+            drawer: Drawer::new(tail.faults),
+            rng: Rng::new(tail.seed),
             left: tail.steps,
             started: false,
         })
@@ -262,7 +224,9 @@ impl TailChooser {
 impl Chooser for TailChooser {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
-        if !std::mem::replace(&mut self.started, true) {
+        // The drawer needs the world's enabled choices, which `of` does not have.
+        if !self.started {
+            self.started = true;
             self.drawer.reset(run.enabled(), &mut self.rng);
         }
         self.drawer.pick(run.enabled(), &mut self.rng)

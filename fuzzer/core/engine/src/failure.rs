@@ -1,21 +1,22 @@
-//! Failures: a failed checker with what is needed to show it again.
+//! Failures: a violation, with everything that is needed to show it again.
 
 mod shrunk;
-mod source;
 
-pub use shrunk::{Shrunk, settings_with};
-pub use source::{PROPERTIES, Source};
+pub use shrunk::Shrunk;
 
-use crate::capture::{Capture, has_processes};
+use crate::capture::Capture;
 use crate::classify::{Class, classify, of_processes};
-use crate::execute::{Execution, Misfit, Mode, execute_explicit};
+use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
 use crate::minimize::{Attempts, Budget, GoesOn, Minimized, Wanted, minimize, minimize_with_settings};
+use crate::target::has_processes;
+use crate::watch::{FULL, PLAIN, watches};
 use misrule_world::{Choice, ChoiceKind, Role, Run, Setup, Target, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
-/// A failed checker, minimized and classified. Later violations with the same fingerprint that need the same faults are
-/// only counted.
+/// A failed checker, minimized and classified. Later violations with the same fingerprint that need the same
+/// faults are only counted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// What failed, as the minimized schedule shows it.
@@ -30,9 +31,9 @@ pub struct Failure {
     pub found: Vec<Choice>,
     /// The minimized choices.
     pub minimized: Vec<Choice>,
-    /// The settings that differ for them.
+    /// The settings that the minimized choices need changed.
     pub shrunk: Vec<Shrunk>,
-    /// Whether no single choice can be left out of them.
+    /// Whether the failure needs every one of the minimized choices.
     pub minimal: bool,
     /// Executions that minimizing took.
     pub executions_minimize: u64,
@@ -46,9 +47,9 @@ pub struct Failure {
     pub known: bool,
     /// The execution that found it, where nodes are processes.
     pub captured: Option<Capture>,
-    /// That of the minimized choices, if those are others.
+    /// The execution of the minimized choices, if they differ from those that were found.
     pub captured_minimized: Option<Capture>,
-    /// The seed of the target's own draws, if it may be another than the campaign's.
+    /// The seed of the target's own draws, if it may differ from the campaign's.
     pub seed: Option<u64>,
 }
 
@@ -60,24 +61,6 @@ pub struct Opened<'a> {
     pub setup: &'a Setup,
     /// The run.
     pub run: &'a mut dyn Run,
-}
-
-/// Only the target's own checkers.
-pub const PLAIN: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
-
-/// Those, and its model.
-pub(crate) const MODEL: Watch = Watch { model: true, ..PLAIN };
-
-/// The target's own checkers and the specification, without the model.
-pub const SPEC: Watch = Watch { conformance: true, ..PLAIN };
-
-/// Everything that can show a violation.
-pub const FULL: Watch = Watch { conformance: true, ..MODEL };
-
-/// What an execution may compute when it is to show a known violation again, cheapest first. A violation of the
-/// model's checkers needs the model; one checker may hide another, so that no single watch shows all failures.
-pub(crate) fn watches(run: &dyn Run) -> &'static [Watch] {
-    if run.about().tally.of_spec().is_some() { &[PLAIN, MODEL, SPEC, FULL] } else { &[PLAIN, MODEL, FULL] }
 }
 
 impl Failure {
@@ -127,8 +110,8 @@ impl Failure {
         self.captured_minimized.as_ref().or(self.captured.as_ref())
     }
 
-    /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured. Also shrinks the settings,
-    /// unless nodes are processes: then a run that passes proves little, and each one is slow.
+    /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured. Also shrinks
+    /// the settings, unless nodes are processes: then a run that passes proves little, and each one is slow.
     pub fn examine_captured(
         Opened { target, setup, run }: Opened<'_>,
         seed: u64,
@@ -141,7 +124,9 @@ impl Failure {
         if captured.is_some() || has_processes(run) {
             return Self::as_captured(violation, found, captured).shortened(run, seed, budget, goes_on);
         }
-        let (fingerprint, mut smaller) = (Fingerprint::of(&violation), None);
+        let fingerprint = Fingerprint::of(&violation);
+        let mut smaller = None;
+        // Minimizing takes many executions, so it uses the cheapest watch that shows the failure.
         let minimized = watches(run).iter().find_map(|&watch| {
             let wanted = Wanted { seed, watch, fingerprint };
             let (minimized, variant) =
@@ -152,11 +137,13 @@ impl Failure {
         let Some(mut smaller) = smaller else {
             return Self::classified(run, seed, violation, found, minimized);
         };
+        // The minimized choices fit the smaller settings, so they are classified on that run.
         let shrunk = Shrunk::between(&setup.settings, &smaller.settings);
         Self { shrunk, ..Self::classified(&mut *smaller.run, seed, violation, found, minimized) }
     }
 
-    /// Minimizes a [captured](Self::as_captured) failure. It stays as it is if it does not show again, or `budget` is none.
+    /// Minimizes a [captured](Self::as_captured) failure. Returns it unchanged if it does not show again, or
+    /// if `budget` is [`Budget::NONE`].
     fn shortened(self, run: &mut dyn Run, seed: u64, budget: Budget, goes_on: &mut GoesOn<'_>) -> Self {
         let mut may_go_on = budget != Budget::NONE;
         // One checker may hide another, and the nodes may need a second try.
@@ -173,12 +160,16 @@ impl Failure {
         let Some(minimized) = minimized else { return self };
         let mut failure =
             Self { minimal: minimized.minimal, executions_minimize: minimized.executions, ..self };
+        // A second capture of the same choices would add nothing.
         let is_other = minimized.choices != failure.found || failure.captured.is_none();
         if let Some((violation, capture)) = minimized.captured.filter(|_| is_other) {
-            (failure.violation, failure.minimized) = (violation, minimized.choices);
+            failure.violation = violation;
+            failure.minimized = minimized.choices;
             failure.captured_minimized = Some(capture);
         }
-        (failure.class, failure.evidence) = classify(run, seed, &failure.violation, &failure.minimized);
+        let (class, evidence) = classify(run, seed, &failure.violation, &failure.minimized);
+        failure.class = class;
+        failure.evidence = evidence;
         failure
     }
 
@@ -198,14 +189,14 @@ impl Failure {
             return Self::as_captured(violation, found, None).shortened(run, seed, budget, goes_on);
         }
         let fingerprint = Fingerprint::of(&violation);
-        let minimized = watches(run).iter().find_map(|watch| {
-            minimize(run, seed, *watch, &found, fingerprint, budget, goes_on)
-                .map(|minimized| (minimized, *watch))
+        let minimized = watches(run).iter().find_map(|&watch| {
+            let minimized = minimize(run, seed, watch, &found, fingerprint, budget, goes_on)?;
+            Some((minimized, watch))
         });
         Self::classified(run, seed, violation, found, minimized)
     }
 
-    /// The failure with its minimized choices, which show it on `run` under that watch.
+    /// Classifies a failure. `minimized` has the choices, and the watch under which they fail on `run`.
     fn classified(
         run: &mut dyn Run,
         seed: u64,
@@ -217,6 +208,7 @@ impl Failure {
             let evidence = "the execution does not fail again when it is replayed";
             return Self::as_found(violation, found, Class::Adapter, evidence);
         };
+        // The message names nodes and values, so it must come from the minimized schedule.
         let mut execution = Execution::default();
         let mode = Mode { seed, watch, misfit: Misfit::Skip };
         execute_explicit(run, mode, &minimized.choices, &mut execution);

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use xxhash_rust::xxh3::Xxh3;
 
-/// Checker, property and normalized detail of a violation, hashed. Two violations with one fingerprint are one
-/// failure.
+/// Checker, property and normalized detail of a violation, hashed. Two violations with one fingerprint are
+/// one failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Fingerprint(pub u64);
 
@@ -16,6 +16,7 @@ impl Fingerprint {
         let mut hash = Xxh3::new();
         for part in [violation.checker, &violation.property, &violation.detail] {
             hash.update(part.as_bytes());
+            // The separator keeps ("ab", "c") apart from ("a", "bc").
             hash.update(b"\n");
         }
         Self(hash.digest())

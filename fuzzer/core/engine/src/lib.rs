@@ -1,6 +1,13 @@
-//! The engine: the one loop that drives a world, and all that is done with one execution: replaying, minimizing and
-//! explaining it. It knows neither protocol nor system, and reads no clock. What runs next is decided in
-//! `misrule_search`.
+//! The engine: the one loop that drives a world, and everything that works on one execution: replaying,
+//! minimizing and explaining it. It knows no protocol and no system, and reads no clock. `misrule_search`
+//! decides what runs next.
+//!
+//! The modules, from the bottom up:
+//! - `execution` is the record of an execution; `source` and `fingerprint` identify a violation.
+//! - `draw` and its siblings pick random choices; `fit` follows the choices of another build.
+//! - `execute` is the loop. `recover` ends an execution with a check of progress.
+//! - `replay`, `check`, `audit`, `crash_states` and `repair` execute schedules, each for one purpose.
+//! - `minimize` and `classify` turn a violation into a `failure`, and `explain` says why it happened.
 
 mod audit;
 mod capture;
@@ -12,6 +19,7 @@ mod draw_clients;
 mod draw_disk;
 mod draw_links;
 mod execute;
+mod execution;
 pub mod explain;
 mod failure;
 mod fingerprint;
@@ -20,6 +28,9 @@ mod minimize;
 mod recover;
 mod repair;
 mod replay;
+mod source;
+mod target;
+mod watch;
 
 pub use audit::{Audit, AuditOptions, AuditRow, audit};
 pub use capture::{Capture, Capturing};
@@ -29,14 +40,15 @@ pub use crash_states::{BrokenStates, CrashCounts, CrashOptions, CrashReport, cra
 pub use draw::Drawer;
 pub use draw_clients::draw_argument;
 pub use draw_disk::{draw_keep, draw_outcome, draw_power_loss};
-pub use execute::{
-    Chooser, Execution, Misfit, Mode, TailChooser, Unwatched, Watcher, apart, execute, execute_explicit,
-    resume,
-};
-pub use failure::{FULL, Failure, Opened, PLAIN, PROPERTIES, SPEC, Shrunk, Source, settings_with};
+pub use execute::{Chooser, Misfit, Mode, TailChooser, apart, execute, execute_explicit, resume};
+pub use execution::{Execution, Recovered, RecoveryEnd, Unwatched, Watcher};
+pub use failure::{Failure, Opened, Shrunk};
 pub use fingerprint::Fingerprint;
 pub use fit::{Fitter, Script};
 pub use minimize::{Attempt, Attempts, Budget, GoesOn, Minimized, minimize, minimize_with};
-pub use recover::{Recovered, RecoveryEnd, recover};
+pub use recover::recover;
 pub use repair::{Candidate, Drifted, Worth, search_near};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded};
+pub use source::{PROPERTIES, Source};
+pub use target::settings_with;
+pub use watch::{FULL, PLAIN, SPEC};

@@ -1,73 +1,31 @@
-//! The fair driver: what a schedule's recovery executes.
+//! Executes the recovery that ends a schedule: faults have stopped, and a core of nodes gets fair delivery.
 //!
-//! Faults have stopped, and a core of nodes can talk. Everything is computed from the world, so that nothing of it
-//! stands in the schedule: a minimizer that could delete a delivery of a recovery would make up its stalls.
+//! The driver computes every step from the world, so the schedule lists none of them. A minimizer that could
+//! delete a recovery's deliveries would cause stalls of its own.
 
 mod directed;
 mod limit;
+mod requests;
 
-use crate::execute::{Execution, Watcher};
+use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use limit::{Overtime, Trend};
 use misrule_world::{
-    Argument, Choice, Core, Effect, Keep, Keyed, KeyedValues, NO_CLIENT, NodeId, Recovery, Report, Run,
-    Standing, TIMERS_MAX, Violation, bits, mix, nth_bit, whole_core,
+    Choice, Core, Effect, Keep, NodeId, Recovery, Report, Run, Standing, TIMERS_MAX, Violation, bits, mix,
+    whole_core,
 };
 
-/// Rounds between two client requests.
-const REQUEST_EVERY: u32 = 4;
 /// Rounds until the messages that piled up during the faults must be gone.
 const BACKLOG_ROUNDS: u32 = 8;
-/// Rounds that a node may need for a request that it missed: one round trip to find the gap, and one to fill it.
+/// Rounds that a node may need for a request that it missed: one round trip to find the gap, and one to fill
+/// it.
 const CATCH_UP_ROUNDS: u64 = 4;
 /// The bounds of a policy cover catching up with this many requests.
 const REQUESTS_COVERED: u64 = 100;
-/// After this many firings a timer takes its rounds once more: timeouts grow beyond every delay, as partially synchronous
-/// protocols need it (Dwork, Lynch and Stockmeyer 1988, section 4).
+/// A timer's timeout grows by its base value each time it has fired this often. Partially synchronous
+/// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
 const FIRED_TO_GROW: u32 = 16;
 
-/// How a recovery ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RecoveryEnd {
-    /// The core made progress, and then was quiet.
-    Progressed,
-    /// It made none, or messages or disks grew beyond the bounds: the execution has failed.
-    Stalled,
-    /// Another checker failed on the way.
-    Failed,
-    /// It made none, and none was promised: the core is too small, or the target has no policy. A perpetual
-    /// partition refutes nothing.
-    Unknown,
-    /// A limit ended the check while the core was still advancing: neither a pass nor a failure.
-    Inconclusive,
-}
-
-impl RecoveryEnd {
-    /// The end in a word.
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Progressed => "progressed",
-            Self::Stalled => "stalled",
-            Self::Failed => "failed",
-            Self::Unknown => "unknown",
-            Self::Inconclusive => "inconclusive",
-        }
-    }
-}
-
-/// What became of a recovery.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Recovered {
-    /// Bit set of the nodes that came back.
-    pub core: u32,
-    /// Rounds of fair delivery.
-    pub rounds: u32,
-    /// Executed steps, the one with the choice itself left out.
-    pub steps: u32,
-    /// How it ended.
-    pub end: RecoveryEnd,
-}
-
-/// Ends an execution with a recovery of `core`. Where a checker fails, the violation is in `out`.
+/// Ends an execution with a recovery of `core`. If a checker fails, the violation is in `out`.
 pub fn recover(
     run: &mut dyn Run,
     core: u32,
@@ -83,6 +41,7 @@ pub fn recover(
     };
     let policy = with_time_to_catch_up(policy, run.enabled().totals.requests);
     let nodes = run.enabled().nodes;
+    // A schedule may name nodes that this world does not have.
     let core = core & whole_core(nodes);
     let promised = policy.refusal(core, nodes).is_none();
     let timers = usize::from(nodes) * TIMERS_MAX;
@@ -108,6 +67,7 @@ pub fn recover(
         report,
     };
     let mut over = driver.drive();
+    // A specification may still object to steps whose checks it has put off.
     if !matches!(over, Over::Failed(_) | Over::Stalled(_)) {
         driver.run.conclude(driver.report);
         over = driver.report.violation.take().map_or(over, Over::Failed);
@@ -116,21 +76,25 @@ pub fn recover(
     let (end, violation) = match over {
         Over::Progressed => (RecoveryEnd::Progressed, None),
         Over::Failed(violation) => (RecoveryEnd::Failed, Some(violation)),
+        // Only a core that was promised progress can stall, or leave the question open.
         Over::Inconclusive | Over::DiskFull if promised => (RecoveryEnd::Inconclusive, None),
         Over::Inconclusive | Over::DiskFull => (RecoveryEnd::Unknown, None),
         Over::Stalled(_) if !promised => (RecoveryEnd::Unknown, None),
         Over::Stalled(violation) => (RecoveryEnd::Stalled, Some(violation)),
     };
+    debug_assert!(promised || !matches!(end, RecoveryEnd::Stalled | RecoveryEnd::Inconclusive));
     out.recovery = Some(Recovered { core, rounds: driver.rounds, steps: driver.steps, end });
     out.choices.push(Choice::Recover { core });
     out.violation = violation;
 }
 
-/// Raises the bounds after many requests: a node that missed thousands of them needs time to catch up, and that is no stall.
+/// Raises the bounds after many requests: a node that missed thousands of them needs time to catch up, and
+/// that is no stall.
 fn with_time_to_catch_up(mut policy: Recovery, requests: u64) -> Recovery {
-    let rounds = requests.saturating_sub(REQUESTS_COVERED) * CATCH_UP_ROUNDS;
-    let rounds = u32::try_from(rounds).unwrap_or(u32::MAX);
-    let steps = rounds.saturating_mul(policy.steps_max / policy.rounds_max.max(1));
+    let uncovered = requests.saturating_sub(REQUESTS_COVERED);
+    let rounds = u32::try_from(uncovered * CATCH_UP_ROUNDS).unwrap_or(u32::MAX);
+    let steps_per_round = policy.steps_max / policy.rounds_max.max(1);
+    let steps = rounds.saturating_mul(steps_per_round);
     policy.rounds_max = policy.rounds_max.saturating_add(rounds);
     policy.steps_max = policy.steps_max.saturating_add(steps);
     policy
@@ -139,9 +103,9 @@ fn with_time_to_catch_up(mut policy: Recovery, requests: u64) -> Recovery {
 /// Why a recovery is over.
 enum Over {
     Progressed,
-    /// A checker failed that is none of the recovery's own.
+    /// A checker other than the recovery's own failed.
     Failed(Violation),
-    /// The core does not do what is promised.
+    /// The core does not do what the policy promises.
     Stalled(Violation),
     /// A limit was reached while the core was advancing.
     Inconclusive,
@@ -159,17 +123,17 @@ struct Driver<'a> {
     first: u32,
     rounds: u32,
     steps: u32,
-    /// How often somebody has asked.
+    /// The turns to ask that clients have had.
     requests: u32,
-    /// How often each client has.
+    /// For each client, how often it has asked.
     asked: Vec<u32>,
-    /// For each node and timer, the round from which on it may fire.
+    /// For each node and timer, the first round in which it may fire.
     due: Vec<u32>,
-    /// How often it fired.
+    /// For each node and timer, how often it has fired.
     fired: Vec<u32>,
     /// For each link, how many messages waited when the round began.
     waiting: Vec<u16>,
-    /// Messages lost because links were full, when the backlog was gone.
+    /// The messages that full links had lost by the end of the backlog. Only later losses count as a failure.
     overflow: u64,
     trend: Trend,
     /// Set once the step limit is reached without progress.
@@ -189,11 +153,19 @@ impl Driver<'_> {
         }
         let result = self.rounds_until_progress();
         let Some(overtime) = self.overtime.take() else {
-            return result.and_then(|()| self.quiet()).err().unwrap_or(Over::Progressed);
+            return match result.and_then(|()| self.quiet()) {
+                Ok(()) => Over::Progressed,
+                Err(over) => over,
+            };
         };
+        debug_assert!(self.promised && self.steps >= self.policy.steps_max, "overtime begins at the limit");
+        // Overtime can only withdraw the stall. Progress in it is no pass, because no watcher has seen those
+        // steps.
         let advances = matches!(result, Ok(()) | Err(Over::DiskFull))
             || overtime.advances(&*self.run, &self.policy, &self.trend, self.rounds);
-        (self.rounds, self.steps) = (overtime.rounds, self.policy.steps_max);
+        // The counts must match the trace, which ends at the limit.
+        self.rounds = overtime.rounds;
+        self.steps = self.policy.steps_max;
         if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) }
     }
 
@@ -210,7 +182,8 @@ impl Driver<'_> {
                 overtime.end_round(&*self.run);
             }
         }
-        Err(if self.trend.falls(self.rounds) { Over::Inconclusive } else { Over::Stalled(self.stall()) })
+        // A core that still works off its backlog is slow, not stalled.
+        if self.trend.falls(self.rounds) { Err(Over::Inconclusive) } else { Err(Over::Stalled(self.stall())) }
     }
 
     fn rounds_max(&self) -> u32 {
@@ -228,6 +201,7 @@ impl Driver<'_> {
             return Err(Over::Progressed);
         }
         if self.overtime.is_none() {
+            // Overtime only serves to test a stall, and neither case would be reported as one.
             if !self.promised || self.trend.falls(self.rounds) {
                 return Err(Over::Inconclusive);
             }
@@ -244,7 +218,8 @@ impl Driver<'_> {
             self.checked()?;
         }
         let grown = self.standing()?.disk_bytes.saturating_sub(before);
-        let (rounds, max) = (self.policy.quiet_rounds, self.policy.disk_bytes_max);
+        let rounds = self.policy.quiet_rounds;
+        let max = self.policy.disk_bytes_max;
         if grown <= max {
             return Ok(());
         }
@@ -255,10 +230,10 @@ impl Driver<'_> {
         Err(Over::Stalled(Violation::new("rate", "disk-bounded", text)))
     }
 
-    /// Begins the recovery, starts nodes that are down, and those again that have given up.
+    /// Begins the recovery, and restarts the nodes that are down or have halted.
     fn begin(&mut self) -> Result<(), Over> {
         self.run.recover(self.core, self.report);
-        // What was set before the recovery counts from its beginning.
+        // Timers that were set during the faults count from the beginning of the recovery.
         self.run.take_armed();
         self.tell(self.first)?;
         for node in Core(self.core).nodes() {
@@ -266,6 +241,8 @@ impl Driver<'_> {
                 self.set(node, timer);
             }
         }
+        // A node that has halted, for example after a disk error, needs an operator to restart it. That loses
+        // no data.
         let stopped = self.standing()?.stopped;
         for node in Core(stopped).nodes() {
             self.step(Choice::Crash { node, keep: Keep::ALL })?;
@@ -278,10 +255,12 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// One round: every message that waits at its start arrives, in the order of links and the oldest of a link
-    /// first; then enabled local steps run, and timers fire that are due.
+    /// Runs one round: delivers every message that waits at its start, link by link and oldest first, then
+    /// runs the enabled local steps and fires the timers that are due.
     fn round(&mut self) -> Result<(), Over> {
         self.rounds += 1;
+        // Replies wait for the next round. Otherwise two nodes that answer each other would never let a round
+        // end.
         self.waiting.clear();
         self.waiting.extend_from_slice(&self.run.enabled().deliverable);
         for link in 0..self.waiting.len() {
@@ -294,14 +273,16 @@ impl Driver<'_> {
         for node in Core(self.core).nodes() {
             let at = usize::from(node);
             for step in bits(self.run.enabled().locals[at]) {
+                // An earlier step of this loop may have disabled this one.
                 if self.run.enabled().locals[at] & (1 << step) != 0 {
                     self.step(Choice::Local { node, step })?;
                 }
             }
             for timer in bits(self.run.enabled().timers[at]) {
                 let is_set = self.run.enabled().timers[at] & (1 << timer) != 0;
-                if is_set && self.due[at * TIMERS_MAX + usize::from(timer)] <= self.rounds {
-                    self.fired[at * TIMERS_MAX + usize::from(timer)] += 1;
+                let slot = timer_slot(node, timer);
+                if is_set && self.due[slot] <= self.rounds {
+                    self.fired[slot] += 1;
                     self.step(Choice::Timer { node, timer })?;
                 }
             }
@@ -309,51 +290,7 @@ impl Driver<'_> {
         Ok(())
     }
 
-    /// A client asks a node of the core. Clients go round the nodes each by itself, and the one that has asked the least
-    /// is next.
-    fn request(&mut self) -> Result<(), Over> {
-        if self.rounds % REQUEST_EVERY != 1 % REQUEST_EVERY {
-            return Ok(());
-        }
-        let enabled = self.run.enabled();
-        let Some(operation) = self.policy.operation else { return Ok(()) };
-        let Some((_, argument)) = enabled.operations.get(usize::from(operation)) else { return Ok(()) };
-        let turn = self.requests;
-        self.requests += 1;
-        // Clients go on asking for what was not answered, every other time where one is free.
-        let (waiting, free) = (enabled.clients_waiting, enabled.clients_free());
-        let retries = waiting != 0 && (free == 0 || turn % 2 == 1);
-        let clients = if retries { waiting } else { free };
-        let next = bits(clients).min_by_key(|client| self.asked[usize::from(*client)]);
-        let client = next.filter(|_| !enabled.is_of_operator(operation));
-        // The first client begins with the first node, the second with the second.
-        let at = client.map_or(turn, |client| u32::from(client) + self.asked[usize::from(client)]);
-        let size = self.core.count_ones().max(1);
-        let node_at = |number: u32| nth_bit(u64::from(self.core), number % size);
-        let Some(node) = node_at(at) else { return Ok(()) };
-        if let Some(client) = client {
-            if retries && enabled.asks_once {
-                return self.step(Choice::Abandon { client });
-            }
-            self.asked[usize::from(client)] += 1;
-            if retries {
-                return self.step(Choice::Retry { node, client });
-            }
-        }
-        let argument = match argument {
-            Argument::Keyed { keys, values } => {
-                let fresh = enabled.fresh.min(u32::from(Keyed::VALUE_MAX)) as u16;
-                let value = if *values == KeyedValues::None { 0 } else { fresh };
-                Keyed { key: (turn % u32::from(*keys).max(1)) as u8, from: 0, value }.argument()
-            }
-            Argument::None => 0,
-            Argument::Fresh => enabled.fresh,
-            Argument::Below(bound) => turn % (*bound).max(1),
-            Argument::Peer => node_at(at + 1).map_or(0, u32::from),
-        };
-        self.step(Choice::Request { node, operation, argument, client: client.unwrap_or(NO_CLIENT) })
-    }
-
+    /// Executes a choice if it applies, and starts the timeouts of the timers that it sets.
     fn step(&mut self, choice: Choice) -> Result<(), Over> {
         if self.steps >= self.policy.steps_max {
             self.beyond_limit()?;
@@ -368,16 +305,19 @@ impl Driver<'_> {
         let armed = self.run.take_armed();
         if let Some(node) = node {
             let fired = if let Choice::Timer { timer, .. } = choice { 1 << timer } else { 0 };
-            let new = self.run.enabled().timers[usize::from(node)]
-                & (!before | fired | armed & self.policy.restarting);
-            for timer in bits(new) {
+            let after = self.run.enabled().timers[usize::from(node)];
+            // Setting a timer that is set already starts it over only if the policy says so, as for an
+            // election timeout.
+            let restarted = armed & self.policy.restarting;
+            let started = after & (!before | fired | restarted);
+            for timer in bits(started) {
                 self.set(node, timer);
             }
         }
         self.tell(self.first.saturating_add(self.steps))
     }
 
-    /// Shows the step to the watcher.
+    /// Shows the step to the watcher, except in overtime, and ends the recovery if a checker has failed.
     fn tell(&mut self, number: u32) -> Result<(), Over> {
         if self.overtime.is_none() {
             self.watcher.saw_recovery(number, &*self.run, self.report);
@@ -388,27 +328,34 @@ impl Driver<'_> {
         }
     }
 
-    /// A timer begins in this round. Its rounds are those of the policy, up to twice as many, others for
-    /// each node and time, and more the oftener it fired. In a fixed order nodes that count their timeouts could tie for ever.
+    /// Starts a timer in this round.
+    ///
+    /// Timers count rounds here: if a timeout fired as often as a heartbeat, no node could stay leader.
     fn set(&mut self, node: NodeId, timer: u8) {
-        let at = usize::from(node) * TIMERS_MAX + usize::from(timer);
-        let (least, fired) = (self.policy.timer_rounds(timer), self.fired[at]);
+        let slot = timer_slot(node, timer);
+        let least = self.policy.timer_rounds(timer);
+        let fired = self.fired[slot];
+        // The timeout differs by node and by firing. In a fixed order, nodes that count their timeouts could
+        // tie forever.
         let spread = mix(u64::from(node) << 32 | u64::from(fired)) % u64::from(least + 1);
-        self.due[at] = self.rounds + least + spread as u32 + least * (fired / FIRED_TO_GROW);
+        let growth = least * (fired / FIRED_TO_GROW);
+        self.due[slot] = self.rounds + least + spread as u32 + growth;
     }
 
     fn standing(&self) -> Result<Standing, Over> {
         self.run.standing().map_err(Over::Failed)
     }
 
-    /// Checks the end of a round: how the recovery stands, and whether messages grow without bound.
+    /// Returns the standing at the end of a round, unless messages grow without bound.
     fn checked(&mut self) -> Result<Standing, Over> {
         let standing = self.standing()?;
+        // Messages that piled up during the faults say nothing about the rate after them.
         if self.rounds <= BACKLOG_ROUNDS {
             self.overflow = standing.overflow;
             return Ok(standing);
         }
-        let (waiting, max) = (self.run.enabled().waiting, self.policy.waiting_max);
+        let waiting = self.run.enabled().waiting;
+        let max = self.policy.waiting_max;
         let lost = standing.overflow - self.overflow;
         if waiting <= max && lost == 0 {
             return Ok(standing);
@@ -432,11 +379,13 @@ impl Driver<'_> {
         let names: Vec<_> = Core(away).nodes().map(|node| numbering.name(node)).collect();
         let away =
             if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names.join(", ")) };
-        let text = format!(
-            "no progress in {time} of fair delivery ({} steps), {away}: {}",
-            self.steps,
-            if self.promised { self.run.stall() } else { String::new() }
-        );
+        let waits = if self.promised { self.run.stall() } else { String::new() };
+        let text = format!("no progress in {time} of fair delivery ({} steps), {away}: {waits}", self.steps);
         Violation::new("progress", "recovers-after-heal", text)
     }
+}
+
+/// The position of a node's timer in [`Driver::due`] and [`Driver::fired`].
+fn timer_slot(node: NodeId, timer: u8) -> usize {
+    usize::from(node) * TIMERS_MAX + usize::from(timer)
 }

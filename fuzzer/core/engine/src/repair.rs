@@ -1,16 +1,18 @@
 //! Searches near a schedule of another build for one that does the same on this build.
 //!
-//! A candidate is the schedule as a [`Fitter`] follows it, with a few variations. The search climbs: it keeps the variations that get no
-//! fewer of the wanted things, and starts afresh now and then.
+//! A candidate is the schedule as a [`Fitter`] follows it, with a few variations. The search is a hill climb:
+//! it keeps variations that score no worse, and starts afresh when it is stuck.
 
 use crate::draw::Drawer;
-use crate::execute::{Chooser, Execution, Misfit, Mode, Unwatched, execute};
+use crate::execute::{Chooser, Misfit, Mode, execute};
+use crate::execution::{Execution, Unwatched};
 use crate::fit::{Fitter, Script, Variation};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Watch};
 
 /// The search starts afresh after this many candidates without a gain.
 const PATIENCE: u32 = 400;
-/// Random steps without faults that may follow the script.
+/// How many random steps without faults may follow the script. The same failure may take longer on this
+/// build.
 const TAILS: [u32; 4] = [0, 8, 32, 128];
 
 /// An execution near the schedule.
@@ -46,20 +48,27 @@ pub struct Drifted<'a> {
     pub has_tails: bool,
 }
 
-/// Executes candidates until `judge` has enough. The first has no variations, and the next two have one for all choices. The same answers give the same candidates.
+/// Executes candidates until `judge` has enough. The first has no variations, and the next two have one
+/// variation for all choices. The same answers give the same candidates.
 pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMut(Candidate<'_>) -> Worth) {
     let Drifted { script, recovery, seed, watch, has_tails } = drifted;
     let length = script.choices().len();
-    let (mut rng, mut report, mut execution) = (Rng::new(seed), Report::default(), Execution::default());
-    let (mut best, mut variations) = (Best::new(length), vec![Variation::None; length]);
-    let (mut tail, mut first) = (0, [Variation::Rename, Variation::Drain].into_iter());
+    let mut rng = Rng::new(seed);
+    let mut report = Report::default();
+    let mut execution = Execution::default();
+    let mut best = Best::new(length);
+    let mut variations = vec![Variation::None; length];
+    let mut tail = 0;
+    // A renamed message and a new exchange are common changes, and each affects the whole script.
+    let mut first = [Variation::Rename, Variation::Drain].into_iter();
     loop {
-        let drawn = (Drawer::new(FaultProfile::None), Rng::new(rng.next()));
+        debug_assert_eq!(variations.len(), length, "each choice has a variation");
         let mut chooser = Varied {
             script,
             variations: &variations,
             fitter: Fitter::default(),
-            drawn,
+            drawer: Drawer::new(FaultProfile::None),
+            rng: Rng::new(rng.next()),
             tail,
             has_ended: false,
         };
@@ -74,13 +83,11 @@ pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMu
             &mut execution,
         );
         let mut fitter = chooser.fitter;
+        // After a violation the fitter was not called again, so it has not seen the last step.
         fitter.look(run.enabled());
         let (followed, reached) = fitter.progress();
-        let Worth::Part(part) =
-            judge(Candidate { execution: &execution, followed, has_ended: reached == length })
-        else {
-            return;
-        };
+        let candidate = Candidate { execution: &execution, followed, has_ended: reached == length };
+        let Worth::Part(part) = judge(candidate) else { return };
         best.offer(&variations, (part, followed), fitter.first_misfit());
         if let Some(variation) = first.next() {
             variations.fill(variation);
@@ -94,6 +101,7 @@ pub fn search_near(run: &mut dyn Run, drifted: Drifted<'_>, judge: &mut dyn FnMu
 /// The variations that the search climbs from.
 struct Best {
     variations: Vec<Variation>,
+    /// The candidate's [part](Worth::Part), and then how many choices it followed.
     score: (usize, usize),
     first_misfit: Option<usize>,
     /// Candidates since the last gain.
@@ -110,8 +118,12 @@ impl Best {
             variations.iter().filter(|variation| **variation != Variation::None).count()
         };
         self.stale = if score > self.score { 0 } else { self.stale + 1 };
-        if score > self.score || score == self.score && count(variations) <= count(&self.variations) + 1 {
-            (self.variations, self.score, self.first_misfit) = (variations.to_vec(), score, first_misfit);
+        // A tie may add one variation, so that the search can cross a plateau without piling up useless ones.
+        let is_tie = score == self.score && count(variations) <= count(&self.variations) + 1;
+        if score > self.score || is_tie {
+            self.variations = variations.to_vec();
+            self.score = score;
+            self.first_misfit = first_misfit;
         }
         if self.stale > PATIENCE {
             *self = Self::new(variations.len());
@@ -123,6 +135,7 @@ impl Best {
         let mut variations = self.variations.clone();
         for _ in 0..=rng.below(3) {
             let at = match self.first_misfit {
+                // The cause of a misfit is mostly at that choice or shortly before it.
                 Some(at) if rng.chance(1, 2) => (at + 2).saturating_sub(rng.geometric(3) as usize),
                 _ => rng.below(variations.len() as u32) as usize,
             };
@@ -131,12 +144,14 @@ impl Best {
                 2 => Variation::Skip,
                 3 => Variation::Insert(1 + rng.below(3), rng.next()),
                 4 | 5 => Variation::Until(rng.next()),
+                6 => Variation::Other(rng.next()),
                 7 => Variation::Rename,
                 8 => Variation::Drain,
-                6 => Variation::Other(rng.next()),
                 _ => Variation::Repeat(1 + rng.geometric(2).min(20)),
             };
-            variations.get_mut(at).into_iter().for_each(|place| *place = variation);
+            if let Some(place) = variations.get_mut(at) {
+                *place = variation;
+            }
         }
         variations
     }
@@ -147,22 +162,23 @@ struct Varied<'a> {
     script: &'a Script,
     variations: &'a [Variation],
     fitter: Fitter,
-    drawn: (Drawer, Rng),
+    drawer: Drawer,
+    rng: Rng,
     tail: u32,
     has_ended: bool,
 }
 
 impl Chooser for Varied<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        let (enabled, (drawer, rng)) = (run.enabled(), &mut self.drawn);
+        let enabled = run.enabled();
         if !self.has_ended {
             if let Some(choice) = self.fitter.next_with(self.script, self.variations, enabled) {
                 return Some(choice);
             }
             self.has_ended = true;
-            drawer.reset(enabled, rng);
+            self.drawer.reset(enabled, &mut self.rng);
         }
         self.tail = self.tail.checked_sub(1)?;
-        drawer.pick(enabled, rng)
+        self.drawer.pick(enabled, &mut self.rng)
     }
 }

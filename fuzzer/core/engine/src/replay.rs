@@ -1,10 +1,10 @@
 //! Replay: executes a schedule with everything recorded.
 
-use crate::capture::has_processes;
-use crate::execute::{Chooser, Execution, Misfit, Mode, TailChooser, Watcher, execute};
-use crate::failure::{FULL, watches};
+use crate::execute::{Chooser, Misfit, Mode, TailChooser, execute};
+use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use crate::fingerprint::Fingerprint;
-use crate::recover::{Recovered, RecoveryEnd};
+use crate::target::{has_processes, has_specification};
+use crate::watch::{FULL, watches};
 use misrule_world::{
     Choice, Effect, MessageId, Report, Run, Schedule, TraceHash, TraceStep, Violation, Vocabulary, Watch,
 };
@@ -21,14 +21,16 @@ pub struct Step {
     pub sent_at: Option<u32>,
     /// What it did.
     pub told: TraceStep,
-    /// Whether it is a step of a recovery: computed, no line of the schedule. The step that begins one is not.
+    /// Whether a recovery computed this step, so that the schedule has no line for it. False for the step
+    /// that begins a recovery.
     pub recovery: bool,
 }
 
 impl Step {
-    /// The step of this number that a report tells of.
+    /// The step that a report describes; `None` if the execution is not traced.
     pub(crate) fn of(number: u32, report: &Report, recovery: bool) -> Option<Self> {
-        let (told, choice) = (report.trace.clone()?, (number > 0).then_some(report.choice));
+        let told = report.trace.clone()?;
+        let choice = (number > 0).then_some(report.choice);
         let recovery = recovery && !matches!(report.choice, Choice::Recover { .. });
         Some(Self { choice, sent: report.sent.clone(), sent_at: report.sent_at, told, recovery })
     }
@@ -56,7 +58,7 @@ pub struct Replay {
     pub drift: Vec<(u32, &'static str)>,
     /// The violation, if a checker failed.
     pub violation: Option<Violation>,
-    /// What became of the recovery, where the schedule ends in one.
+    /// The result of the recovery, if the schedule ends in one.
     pub recovery: Option<Recovered>,
     /// Whether the execution ended early, and undecided, because a disk outgrew the simulator.
     pub disk_full: bool,
@@ -70,7 +72,9 @@ impl Replay {
 
     /// Why the replay is neither a pass nor a failure, if one of misrule's limits ended it.
     pub fn inconclusive(&self) -> Option<String> {
-        if let (true, Effect::Skipped(why)) = (self.disk_full, Effect::DISK_FULL) {
+        if self.disk_full
+            && let Effect::Skipped(why) = Effect::DISK_FULL
+        {
             return Some(format!("inconclusive: {why}"));
         }
         let Recovered { rounds, steps, .. } =
@@ -119,10 +123,10 @@ impl Watcher for Recording<'_> {
     }
 }
 
-/// Executes a schedule, skipping what cannot apply, with the model and every comparison on.
+/// Executes a schedule under `watch`, and skips the choices that cannot apply.
 ///
-/// With `keep` the steps are kept in the result; `each` is called with every step as it happens, numbered from
-/// 0 for the start.
+/// With `keep` the steps are kept in the result; `each` is called with every step as it happens, numbered
+/// from 0 for the start.
 pub fn replay(
     run: &mut dyn Run,
     seed: u64,
@@ -137,6 +141,7 @@ pub fn replay(
         Recording { vocabulary, hash: TraceHash::default(), keep, trace: Trace::default(), each };
     let mut report = Report::default();
     let mut tail = TailChooser::of(schedule);
+    // The hash is made from the trace, so every replay is traced, even if it keeps no steps.
     let watch = Watch { trace: true, ..watch };
     execute(
         run,
@@ -147,6 +152,7 @@ pub fn replay(
         &mut report,
         &mut execution,
     );
+    // Two executions with the same steps and different verdicts must have different hashes.
     if let Some(violation) = &execution.violation {
         let line = format!("failure {} {} {}", violation.checker, violation.property, violation.detail);
         recording.hash.line(&line);
@@ -163,9 +169,11 @@ pub fn replay(
     }
 }
 
-/// Replays a schedule with the model and every comparison on. One checker may hide another: where the failure
-/// with the fingerprint `wanted` does not show, the schedule is executed again with less watched, and the
-/// first replay that shows it counts; when none does, the one with everything on.
+/// Replays a schedule with the model and every comparison on.
+///
+/// One checker may hide another. So if the failure with the fingerprint `wanted` does not show, this replays
+/// again with fewer checkers, and returns the first replay that shows it. If none does, it returns the replay
+/// with everything on.
 pub fn replay_recorded(
     run: &mut dyn Run,
     seed: u64,
@@ -178,11 +186,14 @@ pub fn replay_recorded(
         wanted.is_none_or(|wanted| replay.fingerprint().is_some_and(|found| found.to_string() == wanted))
     };
     let first = replay(run, seed, schedule, FULL, keep, each);
-    // Without a model or a specification, another try would only start all processes again.
-    if shows(&first) || has_processes(run) && run.about().tally.of_spec().is_none() {
+    if shows(&first) {
         return first;
     }
-    let less = watches(run).iter().rev().skip(1);
-    let others = less.map(|watch| replay(run, seed, schedule, *watch, keep, &mut |_, _| {}));
-    others.into_iter().find(shows).unwrap_or(first)
+    // Without a model or a specification, another try would only start all processes again.
+    if has_processes(run) && !has_specification(run) {
+        return first;
+    }
+    let fewer_checkers = watches(run).iter().rev().skip(1);
+    let mut others = fewer_checkers.map(|watch| replay(run, seed, schedule, *watch, keep, &mut |_, _| {}));
+    others.find(shows).unwrap_or(first)
 }

@@ -1,15 +1,18 @@
 //! What a specification adds to the blame.
 
-use super::{Class, DRAINED_MAX, Drain, by_model};
-use crate::execute::{Execution, Misfit, Mode, Unwatched, execute, execute_explicit};
-use crate::failure::{PLAIN, SPEC, Source};
-use misrule_world::observe::SpecCounts;
+use super::{Class, Drain, by_model};
+use crate::execute::{Misfit, Mode, execute, execute_explicit};
+use crate::execution::{Execution, Unwatched};
+use crate::source::Source;
+use crate::watch::{PLAIN, SPEC};
+use misrule_world::observe::{SpecCounts, error_of};
 use misrule_world::{Choice, Report, Run, Violation};
 
 /// Executes the choices with the specification, and returns what it counted meanwhile.
 fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecCounts) {
     let counts = |run: &dyn Run| run.about().tally.of_spec().unwrap_or_default();
-    let (before, mut execution) = (counts(run), Execution::default());
+    let before = counts(run);
+    let mut execution = Execution::default();
     execute_explicit(run, Mode { seed, watch: SPEC, misfit: Misfit::Skip }, choices, &mut execution);
     (execution, counts(run).since(&before))
 }
@@ -22,11 +25,12 @@ pub(super) fn of_processes(
     choices: &[Choice],
     verdict: (Class, String),
 ) -> (Class, String) {
-    let refined = match Source::of(violation) {
+    let (class, evidence) = match Source::of(violation) {
         Some(Source::SpecRefusal | Source::SpecInvariant) => of_objection(run, seed, violation, choices),
         _ => second_opinion(run, seed, choices, verdict.clone()),
     };
-    if refined.0 == Class::Adapter { verdict } else { refined }
+    // Processes need not repeat themselves, so replays that differ are no evidence against an adapter.
+    if class == Class::Adapter { verdict } else { (class, evidence) }
 }
 
 /// The class of a refusal or a broken invariant.
@@ -43,6 +47,7 @@ pub(super) fn of_objection(
     }
     if Source::of(violation) == Some(Source::SpecInvariant) {
         let broken = format!("the specification takes the same steps and breaks `{}`", violation.property);
+        // A deviation is a step that the protocol does not have, so it may be what broke the invariant.
         let taken = counts.deviations.iter().filter(|(_, count)| *count > 0);
         let taken: Vec<String> = taken.map(|(name, _)| format!("`{name}`")).collect();
         return if taken.is_empty() {
@@ -53,14 +58,17 @@ pub(super) fn of_objection(
             (Class::Unsure, text)
         };
     }
-    // A recovery ends a schedule, so nothing can be delivered after it.
-    let mut drain = Drain(if first.recovery.is_some() { 0 } else { DRAINED_MAX });
+    // The mapping may be wrong. So let the messages in flight arrive, and see whether another checker fails
+    // too.
+    let mut drain = Drain::after(&first);
     let mode = Mode { seed, watch: PLAIN, misfit: Misfit::Skip };
     execute(run, mode, choices, Some(&mut drain), &mut Unwatched, &mut Report::default(), &mut second);
+    // The execution was cut short, so only the source of the violation is left to go by.
     if second.disk_full {
         return super::of_processes(violation);
     }
-    by_model("specification", second.violation.as_ref(), second.steps().saturating_sub(first.steps()))
+    let later = second.steps().saturating_sub(first.steps());
+    by_model("specification", second.violation.as_ref(), later)
 }
 
 /// Adds what the specification says of a failure that another checker reports.
@@ -78,16 +86,16 @@ pub(super) fn second_opinion(
         return (class, evidence);
     }
     let source = execution.violation.as_ref().and_then(Source::of);
+    let has_error = execution.violation.as_ref().and_then(error_of).is_some();
     let opinion = if counts.refused > 0 {
         format!("the specification objects too, at step {}", run.enabled().last().number)
-    } else if execution.violation.as_ref().and_then(misrule_world::observe::error_of).is_some()
-        || !counts.out_of_bounds.is_empty()
-    {
+    } else if has_error || !counts.out_of_bounds.is_empty() {
         "the specification cannot follow these steps".to_owned()
     } else {
         "the specification has no objection".to_owned()
     };
     match class {
+        // Two independent checkers object, which a mistake in the adapter would hardly cause.
         Class::Unsure if counts.refused > 0 && source != Some(Source::SpecInvariant) => {
             (Class::Implementation, opinion)
         }

@@ -1,4 +1,4 @@
-//! What the macros of links expand to. A enabled comes from a world only: this one is of canaries.
+//! What the macros of links expand to. Only a world can make an `Enabled`, so the tests open one.
 
 use super::{Pending, clog, peer, slow_links};
 use misrule_world::{Choice, Enabled, FaultKind, FaultProfile, FaultWeights, Report, Rng, Run, Watch};

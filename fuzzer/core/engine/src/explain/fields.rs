@@ -5,7 +5,7 @@ use crate::replay::{Step, Trace};
 use misrule_world::{NodeId, Numbering, Violation};
 use std::collections::BTreeSet;
 
-/// Words for the same thing in protocols and in sentences about them, by their first letters.
+/// Groups of word stems that protocols and their messages use for the same thing.
 const SAME: [&[&str]; 4] = [
     &["log", "entr", "length"],
     &["commit", "decide"],
@@ -13,7 +13,7 @@ const SAME: [&[&str]; 4] = [
     &["term", "promise", "ballot", "round", "epoch"],
 ];
 
-/// Fields that only repeat others in a form for machines.
+/// Whether a field is a hash of others, which tells a reader nothing.
 pub(super) fn is_digest(field: &str) -> bool {
     field.ends_with("hash") || field.ends_with("digest")
 }
@@ -33,7 +33,7 @@ pub(super) fn roles(trace: &Trace) -> BTreeSet<FieldOf> {
     trace.steps.iter().filter_map(roles).collect()
 }
 
-/// The fields that the violation names. Where it names no node, those of the node that violated.
+/// The fields that the violation names. If it names no node, they are those of the node that ran last.
 pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) -> Vec<FieldOf> {
     let text = format!("{} {}", violation.property, violation.message).to_lowercase();
     let words: Vec<&str> =
@@ -45,6 +45,7 @@ pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) 
         nodes.extend(last);
     }
     let mut found: Vec<FieldOf> = Vec::new();
+    // The start sets every field. One that no later step changed cannot explain the failure.
     for step in trace.steps.iter().skip(1) {
         let Some(node) = step.told.node.filter(|node| nodes.contains(node)) else { continue };
         for change in step.told.changes.iter().filter(|change| !is_digest(&change.field)) {
@@ -60,6 +61,7 @@ pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) 
 
 /// Whether a word of a sentence names a field.
 fn means(word: &str, field: &str) -> bool {
+    // A shorter word, such as `is`, would match by accident.
     let is_same = |a: &str, b: &str| a.len() >= 3 && b.len() >= 3 && (a.starts_with(b) || b.starts_with(a));
     let belongs = |group: &&[&str]| {
         let has = |text: &str| group.iter().any(|stem| text.starts_with(stem));

@@ -3,7 +3,8 @@
 use crate::replay::{Step, Trace};
 use misrule_world::{Choice, MessageId};
 
-/// A message that was taken after a newer one of its link, of the same kind if there is one. Steps are positions in the trace.
+/// A message that was taken after a newer one of its link, of the same kind if there is one. Steps are
+/// positions in the trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Late {
     /// The step that sent it.
@@ -18,7 +19,7 @@ pub struct Late {
     pub differs: Vec<[String; 3]>,
 }
 
-/// What overtook the message that a step took, if something did.
+/// The message that step `taken` delivered, if a newer one had overtaken it.
 pub(super) fn overtaken(trace: &Trace, taken: usize) -> Option<Late> {
     let (late, sent) = delivered(&trace.steps[taken])?;
     let newer = |of_kind: Option<u8>| {
@@ -32,8 +33,10 @@ pub(super) fn overtaken(trace: &Trace, taken: usize) -> Option<Late> {
     let alike = newer(Some(late.kind));
     let (newer_taken, newer_sent) = alike.or_else(|| newer(None))?;
     let body = |at: usize| trace.steps[at].told.effects.iter().find_map(|line| line.strip_prefix("got "));
+    // Only messages of one kind have fields that can be compared.
     let bodies = body(taken).zip(body(newer_taken)).filter(|_| alike.is_some());
     let differs = bodies.map_or_else(Vec::new, |(old, new)| difference(old, new));
+    assert!(sent < newer_sent && newer_taken < taken, "the newer message was sent later and taken earlier");
     Some(Late { sent, taken, newer_sent, newer_taken, differs })
 }
 
@@ -44,7 +47,8 @@ fn delivered(step: &Step) -> Option<(MessageId, usize)> {
 
 /// The named parts of two values, as `Debug` prints them, that differ.
 fn difference(old: &str, new: &str) -> Vec<[String; 3]> {
-    let (old, new) = (parts(old), parts(new));
+    let old = parts(old);
+    let new = parts(new);
     let value = |of: &[(String, String)], name: &str| {
         of.iter().find(|(known, _)| known == name).map(|(_, value)| value.clone()).unwrap_or_default()
     };
@@ -55,15 +59,21 @@ fn difference(old: &str, new: &str) -> Vec<[String; 3]> {
     both.filter(|[_, old, new]| old != new).collect()
 }
 
-/// The fields of a value as `Debug` prints it, with their innermost names. Lists stay whole; where a name comes twice, the
-/// outer one is put before it.
+/// The fields of a value as `Debug` prints it, with their innermost names. Lists stay whole; where a name
+/// comes twice, the outer one is put before it.
 fn parts(text: &str) -> Vec<(String, String)> {
     let mut found: Vec<(String, String)> = Vec::new();
+    // The field name at each level of nesting; empty until its colon has been read.
     let mut path: Vec<&str> = Vec::new();
-    let (mut start, mut depth) = (0, 0_u32);
+    // Where the current name or value begins, and how many lists are open.
+    let mut start = 0;
+    let mut depth = 0_u32;
     let mut put = |path: &[&str], value: &str| {
         let value = value.trim();
-        if let (Some(name), false) = (path.iter().rev().find(|name| !name.is_empty()), value.is_empty()) {
+        let innermost = path.iter().rev().find(|name| !name.is_empty());
+        if !value.is_empty()
+            && let Some(name) = innermost
+        {
             let is_known = found.iter().any(|(known, _)| known == name);
             let name = if is_known { path.join(".") } else { (*name).to_owned() };
             found.push((name, value.to_owned()));

@@ -1,5 +1,5 @@
-//! Why a failure happened, as far as it can be derived: from the trace of its schedule, and from replays of schedules that
-//! differ in one place.
+//! Why a failure happened, as far as it can be derived: from the trace of its schedule, and from replays of
+//! schedules that differ in one place.
 
 mod fields;
 mod late;
@@ -12,10 +12,9 @@ pub use late::Late;
 pub use passing::{Change, Passing};
 pub use steps::causes;
 
-use crate::execute::{Execution, Misfit, Mode, execute_explicit};
-use crate::failure::{FULL, Source, watches};
 use crate::replay::Replay;
-use misrule_world::{NodeId, Run, Watch};
+use crate::source::Source;
+use misrule_world::{NodeId, Run};
 
 /// A field of a node's view.
 pub type FieldOf = (NodeId, String);
@@ -37,7 +36,7 @@ pub struct Explanation {
     pub needs: Vec<String>,
 }
 
-/// What a panic breaks if it ends a node's process or task, where misrule cannot catch it.
+/// The property that a panic breaks if it ends a node's process or task, where misrule cannot catch it.
 const NODE_RUNS: &str = "node-runs";
 
 /// A late message counts as the cause if it is among this many last steps of the violating node.
@@ -45,33 +44,23 @@ const RECENT: usize = 3;
 
 /// Explains the failure that a replay shows; its steps must have been kept.
 pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
-    let (Some(violation), Some(last)) = (&replay.violation, replay.trace.steps.len().checked_sub(1)) else {
-        return Explanation::default();
-    };
+    let Some(violation) = &replay.violation else { return Explanation::default() };
     let trace = &replay.trace;
+    let Some(last) = trace.steps.len().checked_sub(1) else { return Explanation::default() };
     let fields = fields::named(trace, violation, run.about().vocabulary.numbering());
-    let late = (0..=last).rev().filter(|at| trace.steps[*at].told.node == trace.steps[last].told.node);
-    let late = late.take(RECENT).find_map(|at| late::overtaken(trace, at));
+    let of_violator = (0..=last).rev().filter(|at| trace.steps[*at].told.node == trace.steps[last].told.node);
+    let late = of_violator.take(RECENT).find_map(|at| late::overtaken(trace, at));
     let passing = passing::nearest(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);
     steps.extend(passing.iter().flat_map(|passing| passing.change.steps()));
+    // A panic's text seldom names a field, so the requests that led to it are the best hint.
     let is_panic = Source::of(violation) == Some(Source::Panic) || violation.property == NODE_RUNS;
     let requests = if is_panic { requests::before_last(trace) } else { Vec::new() };
     steps.extend(&requests);
     steps.sort_unstable();
     steps.dedup();
+    debug_assert!(steps.contains(&last), "the violating step is always shown");
     let fields = fields.into_iter().chain(fields::roles(trace)).collect();
-    Explanation { steps, needs: needs::needs(run, seed, replay), passing, fields, requests, late }
-}
-
-/// What must be watched to see the failure of a replay: one checker may hide another.
-fn showing(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
-    let mut execution = Execution::default();
-    let watches = watches(run);
-    let shows = |watch: &&Watch| {
-        let mode = Mode { seed, watch: **watch, misfit: Misfit::Skip };
-        execute_explicit(run, mode, &replay.choices, &mut execution);
-        execution.fingerprint() == replay.fingerprint()
-    };
-    watches.iter().rev().find(shows).copied().unwrap_or(FULL)
+    let needs = needs::needs(run, seed, replay);
+    Explanation { steps, fields, requests, late, passing, needs }
 }

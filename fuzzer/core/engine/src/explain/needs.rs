@@ -1,15 +1,17 @@
-//! What a failure comes with: the faults of its schedule, all needed where that is minimal, and the links without whose disorder
-//! it does not show any more.
+//! What a failure needs: the faults of its schedule, and the links that must reorder messages. If the
+//! schedule is minimal, the failure needs every one of its faults.
 
-use super::showing;
-use crate::execute::{Execution, Misfit, Mode, execute_explicit};
+use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execution::Execution;
 use crate::replay::Replay;
+use crate::watch::{FULL, watches};
 use misrule_world::{Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Link = (NodeId, NodeId);
 
-/// The faults, the nodes that a recovery leaves out, and the links out of order that the failure needs, a phrase each.
+/// The faults, the nodes that a recovery leaves out, and the links out of order that the failure needs, a
+/// phrase each.
 pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String> {
     let numbering = run.about().vocabulary.numbering();
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
@@ -21,6 +23,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
             places.entry("a node that stays away").or_default().insert(numbering.name(node));
         }
     }
+    // Reordering is no choice of its own, so only a replay in order can show that the failure needs it.
     if run.enabled().contract.order == LinkOrder::Reorder {
         let mut links: Vec<Link> = replay.choices.iter().filter_map(Choice::message).map(link).collect();
         links.sort_unstable();
@@ -28,10 +31,8 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
         let watch = showing(run, seed, replay);
         links.retain(|link| !fails_in_order(run, seed, watch, replay, *link));
         if !links.is_empty() {
-            places.insert(
-                "a link that reorders",
-                links.into_iter().map(|link| arrow(link, numbering)).collect(),
-            );
+            let arrows = links.into_iter().map(|link| arrow(link, numbering)).collect();
+            places.insert("a link that reorders", arrows);
         }
     }
     let told = |(phrase, places): (&str, BTreeSet<String>)| {
@@ -40,8 +41,22 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     places.into_iter().map(told).collect()
 }
 
-/// Whether the same property fails if one link delivers the messages that the schedule takes, and all that were sent before
-/// them, in order.
+/// The fullest watch that shows the failure of a replay. One checker may hide another, so that need not be
+/// [`FULL`].
+fn showing(run: &mut dyn Run, seed: u64, replay: &Replay) -> Watch {
+    let mut execution = Execution::default();
+    for &watch in watches(run).iter().rev() {
+        let mode = Mode { seed, watch, misfit: Misfit::Skip };
+        execute_explicit(run, mode, &replay.choices, &mut execution);
+        if execution.fingerprint() == replay.fingerprint() {
+            return watch;
+        }
+    }
+    FULL
+}
+
+/// Whether the same property fails if the link `of` keeps order: before each message that the schedule takes
+/// from it, all older ones are delivered.
 fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, of: Link) -> bool {
     let sent = |step: usize| replay.trace.steps.get(step).map_or(&[][..], |step| &step.sent).iter().copied();
     let mut waiting: Vec<MessageId> = sent(0).filter(|id| link(*id) == of).collect();
@@ -50,7 +65,7 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     for (at, choice) in replay.choices.iter().enumerate() {
         match choice.message().filter(|id| link(*id) == of) {
             Some(id) if matches!(choice, Choice::Deliver(_) | Choice::Drop(_)) => {
-                // One that is not there any more was delivered before its time.
+                // A message that is missing here was delivered earlier, to make way for a newer one.
                 if let Some(place) = waiting.iter().position(|waits| *waits == id) {
                     choices.extend(waiting.drain(..place).map(Choice::Deliver));
                     waiting.remove(0);
@@ -62,12 +77,14 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
         }
         waiting.extend(sent(at + 1).filter(|id| link(*id) == of));
     }
+    // The link was in order all along.
     if is_same {
         return true;
     }
     let mut execution = Execution::default();
     let mode = Mode { seed, watch, misfit: Misfit::Skip };
     execute_explicit(run, mode, &choices, &mut execution);
+    // Extra deliveries may change the details, so fingerprints would be too strict.
     let property = |violation: &misrule_world::Violation| violation.property.clone();
     execution.violation.as_ref().map(property) == replay.violation.as_ref().map(property)
 }

@@ -1,27 +1,28 @@
 //! The nearest schedule that does not fail: two steps in another order, or a crash that loses nothing.
 
 use super::Late;
-use crate::capture::has_processes;
-use crate::execute::{Execution, Misfit, Mode, execute_explicit};
-use crate::failure::FULL;
+use crate::execute::{Misfit, Mode, execute_explicit};
+use crate::execution::Execution;
 use crate::replay::{Replay, Trace, replay};
+use crate::target::has_processes;
+use crate::watch::FULL;
 use misrule_world::{Choice, ChoiceKind, Keep, Role, Run, Schedule};
 
-/// All candidates together take so many steps at most.
+/// All candidates together take at most this many steps.
 const STEPS: u32 = 30_000;
 /// The same for a tokio service, whose steps take some hundred times longer.
 const STEPS_OF_SERVICES: u32 = 6_000;
 /// The same where nodes are processes, whose steps take some thousand times longer.
 const STEPS_OF_PROCESSES: u32 = 500;
 
-/// In what a schedule differs from the failing one, whose steps are named.
+/// How a schedule differs from the failing one. The numbers are steps of the failing one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
     /// A step comes before another one that it follows in the failing schedule.
     Earlier {
         /// The step that moved.
         step: usize,
-        /// The one that it comes before now.
+        /// The step in front of which it has moved.
         before: usize,
     },
     /// A crash loses nothing of what the disk had not synced.
@@ -46,12 +47,11 @@ impl Change {
     }
 
     /// The steps of the failing schedule that it is about.
-    pub(super) fn steps(self) -> impl Iterator<Item = usize> {
-        let (one, other) = match self {
-            Self::Earlier { step, before } => (step, Some(before)),
-            Self::KeepsAll { step } => (step, None),
-        };
-        std::iter::once(one).chain(other)
+    pub(super) fn steps(self) -> Vec<usize> {
+        match self {
+            Self::Earlier { step, before } => vec![step, before],
+            Self::KeepsAll { step } => vec![step],
+        }
     }
 
     /// The first step that may differ.
@@ -91,12 +91,15 @@ impl Search<'_> {
         execute_explicit(self.run, mode, &choices, &mut self.execution);
         let recovery = self.execution.recovery.map_or(0, |recovery| recovery.steps);
         self.left = self.left.saturating_sub(self.execution.steps() + recovery + 1);
+        // A schedule that skips a choice may pass only because of that.
         self.execution.drift.is_empty() && self.execution.violation.is_none() && !self.execution.disk_full
     }
 }
 
-/// Looks for it near the failure first: what came late comes in time, a crash loses nothing, a node takes two steps in another
-/// order. That it passes without a fault or another step says nothing, since the schedule is minimal.
+/// Finds the nearest schedule that passes. It tries in this order, each from the failure backward: a late
+/// message arrives in time, a crash loses nothing, a node swaps two steps.
+///
+/// It never deletes a step. The schedule is minimal, so it is no news that it passes without one.
 pub(super) fn nearest(
     run: &mut dyn Run,
     seed: u64,
@@ -109,23 +112,30 @@ pub(super) fn nearest(
     let swapped = |step: usize| {
         let node = choices[step - 1].node();
         let before = (1..step).rev().find(|before| choices[*before - 1].node() == node)?;
-        // That clients ask before something happens says nothing either.
+        // Moving a request, or moving a step in front of a fault, would avoid the failure without explaining
+        // it.
         let moves = row(step).role == Role::Protocol || row(step).kind == ChoiceKind::Local;
         let is_fault = matches!(row(before).role, Role::Fault | Role::Undoes(_));
         (moves && !is_fault).then_some(Change::Earlier { step, before })
     };
-    // What came late in a recovery is no choice of the schedule.
+    // A delivery in a recovery is not in the schedule, so it cannot move.
     let late = late.filter(|late| late.taken <= steps);
     let in_time = late.map(|late| Change::Earlier { step: late.taken, before: late.newer_taken });
     let crashes = (1..=steps).rev().filter(|step| row(*step).kind == ChoiceKind::Crash);
-    let mut candidates = (in_time.into_iter())
-        .chain(crashes.map(|step| Change::KeepsAll { step }))
-        .chain((1..=steps).rev().filter_map(swapped));
-    let left = if run.enabled().has_long_calls() { STEPS_OF_SERVICES } else { STEPS };
-    let left = if has_processes(run) { STEPS_OF_PROCESSES } else { left };
+    let lossless = crashes.map(|step| Change::KeepsAll { step });
+    let swaps = (1..=steps).rev().filter_map(swapped);
+    let mut candidates = in_time.into_iter().chain(lossless).chain(swaps);
+    let left = if has_processes(run) {
+        STEPS_OF_PROCESSES
+    } else if run.enabled().has_long_calls() {
+        STEPS_OF_SERVICES
+    } else {
+        STEPS
+    };
     let mut search = Search { run, seed, choices, left, execution: Execution::default() };
     let change = candidates.find(|change| search.passes(*change))?;
     let schedule = Schedule { choices: change.apply(choices), tail: None };
     let passing = replay(run, seed, &schedule, FULL, true, &mut |_, _| {});
+    // Processes may fail this time, although they have just passed.
     (passing.violation.is_none() && !passing.disk_full).then_some(Passing { change, trace: passing.trace })
 }

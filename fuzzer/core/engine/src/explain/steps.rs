@@ -2,15 +2,16 @@
 
 use super::fields::{is_digest, is_role};
 use super::{FieldOf, Late};
-use crate::failure::Source;
 use crate::replay::{Step, Trace};
+use crate::source::Source;
 use misrule_world::{Choice, NodeId, Role, Violation};
 use std::collections::BTreeSet;
 
 /// If the violation names no field, this many of the node's last state changes are shown.
 const LAST: usize = 3;
 
-/// The steps that wrote last, before `at`, what step `at` changed or took, and `at` itself.
+/// Step `at` and its direct causes: the step that sent its message, the last steps that wrote the fields that
+/// it changed, and the node's last change before it.
 pub fn causes(trace: &Trace, at: usize) -> Vec<usize> {
     let at = at.min(trace.steps.len().saturating_sub(1));
     let Some(step) = trace.steps.get(at) else { return Vec::new() };
@@ -34,7 +35,7 @@ pub(super) fn of_failure(
     let mut found = BTreeSet::from([last]);
     found.extend((1..last).filter_map(|at| call_hit_by(trace, at)));
     if matches!(Source::of(violation), Some(Source::Progress | Source::Rate)) {
-        // What led to the stall lies before the recovery: what went wrong there, and who became what.
+        // The cause of a stall lies before the recovery, so show the faults and the changes of role there.
         let begins = |step: &Step| matches!(step.choice, Some(Choice::Recover { .. }));
         let tells = |step: &Step| is_fault(step) || changes_role(step) || begins(step);
         found.extend((1..last).filter(|at| !trace.steps[*at].recovery && tells(&trace.steps[*at])));
@@ -42,25 +43,28 @@ pub(super) fn of_failure(
     }
     let mut written = writers(trace, last, fields);
     if let Some(node) = trace.steps[last].told.node {
-        let mine = fields.iter().any(|(of, _)| *of == node);
-        if !mine || written.is_empty() {
+        let names_own_field = fields.iter().any(|(of, _)| *of == node);
+        if !names_own_field || written.is_empty() {
             written.extend(previous(trace, last, node).take(LAST));
         }
-        // What the node became since it knew what the violation is about.
+        // A node often acts on old data in a new role, so show its changes of role since it last wrote that
+        // data.
         let known: Vec<FieldOf> = fields.iter().filter(|(_, field)| !is_role(field)).cloned().collect();
         let of_node = |at: &usize| trace.steps[*at].told.node == Some(node);
         let since = writers(trace, last, &known).into_iter().filter(of_node).max().unwrap_or(last);
         found.extend((since..last).filter(|at| of_node(at) && changes_role(&trace.steps[*at])));
     }
     found.extend(written);
-    found
-        .extend(late.into_iter().flat_map(|late| [late.sent, late.newer_sent, late.newer_taken, late.taken]));
+    if let Some(late) = late {
+        found.extend([late.sent, late.newer_sent, late.newer_taken, late.taken]);
+    }
     found.extend((1..last).filter(|at| is_fault(&trace.steps[*at])));
     if Source::of(violation) == Some(Source::History) || !trace.steps[last].told.clients.is_empty() {
-        // Clients notice late: who led whom in between decides.
+        // Clients notice a bug late, so show all their calls, and the changes of leader in between.
         let tells = |step: &Step| !step.told.clients.is_empty() || changes_role(step);
         found.extend((1..last).filter(|at| tells(&trace.steps[*at])));
     }
+    // A delivery is hard to understand without the step that sent the message.
     let senders: Vec<usize> = found.iter().filter_map(|at| sender(&trace.steps[*at])).collect();
     found.extend(senders);
     found.into_iter().collect()

@@ -22,7 +22,7 @@ pub(super) fn name(choice: Choice) -> Option<Name> {
     }
 }
 
-/// The operation of each request that has this one.
+/// The `operation` field of each request for the operation `wanted`.
 fn requests(choices: &mut [Choice], wanted: usize) -> impl Iterator<Item = &mut u8> {
     choices.iter_mut().filter_map(move |choice| match choice {
         Choice::Request { operation, .. } if usize::from(*operation) == wanted => Some(operation),
@@ -30,7 +30,8 @@ fn requests(choices: &mut [Choice], wanted: usize) -> impl Iterator<Item = &mut 
     })
 }
 
-/// An operation's argument as far as its text shows it: without ranges, and all numbers alike.
+/// The form of an operation's argument in a schedule's text, which shows no ranges and writes all numbers
+/// alike.
 fn form(operation: &Operation) -> Argument {
     match operation.argument {
         Argument::Keyed { values, .. } => Argument::Keyed { keys: 0, values },
@@ -50,14 +51,18 @@ pub struct Script {
 }
 
 impl Script {
-    /// `choices` use the names of `written`, which has those of `own` first. A recovery is left out. An operation whose name is
-    /// gone becomes an unused one with the same form of argument, and a client that is gone becomes another.
+    /// Prepares choices for this build, whose vocabulary is `own`. `choices` use the names of `written`,
+    /// which lists those of `own` first.
+    ///
+    /// A recovery is left out. An operation whose name is gone becomes an unused one with the same form of
+    /// argument. A client that is gone becomes another one.
     pub fn new(mut choices: Vec<Choice>, own: &Vocabulary, written: &Vocabulary) -> Self {
         choices.retain(|choice| !matches!(choice, Choice::Recover { .. }));
         for (old, gone) in written.operations.iter().enumerate().skip(own.operations.len()) {
             if own.operations.iter().any(|operation| operation.name == gone.name) {
                 continue;
             }
+            // An operation that the script uses too cannot be the new name of this one.
             let is_alike = |(new, operation): &(usize, &Operation)| {
                 operation.weight > 0
                     && form(operation) == form(gone)
@@ -78,6 +83,7 @@ impl Script {
         for (list, at) in choices.iter().copied().filter_map(name) {
             used[list as usize][usize::from(at / 64)] |= 1 << (at % 64);
         }
+        // With open kinds, any kind may still turn up, so none counts as gone.
         let kinds = if own.open_kinds { usize::MAX } else { own.kinds.len() };
         Self { choices, lengths: [kinds, own.timers.len(), own.locals.len()], used }
     }

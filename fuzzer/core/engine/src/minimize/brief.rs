@@ -3,7 +3,8 @@
 use super::Search;
 
 impl Search<'_> {
-    /// Tries the largest cuts first, since time may end it after a few. Returns whether no single choice can go.
+    /// Tries the largest cuts first, since time may end it after a few. Returns whether no single choice can
+    /// go.
     pub(super) fn reduce_processes(&mut self) -> bool {
         self.widen_core();
         self.keep_end();
@@ -15,6 +16,7 @@ impl Search<'_> {
         }
         let before = self.choices();
         self.simplify();
+        // A simpler choice may make another one unnecessary.
         self.choices() == before || self.delete_singly()
     }
 
@@ -28,7 +30,8 @@ impl Search<'_> {
         }
     }
 
-    /// Only deletes, in chunks that halve: each candidate may cost a process. Returns whether no single choice can go.
+    /// Only deletes, in chunks that halve: each candidate may cost a process. Returns whether no single
+    /// choice can go.
     pub(super) fn reduce_briefly(&mut self) -> bool {
         self.drop_kinds();
         let mut chunk = self.current.len().div_ceil(2).max(1);

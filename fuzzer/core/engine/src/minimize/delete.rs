@@ -1,7 +1,8 @@
 //! Deletes and simplifies choices, greedily.
 
 use super::Search;
-use super::item::{Item, cone};
+use super::cone::cone;
+use super::item::Item;
 use super::pins::{fewer_steps, without_loose_pins};
 use super::simpler::{FIRST, is_simpler, on_one_key, renamed, simpler};
 use misrule_world::{Choice, ChoiceKind, NodeId, Role, whole_core};
@@ -10,7 +11,8 @@ use std::collections::BTreeSet;
 /// Chunks of up to this many choices are tried in every size.
 const SMALL_CHUNK: usize = 6;
 
-/// In the first rounds a chunk is at least this part of the schedule; later rounds go as much finer.
+/// In the first rounds a chunk is at least 1/`GRAIN` of the schedule. Each refinement divides that by `GRAIN`
+/// again.
 const GRAIN: usize = 16;
 
 /// Choices that come from outside the protocol; deliveries and timers follow from them.
@@ -42,7 +44,9 @@ impl Search<'_> {
             if self.exhausted() || (smallest == 1 && self.choices() == before) {
                 return;
             }
-            if smallest > 1 && self.current.len() * 10 > before.len() * 9 {
+            // Chunks of this size are used up once a round removes less than a tenth.
+            let gained_little = self.current.len() * 10 > before.len() * 9;
+            if smallest > 1 && gained_little {
                 grain *= GRAIN;
             }
         }
@@ -52,12 +56,13 @@ impl Search<'_> {
     pub(super) fn reduce_once(&mut self, smallest: usize) {
         self.keep_cone();
         self.drop_kinds();
+        // One external choice takes all the messages that it caused with it, so those go first.
         self.delete(is_external, smallest);
         self.keep_cone();
         self.delete(|_| true, smallest);
     }
 
-    /// Has all nodes come back in a recovery: a stall in spite of that says more than a short schedule does.
+    /// Lets all nodes come back in a recovery. A stall in spite of that says more than a short schedule does.
     pub(super) fn widen_core(&mut self) {
         let mut candidate = self.current.clone();
         if let Some(Item { choice: Choice::Recover { core }, .. }) = candidate.last_mut() {
@@ -69,6 +74,8 @@ impl Search<'_> {
     /// Keeps the causal past of the failing step, or that together with the past of another node's last step.
     pub(super) fn keep_cone(&mut self) {
         let nodes = self.run.enabled().nodes;
+        // A property of two nodes, such as agreement, also depends on steps that the failing node never heard
+        // of.
         for also in std::iter::once(None).chain((0..nodes).map(Some)) {
             if self.exhausted() || self.attempt_cone(also) {
                 return;
@@ -112,14 +119,15 @@ impl Search<'_> {
         let mut chunk = self.selected(&among).max(1);
         while chunk >= smallest.max(1) {
             self.sweep(&among, chunk);
-            // Halves, then every small size: see `delete_groups`.
+            // Large chunks halve. Small ones are tried in every size, for the reason at `delete_groups`.
             chunk = if chunk > 2 * SMALL_CHUNK { chunk / 2 } else { (chunk - 1).min(SMALL_CHUNK) };
         }
     }
 
     /// Tries once to delete each chunk of this size.
     pub(super) fn sweep(&mut self, among: &impl Fn(Choice) -> bool, chunk: usize) {
-        // A chunk that went is followed by its neighbor at the same place.
+        assert!(chunk > 0, "an empty chunk would never advance");
+        // After a deletion the next chunk has moved to the same position.
         let mut passed = 0;
         while passed < self.selected(among) && !self.exhausted() {
             if !self.attempt_shorter(self.without(among, passed, chunk)) {
@@ -148,17 +156,21 @@ impl Search<'_> {
 
     /// Deletes single choices until none can be deleted; returns whether it got that far.
     pub(super) fn delete_singly(&mut self) -> bool {
+        // The claim that the schedule is minimal must rest on executions. The hashes ignore which step sent a
+        // message.
         self.tried.clear();
         let mut passed = 0;
         while passed < self.current.len() && !self.exhausted() {
             let shorter = self.attempt_shorter(self.without(&|_| true, passed, 1));
+            // A deletion may make an earlier choice unnecessary, so the pass starts over.
             passed = if shorter { 0 } else { passed + 1 };
         }
         !self.exhausted()
     }
 
     /// Makes single choices simpler: smaller arguments, crashes that lose everything, the first message of a
-    /// kind instead of a later one, a plain delivery instead of a loss or a duplicate, fewer clients and keys.
+    /// kind instead of a later one, a plain delivery instead of a loss or a duplicate, fewer clients and
+    /// keys.
     pub(super) fn simplify(&mut self) {
         for rename in [on_one_key, renamed] {
             let renamed = rename(&self.current, &self.run.enabled().operations);
@@ -168,7 +180,8 @@ impl Search<'_> {
         }
         let mut at = 0;
         while at < self.current.len() && !self.exhausted() {
-            // As long as some form helps: each is simpler than the last.
+            // The position stays while some form helps. That ends, because each form is simpler than the
+            // last.
             if !self.simplify_at(at) {
                 at += 1;
             }
@@ -180,6 +193,7 @@ impl Search<'_> {
         simpler(&self.current, at, &self.run.enabled().operations).into_iter().any(|choice| {
             let mut candidate = self.current.clone();
             candidate[at].choice = choice;
+            // With its sender, the item would find the same message again.
             if choice.message().is_some_and(|id| id.count() == FIRST) {
                 candidate[at].sent_at = None;
             }

@@ -1,11 +1,18 @@
 //! Minimizes a failing schedule: fewer choices, simpler choices, smaller settings, the same failure.
 //!
-//! After Zeller and Hildebrandt, "Simplifying and Isolating Violation-Inducing Input" (2002), section 3.2, with
-//! the order of DEMi (Scott et al. 2016): the causal past first, then external choices, then deliveries. A local
-//! search goes on where deleting is stuck. Each candidate is executed and counts only as a legal execution with the
-//! same fingerprint; what is kept is what was executed.
+//! It follows Zeller and Hildebrandt, "Simplifying and Isolating Violation-Inducing Input" (2002), section
+//! 3.2, in the order of DEMi (Scott et al. 2016): the causal past first, then external choices, then
+//! deliveries. A local search takes over when deleting is stuck.
+//!
+//! Each candidate is executed, and counts only if it fails with the same fingerprint. The minimizer keeps the
+//! choices that were executed, not those that it proposed, so its result replays without a skip.
+//!
+//! It terminates because the best schedule only gets simpler in a well-founded order ([`is_simpler`]), and
+//! the local search ends after a number of steps without a gain.
 
 mod brief;
+mod candidate;
+mod cone;
 mod delete;
 mod item;
 mod mutate;
@@ -19,10 +26,12 @@ mod simpler;
 
 pub(crate) use settings::minimize_with_settings;
 
-use crate::capture::{Capture, has_processes};
+use crate::capture::Capture;
 use crate::execute::apart;
 use crate::fingerprint::Fingerprint;
-use item::{Candidate, Item, ItemRun, Pick, Repair, choices_of, unnamed};
+use crate::target::has_processes;
+use candidate::{Candidate, ItemRun, Pick, Repair};
+use item::{Item, choices_of, unnamed};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Run, Violation, Watch};
 use simpler::is_simpler;
@@ -68,8 +77,8 @@ impl Attempts<'_> {
     }
 }
 
-/// Is told of each execution of a minimization; returns whether it may go on. The engine has no clock: limits of time
-/// are here.
+/// Called after each execution of a minimization; returns whether it may go on. Time limits belong here,
+/// because the engine has no clock.
 pub type GoesOn<'a> = dyn FnMut(&Attempts<'_>) -> bool + 'a;
 
 /// A minimized schedule.
@@ -79,7 +88,7 @@ pub struct Minimized {
     pub choices: Vec<Choice>,
     /// Executions that it took.
     pub executions: u64,
-    /// Whether no single choice can be left out any more. False when the budget ran out first, or it was stopped.
+    /// Whether the failure needs every choice. False if the budget ran out first, or the search was stopped.
     pub minimal: bool,
     /// How they failed and what they did, where nodes are processes.
     pub captured: Option<(Violation, Capture)>,
@@ -95,16 +104,18 @@ pub fn minimize(
     budget: Budget,
     goes_on: &mut GoesOn<'_>,
 ) -> Option<Minimized> {
+    // Processes may never fail the same way again, so each candidate is traced while it runs.
     let watch = Watch { trace: has_processes(run), ..watch };
     let executor = Executor::Here(Wanted { seed, watch, fingerprint });
     Search::new(run, executor, choices, budget, goes_on).minimize()
 }
 
-/// Executes choices and repairs those that do not fit. Returns what was executed, if that fails in the wanted way.
+/// Executes choices and repairs those that do not fit. Returns what was executed, if that fails in the wanted
+/// way.
 pub type Attempt<'a> = dyn FnMut(&[Choice]) -> Option<Vec<Choice>> + 'a;
 
-/// Like [`minimize`], for a failure that cannot be executed here because it ends the process. `run` only tells nodes and
-/// operations.
+/// Like [`minimize`], for a failure that cannot be executed here because it ends the process. `run` only
+/// supplies the nodes and operations.
 pub fn minimize_with(
     run: &mut dyn Run,
     choices: &[Choice],
@@ -127,6 +138,7 @@ pub(crate) struct Wanted {
 enum Executor<'a> {
     /// The search's own world.
     Here(Wanted),
+    /// The caller, in another process.
     Elsewhere(&'a mut Attempt<'a>),
 }
 
@@ -142,18 +154,19 @@ struct Search<'a> {
     current: Vec<Item>,
     /// The simplest schedule so far. It only changes to one that [`is_simpler`].
     best: Vec<Item>,
-    /// The kinds of faults in the schedule that was found, as a bit set. The search adds no others.
+    /// The kinds of faults in the schedule that was found, as a bit set. The search adds no others: they
+    /// could lead to another bug.
     faults: u32,
-    /// How many times less patience than usual the search nearby has.
+    /// The local search divides its patience by this.
     haste: u64,
     /// Whether the draws of `current` are [pinned](pins).
     is_pinned: bool,
-    /// Hashes of the candidates that did not help. Passes overlap, and would try many again.
+    /// Hashes of the candidates that did not fail. The passes overlap, and would try many of them again.
     tried: BTreeSet<u64>,
     items: ItemRun,
     /// The violation of the last candidate.
     violation: Option<Violation>,
-    /// That of the best one, and its steps, if they are traced.
+    /// The violation and the steps of `current`, if candidates are traced.
     captured: Option<(Violation, Capture)>,
 }
 
@@ -165,32 +178,34 @@ impl<'a> Search<'a> {
         budget: Budget,
         goes_on: &'a mut GoesOn<'a>,
     ) -> Self {
-        let (steps, executions, tried, items, violation, captured) = Default::default();
         Self {
             run,
             executor,
             budget,
             goes_on,
             stopped: false,
-            steps,
-            executions,
+            steps: 0,
+            executions: 0,
             current: unnamed(choices),
             best: unnamed(choices),
             faults: item::faults(choices.iter().copied()),
             haste: 1,
             is_pinned: false,
-            tried,
-            items,
-            violation,
-            captured,
+            tried: BTreeSet::new(),
+            items: ItemRun::default(),
+            violation: None,
+            captured: None,
         }
     }
 
     fn minimize(&mut self) -> Option<Minimized> {
-        if !self.fails(&Candidate::of(&self.current.clone(), Repair::InFront, usize::MAX)) {
+        // The first execution shows that the failure repeats, and tells which step sent each message.
+        let found = self.current.clone();
+        if !self.fails(&Candidate::of(&found, Repair::InFront, usize::MAX)) {
             return None;
         }
         self.begin();
+        let first = self.best.clone();
         let minimal = if let Executor::Elsewhere(_) = self.executor {
             self.reduce_briefly()
         } else if self.captured.is_some() {
@@ -198,11 +213,14 @@ impl<'a> Search<'a> {
         } else {
             self.reduce_fully()
         };
-        let (choices, captured) = (choices_of(&self.best), self.captured.take());
+        assert!(!is_simpler(&first, &self.best), "the best schedule only gets simpler");
+        let choices = choices_of(&self.best);
+        let captured = self.captured.take();
         Some(Minimized { choices, executions: self.executions, minimal, captured })
     }
 
-    /// Returns whether no single choice can go at the end.
+    /// Runs all passes, cheap and coarse ones first. Returns whether the failure needs every choice at the
+    /// end.
     fn reduce_fully(&mut self) -> bool {
         self.widen_core();
         if self.draws_often() {
@@ -214,10 +232,12 @@ impl<'a> Search<'a> {
         self.delete_singly()
     }
 
-    /// Lets a new search work on another run. Its executions count as those of this one, whose best schedule stays on show.
+    /// Runs a second search on another run. Its executions count against this search's budget, and `goes_on`
+    /// keeps seeing this search's best schedule.
     fn beside<R>(&mut self, run: &mut dyn Run, wanted: Wanted, work: impl FnOnce(&mut Search<'_>) -> R) -> R {
         let mut goes_on = |attempts: &Attempts<'_>| {
-            (self.goes_on)(&Attempts { executions: self.executions + attempts.executions, best: &self.best })
+            let executions = self.executions + attempts.executions;
+            (self.goes_on)(&Attempts { executions, best: &self.best })
         };
         let budget = Budget {
             stop_after_steps: self.budget.stop_after_steps.saturating_sub(self.steps),
@@ -227,20 +247,23 @@ impl<'a> Search<'a> {
         let mut other = Search { faults: self.faults, stopped: self.stopped, ..other };
         let result = work(&mut other);
         let Search { steps, executions, stopped, .. } = other;
-        (self.steps, self.executions, self.stopped) =
-            (self.steps + steps, self.executions + executions, stopped);
+        self.steps += steps;
+        self.executions += executions;
+        self.stopped = stopped;
         result
     }
 
-    /// Starts from the last candidate.
+    /// Makes the last candidate the first schedule of the search, whether it is simpler or not.
     fn begin(&mut self) {
         self.accept();
         self.best.clone_from(&self.current);
     }
 
-    /// Goes on from the last candidate.
+    /// Continues from the last candidate, which must have failed.
     fn accept(&mut self) {
         self.current.clone_from(&self.items.executed);
+        // `cone` and `regrouped` use the number of a step as its position.
+        debug_assert!((1..).zip(&self.current).all(|(step, item)| item.step == step));
         self.captured = self.violation.take().zip(self.items.capturing.capture(self.run));
         if is_simpler(&self.current, &self.best) {
             self.best.clone_from(&self.current);
@@ -266,9 +289,7 @@ impl<'a> Search<'a> {
         let fails = match &mut self.executor {
             Executor::Here(wanted) => {
                 self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
-                self.violation
-                    .as_ref()
-                    .is_some_and(|violation| Fingerprint::of(violation) == wanted.fingerprint)
+                self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint)
             }
             Executor::Elsewhere(attempt) => {
                 let executed = attempt(&choices_of(candidate.items));
@@ -283,6 +304,7 @@ impl<'a> Search<'a> {
     /// Counts an execution of this many steps, and asks whether to go on.
     fn spend(&mut self, steps: u64) {
         self.executions += 1;
+        // The start counts as a step, so that even empty executions use up the budget.
         self.steps += steps + 1;
         let attempts = Attempts { executions: self.executions, best: &self.best };
         self.stopped |= !(self.goes_on)(&attempts);
@@ -290,19 +312,25 @@ impl<'a> Search<'a> {
 
     /// Whether each candidate starts processes, and may not do the same twice.
     fn is_slow(&self) -> bool {
-        !matches!(self.executor, Executor::Here(wanted) if !wanted.watch.trace)
+        match self.executor {
+            // Only processes are traced.
+            Executor::Here(wanted) => wanted.watch.trace,
+            Executor::Elsewhere(_) => true,
+        }
     }
 
-    /// Executes a candidate with each repair that makes a difference. Keeps what was executed if that fails the same way
-    /// and `better` says so.
+    /// Executes a candidate with each repair that makes a difference. Keeps what was executed if that fails
+    /// the same way and `better` says so.
     fn attempt(&mut self, items: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
         let is_slow = self.is_slow();
         let key = stable_hash(&(choices_of(items), self.is_pinned));
         if !is_slow && self.tried.contains(&key) {
             return false;
         }
+        // A candidate that grows beyond the current schedule cannot be better, so it may end there.
         let limit = if is_slow { usize::MAX } else { self.current.len() };
-        let (mut repair, mut has_failed) = (Some(Repair::InFront), false);
+        let mut repair = Some(Repair::InFront);
+        let mut has_failed = false;
         while let Some(now) = repair {
             if self.fails(&Candidate::of(items, now, limit)) {
                 if better(&self.items.executed, &self.current) {
@@ -315,6 +343,7 @@ impl<'a> Search<'a> {
             // Steps that a repair adds have no pins.
             repair = repair.filter(|next| *next != Repair::Pull || !self.is_pinned);
         }
+        // A candidate that fails may still be better than a later schedule, or under another `better`.
         if !has_failed {
             self.tried.insert(key);
         }

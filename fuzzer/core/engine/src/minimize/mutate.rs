@@ -1,6 +1,7 @@
-//! Random changes to a schedule, for the search nearby.
+//! Random changes to a schedule, for the local search.
 
-use super::item::{Item, Repair, faults};
+use super::candidate::Repair;
+use super::item::{Item, faults};
 use super::nodes::renumbered;
 use crate::draw::Drawer;
 use misrule_world::{
@@ -73,10 +74,16 @@ impl Change {
 }
 
 impl Mutant {
-    /// The schedule with `changes` random changes. Some go on after its end.
+    /// The schedule with `changes` random changes. Some mutants also get picked choices after its end.
     pub(super) fn of(items: &[Item], changes: u32, enabled: &Enabled, rng: &mut Rng) -> Self {
-        let repair = [Repair::InFront, Repair::Similar].get(below(6, rng)).copied().unwrap_or(Repair::Pull);
+        // Most changes take away a step that a later one needs, so most mutants get the strongest repair.
+        let repair = match rng.below(6) {
+            0 => Repair::InFront,
+            1 => Repair::Similar,
+            _ => Repair::Pull,
+        };
         let mut mutant = Self { items: items.to_vec(), gaps: Vec::new(), repair, efforts: rng.next() };
+        // A recovery must stay last, so no change may touch it.
         let recovery = mutant.items.pop_if(|item| item.choice.kind() == ChoiceKind::Recover);
         for _ in 0..changes {
             if !mutant.items.is_empty() {
@@ -84,9 +91,11 @@ impl Mutant {
             }
         }
         let end = mutant.items.len();
+        // A change may only have delayed the failure.
         if recovery.is_none() && rng.chance(1, 4) {
             mutant.gaps.push((end, items.len()));
         }
+        // Later changes may have shortened the schedule since a gap was noted.
         for (at, _) in &mut mutant.gaps {
             *at = end.min(*at);
         }
@@ -105,12 +114,17 @@ impl Mutant {
     /// The start of a schedule, some picked choices, and its end: at most about `length` choices in all.
     pub(super) fn excerpt(items: &[Item], length: usize, enabled: &Enabled, rng: &mut Rng) -> Self {
         let end = 1 + below(length.min(items.len()), rng);
-        let start = if rng.chance(1, 2) { 0 } else { below((length - end).min(items.len() - end) + 1, rng) };
+        let start_max = (length - end).min(items.len() - end);
+        let start = if rng.chance(1, 2) { 0 } else { below(start_max + 1, rng) };
         let items: Vec<Item> = items[..start].iter().chain(&items[items.len() - end..]).copied().collect();
         let mut mutant = Self::of(&items, 0, enabled, rng);
-        mutant.gaps.insert(0, (start, below(length - start - end + 1, rng)));
+        let picked = below(length - start - end + 1, rng);
+        mutant.gaps.insert(0, (start, picked));
+        // Another node may lead at the end than at the start, so two nodes swap roles in the start.
+        let one = below(enabled.nodes.into(), rng);
+        let other = below(enabled.nodes.into(), rng);
         let mut numbers: Vec<_> = (0..enabled.nodes).map(Some).collect();
-        numbers.swap(below(enabled.nodes.into(), rng), below(enabled.nodes.into(), rng));
+        numbers.swap(one, other);
         mutant.renumber(0..start, &numbers, enabled);
         mutant
     }
@@ -118,7 +132,8 @@ impl Mutant {
     fn change(&mut self, change: Change, enabled: &Enabled, rng: &mut Rng) {
         let length = self.items.len();
         let at = below(length, rng);
-        let (chosen, other) = (self.items[at], rng.below(enabled.nodes.into()) as NodeId);
+        let chosen = self.items[at];
+        let other = rng.below(enabled.nodes.into()) as NodeId;
         let node = chosen.choice.node().unwrap_or(chosen.choice.about().0);
         let block = at..length.min(at + size(length, rng));
         let mut numbers: Vec<_> = (0..enabled.nodes).map(Some).collect();
@@ -144,6 +159,7 @@ impl Mutant {
                 let copies =
                     self.items[block].iter().filter(|item| item.choice.kind() != ChoiceKind::Request);
                 let copies = copies.filter_map(|item| renumbered(item, &numbers, enabled));
+                // The copies are new choices: later items must still find the messages of the originals.
                 let copies: Vec<Item> = copies.map(|item| Item { step: 0, sent_at: None, ..item }).collect();
                 let to = below(length, rng);
                 self.items.splice(to..to, copies);
@@ -151,6 +167,7 @@ impl Mutant {
             Change::AskLater => _ = self.ask_later(at),
             Change::Draw if !enabled.draws.is_empty() => {
                 let name = below(enabled.draws.len(), rng);
+                // 0 is often the shortest timeout, which saves the most ticks.
                 let value = if rng.chance(1, 2) { 0 } else { rng.below(enabled.draws[name].max(1)) };
                 self.items.insert(at, Item::new(Choice::Draw { node, name: name as u8, value }));
             }
@@ -202,7 +219,8 @@ pub(super) fn below(bound: usize, rng: &mut Rng) -> usize {
 
 /// The size of a block: often 1, and each order of magnitude up to `length` equally often.
 fn size(length: usize, rng: &mut Rng) -> usize {
-    1 + below(1 << rng.below(length.ilog2() + 1), rng)
+    let magnitude = rng.below(length.ilog2() + 1);
+    1 + below(1 << magnitude, rng)
 }
 
 /// The items up to `at`, from there on, or from there to some later one.
@@ -219,7 +237,7 @@ pub(super) struct Picker {
     drawer: Drawer,
     /// The kinds of faults that it may pick, as a bit set.
     faults: u32,
-    /// In how many of 4 picks it prefers deliveries and local steps; none before the first.
+    /// In how many of 4 picks it prefers deliveries and local steps. The first pick of a mutant draws it.
     calm: Option<u32>,
     /// The largest fresh value of the mutant.
     fresh: u32,
@@ -237,7 +255,8 @@ impl Picker {
     /// Call it before each mutant.
     pub(super) fn reset(&mut self, mutant: &Mutant, enabled: &Enabled) {
         let values = mutant.items.iter().filter_map(|item| fresh_value(item.choice, enabled));
-        (self.calm, self.fresh) = (None, values.max().unwrap_or(0));
+        self.fresh = values.max().unwrap_or(0);
+        self.calm = None;
     }
 
     pub(super) fn pick(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
@@ -253,6 +272,7 @@ impl Picker {
             } else {
                 self.drawer.pick(enabled, rng)
             };
+            // A kind of fault that the failure did not have could lead to another bug.
             let allowed = drawn.filter(|choice| faults([*choice]) & !self.faults == 0);
             if let Some(choice) = allowed.and_then(|choice| self.with_fresh_value(choice, enabled)) {
                 return Some(choice);
@@ -263,11 +283,11 @@ impl Picker {
 
     /// The choice with a value that no later request has: checkers rely on that. None if no value is left.
     fn with_fresh_value(&mut self, mut choice: Choice, enabled: &Enabled) -> Option<Choice> {
-        if let (Some(_), Choice::Request { operation, argument, .. }) =
-            (fresh_value(choice, enabled), &mut choice)
-        {
+        let is_fresh = fresh_value(choice, enabled).is_some();
+        if is_fresh && let Choice::Request { operation, argument, .. } = &mut choice {
             self.fresh = self.fresh.checked_add(1)?;
-            *argument = if enabled.operations[usize::from(*operation)].1 == Argument::Fresh {
+            let (_, kind) = enabled.operations[usize::from(*operation)];
+            *argument = if kind == Argument::Fresh {
                 self.fresh
             } else {
                 let value = u16::try_from(self.fresh).ok().filter(|value| *value <= Keyed::VALUE_MAX)?;

@@ -1,9 +1,11 @@
-//! Searches near a schedule for a shorter one, where deleting does not help.
+//! The local search: looks near a schedule for a shorter one, when deleting does not help.
 //!
-//! A mutant that fails and is no longer replaces the schedule, so that one change may prepare the next. A longer one gets a
-//! chance if it does without some step of the schedule: then it fails in a new way, and may reduce further.
+//! A mutant that fails and is not longer replaces the schedule, so that one change may prepare the next. A
+//! longer one gets a chance if it lacks some step of the schedule: then it fails in a new way, and may reduce
+//! further.
 
-use super::item::{Candidate, Item, Repair};
+use super::candidate::{Candidate, Repair};
+use super::item::Item;
 use super::mutate::{Mutant, Picker, below};
 use super::order::regrouped;
 use super::{Executor, Search};
@@ -16,41 +18,46 @@ const LONG: usize = 100;
 /// In a schedule of more choices than this, even rare draws may keep chunks from going.
 const VERY_LONG: usize = 500;
 
-/// The first chunks are at least this part of a long schedule.
+/// The first chunks are at least 1/`GRAIN` of a long schedule.
 const GRAIN: usize = 8;
 
-/// A schedule of this many choices gets no walks: they may lead to another bug, and seldom to a shorter schedule.
+/// A schedule of this many choices gets no walks: they may lead to another bug, and seldom to a shorter
+/// schedule.
 const SHORT: usize = 20;
 
 /// The shortest walk or excerpt. Each doubling is half as likely, so all lengths get the same share of steps.
 const ROOM: usize = 50;
 
-/// The search ends after this many steps without a gain, times the cube of the length: a change has about two positions,
-/// and each try runs the whole schedule.
+/// The search ends after this many steps without a gain, times the cube of the length: a change has about two
+/// positions, and each try runs the whole schedule.
 const PATIENCE: u64 = 3;
 const PATIENCE_MAX: u64 = 500_000;
 
-/// Where a step runs a whole service, the search has this many times less patience.
+/// If a step runs a whole service, the search divides its patience by this.
 const SLOWER: u64 = 8;
 
 /// At least this many mutants are tried to carry a schedule over to other settings.
 const TRIES: u64 = 128;
 
 impl Search<'_> {
-    /// Random numbers that depend only on the failure.
+    /// A generator and a picker. The seed depends only on the failure, so equal inputs minimize alike.
     fn chance(&self) -> (Rng, Picker) {
         let seed = if let Executor::Here(wanted) = self.executor { wanted.fingerprint.0 } else { 0 };
         (Rng::new(seed), Picker::new(self.faults))
     }
 
-    /// Cuts large parts out of a long schedule. Where deleting chunks hardly helps, excerpts get as many steps as it took:
-    /// they are short, so many more of them can be tried.
+    /// Cuts large parts out of a long schedule. Where deleting chunks hardly helps, excerpts get as many
+    /// steps as it took: they are short, so many more of them can be tried.
     pub(super) fn reduce_coarsely(&mut self) {
-        let ((mut rng, mut picker), mut grain) = (self.chance(), GRAIN);
+        let (mut rng, mut picker) = self.chance();
+        let mut grain = GRAIN;
         while self.current.len() > LONG.max(2 * grain) && !self.exhausted() {
-            let (length, begun) = (self.current.len(), self.steps);
+            let length = self.current.len();
+            let steps_before = self.steps;
             self.reduce_once(length / grain);
-            let (reduced, until) = (self.current.len(), 2 * self.steps - begun);
+            let reduced = self.current.len();
+            let until = self.steps + (self.steps - steps_before);
+            // Deleting still works while it removes more than a quarter.
             if reduced * 4 < length * 3 {
                 continue;
             }
@@ -81,7 +88,8 @@ impl Search<'_> {
         let (mut rng, mut picker) = self.chance();
         let mut gained = self.steps;
         while self.steps - gained < self.patience(self.best.len()) && !self.exhausted() {
-            let (shortest, length) = (self.best.len(), self.current.len());
+            let shortest = self.best.len();
+            let length = self.current.len();
             let fails = match rng.below(24) {
                 0 => {
                     let items = regrouped(&self.current, self.run.enabled(), &mut rng);
@@ -99,6 +107,8 @@ impl Search<'_> {
             if fails {
                 self.consider(&mut rng);
             }
+            debug_assert!(self.best.len() <= shortest, "the best schedule only gets simpler");
+            // Only a shorter schedule renews the patience, and that can happen only so often.
             if self.best.len() < shortest {
                 gained = self.steps;
             }
@@ -107,16 +117,18 @@ impl Search<'_> {
         self.reduce();
     }
 
-    /// Looks for the failure near items that come from other settings, and starts from it. They were `length` long there.
+    /// Looks for the failure near `items`, which come from other settings, and begins the search there. Under
+    /// those settings the schedule had `length` steps.
     pub(super) fn seek(&mut self, items: &[Item], length: usize) -> bool {
         let (mut rng, mut picker) = self.chance();
         while !self.exhausted() && (self.executions < TRIES || self.steps < self.patience(length)) {
-            // The first ones differ only in their repair.
-            let changes =
-                if self.executions < TRIES / 16 { Some(0) } else { Some(rng.below(3)).filter(|it| *it > 0) };
-            let mutant = match changes {
-                None if !items.is_empty() => Mutant::excerpt(items, length, self.run.enabled(), &mut rng),
-                _ => Mutant::of(items, changes.unwrap_or(0), self.run.enabled(), &mut rng),
+            // The first mutants differ only in their repair: often the schedule needs no change at all.
+            let is_early = self.executions < TRIES / 16;
+            let changes = if is_early { 0 } else { rng.below(3) };
+            let mutant = if !is_early && changes == 0 && !items.is_empty() {
+                Mutant::excerpt(items, length, self.run.enabled(), &mut rng)
+            } else {
+                Mutant::of(items, changes, self.run.enabled(), &mut rng)
             };
             if self.mutant_fails(&mutant, 2 * length, &mut picker, &mut rng) {
                 self.begin();
@@ -142,15 +154,18 @@ impl Search<'_> {
 
     /// Decides whether to go on from the mutant that has just failed.
     fn consider(&mut self, rng: &mut Rng) {
-        let (before, length) = (self.current.clone(), self.items.executed.len());
+        let before = self.current.clone();
+        let length = self.items.executed.len();
         let is_new = lacks_a_step(&self.items.executed, &before);
         if length > before.len() && !is_new {
             return;
         }
         self.accept();
-        if length != before.len() || is_new && rng.chance(1, 2) {
+        // Reducing costs many executions, and seldom helps a mutant of the same length.
+        if length != before.len() || (is_new && rng.chance(1, 2)) {
             self.reduce_quickly(before.len());
         }
+        // The longer mutant has had its chance.
         if self.current.len() > before.len() {
             self.current = before;
         }
@@ -167,6 +182,7 @@ impl Search<'_> {
             chunk = (chunk / 2).min(self.current.len().saturating_sub(goal) / 2);
         }
         for at in (0..self.current.len()).rev() {
+            // One deletion may take several steps with it.
             if at < self.current.len() && !self.exhausted() {
                 self.attempt_shorter(self.without(&|_| true, at, 1));
             }
@@ -179,11 +195,12 @@ fn lacks_a_step(after: &[Item], before: &[Item]) -> bool {
     let sort = |choice: Choice| {
         (choice.kind(), choice.node(), choice.message().map_or(choice.about().1, |id| id.kind))
     };
-    let mut counts = BTreeMap::new();
-    for (items, sign) in [(before, 1), (after, -1)] {
-        for item in items {
-            *counts.entry(sort(item.choice)).or_insert(0) += sign;
-        }
+    let mut lost = BTreeMap::new();
+    for item in before {
+        *lost.entry(sort(item.choice)).or_insert(0) += 1;
     }
-    counts.values().any(|count| *count > 0)
+    for item in after {
+        *lost.entry(sort(item.choice)).or_insert(0) -= 1;
+    }
+    lost.values().any(|count| *count > 0)
 }

@@ -12,6 +12,7 @@ pub(super) fn busiest(items: &[Item], nodes: NodeId, count: NodeId) -> Vec<Optio
     let calls = |node: NodeId| items.iter().filter(|item| item.choice.caller() == Some(node)).count();
     let mut kept: Vec<NodeId> = (0..nodes).collect();
     kept.sort_by_key(|node| Reverse(calls(*node)));
+    // The sort is stable, so a tie goes to the lower number.
     kept.truncate(count.into());
     kept.sort_unstable();
     (0..nodes).map(|node| kept.binary_search(&node).ok().map(|at| at as NodeId)).collect()

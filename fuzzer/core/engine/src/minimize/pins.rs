@@ -1,10 +1,12 @@
 //! Pins draws while steps are deleted.
 //!
-//! A node's n-th draw depends only on the seed, so deleting a step that draws gives all later steps of that node other
-//! values. A pin is a [`Choice::Draw`] right before a step, with the value that the step had. Pins do not count as steps,
-//! and go with their step. In the end, few of them are needed.
+//! A node's n-th draw depends only on the seed and on n, so deleting a step that draws changes all later
+//! draws of that node. If most steps draw, hardly any deletion would keep the failure. So the minimizer then
+//! puts a *pin* before each such step: a [`Choice::Draw`] with the value that the step had. Pins do not count
+//! as steps, and are deleted with their step. In the end, the failure needs few of them.
 
-use super::item::{Candidate, Item, Repair};
+use super::candidate::{Candidate, Repair};
+use super::item::Item;
 use super::{Executor, Search};
 use crate::replay::{Step, replay};
 use misrule_world::{Choice, ChoiceKind, Schedule, Vocabulary};
@@ -15,9 +17,13 @@ const PROBE_STEPS: usize = 64;
 impl Search<'_> {
     /// Whether most steps draw.
     pub(super) fn draws_often(&mut self) -> bool {
+        if self.run.enabled().draws.is_empty() {
+            return false;
+        }
         let choices = self.choices();
         let start = &choices[..choices.len().min(PROBE_STEPS)];
-        !self.run.enabled().draws.is_empty() && self.pinned(start).len() * 2 > start.len() * 3
+        // Each pin adds an item, so this asks for more than one pin per two steps.
+        self.pinned(start).len() * 2 > start.len() * 3
     }
 
     /// Reduces with pinned draws. Then deletes the pins that are not needed.
@@ -31,15 +37,21 @@ impl Search<'_> {
         self.reduce();
         self.is_pinned = false;
         self.delete(is_draw, 1);
+        // The pins that are left may have made the schedule longer than it was.
         self.current.clone_from(&self.best);
     }
 
     /// The choices with their pins; nothing if the search must end.
     fn pinned(&mut self, choices: &[Choice]) -> Vec<Item> {
-        let (Executor::Here(wanted), false) = (&self.executor, self.exhausted()) else { return Vec::new() };
+        let Executor::Here(wanted) = self.executor else { return Vec::new() };
+        if self.exhausted() {
+            return Vec::new();
+        }
         let vocabulary = self.run.about().vocabulary.clone();
-        let (schedule, mut pinned) = (Schedule { choices: choices.to_vec(), tail: None }, Vec::new());
+        let schedule = Schedule { choices: choices.to_vec(), tail: None };
+        let mut pinned = Vec::new();
         replay(self.run, wanted.seed, &schedule, wanted.watch, false, &mut |_, step| {
+            // Earlier pins are dropped: the trace has their values too.
             let Some(choice) = step.choice.filter(|choice| !step.recovery && !is_draw(*choice)) else {
                 return;
             };
@@ -60,11 +72,9 @@ fn pins(step: &Step, vocabulary: &Vocabulary) -> impl Iterator<Item = Choice> {
         let value = |line: &String| {
             line.strip_prefix("draw ")?.strip_prefix(draw.name)?.strip_prefix(" = ")?.parse().ok()
         };
-        Some(Choice::Draw {
-            node: step.choice?.caller()?,
-            name,
-            value: step.told.effects.iter().find_map(value)?,
-        })
+        let node = step.choice?.caller()?;
+        let value = step.told.effects.iter().find_map(value)?;
+        Some(Choice::Draw { node, name, value })
     })
 }
 
@@ -80,6 +90,7 @@ pub(super) fn fewer_steps(candidate: &[Item], current: &[Item]) -> bool {
 
 /// The items without the pins whose step is gone.
 pub(super) fn without_loose_pins(mut items: Vec<Item>) -> Vec<Item> {
+    // Walking backward, a pin stays if the item that followed it in its execution has stayed.
     let mut next: Option<Item> = None;
     items.reverse();
     items.retain(|item| {

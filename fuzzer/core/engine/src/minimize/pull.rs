@@ -4,13 +4,14 @@ use super::item::Item;
 use crate::fit::deliverable;
 use misrule_world::{Choice, Enabled, MessageId, NO_CLIENT, NodeId, bits};
 
-/// How far a repair goes for one choice. The steps that it adds are in vain if the choice is no longer needed.
+/// How far a repair goes for one choice. Less can be better: the added steps are wasted if the failure does
+/// not need the choice any more.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Effort {
     None,
     /// Repeat the cause.
     Repeat,
-    /// If that is not possible, let the nodes talk.
+    /// Repeat the cause. If that is not possible, let sender and receiver exchange messages.
     Talk,
 }
 
@@ -24,17 +25,18 @@ impl Effort {
     }
 }
 
-/// Whether a choice, or one like it, can apply as far as other steps can help.
+/// Whether a choice, or one like it, lacks nothing that other steps could supply.
 pub(super) fn is_ready(enabled: &Enabled, choice: Choice) -> bool {
-    choice.caller().is_none_or(|node| enabled.is_up(node) || choice == Choice::Restart { node })
-        && match choice {
-            Choice::Deliver(id) => {
-                enabled.links.waiting(id.from, id.to).any(|(found, _)| found.kind == id.kind)
-            }
-            Choice::Local { node, step } => has_local(enabled, node, step),
-            Choice::Request { client, .. } => client == NO_CLIENT || enabled.clients_free() != 0,
-            _ => true,
-        }
+    let can_run = |node| enabled.is_up(node) || choice == Choice::Restart { node };
+    if !choice.caller().is_none_or(can_run) {
+        return false;
+    }
+    match choice {
+        Choice::Deliver(id) => enabled.links.waiting(id.from, id.to).any(|(found, _)| found.kind == id.kind),
+        Choice::Local { node, step } => has_local(enabled, node, step),
+        Choice::Request { client, .. } => client == NO_CLIENT || enabled.clients_free() != 0,
+        _ => true,
+    }
 }
 
 /// The next step that may make an item ready; none if it is ready, or nothing helps.
@@ -46,12 +48,17 @@ pub(super) fn lacking(enabled: &Enabled, item: &Item, effort: Effort) -> Option<
     let repeated = || again(enabled, item.cause?);
     match item.choice {
         _ if !enabled.is_up(node) => Some(Choice::Restart { node }),
+        // All clients wait, so this one must give up its call first.
         Choice::Request { client, .. } => Some(Choice::Abandon { client }),
         Choice::Deliver(MessageId { from, to, .. }) if from < enabled.nodes => {
+            // A cut link would lose the message as soon as it is sent.
             if enabled.links.get(from, to).cut.on {
                 return Some(Choice::Heal { from, to });
             }
-            repeated().or_else(|| (effort == Effort::Talk).then(|| talk(enabled, from, to))?)
+            match repeated() {
+                None if effort == Effort::Talk => talk(enabled, from, to),
+                step => step,
+            }
         }
         _ => repeated(),
     }

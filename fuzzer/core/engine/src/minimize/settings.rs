@@ -1,17 +1,22 @@
 //! Shrinks the settings of a minimized schedule.
 //!
-//! The engine does not know what a setting means, and a smaller quorum or timeout may fail with the same fingerprint for
-//! another reason. So only two kinds of changes may change the steps: fewer nodes, and a move of all settings, or all but one,
-//! to the target's defaults. The result must need the same kinds of faults, and have the same class. Any other
-//! change must leave all steps as they are, and as needed as they are.
+//! The engine does not know what a setting means, and a smaller quorum or timeout may fail with the same
+//! fingerprint for another reason. So only two kinds of changes may change the steps:
+//! - fewer nodes;
+//! - a move of all settings, or all but one, to the target's defaults.
+//!
+//! The result must need the same kinds of faults, and have the same class. Any other change must leave all
+//! steps the same, and the failure must still need each of them. That is the only way for a setting other
+//! than a count of nodes to go below its default.
 
 use super::item::{Item, choices_of, faults};
 use super::nodes::{busiest, renumbered};
 use super::simpler::smaller_numbers;
 use super::{Budget, Executor, GoesOn, Minimized, Search, Wanted};
 use crate::classify::{Class, classify};
-use crate::failure::{PLAIN, settings_with};
 use crate::replay::{Replay, Step, replay};
+use crate::target::settings_with;
+use crate::watch::PLAIN;
 use misrule_world::{
     Choice, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, TOKIO_RULES, Tail, Target,
     Vocabulary, whole_core,
@@ -22,7 +27,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 const BUG: &str = "bug";
 const OFF: &str = "off";
 
-/// While settings change, the search nearby has this many times less patience.
+/// While settings change, the local search divides its patience by this.
 const HASTE: u64 = 8;
 
 /// The length of the walk that shows whether a setting changes what nodes do.
@@ -31,14 +36,22 @@ const PROBE_STEPS: u32 = 200;
 /// A setting and its new value.
 type Change = (&'static str, String);
 
+/// An integer setting that may shrink.
+#[derive(Clone, Copy)]
+struct Integer {
+    min: u64,
+    default: u64,
+    value: u64,
+}
+
 /// A target that is open with some settings.
 pub(crate) struct Variant {
     pub(crate) settings: Settings,
     pub(crate) run: Box<dyn Run>,
 }
 
-/// Like [`minimize`](super::minimize), where `run` is `target` with `setup`. Also returns the target with smaller settings,
-/// if the choices are for those. `goes_on` sees only choices for `setup`.
+/// Like [`minimize`](super::minimize), where `run` is `target` with `setup`. Also returns the target with
+/// smaller settings, if the choices are for those. `goes_on` sees only choices for `setup`.
 pub(crate) fn minimize_with_settings(
     run: &mut dyn Run,
     (target, setup): (&Target, &Setup),
@@ -58,7 +71,9 @@ pub(crate) fn minimize_with_settings(
     };
     shrinker.shrink();
     let Shrinker { now, items, .. } = shrinker;
-    let (executions, minimal) = (search.executions, minimized.minimal && !search.exhausted());
+    assert!(items.len() <= minimized.choices.len(), "smaller settings never cost steps");
+    let executions = search.executions;
+    let minimal = minimized.minimal && !search.exhausted();
     let minimized = Minimized { choices: choices_of(&items), executions, minimal, ..minimized };
     Some((minimized, (now.settings != setup.settings).then_some(now)))
 }
@@ -78,15 +93,17 @@ struct Shrinker<'s, 'a> {
 
 impl<'s, 'a> Shrinker<'s, 'a> {
     fn new(search: &'s mut Search<'a>, target: &'s Target, setup: &'s Setup, wanted: Wanted) -> Option<Self> {
-        let (mut now, items) = (open(target, setup, &setup.settings, &[])?, search.best.clone());
+        let mut now = open(target, setup, &setup.settings, &[])?;
+        let items = search.best.clone();
         let shown = show(search, &mut now, wanted, &items);
-        let class = classify(&mut *now.run, wanted.seed, shown.violation.as_ref()?, &shown.choices).0;
+        let (class, _) = classify(&mut *now.run, wanted.seed, shown.violation.as_ref()?, &shown.choices);
         Some(Self { search, target, setup, wanted, now, items, shown, class })
     }
 
     /// Each change lowers a number or resets a word, so this ends.
     fn shrink(&mut self) {
         while self.drop_nodes() || self.approach_defaults() {}
+        // Those searches were hasty, so the final settings get one with full patience.
         if self.now.settings != self.setup.settings
             && let Some(same) = self.with(&[])
         {
@@ -99,7 +116,10 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// The target with these changes; none if it refuses them, or the search must end.
     fn with(&self, changes: &[Change]) -> Option<Variant> {
-        (!self.search.exhausted()).then(|| open(self.target, self.setup, &self.now.settings, changes))?
+        if self.search.exhausted() {
+            return None;
+        }
+        open(self.target, self.setup, &self.now.settings, changes)
     }
 
     fn nodes(&self) -> u8 {
@@ -108,30 +128,35 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// The core of the recovery, if the failure is a stall.
     fn core(&self) -> Option<u32> {
-        self.items
-            .last()
-            .and_then(|item| if let Choice::Recover { core } = item.choice { Some(core) } else { None })
+        let Choice::Recover { core } = self.items.last()?.choice else { return None };
+        Some(core)
     }
 
     /// Lowers a number that counts nodes, if one can go lower.
     fn drop_nodes(&mut self) -> bool {
-        // Fewer nodes tolerate fewer that stay away.
+        // A smaller cluster tolerates fewer nodes that stay away, so it could stall without any bug.
         if self.core().is_some_and(|core| core != whole_core(self.nodes())) {
             return false;
         }
+        let is_stall = self.core().is_some();
         for setting in &self.target.settings {
-            let Some((min, default, value)) = self.integer(setting) else { continue };
-            // A correct system stalls too with fewer nodes than its quorum.
-            let is_other =
-                |it: &Setting| it.name != setting.name && self.integer(it).is_some_and(|it| it.1 != it.2);
-            if self.core().is_some() && (value <= default || self.target.settings.iter().any(is_other)) {
+            let Some(Integer { min, default, value }) = self.integer(setting) else { continue };
+            // A correct system stalls too with fewer nodes than its quorum. So a stall only moves toward the
+            // default, and only if no other number departs from its own.
+            let departs_too = |other: &Setting| {
+                other.name != setting.name && self.integer(other).is_some_and(|it| it.value != it.default)
+            };
+            if is_stall && (value <= default || self.target.settings.iter().any(departs_too)) {
                 continue;
             }
-            for lower in between(if self.core().is_some() { default } else { min }, value) {
+            let lowest = if is_stall { default } else { min };
+            for lower in between(lowest, value) {
                 let Some(variant) = self.with(&[(setting.name, lower.to_string())]) else { continue };
+                // This number does not count nodes.
                 if variant.run.enabled().nodes >= self.nodes() {
                     break;
-                } else if self.carry_over(variant, HASTE) {
+                }
+                if self.carry_over(variant, HASTE) {
                     return true;
                 }
             }
@@ -145,13 +170,12 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if self.core().is_some() {
             return false;
         }
-        let departs = |setting: &&Setting| self.departs(setting);
-        let departures: Vec<&Setting> = self.target.settings.iter().filter(departs).collect();
-        let departures: Vec<&Setting> =
-            departures.into_iter().filter(|it| self.changes_behavior(it)).collect();
-        let is_below =
-            |setting: &&Setting| self.integer(setting).is_some_and(|(_, default, value)| value < default);
-        // The default of a threshold fits the default number of nodes.
+        let mut departures: Vec<&Setting> =
+            self.target.settings.iter().filter(|it| self.departs(it)).collect();
+        departures.retain(|it| self.changes_behavior(it));
+        // A reset would raise such a number, and a change must only lower numbers.
+        let is_below = |setting: &&Setting| self.integer(setting).is_some_and(|it| it.value < it.default);
+        // The default of a threshold fits the default number of nodes, and may be too low for more.
         let usual = Settings::resolve(&self.target.settings, &[]).ok();
         let usual = usual.and_then(|usual| open(self.target, self.setup, &usual, &[]));
         if departures.is_empty()
@@ -163,10 +187,10 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         let reset: Vec<Change> = departures.iter().map(|it| (it.name, it.default_value())).collect();
         let mut candidates = vec![reset.clone()];
         for (at, setting) in departures.iter().enumerate() {
-            let lower = self
-                .integer(setting)
-                .into_iter()
-                .flat_map(|(_, default, value)| between(default, value).skip(1));
+            // The first number is the default, which `reset` has already.
+            let lower =
+                self.integer(setting).into_iter().flat_map(|it| between(it.default, it.value).skip(1));
+            // Keeping the only departure as it is would change nothing.
             let same = (departures.len() > 1).then(|| self.now.settings.word(setting.name).to_owned());
             for value in lower.map(|lower| lower.to_string()).chain(same) {
                 let mut changes = reset.clone();
@@ -181,29 +205,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// Shrinks a setting, if all steps then stay the same.
     fn trim(&mut self, setting: &Setting) -> bool {
-        let values: Vec<String> = match &setting.kind {
-            SettingKind::Integer { .. } => {
-                let lower = self.integer(setting).into_iter().flat_map(|(min, default, value)| {
-                    let mut lower: Vec<u64> =
-                        between(min, value).chain((default < value).then_some(default)).collect();
-                    lower.sort_unstable();
-                    lower.dedup();
-                    lower
-                });
-                lower.map(|lower| lower.to_string()).collect()
-            }
-            SettingKind::Words { words, default }
-                if setting.name != BUG && self.now.settings.word(setting.name) != OFF =>
-            {
-                let is_other =
-                    |word: &&str| words.contains(word) && *word != self.now.settings.word(setting.name);
-                let words =
-                    [Some(OFF), Some(*default).filter(|default| *default != OFF)].into_iter().flatten();
-                words.filter(is_other).map(str::to_owned).collect()
-            }
-            _ => Vec::new(),
-        };
-        for value in values {
+        for value in self.smaller_values(setting) {
             let Some(mut variant) = self.with(&[(setting.name, value.clone())]) else { continue };
             if variant.run.enabled().nodes != self.nodes() || !self.means_the_same(&variant, &self.items) {
                 continue;
@@ -214,31 +216,57 @@ impl<'s, 'a> Shrinker<'s, 'a> {
                 && self.has_same_class(&mut variant, &shown)
                 && self.stays_minimal(&mut variant)
             {
-                (self.now, self.shown) = (variant, shown);
+                self.now = variant;
+                self.shown = shown;
                 return true;
             }
         }
         false
     }
 
-    /// Whether a value that leaves all steps as they are tells the reader something. A switch that nodes do not notice belongs
-    /// to a checker.
+    /// The values that [`trim`](Self::trim) tries for a setting, simplest first.
+    fn smaller_values(&self, setting: &Setting) -> Vec<String> {
+        if let Some(Integer { min, default, value }) = self.integer(setting) {
+            let mut lower: Vec<u64> = between(min, value).collect();
+            lower.extend((default < value).then_some(default));
+            lower.sort_unstable();
+            lower.dedup();
+            return lower.iter().map(u64::to_string).collect();
+        }
+        let SettingKind::Words { words, default } = &setting.kind else { return Vec::new() };
+        let current = self.now.settings.word(setting.name);
+        // The planted bug must stay, and nothing is simpler than `off`.
+        if setting.name == BUG || current == OFF {
+            return Vec::new();
+        }
+        let simpler = std::iter::once(OFF).chain((*default != OFF).then_some(*default));
+        simpler.filter(|word| words.contains(word) && *word != current).map(str::to_owned).collect()
+    }
+
+    /// Whether a value that leaves all steps the same tells the reader something. A switch that the nodes do
+    /// not notice belongs to a checker, and says nothing about the bug.
     fn is_gain(&mut self, setting: &Setting, value: &str, variant: &mut Variant, shown: &Replay) -> bool {
+        // Fewer clients, keys or operations are a gain in themselves.
         if variant.run.about().vocabulary != self.now.run.about().vocabulary {
             return true;
         }
         let is_default = value == setting.default_value();
         match self.integer(setting) {
-            Some((_, default, _)) if value.parse().is_ok_and(|value: u64| value >= default) => true,
+            Some(Integer { default, .. }) if value.parse().is_ok_and(|value: u64| value >= default) => true,
+            // Below the default, the nodes must notice the number. And it could cause a stall by itself.
             Some(_) => differ(shown, &self.shown) && self.core().is_none(),
             None => is_default && (differ(shown, &self.shown) || self.walks_differ(variant)),
         }
     }
 
-    /// Smallest value, default and value of a number that may shrink.
-    fn integer(&self, setting: &Setting) -> Option<(u64, u64, u64)> {
+    /// The setting, if it is a number that may shrink.
+    fn integer(&self, setting: &Setting) -> Option<Integer> {
         let SettingKind::Integer { min, default, .. } = setting.kind else { return None };
-        (setting.name != TOKIO_RULES).then(|| (min, default, self.now.settings.integer(setting.name)))
+        // This number selects the simulator's rules. A lower one is older, not simpler.
+        if setting.name == TOKIO_RULES {
+            return None;
+        }
+        Some(Integer { min, default, value: self.now.settings.integer(setting.name) })
     }
 
     /// Whether a setting has neither its default nor is off, and is free to change.
@@ -262,16 +290,20 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     fn walks_differ(&mut self, variant: &mut Variant) -> bool {
         let tail = Tail { seed: self.wanted.seed, steps: PROBE_STEPS, faults: FaultProfile::None };
         let schedule = Schedule { choices: Vec::new(), tail: Some(tail) };
-        let [one, other] = [&mut self.now, variant].map(|it| {
+        let mut walk = |variant: &mut Variant| {
             self.search.spend(PROBE_STEPS.into());
-            replay(&mut *it.run, self.wanted.seed, &schedule, PLAIN, true, &mut |_, _| {})
-        });
+            replay(&mut *variant.run, self.wanted.seed, &schedule, PLAIN, true, &mut |_, _| {})
+        };
+        let one = walk(&mut self.now);
+        let other = walk(variant);
         differ(&one, &other)
     }
 
-    /// Whether the numbers in choices name the same things there, and its clients still ask for what `items` ask.
+    /// Whether the numbers in choices name the same things in `variant`, and its clients can still make the
+    /// requests in `items`.
     fn means_the_same(&self, variant: &Variant, items: &[Item]) -> bool {
-        let (one, other) = (self.now.run.about().vocabulary, variant.run.about().vocabulary);
+        let one = self.now.run.about().vocabulary;
+        let other = variant.run.about().vocabulary;
         let is_asked = |item: &Item| {
             let Choice::Request { operation, .. } = item.choice else { return true };
             let name = |of: &Vocabulary| {
@@ -279,8 +311,9 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             };
             name(one) == name(other)
         };
-        (&one.kinds, &one.timers, &one.locals) == (&other.kinds, &other.timers, &other.locals)
-            && items.iter().all(is_asked)
+        let has_same_names =
+            one.kinds == other.kinds && one.timers == other.timers && one.locals == other.locals;
+        has_same_names && items.iter().all(is_asked)
     }
 
     fn has_same_class(&self, variant: &mut Variant, shown: &Replay) -> bool {
@@ -291,7 +324,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// Whether the failure still needs each of its steps there. If not, it may be another bug.
     fn stays_minimal(&mut self, variant: &mut Variant) -> bool {
         self.search.beside(&mut *variant.run, self.wanted, |other| {
-            (other.current, other.best) = (self.items.clone(), self.items.clone());
+            other.current.clone_from(&self.items);
+            other.best.clone_from(&self.items);
             other.drop_kinds();
             other.delete_singly() && other.best.len() == self.items.len()
         })
@@ -311,6 +345,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             (other.seek(&items, self.items.len()) && other.reduce_fully()).then(|| other.best.clone())
         });
         let Some(items) = minimal else { return false };
+        // Other kinds of faults point to another bug.
         if items.len() > self.items.len() || faults(choices_of(&items)) != faults(choices_of(&self.items)) {
             return false;
         }
@@ -318,7 +353,9 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         let is_same =
             shown.fingerprint() == Some(self.wanted.fingerprint) && self.has_same_class(&mut variant, &shown);
         if is_same {
-            (self.now, self.items, self.shown) = (variant, items, shown);
+            self.now = variant;
+            self.items = items;
+            self.shown = shown;
         }
         is_same
     }
@@ -334,6 +371,7 @@ fn open(target: &Target, setup: &Setup, settings: &Settings, changes: &[Change])
     Some(Variant { run, settings: setup.settings })
 }
 
+/// Replays items on a variant, at the cost of the search's budget.
 fn show(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &[Item]) -> Replay {
     let schedule = Schedule { choices: choices_of(items), tail: None };
     let shown = replay(&mut *variant.run, wanted.seed, &schedule, wanted.watch, true, &mut |_, _| {});
@@ -343,9 +381,8 @@ fn show(search: &mut Search<'_>, variant: &mut Variant, wanted: Wanted, items: &
 
 /// Whether nodes do something else in one of two replays. That a checker ends one earlier does not count.
 fn differ(one: &Replay, other: &Replay) -> bool {
-    let mut steps =
-        one.trace.steps.iter().zip(&other.trace.steps).map(|(one, other)| (&one.told, &other.told));
-    steps.any(|(one, other)| (&one.effects, &one.changes) != (&other.effects, &other.changes))
+    let mut steps = one.trace.steps.iter().zip(&other.trace.steps);
+    steps.any(|(one, other)| one.told.effects != other.told.effects || one.told.changes != other.told.changes)
 }
 
 /// Whether two replays fail alike, and each step sends the same messages and changes the same fields.

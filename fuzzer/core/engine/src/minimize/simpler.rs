@@ -4,9 +4,9 @@ use super::item::Item;
 use misrule_world::{Argument, Choice, Keep, KeepShape, Keyed, MessageId, NO_CLIENT};
 use std::collections::BTreeSet;
 
-/// Whether `candidate` is simpler than `best`: shorter, or as long and, at the first place where their costs differ,
-/// cheaper there. Lists of one length over numbers have no endless descent in this order, so that a search that takes
-/// only what is simpler comes to an end.
+/// Whether `candidate` is simpler than `best`: shorter, or equally long and cheaper at the first choice whose
+/// cost differs. This order has no infinite descending chain, so a search that takes only simpler schedules
+/// ends.
 pub(super) fn is_simpler(candidate: &[Item], best: &[Item]) -> bool {
     fn costs(items: &[Item]) -> impl Iterator<Item = (u8, [u32; 3])> {
         items.iter().map(|item| cost(item.choice))
@@ -14,13 +14,13 @@ pub(super) fn is_simpler(candidate: &[Item], best: &[Item]) -> bool {
     candidate.len().cmp(&best.len()).then_with(|| costs(candidate).cmp(costs(best))).is_lt()
 }
 
-/// How much a reader has to take in of a choice: first what kind it is, then its numbers, the most important first.
-/// The kinds of one rank are not compared: no simpler form replaces one by the other.
+/// How hard a choice is to read: first a rank for its kind, then its numbers, the most important first.
+/// Different kinds may share a rank, because no simpler form replaces one of them by another.
 fn cost(choice: Choice) -> (u8, [u32; 3]) {
     match choice {
         Choice::Deliver(id) => (0, [id.count(), 0, 0]),
         Choice::Drop(id) | Choice::Duplicate(id) => (1, [id.count(), 0, 0]),
-        // An argument of a key with values has the key in front, then the values.
+        // A keyed argument has the key in its high bits, so the key counts before the values.
         Choice::Request { argument, client, .. } => (0, [u32::from(client), argument, 0]),
         Choice::Retry { client, .. } | Choice::Abandon { client } => (0, [u32::from(client), 0, 0]),
         Choice::Crash { keep, .. } => (0, keep_cost(keep, 0)),
@@ -28,13 +28,14 @@ fn cost(choice: Choice) -> (u8, [u32; 3]) {
         Choice::Disk { at, .. } => (0, [u32::from(at), 0, 0]),
         Choice::Draw { value, .. } => (0, [value, 0, 0]),
         Choice::Jump { ticks, .. } => (0, [ticks.unsigned_abs(), 0, 0]),
-        // A stall although more nodes came back says more.
+        // A stall says more if more nodes came back.
         Choice::Recover { core } => (0, [core.count_zeros(), 0, 0]),
         _ => (0, [0; 3]),
     }
 }
 
-/// The cost of a set, and of the crash point behind it: sets that everybody knows first, then by how much is listed.
+/// The cost of what a crash keeps, and then of its crash point. Shapes with a name are cheapest; the others
+/// cost by the units that they list.
 fn keep_cost(keep: Keep, at: u16) -> [u32; 3] {
     let (rank, listed) = match keep.shape() {
         KeepShape::Prefix(0) => (0, 0),
@@ -56,7 +57,7 @@ pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec
         Choice::Request { node, operation, argument, client } => {
             let with = |argument, client| Choice::Request { node, operation, argument, client };
             let arguments = simpler_arguments(items, operation, argument, operations);
-            // Where the first client waits, the first that is free takes its place.
+            // If the first client waits, the repair puts the first free one in its place.
             let first = (client != NO_CLIENT && client > 0).then(|| with(argument, 0));
             arguments.into_iter().map(|argument| with(argument, client)).chain(first).collect()
         }
@@ -64,6 +65,7 @@ pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec
             simpler_keeps(keep).into_iter().map(|keep| Choice::Crash { node, keep }).collect()
         }
         Choice::CrashAt { node, at, keep } => {
+            // A crash between two calls is easier to follow than one inside a call.
             let now = [Keep::NONE, keep].map(|keep| Choice::Crash { node, keep });
             let keeps = simpler_keeps(keep).into_iter().map(|keep| Choice::CrashAt { node, at, keep });
             let earlier = [0, at / 2, at.saturating_sub(1)].into_iter().filter(|earlier| *earlier < at);
@@ -83,7 +85,8 @@ pub(super) fn simpler(items: &[Item], at: usize, operations: &Operations) -> Vec
     }
 }
 
-/// The count of no message: [a choice about it](misrule_world::Enabled::fitted) means the first of its kind that waits.
+/// No message has this count, so [a choice with it](misrule_world::Enabled::fitted) means the first waiting
+/// message of its kind.
 pub(super) const FIRST: u32 = 0;
 
 /// Whether an earlier message of the kind may still wait on the link.
@@ -95,8 +98,9 @@ fn overtakes(before: &[Item], id: MessageId) -> bool {
     taken.count() as u32 + 1 < id.count()
 }
 
-/// Simpler arguments for a request, simplest first. Values that no other request may use are renumbered in the
-/// order of their size; other arguments, such as sizes, go down to 0. Keys and their values are left to [`renamed`].
+/// Simpler arguments for a request, simplest first. Values that no other request may use are renumbered in
+/// the order of their size; other arguments, such as sizes, go down to 0. Keys and their values are left to
+/// [`renamed`].
 fn simpler_arguments(items: &[Item], operation: u8, argument: u32, operations: &Operations) -> Vec<u32> {
     let smaller: BTreeSet<u32> = items
         .iter()
@@ -133,10 +137,13 @@ pub(super) fn on_one_key(items: &[Item], operations: &Operations) -> Vec<Item> {
     items
 }
 
-/// The same items with clients and keys numbered in the order in which they appear, and the values of keys in the
-/// order of their size: all at once, since a value that is compared with must go on being the one that was put.
+/// The same items with clients and keys numbered in the order in which they appear, and values in the order
+/// of their size. All change at once, because a compare-and-set must keep expecting the value that was
+/// written.
 pub(super) fn renamed(items: &[Item], operations: &Operations) -> Vec<Item> {
-    let (mut clients, mut keys, mut values) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let mut clients = Vec::new();
+    let mut keys = Vec::new();
+    let mut values = BTreeSet::new();
     let keyed =
         |operation: u8| matches!(operations.get(usize::from(operation)), Some((_, Argument::Keyed { .. })));
     for item in items {
@@ -151,6 +158,7 @@ pub(super) fn renamed(items: &[Item], operations: &Operations) -> Vec<Item> {
             values.extend([from, value]);
         }
     }
+    // 0 stands for no value, and must stay 0.
     values.remove(&0);
     let number = |value: u16| values.range(..=value).count() as u16;
     let mut renamed = items.to_vec();
@@ -175,7 +183,7 @@ pub(super) fn renamed(items: &[Item], operations: &Operations) -> Vec<Item> {
     renamed
 }
 
-/// The client of what a client does.
+/// The client that makes a choice, if one does.
 fn client(choice: Choice) -> Option<u8> {
     match choice {
         Choice::Request { client, .. } => Some(client).filter(|client| *client != NO_CLIENT),
@@ -184,7 +192,7 @@ fn client(choice: Choice) -> Option<u8> {
     }
 }
 
-/// The position of a number among those that came before, at the end where it is new.
+/// The position of `number` in `known`. A new number is appended first.
 fn rank(known: &mut Vec<u8>, number: u8) -> u8 {
     let at = known.iter().position(|known| *known == number).unwrap_or_else(|| {
         known.push(number);

@@ -1,4 +1,7 @@
 //! A recovery that the target's checker directs step by step.
+//!
+//! A process target directs its own recovery, because rounds say nothing about nodes that keep time in
+//! seconds.
 
 use super::{Driver, Over};
 use crate::draw_clients::draw_argument;
@@ -7,7 +10,7 @@ use misrule_world::{Choice, Direction, Rng};
 impl Driver<'_> {
     /// Does what the checker says until it ends the recovery.
     pub(super) fn follow(&mut self, first: Direction) -> Over {
-        // A fixed seed: nothing of a recovery stands in the schedule.
+        // The seed is fixed because the schedule records nothing of a recovery.
         let mut rng = Rng::new(0);
         let mut direction = first;
         loop {

@@ -1,8 +1,8 @@
 //! Tells a slow core from a stalled one when a progress check reaches a limit.
 //!
-//! Rounds are simulated time, and the policy promises progress within them. Steps only bound the cost of the check: a
-//! busy core can use them up early. So the check runs *overtime* after its step limit. Overtime is in no trace and no
-//! count, and it can only withdraw the stall that was noted at the limit.
+//! Rounds are simulated time, and the policy promises progress within them. Steps only bound the cost of the
+//! check: a busy core can use them up early. So the check runs *overtime* after its step limit. Overtime is
+//! in no trace and no count, and it can only withdraw the stall that was noted at the limit.
 
 use misrule_world::{Core, Recovery, Run, Violation};
 
@@ -20,6 +20,8 @@ pub(super) struct Trend {
 impl Trend {
     pub(super) fn note(&mut self, round: u32, remaining: Option<u64>) {
         let Some(remaining) = remaining else { return };
+        debug_assert!(self.fell.is_none_or(|fell| fell < round), "rounds come in order");
+        // Only a new minimum counts: work that rises and falls again may be a livelock.
         if self.least.is_some_and(|least| remaining < least) {
             self.fell = Some(round);
         }
@@ -38,11 +40,13 @@ impl Trend {
 
 /// The state of a check at its step limit.
 pub(super) struct Overtime {
+    /// The failure to report unless overtime withdraws it.
     pub(super) stall: Violation,
     pub(super) rounds: u32,
+    /// What each node of the core waited for.
     waits: Vec<String>,
-    /// Bit set of the nodes that have had a local step left after every round since. They are working off a queue, such
-    /// as entries to apply, and the driver lets them take one step per round.
+    /// Bit set of the nodes that have had a local step left after every round since. They are working off a
+    /// queue, such as entries to apply, and the driver lets them take one step per round.
     busy: u32,
 }
 
@@ -66,11 +70,12 @@ impl Overtime {
         policy.rounds_max.saturating_mul(if trend.is_measured() { 1 } else { OVERTIME })
     }
 
-    /// Whether a core that has made no progress in overtime either, after `rounds` in all, may still get there.
+    /// Whether a core that has made no progress in overtime either, after `rounds` in all, may still get
+    /// there.
     pub(super) fn advances(&self, run: &dyn Run, policy: &Recovery, trend: &Trend, rounds: u32) -> bool {
         let has_time = rounds < policy.rounds_max;
         // A measure that stands still shows a livelock, unless a node has work that the measure may not see.
         let may_be_work = !trend.is_measured() || self.busy != 0;
-        trend.falls(rounds) || has_time && may_be_work && run.waits() != self.waits
+        trend.falls(rounds) || (has_time && may_be_work && run.waits() != self.waits)
     }
 }

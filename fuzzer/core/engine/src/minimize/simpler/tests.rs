@@ -65,7 +65,8 @@ fn schedule(rng: &mut Rng) -> Vec<Item> {
     (1..13).map(|step| Item { step, ..Item::new(random(kind(rng), rng)) }).collect()
 }
 
-/// Every form that is tried is simpler, for every choice of every kind, and so no search goes round in circles.
+/// Every form that is tried is simpler, for every choice of every kind, and so no search goes round in
+/// circles.
 #[test]
 fn every_simpler_form_is_simpler() {
     use ChoiceKind::{Crash, Deliver, Disk, Draw, Drop, Duplicate, Jump, Request};

@@ -35,7 +35,7 @@ pub enum Source {
     SpecRefusal,
     /// An invariant of the specification broke.
     SpecInvariant,
-    /// The mapping cannot be evaluated: an error of the user's input, not a finding.
+    /// The mapping cannot be evaluated: an error of the user's input, not a failure.
     SpecError,
 }
 
@@ -73,22 +73,25 @@ const TABLE: [(Source, &str, &[&str]); 16] = [
     (Source::SpecError, observe::ERROR, &[observe::EVALUATES]),
 ];
 
-/// What every target can fail, by checker. The properties of a model are not listed: they are what the model refuses
-/// (`model`), where it differs from the implementation (`conformance`), and its own (`model-property`).
+/// What every target can fail, by checker. The properties of a model are not listed: they are what the model
+/// refuses (`model`), where it differs from the implementation (`conformance`), and its own
+/// (`model-property`).
 pub const PROPERTIES: [(&str, &[&str]); TABLE.len()] = {
     let mut properties: [(&str, &[&str]); TABLE.len()] = [("", &[]); TABLE.len()];
     let mut at = 0;
     while at < TABLE.len() {
-        properties[at] = (TABLE[at].1, TABLE[at].2);
+        let (source, checker, names) = TABLE[at];
+        assert!(source as usize == at, "`Source::checker` needs the rows in the order of the variants");
+        properties[at] = (checker, names);
         at += 1;
     }
     properties
 };
 
 impl Source {
-    /// The source of a violation; `None` for a checker of the target. A target may give its checker any name, so the property
-    /// must match too. That cannot work for the three sources of a model: to be sure of those, replay without the model, as
-    /// [`classify`](crate::classify) does.
+    /// The source of a violation; `None` for a checker of the target. A target may give its checker any name,
+    /// so the property must match too. That cannot work for the three sources of a model: to be sure of
+    /// those, replay without the model, as [`classify`](crate::classify) does.
     pub fn of(violation: &Violation) -> Option<Self> {
         Self::named(violation.checker, &violation.property)
     }

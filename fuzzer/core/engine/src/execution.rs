@@ -1,0 +1,106 @@
+//! The record of an execution, and the trait that watches one while it runs.
+
+use crate::fingerprint::Fingerprint;
+use misrule_world::{Choice, Report, Run, Violation};
+
+/// What happened in an execution, in buffers that are reused.
+#[derive(Clone, Debug, Default)]
+pub struct Execution {
+    /// The choices that were executed. The choice that begins a recovery is the last one; the recovery's own
+    /// steps are not listed.
+    pub choices: Vec<Choice>,
+    /// The steps before the snapshot that the execution began from; 0 if it began at the start.
+    pub resumed: u32,
+    /// Choices that could not apply.
+    pub skipped: u32,
+    /// The choices of the schedule that could not apply: their positions, and why.
+    pub drift: Vec<(u32, &'static str)>,
+    /// The violation that ended the execution.
+    pub violation: Option<Violation>,
+    /// The result of the recovery, if the execution ended in one.
+    pub recovery: Option<Recovered>,
+    /// Whether the execution ended early, and undecided, because a disk outgrew the simulator or its driver
+    /// cut it short.
+    pub disk_full: bool,
+}
+
+impl Execution {
+    /// Executed steps, without those of a recovery and those before a snapshot.
+    pub fn steps(&self) -> u32 {
+        self.choices.len() as u32 - u32::from(self.recovery.is_some())
+    }
+
+    /// The fingerprint of the violation, if there was one.
+    pub fn fingerprint(&self) -> Option<Fingerprint> {
+        self.violation.as_ref().map(Fingerprint::of)
+    }
+
+    pub(crate) fn clear(&mut self) {
+        self.choices.clear();
+        self.resumed = 0;
+        self.skipped = 0;
+        self.drift.clear();
+        self.violation = None;
+        self.recovery = None;
+        self.disk_full = false;
+    }
+}
+
+/// How a recovery ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RecoveryEnd {
+    /// The core made progress, and then was quiet.
+    Progressed,
+    /// It made none, or messages or disks grew beyond the bounds: the execution has failed.
+    Stalled,
+    /// Another checker failed during the recovery.
+    Failed,
+    /// It made none, and none was promised: the core is too small, or the target has no policy. A partition
+    /// that never heals proves nothing.
+    Unknown,
+    /// A limit ended the check while the core was still advancing: neither a pass nor a failure.
+    Inconclusive,
+}
+
+impl RecoveryEnd {
+    /// The end in a word.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Progressed => "progressed",
+            Self::Stalled => "stalled",
+            Self::Failed => "failed",
+            Self::Unknown => "unknown",
+            Self::Inconclusive => "inconclusive",
+        }
+    }
+}
+
+/// The result of a recovery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Recovered {
+    /// Bit set of the nodes that came back.
+    pub core: u32,
+    /// Rounds of fair delivery.
+    pub rounds: u32,
+    /// Executed steps, without the one that begins the recovery.
+    pub steps: u32,
+    /// How it ended.
+    pub end: RecoveryEnd,
+}
+
+/// Looks at an execution while it runs.
+pub trait Watcher {
+    /// After the start (`step` 0) and after each executed step, counted from 1.
+    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report);
+
+    /// After each step of a recovery, including the one that begins it. The numbers continue those of
+    /// [`saw`](Self::saw).
+    fn saw_recovery(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
+}
+
+/// A watcher that ignores every step.
+pub struct Unwatched;
+
+impl Watcher for Unwatched {
+    fn saw(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
+}

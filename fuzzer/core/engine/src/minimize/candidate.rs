@@ -1,0 +1,312 @@
+//! Executes candidates.
+//!
+//! A deleted step sends nothing, so later messages of its kind get other counts. A candidate therefore finds
+//! each message by the step that sent it. That makes it a true subsequence of the schedule that it was made
+//! from.
+
+use super::Wanted;
+use super::item::Item;
+use super::pull::{Effort, is_ready, lacking};
+use crate::capture::Capturing;
+use crate::execute::start;
+use crate::execution::Execution;
+use crate::recover::recover;
+use misrule_world::{Choice, Effect, Enabled, LinkOrder, Report, Run, Violation, bits};
+
+/// What to do about a choice that does not apply. Each repair does more than the one before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Repair {
+    /// If the contract does not let a message overtake, deliver the messages in front of it first. Skip a
+    /// message that is not there.
+    InFront,
+    /// Take the first waiting message of its kind. On a link that keeps order, take the first of any kind.
+    Similar,
+    /// Add the steps that the choice lacks: repeat the step that had sent a message until it is sent, and let
+    /// time pass until a timer may fire. Targets count ticks, and an early change shifts the tick at which
+    /// they act.
+    Pull,
+}
+
+/// What to execute.
+pub(super) struct Candidate<'a> {
+    pub(super) items: &'a [Item],
+    pub(super) repair: Repair,
+    /// The execution is abandoned beyond this many steps.
+    pub(super) limit: usize,
+    /// Decides for each choice that does not apply how far [`Repair::Pull`] goes, two bits each: see
+    /// [`Effort`].
+    pub(super) efforts: u64,
+    /// The gaps to fill with picked choices, in order: the position of the next item, and the most choices.
+    pub(super) gaps: &'a [(usize, usize)],
+}
+
+impl<'a> Candidate<'a> {
+    pub(super) fn of(items: &'a [Item], repair: Repair, limit: usize) -> Self {
+        Self { items, repair, limit, efforts: Effort::ALWAYS_REPEAT, gaps: &[] }
+    }
+}
+
+/// Picks a choice for a gap.
+pub(super) type Pick<'a> = dyn FnMut(&Enabled) -> Option<Choice> + 'a;
+
+/// Executes items and keeps what was executed.
+#[derive(Default)]
+pub(super) struct ItemRun {
+    /// For each step of the execution that the items come from, the step that has taken its place.
+    steps: Vec<u32>,
+    report: Report,
+    /// The buffer for a recovery's result.
+    execution: Execution,
+    limit: usize,
+    efforts: u64,
+    /// For each node, its enabled local steps and the choice that enabled the latest.
+    locals: Vec<(u32, Option<Choice>)>,
+    /// Whether the execution has ended undecided.
+    is_cut: bool,
+    /// Whether [`Repair::Similar`] could change the last execution. If not, the search saves that try.
+    wants_similar: bool,
+    /// The same for [`Repair::Pull`].
+    wants_pull: bool,
+    /// The steps of the recovery that ended the last execution.
+    pub(super) recovering: u32,
+    /// What was executed.
+    pub(super) executed: Vec<Item>,
+    /// Its steps, if they are traced.
+    pub(super) capturing: Capturing,
+}
+
+/// The place of a step that was not executed.
+const NEVER: u32 = u32::MAX;
+
+/// A repair adds at most this many steps for one choice.
+const PULLS_MAX: usize = 10;
+
+/// The world's answer to a timer that is set but not due yet.
+const NOT_DUE: Effect = Effect::Skipped("another timer or message comes first");
+
+impl ItemRun {
+    /// Executes a candidate and returns the violation that ended it.
+    pub(super) fn execute(
+        &mut self,
+        run: &mut dyn Run,
+        wanted: Wanted,
+        &Candidate { items, repair, limit, efforts, gaps }: &Candidate<'_>,
+        pick: &mut Pick<'_>,
+    ) -> Option<Violation> {
+        debug_assert!(gaps.is_sorted_by_key(|(before, _)| *before), "gaps are filled in one pass");
+        let last = items.iter().map(|item| item.step.max(item.sent_at.unwrap_or(0))).max().unwrap_or(0);
+        self.steps.clear();
+        self.steps.resize(last as usize + 1, NEVER);
+        self.steps[0] = 0;
+        self.executed.clear();
+        self.recovering = 0;
+        self.limit = limit;
+        self.efforts = efforts;
+        self.wants_similar = false;
+        self.wants_pull = false;
+        self.is_cut = !start(run, wanted.seed, wanted.watch, &mut self.report);
+        self.capturing.record(0, &self.report, false);
+        self.locals.clear();
+        self.locals.extend(run.enabled().locals.iter().map(|set| (*set, None)));
+        let mut gaps = gaps.iter().peekable();
+        // The last gap may come after the last item.
+        for at in 0..=items.len() {
+            while let Some((_, steps)) = gaps.next_if(|(before, _)| *before <= at) {
+                self.fill(run, *steps, pick);
+            }
+            match items.get(at).filter(|_| !self.is_over()) {
+                Some(Item { choice: Choice::Recover { core }, .. }) => return self.recover(run, *core),
+                Some(item) => self.follow(run, item, repair),
+                None => break,
+            }
+        }
+        self.conclude(run)
+    }
+
+    /// The next repair after this one that may change the last execution.
+    pub(super) fn next_repair(&self, after: Repair) -> Option<Repair> {
+        if self.wants_similar && after < Repair::Similar {
+            return Some(Repair::Similar);
+        }
+        (self.wants_pull && after < Repair::Pull).then_some(Repair::Pull)
+    }
+
+    fn is_over(&self) -> bool {
+        self.is_cut || self.report.violation.is_some()
+    }
+
+    /// Executes a choice, unless the execution is over. Returns whether it applied.
+    fn take(&mut self, run: &mut dyn Run, choice: Choice) -> bool {
+        if self.is_over() {
+            return false;
+        }
+        run.step(choice, &mut self.report);
+        if self.report.effect != Effect::Applied {
+            self.is_cut = self.report.effect == Effect::DISK_FULL;
+            return false;
+        }
+        let step = self.executed.len() as u32 + 1;
+        let sent_at = self.report.sent_at;
+        let sender = sent_at.and_then(|step| self.executed.get((step as usize).checked_sub(1)?));
+        let mut cause = sender.map(|item| item.choice);
+        if let Some(node) = choice.node().map(usize::from) {
+            let (before, enabler) = &mut self.locals[node];
+            let now = run.enabled().locals[node];
+            // The cause of a local step is the last other step that enabled one at its node.
+            if let Choice::Local { .. } = choice {
+                cause = *enabler;
+            } else if now & !*before != 0 {
+                *enabler = Some(choice);
+            }
+            *before = now;
+        }
+        self.executed.push(Item { choice: self.report.choice, step, sent_at, cause });
+        self.capturing.record(step, &self.report, false);
+        self.is_cut = self.executed.len() > self.limit;
+        true
+    }
+
+    /// Fills a gap with at most `steps` picked choices.
+    fn fill(&mut self, run: &mut dyn Run, steps: usize, pick: &mut Pick<'_>) {
+        for _ in 0..steps {
+            if self.is_over() || self.executed.len() >= self.limit {
+                return;
+            }
+            let Some(choice) = pick(run.enabled()) else { return };
+            self.take(run, choice);
+        }
+    }
+
+    /// Executes an item, and what its repair adds.
+    fn follow(&mut self, run: &mut dyn Run, item: &Item, repair: Repair) {
+        if repair == Repair::Pull {
+            self.pull(run, item);
+        } else if !self.wants_pull {
+            self.wants_pull = lacking(run.enabled(), item, Effort::Repeat).is_some();
+        }
+        while let Some((choice, again)) = self.resolve(item, repair, run.enabled()) {
+            if !self.take_in_time(run, choice, repair) {
+                return;
+            }
+            // Later items find their messages through this entry.
+            if item.step > 0 {
+                self.steps[item.step as usize] = self.executed.len() as u32;
+            }
+            if !again {
+                return;
+            }
+        }
+    }
+
+    /// Takes the steps that an item lacks.
+    fn pull(&mut self, run: &mut dyn Run, item: &Item) {
+        if is_ready(run.enabled(), item.choice) {
+            return;
+        }
+        let effort = Effort::next(&mut self.efforts);
+        for _ in 0..PULLS_MAX {
+            let next = lacking(run.enabled(), item, effort);
+            if !next.is_some_and(|choice| self.take_in_time(run, choice, Repair::Pull)) {
+                return;
+            }
+        }
+    }
+
+    /// Like [`take`](Self::take). A timer that is not due may first be given its time.
+    fn take_in_time(&mut self, run: &mut dyn Run, choice: Choice, repair: Repair) -> bool {
+        for _ in 0..PULLS_MAX {
+            if self.take(run, choice) {
+                return true;
+            }
+            let is_early = !self.is_over() && self.report.effect == NOT_DUE;
+            self.wants_pull |= is_early;
+            if !is_early || repair != Repair::Pull {
+                break;
+            }
+            let Some(overdue) = self.overdue(run.enabled()) else { break };
+            if !self.take(run, overdue) {
+                break;
+            }
+        }
+        false
+    }
+
+    /// The step that probably holds up the clock: the timer that has not fired for longest, or else a message
+    /// with a bounded delay.
+    fn overdue(&self, enabled: &Enabled) -> Option<Choice> {
+        let timers = (0..).zip(&enabled.timers);
+        let timers =
+            timers.flat_map(|(node, set)| bits(*set).map(move |timer| Choice::Timer { node, timer }));
+        let fired = |timer: &Choice| self.executed.iter().rposition(|item| item.choice == *timer);
+        timers.min_by_key(fired).or_else(|| {
+            let link = enabled.deliverable.iter().position(|count| *count > 0)?;
+            let (from, to) = enabled.ends(link);
+            enabled.links.message(from, to, 0).map(Choice::Deliver)
+        })
+    }
+
+    /// The violation of the last step, or of a check that was put off.
+    fn conclude(&mut self, run: &mut dyn Run) -> Option<Violation> {
+        if !self.is_over() {
+            run.conclude(&mut self.report);
+        }
+        self.report.violation.take().filter(|_| !self.is_cut)
+    }
+
+    /// Ends the execution with a recovery, unless it has failed, and returns the violation.
+    fn recover(&mut self, run: &mut dyn Run, core: u32) -> Option<Violation> {
+        let violation = self.conclude(run);
+        if violation.is_some() || self.executed.len() >= self.limit {
+            return violation;
+        }
+        let execution = &mut self.execution;
+        execution.clear();
+        recover(run, core, &mut self.capturing, &mut self.report, execution);
+        self.recovering = execution.recovery.map_or(0, |recovered| recovered.steps);
+        let step = self.executed.len() as u32 + 1;
+        self.executed.push(Item { step, ..Item::new(Choice::Recover { core }) });
+        execution.violation.take().filter(|_| self.report.effect != Effect::DISK_FULL)
+    }
+
+    /// The choice to execute for an item, and whether the item comes again after it. It does if the choice
+    /// only takes a message in front of the wanted one.
+    fn resolve(&mut self, item: &Item, repair: Repair, enabled: &Enabled) -> Option<(Choice, bool)> {
+        // Without a known sender, the item can only go by the name in its choice.
+        let Some((id, sent_at)) = item.choice.message().zip(item.sent_at) else {
+            return Some((enabled.fitted(item.choice), false));
+        };
+        let sender = self.steps[sent_at as usize];
+        let waiting =
+            || enabled.links.waiting(id.from, id.to).enumerate().filter(|(_, (it, _))| it.kind == id.kind);
+        let wanted = waiting().find(|(_, (_, step))| *step == sender);
+        // A pull may have repeated the sender, and then the message comes from another step than the recorded
+        // one.
+        let wanted = wanted.or_else(|| waiting().next().filter(|_| repair == Repair::Pull));
+        let first = || enabled.links.message(id.from, id.to, 0);
+        let is_fifo = enabled.contract.order == LinkOrder::Fifo;
+        let (found, again) = match wanted {
+            Some((at, (found, _))) if at < usize::from(enabled.contract.reach()) => (found, false),
+            // The message waits, but the contract does not let it go next.
+            Some(_) => {
+                self.wants_similar = true;
+                (first()?, repair != Repair::Similar)
+            }
+            // The step that sent it is gone, or has sent something else.
+            None => {
+                let similar =
+                    if is_fifo { first()? } else { waiting().next().map(|(_, (found, _))| found)? };
+                self.wants_similar = true;
+                if repair != Repair::Similar {
+                    return None;
+                }
+                (similar, false)
+            }
+        };
+        // Duplicating the message in front leaves it there, so another try would never end.
+        let again = again && !matches!(item.choice, Choice::Duplicate(_));
+        Some((item.choice.with_message(found), again))
+    }
+}
+
+#[cfg(test)]
+mod tests;
