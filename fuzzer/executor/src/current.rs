@@ -1,35 +1,11 @@
-//! The executor that runs, found through a thread-local, and what all its parts share.
+//! The running executor, which code under test finds through a thread-local.
 
 use crate::blocked::Wait;
-use crate::event::Events;
 use crate::instant::Instant;
-use crate::join::{self, JoinHandle};
-use crate::name::short_name;
+use crate::pending::Shared;
 use crate::task::{Body, TaskId};
 use std::cell::RefCell;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-
-/// What an executor shares with the timers and completions of its tasks. The locks are never contended: they are
-/// there because libraries want futures that are `Send` and `Sync`.
-#[derive(Debug, Default)]
-pub(crate) struct Shared {
-    events: Mutex<Events>,
-}
-
-impl Shared {
-    pub(crate) fn events(&self) -> MutexGuard<'_, Events> {
-        lock(&self.events)
-    }
-
-    pub(crate) fn now(&self) -> Instant {
-        self.events().now
-    }
-}
-
-/// Locks; what a panic left behind is still whole, since nothing of a target runs under these locks.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+use std::sync::Arc;
 
 /// The part of an executor that is in the thread-local while its code runs.
 #[derive(Debug, Default)]
@@ -39,9 +15,9 @@ pub(crate) struct Current {
     pub(crate) spawned: Vec<Spawned>,
     /// The task that is being polled.
     pub(crate) task: Option<TaskId>,
-    /// What the polled task waits for, as far as futures of ours say.
+    /// What the polled task waits for. Only the futures of this crate report that.
     pub(crate) waits: Vec<Wait>,
-    /// The number of the poll, so that a future knows whether what it noted was in this one.
+    /// Numbers the polls, so that a future can tell whether it noted its wait in the current one.
     pub(crate) poll: u64,
     /// The tasks are being dropped: nothing is spawned any more.
     pub(crate) closing: bool,
@@ -88,7 +64,8 @@ pub(crate) fn try_with<R>(call: impl FnOnce(&mut Current) -> R) -> Option<R> {
     CURRENT.with(|current| current.borrow_mut().as_mut().map(|current| call(current)))
 }
 
-/// The current executor; code that runs outside one has escaped control, which its author must know.
+/// Calls `call` with the current executor. Panics without one: such code has escaped the simulation, and its
+/// author must know.
 pub(crate) fn with<R>(what: &str, call: impl FnOnce(&mut Current) -> R) -> R {
     try_with(call).unwrap_or_else(|| {
         let thread = std::thread::current().name().unwrap_or("unnamed").to_owned();
@@ -96,22 +73,21 @@ pub(crate) fn with<R>(what: &str, call: impl FnOnce(&mut Current) -> R) -> R {
     })
 }
 
-/// A poll in which something was noted.
+/// The poll in which a future noted its wait, if it did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Noted(Option<u64>);
 
 /// Notes what the polled task waits for.
 pub(crate) fn note(wait: Wait) -> Noted {
-    let noted = try_with(|current| {
-        current.task.map(|_| {
-            current.waits.push(wait);
-            current.poll
-        })
+    let poll = try_with(|current| {
+        current.task?;
+        current.waits.push(wait);
+        Some(current.poll)
     });
-    Noted(noted.flatten())
+    Noted(poll.flatten())
 }
 
-/// Takes back what was noted in this poll: the future is dropped before the poll has ended, and nobody waits for it.
+/// Takes back a wait that was noted in this poll. The task does not wait for a future that it has dropped.
 pub(crate) fn forget(noted: Noted, is_it: impl Fn(&Wait) -> bool) {
     if noted.0.is_none() {
         return;
@@ -125,44 +101,18 @@ pub(crate) fn forget(noted: Noted, is_it: impl Fn(&Wait) -> bool) {
     });
 }
 
-/// Spawns a task on the executor that runs. Its name comes from the future's type. It runs first when it is picked. When
-/// the executor is being dropped the task never runs, and its handle says [`JoinError`](crate::JoinError).
-///
-/// # Panics
-/// Outside an executor.
-pub fn spawn<F>(future: F) -> JoinHandle<F::Output>
-where
-    F: Future + 'static,
-    F::Output: 'static,
-{
-    spawn_named(short_name(std::any::type_name::<F>()), future)
+impl Instant {
+    /// The time of the running executor.
+    ///
+    /// # Panics
+    /// Outside an executor.
+    pub fn now() -> Self {
+        with("now", |current| current.shared.now())
+    }
 }
 
-/// [`spawn`] with a name of the caller's.
-///
-/// # Panics
-/// Outside an executor.
-pub fn spawn_named<F>(name: impl Into<String>, future: F) -> JoinHandle<F::Output>
-where
-    F: Future + 'static,
-    F::Output: 'static,
-{
-    let name = name.into();
-    let (body, handle) = join::task(name.clone(), future);
-    // A body that is refused is dropped after the borrow has ended: that may run code of the target.
-    let refused = with("spawn", |current| {
-        if current.closing {
-            return Some(body);
-        }
-        current.spawned.push(Spawned { name, body });
-        None
-    });
-    drop(refused);
-    handle
-}
-
-/// A number that depends on the executor's seed and on how many were asked for before: `SplitMix64` (Steele, Lea and
-/// Flood, *Fast splittable pseudorandom number generators*, figure 15).
+/// A number that depends on the executor's seed and on how many were asked for before: `SplitMix64` (Steele,
+/// Lea and Flood, *Fast splittable pseudorandom number generators*, figure 15).
 ///
 /// # Panics
 /// Outside an executor.

@@ -1,27 +1,14 @@
-//! What happens only when the caller says so: timers fire, operations complete.
+//! The futures that end only when the caller fires their event: timers, timeouts and completions.
 
 use crate::blocked::Wait;
-use crate::current::{self, Noted, Shared, forget, note};
+use crate::current::{self, Noted, forget, note};
 use crate::instant::Instant;
-use crate::task::TaskId;
+use crate::pending::{EventId, EventKind, Shared};
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll};
 use std::time::Duration;
-
-/// Names an event; never used twice by one executor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct EventId(u64);
-
-/// What kind of event it is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EventKind {
-    /// A timer fires, now or later than its deadline.
-    Timer(Instant),
-    /// An operation of this name completes.
-    Completion(&'static str),
-}
 
 /// An event that some task waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,41 +17,11 @@ pub struct Event {
     pub id: EventId,
     /// What it is.
     pub kind: EventKind,
-    /// The task that waits for it; empty where it is awaited outside a task.
+    /// The name of the task that waits for it; empty if it is awaited outside a task.
     pub task: String,
 }
 
-/// An event with who waits for it.
-#[derive(Debug)]
-pub(crate) struct Pending {
-    pub(crate) id: EventId,
-    pub(crate) kind: EventKind,
-    pub(crate) task: Option<TaskId>,
-    waker: Waker,
-}
-
-/// The time, and the events that have not fired.
-#[derive(Debug, Default)]
-pub(crate) struct Events {
-    pub(crate) now: Instant,
-    last: u64,
-    /// In the order in which tasks came to wait for them.
-    pub(crate) pending: Vec<Pending>,
-}
-
-impl Events {
-    /// Fires an event: it is no longer pending, and its time has come.
-    pub(crate) fn fire(&mut self, id: EventId) -> Option<Waker> {
-        let at = self.pending.iter().position(|pending| pending.id == id)?;
-        let fired = self.pending.remove(at);
-        if let EventKind::Timer(deadline) = fired.kind {
-            self.now = self.now.max(deadline);
-        }
-        Some(fired.waker)
-    }
-}
-
-/// One event as a future: pending since its first poll, until it is fired.
+/// One event as a future. It is pending from its first poll until it fires.
 #[derive(Debug)]
 struct Awaited {
     kind: EventKind,
@@ -82,6 +39,7 @@ impl Awaited {
         if let Some((shared, id)) = &self.registered {
             let mut events = shared.events();
             let Some(pending) = events.pending.iter_mut().find(|pending| pending.id == *id) else {
+                // Only firing removes the event of a future that is still alive.
                 drop(events);
                 self.registered = None;
                 return Poll::Ready(());
@@ -92,11 +50,7 @@ impl Awaited {
             let waker = cx.waker().clone();
             let kind = self.kind;
             self.registered = Some(current::with("an event's poll", |current| {
-                let mut events = current.shared.events();
-                events.last += 1;
-                let id = EventId(events.last);
-                events.pending.push(Pending { id, kind, task: current.task, waker });
-                drop(events);
+                let id = current.shared.events().add(kind, current.task, waker);
                 (current.shared.clone(), id)
             }));
         }
@@ -120,7 +74,7 @@ impl Drop for Awaited {
             let mut events = shared.events();
             let at = events.pending.iter().position(|pending| pending.id == id);
             let gone = at.map(|at| events.pending.remove(at));
-            // The waker may be the last owner of something of the target's.
+            // Dropping the waker may run code of the target, so release the lock first.
             drop(events);
             drop(gone);
         }
@@ -131,12 +85,12 @@ impl Drop for Awaited {
 #[derive(Debug)]
 pub struct Sleep(Awaited);
 
-/// The moment in which so much time has passed.
+/// The moment `duration` from now.
 fn after(duration: Duration) -> Instant {
     current::with("now", |current| current.shared.now()) + duration
 }
 
-/// Waits for so long. The timer is one that can be fired since the first poll.
+/// Waits for `duration`. The timer can fire once the future has been polled.
 ///
 /// # Panics
 /// Outside an executor.
@@ -144,7 +98,7 @@ pub fn sleep(duration: Duration) -> Sleep {
     sleep_until(after(duration))
 }
 
-/// Waits until a moment. One that has passed waits too, until its timer is fired.
+/// Waits until `deadline`. Even a deadline in the past waits until its timer is fired.
 pub fn sleep_until(deadline: Instant) -> Sleep {
     Sleep(Awaited::new(EventKind::Timer(deadline)))
 }
@@ -186,14 +140,14 @@ impl fmt::Display for Elapsed {
 
 impl std::error::Error for Elapsed {}
 
-/// A future that has so much time; see [`timeout`].
+/// A future with a deadline; see [`timeout`].
 #[derive(Debug)]
 pub struct Timeout<F> {
     future: Pin<Box<F>>,
     sleep: Sleep,
 }
 
-/// Waits for a future, or until its timer is fired. The future goes first where both are ready.
+/// Waits for a future, or until its timer is fired. If both are ready, the future wins.
 ///
 /// # Panics
 /// Outside an executor.
@@ -201,7 +155,7 @@ pub fn timeout<F: Future>(duration: Duration, future: F) -> Timeout<F> {
     timeout_at(after(duration), future)
 }
 
-/// [`timeout`] with a moment.
+/// [`timeout`] with a deadline instead of a duration.
 pub fn timeout_at<F: Future>(deadline: Instant, future: F) -> Timeout<F> {
     Timeout { future: Box::pin(future), sleep: sleep_until(deadline) }
 }

@@ -2,8 +2,9 @@
 
 use crate::blocked::{Deadlock, TaskInfo};
 use crate::current::{self, Current};
-use crate::event::{Event, EventId, EventKind};
+use crate::event::Event;
 use crate::instant::Instant;
+use crate::pending::{EventId, EventKind};
 use crate::task::{Ready, Task, TaskId};
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,7 +1,8 @@
 //! Handles of tasks.
 
 use crate::blocked::Wait;
-use crate::current::{Noted, forget, lock, note};
+use crate::current::{Noted, forget, note};
+use crate::lock::lock;
 use crate::task::Body;
 use std::fmt;
 use std::pin::Pin;

@@ -60,17 +60,21 @@ mod event;
 mod executor;
 mod instant;
 mod join;
+mod lock;
 mod name;
 mod oneshot;
+mod pending;
+mod spawn;
 mod task;
 
 pub use blocked::{Deadlock, TaskInfo, Wait};
-pub use current::{random, spawn, spawn_named};
+pub use current::random;
 pub use event::{
-    Completion, Elapsed, Event, EventId, EventKind, Sleep, Timeout, completion, sleep, sleep_until, timeout,
-    timeout_at,
+    Completion, Elapsed, Event, Sleep, Timeout, completion, sleep, sleep_until, timeout, timeout_at,
 };
 pub use executor::{Endless, Executor, POLLS_MAX};
 pub use instant::Instant;
 pub use join::{JoinError, JoinHandle};
 pub use oneshot::{OneshotReceiver, OneshotSender, RecvError, oneshot};
+pub use pending::{EventId, EventKind};
+pub use spawn::{spawn, spawn_named};

@@ -1,7 +1,8 @@
 //! A channel for one value. That of tokio would do, but says nothing of who waits.
 
 use crate::blocked::Wait;
-use crate::current::{Noted, forget, lock, note};
+use crate::current::{Noted, forget, note};
+use crate::lock::lock;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};

@@ -1,7 +1,7 @@
 //! Tasks, and the queue of those that can run.
 
 use crate::blocked::Wait;
-use crate::current::lock;
+use crate::lock::lock;
 use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
