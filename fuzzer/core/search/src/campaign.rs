@@ -1,11 +1,11 @@
 //! What a campaign is asked to do, who watches it, and how it ended.
 
+use crate::found::Found;
 use crate::observed::Observed;
-use crate::sample::RecoveryWhen;
+use crate::recovery::RecoveryWhen;
 use crate::seeds::Seed;
 use crate::summary::Summary;
-use crate::task::Found;
-use misrule_engine::{Attempts, Budget, Failure};
+use misrule_engine::{Attempts, Budget, Failure, Fingerprint};
 use misrule_world::{Expectation, FaultProfile, Schedule, Setup, Target};
 use std::sync::Arc;
 
@@ -18,10 +18,11 @@ pub enum CampaignError {
     /// No strategy of that name; nothing was run.
     #[error("unknown strategy `{0}`")]
     Strategy(String),
-    /// The mapping to a specification cannot be evaluated, or a node made a call that is not simulated. The text says where.
+    /// The mapping to a specification cannot be evaluated, or a node made a call that is not simulated. The
+    /// text says where.
     #[error("{0}")]
     Mapping(String),
-    /// A bug of misrule; what was found before is in the run's folder.
+    /// A bug in misrule. The run's folder keeps what was found before.
     #[error("internal error, please report: {0}")]
     Internal(String),
 }
@@ -31,7 +32,8 @@ pub enum CampaignError {
 pub enum Conformance {
     /// In every execution.
     Always,
-    /// In half of the executions, and in every failing one. A specification follows [a smaller share](crate::FOLLOWED_ONE_IN).
+    /// In half of the executions, and in every failing one. A specification follows
+    /// [a smaller share](crate::FOLLOWED_ONE_IN).
     #[default]
     Sampled,
     /// Never.
@@ -43,7 +45,7 @@ impl Conformance {
     pub const ALL: [(Self, &'static str); 3] =
         [(Self::Always, "always"), (Self::Sampled, "sampled"), (Self::Off, "off")];
 
-    /// The word.
+    /// Its name on the command line.
     pub fn word(self) -> &'static str {
         Self::ALL[self as usize].1
     }
@@ -54,7 +56,7 @@ impl Conformance {
 pub struct Options {
     /// The random seed.
     pub seed: u64,
-    /// Tasks in a generation. Another number is another campaign.
+    /// Tasks in a generation. Changing it changes what the campaign finds.
     pub shards: u32,
     /// Name of the strategy.
     pub guidance: String,
@@ -66,7 +68,7 @@ pub struct Options {
     pub stop_after_steps: Option<u64>,
     /// Stop after this many failures that are not known; 0 for never.
     pub stop_after_failures: usize,
-    /// Only these failures end the campaign, named by property or fingerprint; all do where none is named.
+    /// Only these failures end the campaign, named by property or fingerprint. If it is empty, all do.
     pub until: Vec<String>,
     /// The goal to concentrate on.
     pub goal: Option<String>,
@@ -82,12 +84,13 @@ pub struct Options {
     pub minimize: Budget,
     /// Schedules of earlier campaigns. They are replayed after the regression corpus, and guide the search.
     pub seeds: Arc<[Seed]>,
-    /// Whether tasks hand on the executions that reach new coverage.
+    /// Whether tasks return the executions that reach new coverage.
     pub keeps_finds: bool,
 }
 
 impl Options {
-    /// Tasks in a generation unless a campaign asks for more or fewer.
+    /// The default number of tasks in a generation. It ignores the machine's cores, so that a seed finds the
+    /// same on a laptop and in CI.
     pub const SHARDS: u32 = 8;
 }
 
@@ -127,8 +130,15 @@ pub struct Entry {
     pub schedule: Schedule,
     /// What its header expects.
     pub expect: Expectation,
-    /// The target to replay it with, if that has another specification than the campaign's, or none.
+    /// The target to replay it with, if the entry's specification is not the campaign's.
     pub target: Option<Target>,
+}
+
+impl Entry {
+    /// Whether its header records this failure.
+    pub(crate) fn records(&self, shown: Fingerprint) -> bool {
+        matches!(&self.expect, Expectation::Fail { fingerprint, .. } if *fingerprint == shown.to_string())
+    }
 }
 
 impl std::fmt::Debug for Entry {
@@ -154,6 +164,19 @@ pub struct Campaign<'a> {
     pub corpus: &'a [Entry],
 }
 
+impl Campaign<'_> {
+    /// Whether the regression corpus records the failure.
+    pub fn knows(&self, fingerprint: Fingerprint) -> bool {
+        self.corpus.iter().any(|entry| entry.records(fingerprint))
+    }
+
+    /// Whether the failure is one of those that end the campaign.
+    pub(crate) fn ends_with(&self, found: &Found) -> bool {
+        let fingerprint = found.fingerprint.to_string();
+        !self.knows(found.fingerprint) && found.violation.is_one_of(&fingerprint, &self.options.until)
+    }
+}
+
 /// How far a task is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Progress {
@@ -177,9 +200,9 @@ impl Progress {
 pub trait Observer {
     /// Called after each execution of a task; returns true to stop it.
     fn progress(&mut self, progress: &Progress) -> bool;
-    /// An execution failed as none before in this task, or is worth a second look. This is the moment to save it.
+    /// Called for a failure that is new to this task, or worth minimizing again. Save it here.
     fn failed(&mut self, _found: &Found) {}
-    /// Whether the last execution was cut short. It does not count then, and the task stops.
+    /// Whether the last execution was cut short. If so, it does not count, and the task stops.
     fn has_cut(&self) -> bool {
         false
     }
@@ -189,7 +212,7 @@ pub trait Observer {
     }
 }
 
-/// Nobody watches: nothing stops the campaign but its budgets and failures.
+/// No observer: only its budgets and failures stop the campaign.
 impl Observer for () {
     fn progress(&mut self, _progress: &Progress) -> bool {
         false

@@ -1,10 +1,31 @@
-//! Cells over time, and how many executions each stands for: what tells whether a lens is too coarse or too fine.
+//! Coverage points, and the statistics that show whether a lens is too coarse or too fine.
 
 use crate::archive::Archive;
-use misrule_world::FacetId;
+use misrule_world::{FacetId, Key};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// A coverage point.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Point {
+    /// The position of its lens, and its facet.
+    pub facet: FacetId,
+    /// Which point of that facet it is.
+    pub code: u64,
+}
+
+impl From<Key> for Point {
+    fn from(key: Key) -> Self {
+        Self { facet: (key.lens, key.facet), code: key.code }
+    }
+}
+
+impl From<Point> for Key {
+    fn from(Point { facet: (lens, facet), code }: Point) -> Self {
+        Self { lens, facet, code }
+    }
+}
 
 /// How far a campaign was at some moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,25 +49,26 @@ pub struct FacetKeys {
     pub median: u64,
     /// Executions that entered the cell that most have entered.
     pub max: u64,
-    /// At position `i`, how many cells were entered by `2^i` to `2^(i+1) - 1` executions. Position 0 counts those that
-    /// only one execution has entered.
+    /// At position `i`, how many cells were entered by `2^i` to `2^(i+1) - 1` executions. Position 0 counts
+    /// those that only one execution has entered.
     pub executions: Vec<u64>,
 }
 
-/// Takes a sample if the number of executions has grown by a fifth since the last one, so that there are a hundred or so in
-/// any campaign, or if it is the `last`.
+/// Adds a sample if it is the `last`, or if the number of executions has grown by a fifth. So even a long
+/// campaign has only about a hundred.
 pub(crate) fn sample(samples: &mut Vec<Sample>, now: Sample, last: bool) {
     let before = samples.last().map_or(0, |sample| sample.executions);
-    if now.executions > before && (last || now.executions >= before + before / 5) {
+    let is_due = last || now.executions >= before + before / 5;
+    if now.executions > before && is_due {
         samples.push(now);
     }
 }
 
-/// What the cells of each facet stand for.
+/// For each facet, how many executions reached its cells.
 pub(crate) fn keys(archive: &Archive) -> BTreeMap<FacetId, FacetKeys> {
     let mut entered: BTreeMap<FacetId, Vec<u64>> = BTreeMap::new();
     for cell in archive.cells() {
-        entered.entry((cell.key.0, cell.key.1)).or_default().push(cell.runs());
+        entered.entry(cell.facet()).or_default().push(cell.runs());
     }
     entered.into_iter().map(|(id, executions)| (id, facet_keys(executions))).collect()
 }

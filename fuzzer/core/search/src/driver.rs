@@ -1,8 +1,10 @@
 //! Turns recipes into choices.
 
-use crate::recipe::{Event, Kick, Origin, Recipe, Twist, shape};
+use crate::disks::{Disks, draw_failing_operation};
+use crate::recipe::{Kick, Origin, Recipe, Twist};
 use crate::seeds::Seed;
-use crate::strategy::{Disks, Rounds};
+use crate::step::{Event, shape};
+use crate::strategy::Rounds;
 use misrule_engine::{Chooser, Fitter, draw_argument, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{
     Argument, Choice, ChoiceKind, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run,
@@ -22,15 +24,24 @@ pub(crate) struct Driver {
     seed: Option<(u32, Fitter)>,
     /// The shape that a kick waits for.
     ambush: Option<(u32, Kick)>,
-    /// The last step that was looked at, and the choices drawn since.
+    /// The number of the last step that it has seen.
     step: u32,
+    /// Choices drawn since that step. The world applied none of them.
     misses: u32,
 }
 
 impl Driver {
     pub(crate) fn new(faults: FaultProfile) -> Self {
-        let (rounds, rng) = (Rounds::new(faults, u32::MAX), Rng::new(0));
-        Self { rounds, rng, script: VecDeque::new(), seed: None, ambush: None, step: 0, misses: 0 }
+        Self {
+            rounds: Rounds::new(faults, u32::MAX),
+            // Each recipe seeds its own.
+            rng: Rng::new(0),
+            script: VecDeque::new(),
+            seed: None,
+            ambush: None,
+            step: 0,
+            misses: 0,
+        }
     }
 
     /// What the sampler has learned about disks.
@@ -38,12 +49,14 @@ impl Driver {
         self.rounds.disks()
     }
 
-    /// The world is at the recipe's origin.
+    /// Starts a recipe. The world must be at its origin.
     fn begin(&mut self, recipe: &Recipe, enabled: &Enabled) {
         self.rng = Rng::new(recipe.id);
         self.script.clear();
         self.seed = None;
-        (self.ambush, self.step, self.misses) = (None, enabled.last().number, 0);
+        self.ambush = None;
+        self.step = enabled.last().number;
+        self.misses = 0;
         match &recipe.origin {
             Origin::Start(disks) => self.rounds.restart(disks),
             Origin::Branch(_) => self.rounds.prolong(enabled, &mut self.rng),
@@ -51,6 +64,7 @@ impl Driver {
         for twist in &recipe.twists {
             match twist {
                 Twist::Play(choices) => {
+                    // The script comes between the sampler's follow-up and the step that it belongs to.
                     self.rounds.forget_follow_up();
                     self.script.extend(choices);
                 }
@@ -63,7 +77,8 @@ impl Driver {
         }
     }
 
-    /// Repeats a call with a disk fault or a crash point. Mostly the node restarts at once, and sometimes crashes again while it recovers.
+    /// Repeats a call with a disk fault or a crash point. Mostly the node restarts at once, and sometimes
+    /// crashes again while it recovers.
     fn aim(&mut self, event: Event, enabled: &Enabled) {
         let Self { rounds, rng, script, .. } = self;
         let Some(node) = event.node else { return };
@@ -73,25 +88,26 @@ impl Driver {
             let keep = draw_keep(u32::from(unsynced) + 1 + rng.below(at + 1), rng);
             Choice::CrashAt { node, at: at as u16, keep }
         };
-        let crashes = rounds.draws(ChoiceKind::Crash) && enabled.contract.down > 0;
+        let may_crash = rounds.draws(ChoiceKind::Crash) && enabled.contract.down > 0;
         let outcome = draw_outcome(enabled, rng).filter(|_| rounds.draws(ChoiceKind::Disk));
-        let fault = match outcome.filter(|_| !crashes || rng.chance(1, 4)) {
-            Some(outcome) => {
-                let bound = 1 + rng.below(writes);
-                Choice::Disk { node, outcome, at: 1 + rng.below(bound) as u16 }
+        let fault = match outcome {
+            Some(outcome) if !may_crash || rng.chance(1, 4) => {
+                Choice::Disk { node, outcome, at: draw_failing_operation(writes, rng) }
             }
-            None if crashes => crash_point(enabled.unsynced[usize::from(node)], rng),
-            None => return,
+            _ if may_crash => crash_point(enabled.unsynced[usize::from(node)], rng),
+            _ => return,
         };
         rounds.forget_follow_up();
+        // A fault applies to the node's next call, so it comes first.
         script.extend([fault, event.choice]);
-        if crashes && rounds.draws(ChoiceKind::Restart) && rng.chance(3, 4) {
+        if may_crash && rounds.draws(ChoiceKind::Restart) && rng.chance(3, 4) {
             if rng.chance(1, 3) {
                 script.extend([crash_point(0, rng), Choice::Restart { node }]);
             }
             script.push_back(Choice::Restart { node });
         }
         if rng.chance(1, 3) {
+            // As the actor, the node passes on to the others what the fault left on its disk.
             rounds.promote(node, enabled, rng);
         }
     }
@@ -105,15 +121,14 @@ impl Driver {
             script.push_back(draw_power_loss(node, enabled, rng));
             script.extend(rounds.draws(ChoiceKind::Restart).then_some(Choice::Restart { node }));
         }
+        let may_retry = enabled.clients_waiting != 0 && !enabled.asks_once && rounds.draws(ChoiceKind::Retry);
         match kick {
             Kick::Reboot => {}
             Kick::RebootAndPromote | Kick::Promote => rounds.promote(node, enabled, rng),
-            Kick::Retry
-                if enabled.clients_waiting != 0 && !enabled.asks_once && rounds.draws(ChoiceKind::Retry) =>
-            {
+            Kick::Retry if may_retry => {
                 let node = if rng.chance(1, 2) { node } else { rng.bit_of(enabled.up).unwrap_or(node) };
-                script
-                    .extend(rng.bit_of(enabled.clients_waiting).map(|client| Choice::Retry { node, client }));
+                let client = rng.bit_of(enabled.clients_waiting);
+                script.extend(client.map(|client| Choice::Retry { node, client }));
             }
             Kick::Retry | Kick::EndRound => rounds.end_round(),
             Kick::Isolate => rounds.isolate(node, enabled, rng),
@@ -133,10 +148,13 @@ impl Driver {
 
     fn pick(&mut self, enabled: &Enabled, seeds: &[Seed]) -> Option<Choice> {
         if let Some((at, fitter)) = &mut self.seed {
-            return fitter.next(&seeds.get(*at as usize)?.script, enabled);
+            let seed = seeds.get(*at as usize)?;
+            return fitter.next(&seed.script, enabled);
         }
         let last = enabled.last();
-        if std::mem::replace(&mut self.step, last.number) != last.number {
+        // A choice that could not apply leaves the number of the step as it was.
+        if self.step != last.number {
+            self.step = last.number;
             self.misses = 0;
             if let Some(node) = last.node
                 && let Some((_, kick)) = self.ambush.take_if(|(wanted, _)| *wanted == shape(last))
@@ -148,16 +166,22 @@ impl Driver {
             return Some(choice);
         }
         self.misses += 1;
-        if self.misses > MISSES_MAX { None } else { self.rounds.next(enabled, &mut self.rng) }
+        if self.misses > MISSES_MAX {
+            return None;
+        }
+        self.rounds.next(enabled, &mut self.rng)
     }
 }
 
-/// An argument that keeps its kind's promise. One from another schedule may be a value that this execution has used.
+/// Corrects an argument so that it keeps its kind's promise. A request from another schedule may repeat a
+/// value that this execution has used, and a checker that relies on fresh values would report that as a
+/// failure.
 fn promised(argument: u32, kind: Argument, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> u32 {
     match kind {
         Argument::Fresh => argument.max(enabled.fresh),
         Argument::Keyed { values: KeyedValues::Fresh | KeyedValues::FromTo, .. } => {
-            let (keyed, fresh) = (Keyed::of(argument), enabled.fresh.min(Keyed::VALUE_MAX.into()) as u16);
+            let keyed = Keyed::of(argument);
+            let fresh = enabled.fresh.min(Keyed::VALUE_MAX.into()) as u16;
             Keyed { value: keyed.value.max(fresh), ..keyed }.argument()
         }
         Argument::Peer if argument == u32::from(node) => draw_argument(kind, node, enabled, rng),
@@ -177,7 +201,7 @@ pub(crate) struct Leg<'a> {
 /// Drives through a recipe's ancestors, and then through the recipe.
 pub(crate) struct Route<'a> {
     pub(crate) driver: Driver,
-    /// The first one last.
+    /// A stack: the leg that runs first is the last.
     pub(crate) legs: Vec<Leg<'a>>,
     pub(crate) seeds: &'a [Seed],
 }
@@ -189,7 +213,8 @@ impl Route<'_> {
             self.legs.pop();
         }
         let leg = self.legs.last_mut()?;
-        if !std::mem::replace(&mut leg.has_begun, true) {
+        if !leg.has_begun {
+            leg.has_begun = true;
             self.driver.begin(leg.recipe, enabled);
         }
         Some(&mut self.driver)
@@ -198,7 +223,8 @@ impl Route<'_> {
 
 impl Chooser for Route<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        let (enabled, seeds) = (run.enabled(), self.seeds);
+        let enabled = run.enabled();
+        let seeds = self.seeds;
         self.advance(enabled)?.pick(enabled, seeds)
     }
 }

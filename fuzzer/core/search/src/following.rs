@@ -1,5 +1,9 @@
-//! Which executions a specification follows. That costs twenty to a thousand times as much as the step itself, so the search
-//! runs without it, and a second world executes a sample again, each from its start. Counts decide, never the clock.
+//! Which executions a specification follows.
+//!
+//! A followed step costs as much as twenty to a thousand plain ones. So the search runs without the
+//! specification, and a second world runs a sample of its executions again, each from the start. Steps of the
+//! search earn credit, and followed steps spend it. All of this is counted, never timed, so a task stays a
+//! pure function.
 
 use crate::campaign::{Campaign, Conformance};
 use crate::observed::Observed;
@@ -9,16 +13,17 @@ use misrule_world::observe::{SpecCounts, has_spec_lens};
 use misrule_world::{Choice, Report, Rng, Run, Setup, SetupError, Violation, mix};
 use serde::{Deserialize, Serialize};
 
-/// A specification follows at most one step for this many of a campaign, and as many again in executions that are kept.
+/// A specification follows at most one step in this many of a campaign, and as many again in kept executions.
 pub const FOLLOWED_ONE_IN: u64 = 32;
 
-/// The [work](SpecCounts::work) that a specification may do for each step of a campaign. It takes about as long as a step of a
-/// fast target. A specification that needs more follows fewer executions.
+/// The [work](SpecCounts::work) that a specification may do for each step of a campaign. It takes about as
+/// long as a step of a fast target. A specification that needs more follows fewer executions.
 pub const WORK_PER_STEP: u64 = 3;
 
-/// An execution is cut short after this much work, or a quarter of all that the campaign has earned if that is more.
+/// Following one execution stops after this much work, or after a quarter of all that the campaign has earned
+/// if that is more. Without a bound, the supervisor would take the worker for hung.
 const WORK_ALWAYS_ALLOWED: u64 = 100_000;
-/// Steps between two looks at the work.
+/// Steps between two checks of that bound.
 const LOOK_EVERY: usize = 64;
 
 /// Tells the generator of this sample from others with the same seed.
@@ -55,7 +60,9 @@ impl Following {
 pub(crate) struct Ledger {
     /// Steps of the search.
     searched: u64,
+    /// Steps that the specification followed.
     followed: u64,
+    /// The work that those took.
     work: u64,
 }
 
@@ -74,13 +81,15 @@ impl Ledger {
         self.work += counts.work;
     }
 
+    /// The work that the search has paid for.
     fn earned(self) -> u64 {
         self.searched * WORK_PER_STEP
     }
 
-    /// Steps of the search that pay for one followed step, in each of the two credits. It rises further while the campaign is in
-    /// debt, since long executions cost more than the mean.
+    /// Steps of the search that pay for one followed step, in each of the two credits. It rises further while
+    /// the campaign is in debt, since long executions cost more than the mean.
     fn price(self) -> u64 {
+        // Two credits spend the same steps, so each pays double.
         let fair = 2 * self.work / self.followed.max(1) / WORK_PER_STEP;
         let debt = self.work.div_ceil(self.earned().max(WORK_ALWAYS_ALLOWED));
         fair.saturating_mul(debt * debt).max(FOLLOWED_ONE_IN)
@@ -92,8 +101,8 @@ impl Ledger {
 struct Credit(u64);
 
 impl Credit {
-    /// If the credit is too small, it is all staked on a draw with fair odds: so short tasks follow their share of long
-    /// executions too, and no more.
+    /// Pays the price. A credit that is too small buys with a chance of `credit / price`, and is used up
+    /// either way. So short tasks follow their share of long executions too, and no more.
     fn buys(&mut self, price: u64, rng: &mut Rng) -> bool {
         let buys = rng.next() % price.max(1) < self.0;
         self.0 = self.0.saturating_sub(price);
@@ -132,13 +141,15 @@ pub(crate) struct Sample {
     rng: Rng,
     /// Whether the next execution is followed whatever its price.
     is_due: bool,
+    /// Pays for any execution.
     for_any: Credit,
+    /// Pays only for executions that the archive keeps.
     for_kept: Credit,
 }
 
 impl Sample {
-    /// `world` is that of an earlier task's sample, if there was one: to load a specification takes longer than a short task.
-    /// Until some step has been followed, a task follows its first execution: even the shortest campaign meets the specification.
+    /// Reuses the `world` of an earlier task if there is one, because loading a specification takes longer
+    /// than a short task.
     pub(crate) fn new(
         campaign: &Campaign<'_>,
         world: Option<Box<dyn Run>>,
@@ -152,30 +163,38 @@ impl Sample {
             world,
             ledger,
             rng: Rng::new(mix(seed ^ SALT)),
+            // Even the shortest campaign must meet the specification once.
             is_due: ledger.followed == 0,
             for_any: Credit::default(),
             for_kept: Credit::default(),
         })
     }
 
-    /// Follows the execution if it is picked, and returns the objection with the choices that lead to it. A failing execution
-    /// is followed when it is blamed.
+    /// Follows the execution if it is picked. Returns the specification's violation, with the choices that
+    /// lead to it.
     pub(crate) fn follow(&mut self, observed: &Observed) -> Option<(Violation, Vec<Choice>)> {
         let execution = &observed.execution;
-        let run = u64::from(execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
-        self.ledger.searched += run;
-        self.for_any.0 += run;
-        self.for_kept.0 += run;
+        let recovery_steps = execution.recovery.map_or(0, |recovered| recovered.steps);
+        let steps = u64::from(execution.steps() + recovery_steps);
+        self.ledger.searched += steps;
+        self.for_any.0 += steps;
+        self.for_kept.0 += steps;
+        // The specification follows a failing execution later, when its cause is classified.
         if execution.violation.is_some() {
             return None;
         }
-        let price = (u64::from(execution.resumed) + run).saturating_mul(self.ledger.price());
+        // The second world has no snapshots, so it also pays for the steps before this one's.
+        let steps_from_start = u64::from(execution.resumed) + steps;
+        let price = steps_from_start.saturating_mul(self.ledger.price());
+        let is_kept = !observed.exemplars.is_empty();
         let is_picked = std::mem::take(&mut self.is_due)
-            || !observed.exemplars.is_empty() && self.for_kept.buys(price, &mut self.rng)
+            || (is_kept && self.for_kept.buys(price, &mut self.rng))
             || self.for_any.buys(price, &mut self.rng);
-        let Execution { violation, choices, .. } =
-            is_picked.then(|| self.execute(observed.draws, &observed.choices()))?;
-        Some((violation?, choices))
+        if !is_picked {
+            return None;
+        }
+        let followed = self.execute(observed.draws, &observed.choices());
+        Some((followed.violation?, followed.choices))
     }
 
     fn execute(&mut self, seed: u64, choices: &[Choice]) -> Execution {
@@ -183,15 +202,21 @@ impl Sample {
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
             _ => (choices, None),
         };
-        let (before, mode) = (counts(&*self.world), Mode { seed, watch: SPEC, misfit: Misfit::Skip });
+        let before = counts(&*self.world);
+        let mode = Mode { seed, watch: SPEC, misfit: Misfit::Skip };
         let work_max = before.work + WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
-        let (mut execution, mut report) = (Execution::default(), Report::default());
+        let mut execution = Execution::default();
+        let mut report = Report::default();
         apart(&mut *self.world, |run| {
             let mut rationed = Rationed { choices, given: 0, work_max };
             execute(run, mode, &[], Some(&mut rationed), &mut Unwatched, &mut report, &mut execution);
-            let goes_on =
-                rationed.given == choices.len() && execution.violation.is_none() && !execution.disk_full;
-            if let Some(core) = core.filter(|_| goes_on && counts(run).work <= work_max) {
+            let has_run_all = rationed.given == choices.len();
+            let has_passed = execution.violation.is_none() && !execution.disk_full;
+            if let Some(core) = core
+                && has_run_all
+                && has_passed
+                && counts(run).work <= work_max
+            {
                 recover(run, core, &mut Unwatched, &mut report, &mut execution);
             }
         });
@@ -213,7 +238,9 @@ mod tests {
     #[test]
     fn short_tasks_follow_their_share_of_long_executions() {
         let mut rng = Rng::new(1);
-        let (tasks, earned, price) = (20_000, 12_500, 160_000);
+        let tasks = 20_000;
+        let earned = 12_500;
+        let price = 160_000;
         let spent = (0..tasks).filter(|_| Credit(earned).buys(price, &mut rng)).count() as u64 * price;
         assert!(spent.abs_diff(tasks * earned) < tasks * earned / 10, "{spent}");
         let mut rich = Credit(price + 7);

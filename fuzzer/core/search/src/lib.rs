@@ -1,23 +1,45 @@
-//! What runs next: campaigns, the strategies and signals that guide them, and the archive of what they have seen.
-//! How one execution runs, and what becomes of one that fails, is in `misrule_engine`. Nothing here writes a file or
-//! reads a clock; `misrule_campaign` does both.
+//! Decides which executions a campaign runs: its strategies, its coverage signals and its archive.
+//!
+//! `misrule_engine` runs one execution, and minimizes it if it fails. Nothing here writes a file or reads a
+//! clock; `misrule_campaign` does both.
+//!
+//! To read this crate, follow the calls. [`Tasks`] divides a campaign into jobs and merges their results.
+//! [`Job::run`] runs one task in `running`. For each execution, `afl` asks a [`Strategy`] for a [`Plan`],
+//! runs it, and adds its coverage to the [`Archive`].
+//!
+//! | word | meaning |
+//! | --- | --- |
+//! | key | a coverage point, as a lens or a signal reports it after a step |
+//! | facet | one family of keys of a lens |
+//! | cell | the archive's entry for a key |
+//! | recipe | a kept schedule: a parent, a step of it, twists and a seed |
+//! | twist | a change that a mutator makes at the start of a branch |
+//! | root | an execution from the start |
+//! | branch | an execution that leaves a kept schedule at some step |
+//! | exemplar | a recipe, and the step at which it reaches a cell |
+//! | generation, shard | a round of tasks, and the number of a task within it |
+//! | find | an execution with new coverage, saved as a seed for later campaigns |
+//! | recovery | the phase without faults in which liveness is checked |
 
 mod afl;
 mod archive;
 mod campaign;
 mod coverage;
+mod disks;
 mod driver;
-mod fold;
 mod following;
+mod found;
+mod job;
 mod mutate;
 mod observed;
 mod path;
 mod recipe;
+mod recovery;
 mod running;
-mod sample;
 mod seeds;
 mod signal;
 mod snapshots;
+mod step;
 mod strategy;
 mod summary;
 mod task;
@@ -26,14 +48,16 @@ mod tasks;
 pub use afl::LIBAFL_VERSION;
 pub use archive::{Archive, Cell, Met};
 pub use campaign::{Campaign, CampaignError, Conformance, Entry, Observer, Options, Outcome, Progress};
-pub use coverage::{FacetKeys, Sample};
+pub use coverage::{FacetKeys, Point, Sample};
 pub use following::{FOLLOWED_ONE_IN, WORK_PER_STEP};
+pub use found::Found;
+pub use job::{Done, Job, Work};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
-pub use sample::{RecoverySummary, RecoveryWhen};
-pub use seeds::{Find, Point, Seed, SeedCounts};
+pub use recovery::{RecoverySummary, RecoveryWhen};
+pub use seeds::{Find, Seed, SeedCounts};
 pub use signal::{GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
 pub use snapshots::Snapshots;
 pub use strategy::{Listens, Plan, STRATEGIES, Source, Strategy, StrategyEntry, VARIANTS};
 pub use summary::{Reaching, Summary};
-pub use task::{Done, Found, Job, Place, Task, TaskResult, Work};
+pub use task::{Place, Task, TaskResult};
 pub use tasks::{Checkpoint, Tasks};

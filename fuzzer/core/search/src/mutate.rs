@@ -1,4 +1,4 @@
-//! The edits of `corpus`, as plain functions over choices, and what is counted of any mutator.
+//! The mutators of the strategy `corpus`, as plain functions over choices, and the counts of any mutator.
 
 use crate::observed::Observed;
 use misrule_engine::draw_keep;
@@ -13,7 +13,7 @@ pub struct Material<'a> {
     pub clients: u8,
     /// The contract: faults outside it are never inserted.
     pub contract: Contract,
-    /// The fault profile: nor are faults that it does not draw.
+    /// The fault profile: faults that it does not draw are never inserted.
     pub faults: FaultProfile,
     /// Depths at which this schedule first reached cells.
     pub cells: &'a [u32],
@@ -33,7 +33,7 @@ impl Material<'_> {
     }
 }
 
-/// What a mutator was worth in a campaign.
+/// What a mutator cost and found in a campaign.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MutatorYield {
     /// The mutator.
@@ -53,7 +53,7 @@ impl MutatorYield {
         Self { name: name.to_owned(), executions: 0, steps: 0, new_cells: 0, failures: 0 }
     }
 
-    /// Counts a mutant that it had a part in.
+    /// Counts a mutant that this mutator helped to make.
     pub(crate) fn count(&mut self, observed: &Observed) {
         self.executions += 1;
         self.steps += u64::from(observed.execution.steps());
@@ -95,14 +95,16 @@ const INSERTED: [ChoiceKind; 6] = [
 /// Longest run of choices that a mutator deletes, and farthest distance that it moves one.
 const REACH: u32 = 32;
 
-/// Goes to one of the schedule's cells, then on as another schedule went on from one of its cells.
+/// Follows the schedule to one of its cells, then continues as another schedule did from one of its own.
 fn splice_at_cell(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rng) -> bool {
     let (other, other_cells) = material.other;
-    let (Some(cut), Some(from)) = (any(material.cells, rng), any(other_cells, rng)) else { return false };
-    let before = choices.split_off((cut as usize).min(choices.len()));
-    let suffix = &other[(from as usize).min(other.len())..];
-    choices.extend_from_slice(suffix);
-    before != suffix
+    let cut = any(material.cells, rng);
+    let from = any(other_cells, rng);
+    let Some((cut, from)) = cut.zip(from) else { return false };
+    let old_suffix = choices.split_off((cut as usize).min(choices.len()));
+    let new_suffix = &other[(from as usize).min(other.len())..];
+    choices.extend_from_slice(new_suffix);
+    old_suffix != new_suffix
 }
 
 /// Deletes a run of choices.
@@ -132,32 +134,38 @@ fn deliver_later(choices: &mut Vec<Choice>, _material: &Material<'_>, rng: &mut 
     true
 }
 
-/// Inserts a fault, mostly with what undoes it, or a retry or the end of a client's patience.
+/// Inserts a fault, mostly followed by its repair; or lets a waiting client retry or give up.
 fn insert_fault(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rng) -> bool {
     let allowed = || INSERTED.into_iter().filter(|kind| material.allows(*kind));
-    let Some(kind) = allowed().nth(rng.below(allowed().count() as u32) as usize) else { return false };
+    let drawn = rng.below(allowed().count() as u32) as usize;
+    let Some(kind) = allowed().nth(drawn) else { return false };
+    let nodes = u32::from(material.nodes);
     let at = rng.below(choices.len() as u32 + 1) as usize;
-    let node = rng.below(u32::from(material.nodes)) as NodeId;
+    let node = rng.below(nodes) as NodeId;
     let client = rng.below(u32::from(material.clients)) as u8;
-    let (from, to) = (node, (node + 1 + rng.below(u32::from(material.nodes) - 1) as NodeId) % material.nodes);
+    let from = node;
+    let to = (node + 1 + rng.below(nodes - 1) as NodeId) % material.nodes;
     let (fault, undo) = match kind {
         ChoiceKind::Drop => return replace_delivery(choices, at, Choice::Drop),
         ChoiceKind::Duplicate => return insert_duplicate(choices, at),
         ChoiceKind::Cut => (Choice::Cut { from, to }, Choice::Heal { from, to }),
         ChoiceKind::Clog => (Choice::Clog { from, to }, Choice::Unclog { from, to }),
-        ChoiceKind::Crash if change_crash(choices, at, material, rng) => return true,
         ChoiceKind::Crash => {
-            (Choice::Crash { node, keep: Keep::prefix(rng.below(4) as u16) }, Choice::Restart { node })
+            if change_crash(choices, at, material, rng) {
+                return true;
+            }
+            let keep = Keep::prefix(rng.below(4) as u16);
+            (Choice::Crash { node, keep }, Choice::Restart { node })
         }
         _ => {
+            // Abandoned calls slow down the history checker, so clients mostly retry.
             let gives_up = rng.chance(1, 4);
-            choices.insert(
-                at,
-                if gives_up { Choice::Abandon { client } } else { Choice::Retry { node, client } },
-            );
+            let choice = if gives_up { Choice::Abandon { client } } else { Choice::Retry { node, client } };
+            choices.insert(at, choice);
             return true;
         }
     };
+    debug_assert!(material.allows(fault.kind()), "a mutator inserts only faults that the fault model allows");
     choices.insert(at, fault);
     if material.allows(undo.kind()) {
         let later = at + 1 + rng.below(REACH) as usize;
@@ -166,7 +174,8 @@ fn insert_fault(choices: &mut Vec<Choice>, material: &Material<'_>, rng: &mut Rn
     true
 }
 
-/// Changes what the next crash keeps, where the contract lets it keep more than a prefix, or its crash point.
+/// Changes what the next crash keeps, or its crash point. Applies only if the contract lets a crash keep more
+/// than a prefix.
 fn change_crash(choices: &mut [Choice], from: usize, material: &Material<'_>, rng: &mut Rng) -> bool {
     const UNITS: u32 = 12;
     if material.contract.disk.order == WriteOrder::Total || rng.chance(1, 2) {

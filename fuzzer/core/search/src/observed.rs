@@ -1,9 +1,9 @@
 //! What one execution of a campaign showed.
 
 use crate::archive::Exemplar;
+use crate::coverage::Point;
 use crate::path::Path;
-use crate::recipe::Event;
-use crate::seeds::Point;
+use crate::step::Event;
 use misrule_engine::{Capturing, Execution};
 use misrule_world::{Choice, Key};
 
@@ -14,7 +14,7 @@ pub(crate) struct Observed {
     pub(crate) execution: Execution,
     /// The seed of the target's own draws.
     pub(crate) draws: u64,
-    /// Its steps, where nodes are processes.
+    /// Its trace, if nodes are processes.
     pub(crate) capturing: Capturing,
     /// The choices before the snapshot that it began from.
     pub(crate) before: Path,
@@ -26,7 +26,7 @@ pub(crate) struct Observed {
     pub(crate) steps: Vec<KeyedStep>,
     /// The cells that were new, each after the number of its step.
     pub(crate) new_points: Vec<(u32, Point)>,
-    /// The cells that would take it as an exemplar.
+    /// The cells that want it as an exemplar, by their position in the archive.
     pub(crate) exemplars: Vec<(u32, Exemplar)>,
     /// Whether lenses looked at it.
     pub(crate) is_keyed: bool,
@@ -42,7 +42,7 @@ impl Observed {
         choices
     }
 
-    /// The choices of the last `count` steps up to the step `number`, as far as this execution ran them.
+    /// The last `count` choices up to step `number`, without those before the snapshot.
     pub(crate) fn choices_up_to(&self, number: u32, count: u32) -> &[Choice] {
         let end = number - self.execution.resumed;
         &self.execution.choices[end.saturating_sub(count) as usize..end as usize]

@@ -30,7 +30,9 @@ impl Path {
     pub(crate) fn choices(&self) -> Vec<Choice> {
         let segments = std::iter::successors(self.last.as_deref(), |segment| segment.parent.last.as_deref());
         let parts: Vec<&[Choice]> = segments.map(|segment| &*segment.choices).collect();
-        parts.into_iter().rev().flatten().copied().collect()
+        let choices: Vec<Choice> = parts.into_iter().rev().flatten().copied().collect();
+        debug_assert_eq!(choices.len(), self.length as usize, "a path is as long as its segments");
+        choices
     }
 }
 

@@ -1,11 +1,13 @@
 //! Recipes: schedules in the form in which the search keeps and mutates them.
 //!
-//! A recipe says where to leave an earlier schedule, what to do there, and with which seed `rounds` goes on. It takes about
-//! 100 bytes however long the schedule is. Running it again also restores the sampler, which holds much of what makes a
-//! situation: the partition, the late messages, the node that clients believe in.
+//! A recipe says where to leave an earlier schedule, what to do there, and with which seed `rounds` goes on.
+//! It takes about 100 bytes however long the schedule is. Running it again also restores the sampler, whose
+//! state matters as much as the world's: the partition, the late messages, and the node that clients take for
+//! the leader.
 
-use crate::strategy::Disks;
-use misrule_world::{Choice, LastStep, NodeId, mix};
+use crate::disks::Disks;
+use crate::step::Event;
+use misrule_world::{Choice, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// How to make a schedule. The same recipe gives the same choices.
@@ -47,7 +49,7 @@ impl Recipe {
         }
     }
 
-    /// The choices that it begins with.
+    /// The explicit choices that it begins with, if any.
     pub(crate) fn script(&self) -> &[Choice] {
         match self.twists.first() {
             Some(Twist::Play(choices)) => choices,
@@ -82,7 +84,8 @@ pub(crate) struct Point {
 pub(crate) enum Twist {
     /// These choices, as far as they fit.
     Play(Vec<Choice>),
-    /// The campaign's seed at this position, fitted to this build. The execution ends with it.
+    /// The campaign's seed at this position, fitted to this build. The execution ends with it. Positions must
+    /// not change while the campaign lasts, so it stores its own copy of the seeds.
     Seed(u32),
     /// The sampler draws new parameters.
     Redraw,
@@ -108,39 +111,4 @@ pub(crate) enum Kick {
     EndRound,
     /// It is cut off from a majority for several rounds.
     Isolate,
-}
-
-/// A step that reached a cell.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct Event {
-    pub(crate) choice: Choice,
-    pub(crate) node: Option<NodeId>,
-    /// Its disk operations; 0 where the node has no files, since only those get faults inside a call.
-    pub(crate) writes: u16,
-    pub(crate) shape: u32,
-}
-
-impl Event {
-    /// `files` is the bit set of nodes that have files. The start is no event.
-    pub(crate) fn of(step: &LastStep, files: u64) -> Option<Self> {
-        let has_files = step.node.is_some_and(|node| files >> node & 1 != 0);
-        let writes = if has_files { u16::try_from(step.writes).unwrap_or(u16::MAX) } else { 0 };
-        Some(Self { choice: step.choice?, node: step.node, writes, shape: shape(step) })
-    }
-}
-
-/// Equal for steps with the same kind of input, the same kinds of messages sent and the same kinds of disk operations.
-pub(crate) fn shape(step: &LastStep) -> u32 {
-    mix(step.sent.rotate_left(48) ^ u64::from(step.disk) << 16 ^ u64::from(step.choice.map_or(0, input_kind)))
-        as u32
-}
-
-/// Tells inputs apart by their message kind, timer, local step or operation, and not by node or client.
-pub(crate) fn input_kind(choice: Choice) -> u16 {
-    let name = match choice {
-        Choice::Deliver(id) => id.kind,
-        Choice::Retry { .. } | Choice::Abandon { .. } => 0,
-        _ => choice.about().1,
-    };
-    (choice.kind() as u16) << u8::BITS | u16::from(name)
 }

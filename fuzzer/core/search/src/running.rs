@@ -1,18 +1,21 @@
-//! A task while it runs.
+//! Runs one task: replays its entry of the regression corpus or its seeds, or searches until its budget is
+//! spent.
 
 use crate::afl::{Focus, Loop, Settings, Start};
+use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
 use crate::following::{Following, Sample};
-use crate::sample::RecoveryWhen;
+use crate::found::Found;
+use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
-use crate::signal::{GOALS, concerns_goal, open};
+use crate::signal::{GOALS, concerns_goal, open, times_reached};
 use crate::snapshots::Snapshots;
 use crate::strategy::{Division, StrategyEntry};
 use crate::summary::{Reaching, Summary};
-use crate::task::{Found, Place, Task, TaskResult};
+use crate::task::{Place, Task, TaskResult};
 use misrule_engine::{Capture, Fingerprint, Source, replay_recorded};
 use misrule_world::observe::error_of;
-use misrule_world::{Choice, Expectation, Violation, Vocabulary, mix};
+use misrule_world::{Choice, Expectation, Run, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
 /// The cells of the campaign's goal, if it has one.
@@ -22,19 +25,34 @@ fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
     Some(Box::new(move |key| usize::from(key.lens) == lens && concerns_goal(key, &goal)))
 }
 
-/// Ends the campaign if the violation is an error, and no failure of the target.
+/// Ends the campaign if the violation is an error of a mapping or of the simulation, and not a failure of the
+/// target.
 fn unless_error(violation: &Violation) -> Result<(), CampaignError> {
     error_of(violation).map_or(Ok(()), |text| Err(CampaignError::Mapping(text.to_owned())))
 }
 
+/// What an entry's header expects, in words, unless the replay met it. `shown` is the fingerprint of the
+/// replay's failure.
+fn unmet(expect: &Expectation, shown: Option<&str>) -> Option<String> {
+    match expect {
+        Expectation::None => None,
+        Expectation::Pass => shown.is_some().then(|| "that it passes".to_owned()),
+        Expectation::Fail { property, fingerprint } => {
+            (shown != Some(fingerprint.as_str())).then(|| format!("{property} ({fingerprint})"))
+        }
+    }
+}
+
+/// A task while it runs.
 pub(crate) struct Running<'a> {
     campaign: &'a Campaign<'a>,
     observer: &'a mut dyn Observer,
     fuzz: Loop<'a>,
+    /// Picks the executions that a specification follows.
     sample: Option<Sample>,
-    /// A copy: `Run::about` also gathers all counts.
+    /// A copy, because `Run::about` also gathers all counts.
     vocabulary: Vocabulary,
-    /// New failures that are to end the task.
+    /// New failures so far that count toward the end of the task.
     counted: usize,
     progress: Progress,
     result: TaskResult,
@@ -56,11 +74,15 @@ impl Running<'_> {
         let age = generation + u32::from(!options.seeds.is_empty());
         let strategy = entry.make(options.faults, options.steps_max, age);
         let following = Following::of(campaign);
-        let sample = (following == Following::Sampled && (generation > 0 || !seeds.is_empty()))
-            .then(|| Sample::new(campaign, snapshots.followed.take(), seed, ledger))
-            .transpose()?;
-        let unobserved =
-            matches!(following, Following::Never | Following::Sampled).then(|| campaign.target.unobserved());
+        let replays_entry = generation == 0 && seeds.is_empty();
+        let sample = if following == Following::Sampled && !replays_entry {
+            Some(Sample::new(campaign, snapshots.followed.take(), seed, ledger)?)
+        } else {
+            None
+        };
+        // Unless the search itself needs the specification, its world runs without one.
+        let searches_alone = matches!(following, Following::Never | Following::Sampled);
+        let unobserved = searches_alone.then(|| campaign.target.unobserved());
         let searched = Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), ..*campaign };
         let run = open(searched.target, campaign.setup)?;
         let mut settings = Settings::of(&searched, entry, seed, run.enabled(), snapshots)?;
@@ -78,7 +100,6 @@ impl Running<'_> {
             snapshots,
             seeds: &options.seeds,
         };
-        let (progress, result) = Default::default();
         let mut running = Running {
             campaign,
             observer,
@@ -86,36 +107,45 @@ impl Running<'_> {
             sample,
             vocabulary,
             counted: 0,
-            progress,
-            result,
+            progress: Progress::default(),
+            result: TaskResult::default(),
         };
-        if !seeds.is_empty() {
-            running.replay_seeds(
-                seeds.take(task.executions.map_or(usize::MAX, |executions| executions as usize)),
-            )?;
-        } else if generation == 0 {
+        if replays_entry {
             running.replay(&campaign.corpus[shard as usize])?;
+        } else if !seeds.is_empty() {
+            let most = task.executions.map_or(usize::MAX, |executions| executions as usize);
+            running.replay_seeds(seeds.take(most))?;
         } else {
             // Tasks of processes take long, so one that finds a failure frees its worker to report it.
             let frees_worker = campaign.target.processes && entry.division != Division::Whole;
             let failures = if frees_worker { 1 } else { task.stop_after_failures };
             running.fuzz(task.executions, task.steps, failures)?;
         }
-        let Running { fuzz, sample, mut result, .. } = running;
-        result.summary.close(fuzz.run().about());
-        result.summary.mutators = fuzz.yields();
-        result.learned = fuzz.archive()?.learned_since(&before);
-        drop(fuzz);
-        if let Some((counts, world)) = sample.map(Sample::close) {
-            result.summary.tally.add_spec(&counts);
-            snapshots.followed = Some(world);
+        let (result, followed) = running.finish(&before)?;
+        if followed.is_some() {
+            snapshots.followed = followed;
         }
         Ok(result)
     }
 
+    /// Returns the result, and the world of the specification for the next task. `before` is the archive that
+    /// the task started from.
+    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<Box<dyn Run>>), CampaignError> {
+        let Self { fuzz, sample, mut result, .. } = self;
+        result.summary.close(fuzz.run().about());
+        result.summary.mutators = fuzz.yields();
+        result.learned = fuzz.archive()?.learned_since(before);
+        drop(fuzz);
+        let Some(sample) = sample else { return Ok((result, None)) };
+        let (counts, world) = sample.close();
+        result.summary.tally.add_spec(&counts);
+        Ok((result, Some(world)))
+    }
+
     /// Replays an entry of the regression corpus, and feeds the archive with it.
     fn replay(&mut self, entry: &Entry) -> Result<(), CampaignError> {
-        let mut run = entry.target.as_ref().unwrap_or(self.campaign.target).open(&entry.setup)?;
+        let target = entry.target.as_ref().unwrap_or(self.campaign.target);
+        let mut run = target.open(&entry.setup)?;
         let recorded = match &entry.expect {
             Expectation::Fail { fingerprint, .. } => Some(fingerprint.as_str()),
             Expectation::None | Expectation::Pass => None,
@@ -124,33 +154,29 @@ impl Running<'_> {
         if self.is_cut() {
             return Ok(());
         }
-        replay.violation.iter().try_for_each(unless_error)?;
+        if let Some(violation) = &replay.violation {
+            unless_error(violation)?;
+        }
         let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
-        let (as_recorded, expected) = match &entry.expect {
-            Expectation::None => (true, String::new()),
-            Expectation::Pass => (shown.is_none(), "that it passes".to_owned()),
-            Expectation::Fail { property, fingerprint } => {
-                (shown.as_ref() == Some(fingerprint), format!("{property} ({fingerprint})"))
-            }
-        };
-        if !as_recorded {
-            let saw =
-                replay.violation.as_ref().map_or_else(|| "it passes".to_owned(), |f| f.property.clone());
+        if let Some(expected) = unmet(&entry.expect, shown.as_deref()) {
+            let saw = replay.violation.as_ref().map_or("it passes", |violation| &violation.property);
             let text = format!("{} records {expected}; now {saw}", entry.name);
             let mut violation = Violation::new(Source::Regression.checker(), "behaves-as-recorded", text);
             violation.detail.clone_from(&entry.name);
-            // A tail is drawn: what was executed stands for it.
-            let drawn = entry.schedule.tail.is_some();
-            let choices = if drawn { &replay.choices } else { &entry.schedule.choices };
+            // The schedule does not list the choices of its tail, so report those that ran.
+            let has_tail = entry.schedule.tail.is_some();
+            let choices = if has_tail { &replay.choices } else { &entry.schedule.choices };
             self.count(Fingerprint::of(&violation));
             self.found(violation, choices.clone(), true, None);
         }
-        let (mine, setup) = (self.campaign.setup, &entry.setup);
-        let same = setup.settings == mine.settings && setup.contract == mine.contract;
+        // A recovery adds no coverage, so its choice is left out.
         let choices = &replay.choices[..replay.steps() as usize];
-        let drawn = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
-        if same && drawn && !mine.lenses.is_empty() {
-            // What a recovery met is none of the archive's business.
+        // The search branches from what it keeps, so the entry must fit this campaign's setup and fault
+        // profile.
+        let setup = self.campaign.setup;
+        let has_same_setup = entry.setup.settings == setup.settings && entry.setup.contract == setup.contract;
+        let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
+        if has_same_setup && fits_profile && !setup.lenses.is_empty() {
             self.fuzz.feed(choices)?;
             self.is_cut();
         }
@@ -163,6 +189,7 @@ impl Running<'_> {
         self.result.is_stopped
     }
 
+    /// Searches until a budget is spent, or until it has found `failures` new failures; 0 means no limit.
     fn fuzz(
         &mut self,
         executions: Option<u64>,
@@ -198,23 +225,26 @@ impl Running<'_> {
             if self.is_cut() {
                 break;
             }
-            let (execution, counts) = (&self.fuzz.observed().execution, &mut self.result.summary.seeds);
-            // One that ends early is in the corpus already, up to there.
-            let is_repaired = !seed.script.choices().starts_with(&execution.choices);
+            let execution = &self.fuzz.observed().execution;
+            let stored = seed.script.choices();
+            let counts = &mut self.result.summary.seeds;
             counts.replayed += 1;
-            counts.repaired +=
-                u64::from(execution.violation.is_none() && execution.choices != seed.script.choices());
+            counts.repaired += u64::from(execution.violation.is_none() && execution.choices != stored);
             counts.steps += u64::from(execution.steps());
-            if self.conclude(is_solution, is_repaired)?.is_break() {
+            // If the seed only ended early, the coverage corpus has these choices already.
+            let is_unsaved = !stored.starts_with(&execution.choices);
+            if self.conclude(is_solution, is_unsaved)?.is_break() {
                 break;
             }
         }
         Ok(())
     }
 
-    /// Takes note of what the last execution found, and says whether the task goes on. `is_unsaved` unless it is in the corpus already.
+    /// Records what the last execution found, and says whether the task goes on. `is_unsaved` is false if the
+    /// coverage corpus has the execution already.
     fn conclude(&mut self, is_solution: bool, is_unsaved: bool) -> Result<ControlFlow<()>, CampaignError> {
-        let (observed, options) = (self.fuzz.observed(), self.campaign.options);
+        let observed = self.fuzz.observed();
+        let options = self.campaign.options;
         self.progress.count(observed);
         if !observed.new_points.is_empty() {
             self.result.last_new = self.result.summary.executions;
@@ -227,7 +257,7 @@ impl Running<'_> {
             let fingerprint = Fingerprint::of(violation);
             let solution = is_solution.then(|| (violation.clone(), observed.choices()));
             let is_new = self.fuzz.seen(fingerprint) == 1;
-            let captured = is_new.then(|| observed.capturing.capture(self.fuzz.run())).flatten();
+            let captured = if is_new { observed.capturing.capture(self.fuzz.run()) } else { None };
             self.count(fingerprint);
             if let Some((violation, choices)) = solution {
                 self.found(violation, choices, is_new, captured);
@@ -237,7 +267,7 @@ impl Running<'_> {
         if self.is_cut() {
             return Ok(ControlFlow::Break(()));
         }
-        if self.result.summary.witness.is_none() && options.is_goal_reached(self.fuzz.run()) {
+        if self.result.summary.witness.is_none() && self.has_reached_goal() {
             let observed = self.fuzz.observed();
             self.result.summary.witness =
                 Some(Reaching { seed: observed.draws, choices: observed.choices() });
@@ -247,6 +277,12 @@ impl Running<'_> {
         }
         self.result.is_stopped = self.observer.progress(&self.progress);
         Ok(if self.result.is_stopped { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+    }
+
+    /// Whether an execution of this task has reached the campaign's goal.
+    fn has_reached_goal(&self) -> bool {
+        let goal = self.campaign.options.goal.as_ref();
+        goal.is_some_and(|goal| times_reached(self.fuzz.run(), goal) > 0)
     }
 
     /// Lets the specification follow the last execution, if that is in its sample.
@@ -267,10 +303,10 @@ impl Running<'_> {
         *self.result.seen.entry(fingerprint).or_default() += 1;
     }
 
-    /// Hands on a failure that is worth a look.
+    /// Adds a failure that may be worth minimizing to the result, and tells the observer.
     fn found(&mut self, violation: Violation, choices: Vec<Choice>, is_new: bool, captured: Option<Capture>) {
         let Summary { executions, steps, .. } = self.result.summary;
-        // An entry of the regression corpus has its own header.
+        // An entry of the regression corpus counts no execution, and has its seed in its header.
         let seed = (self.progress.executions > 0).then(|| self.fuzz.observed().draws);
         let found = Found { captured, seed, ..Found::new(violation, choices, executions, steps) };
         self.observer.failed(&found);

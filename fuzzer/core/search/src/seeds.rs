@@ -1,43 +1,28 @@
 //! Schedules that outlive a campaign: the seeds that it starts from, and the finds that it adds to them.
 
+use crate::coverage::Point;
 use crate::observed::Observed;
 use misrule_engine::{Chooser, Execution, Fitter, Misfit, Mode, Script, Watcher, execute};
-use misrule_world::{Choice, FacetId, Key, Report, Run, Setup, Vocabulary, Watch};
+use misrule_world::{Choice, Key, Report, Run, Setup, Vocabulary, Watch};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
-/// A task replays seeds of about this many choices in all; fewer where nodes are processes.
-const BATCH: (usize, usize) = (200_000, 2_000);
+/// A task replays seeds of about this many choices in all.
+const BATCH: usize = 200_000;
+/// The same if nodes are processes, whose steps are far slower.
+const BATCH_OF_PROCESSES: usize = 2_000;
+/// Starting an execution costs about as much as this many steps.
+const START_COST: usize = 50;
 
 /// A schedule from an earlier campaign, perhaps of another build.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seed {
-    /// The seed of the target's own draws.
+    /// The seed of the target's own draws. A stored schedule and its branches keep the draws that it was
+    /// found with, so the directories of several campaigns merge without drift.
     pub draws: u64,
     /// Its choices.
     pub script: Script,
-}
-
-/// A coverage point.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Point {
-    /// The position of its lens, and its facet.
-    pub facet: FacetId,
-    /// Which point of that facet it is.
-    pub code: u64,
-}
-
-impl From<Key> for Point {
-    fn from(key: Key) -> Self {
-        Self { facet: (key.lens, key.facet), code: key.code }
-    }
-}
-
-impl From<Point> for Key {
-    fn from(Point { facet: (lens, facet), code }: Point) -> Self {
-        Self { lens, facet, code }
-    }
 }
 
 /// A passing execution, and coverage points that it reaches.
@@ -54,14 +39,17 @@ pub struct Find {
 }
 
 impl Find {
-    /// The new coverage of an execution. A failing step is left out, or each campaign would begin with that failure.
+    /// The new coverage of an execution.
     pub(crate) fn of(observed: &Observed, vocabulary: &Vocabulary) -> Option<Self> {
         let execution = &observed.execution;
-        let passed =
-            (execution.resumed + execution.steps()).checked_sub(has_failed_in_a_step(execution).into())?;
+        let steps = execution.resumed + execution.steps();
+        // Leave out a failing step, or each later campaign would begin with that failure.
+        let passed = steps.checked_sub(has_failed_in_a_step(execution).into())?;
         let points = observed.new_points.iter().filter(|(step, _)| *step <= passed).copied().collect();
         let mut find = Self { draws: observed.draws, choices: observed.choices(), points, kinds: Vec::new() };
-        find.retain(|_| true).then(|| find.named(vocabulary))
+        // Choices after the last point add no coverage.
+        let has_points = find.retain(|_| true);
+        has_points.then(|| find.named(vocabulary))
     }
 
     fn named(mut self, vocabulary: &Vocabulary) -> Self {
@@ -107,26 +95,31 @@ impl SeedCounts {
 
 /// Divides seeds among tasks.
 pub(crate) fn batches(seeds: &[Seed], has_processes: bool) -> Vec<Range<usize>> {
-    let (mut batches, mut begin, mut choices) = (Vec::new(), 0, 0);
+    let cost_max = if has_processes { BATCH_OF_PROCESSES } else { BATCH };
+    let mut batches = Vec::new();
+    let mut begin = 0;
+    let mut cost = 0;
     for (at, seed) in seeds.iter().enumerate() {
-        // Starting an execution costs about as much as 50 steps.
-        choices += seed.script.choices().len() + 50;
-        if choices >= if has_processes { BATCH.1 } else { BATCH.0 } || at + 1 == seeds.len() {
-            batches.push(begin..at + 1);
-            (begin, choices) = (at + 1, 0);
+        cost += seed.script.choices().len() + START_COST;
+        let end = at + 1;
+        if cost >= cost_max || end == seeds.len() {
+            batches.push(begin..end);
+            begin = end;
+            cost = 0;
         }
     }
+    assert_eq!(begin, seeds.len(), "every seed is in a batch");
     batches
 }
 
 impl Seed {
-    /// Executes it outside a campaign, on a world that was opened with `setup`. Returns all that it reaches before any failure,
-    /// and the execution. `alive` is called after each step.
+    /// Executes it outside a campaign, on a world that was opened with `setup`. Returns all that it reaches
+    /// before any failure, and the execution. `alive` is called after each step.
     pub fn measure(&self, run: &mut dyn Run, setup: &Setup, alive: &mut dyn FnMut()) -> (Find, Execution) {
         let model = misrule_models::has_model_lens(&setup.lenses);
         let watch = Watch { keys: true, model, ..Watch::default() };
         let mode = Mode { seed: self.draws, watch, misfit: Misfit::Skip };
-        let mut fitted = Fitted(&self.script, Fitter::default());
+        let mut fitted = Fitted { script: &self.script, fitter: Fitter::default() };
         let mut reached = Reached { points: Vec::new(), seen: FxHashSet::default(), alive };
         let mut execution = Execution::default();
         execute(run, mode, &[], Some(&mut fitted), &mut reached, &mut Report::default(), &mut execution);
@@ -140,14 +133,19 @@ impl Seed {
     }
 }
 
-struct Fitted<'a>(&'a Script, Fitter);
+/// Plays a script, fitted to this build.
+struct Fitted<'a> {
+    script: &'a Script,
+    fitter: Fitter,
+}
 
 impl Chooser for Fitted<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        self.1.next(self.0, run.enabled())
+        self.fitter.next(self.script, run.enabled())
     }
 }
 
+/// Collects each coverage point at the first step that reaches it.
 struct Reached<'a> {
     points: Vec<(u32, Point)>,
     seen: FxHashSet<Key>,

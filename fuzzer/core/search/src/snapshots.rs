@@ -1,4 +1,8 @@
 //! The snapshots of a worker. They outlive its tasks, and no result depends on which ones it holds.
+//!
+//! A snapshot is made when the search first returns to a point, not when it keeps the schedule: most kept
+//! schedules are replaced before they are used. A target without snapshots replays instead, because forking
+//! the worker costs more than the replay.
 
 use crate::archive::Archive;
 use crate::driver::{Driver, Leg, Route};
@@ -11,7 +15,8 @@ use std::collections::BTreeMap;
 
 /// Snapshots held at once; the least recently used one is dropped.
 const HELD_MAX: usize = 500;
-/// A replay longer than twice this gets a snapshot this many steps before its end: the next return often rewinds a little further.
+/// A replay longer than twice this gets a snapshot this many steps before its end: the next return often
+/// rewinds a little further.
 const STOP: u32 = 150;
 
 /// The world and the sampler at a point, and the choices that lead there.
@@ -27,6 +32,7 @@ pub(crate) struct Saved {
 pub struct Snapshots {
     /// By recipe and depth, each with the time of its last use.
     held: BTreeMap<(u64, u32), (Saved, u64)>,
+    /// The keys of `held`, by the time of their last use.
     by_use: BTreeMap<u64, (u64, u32)>,
     /// Counts uses.
     clock: u64,
@@ -39,7 +45,7 @@ pub struct Snapshots {
     execution: Execution,
 }
 
-/// Whether a target has snapshots. Its nodes may have them and its model's mapping not.
+/// Whether a target has snapshots. Its nodes may support them while its model's mapping does not.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct CanSave {
     pub(crate) with_model: bool,
@@ -66,21 +72,21 @@ impl Snapshots {
             return Ok(can_save);
         }
         let mut world = open()?;
-        let [without_model, with_model] = [false, true].map(|model| {
+        let mut can_save = |model: bool| {
+            let watch = Watch { keys: true, model, conformance: model, trace: false };
             apart(&mut *world, |run| {
-                run.reset(
-                    seed,
-                    Watch { keys: true, model, conformance: model, trace: false },
-                    &mut self.report,
-                );
+                run.reset(seed, watch, &mut self.report);
                 self.report.violation.is_none() && run.save().is_some()
             })
-        });
+        };
+        let without_model = can_save(false);
+        let with_model = can_save(true);
         self.world = (without_model || with_model).then_some(world);
         Ok(*self.can_save.insert(CanSave { with_model, without_model }))
     }
 
-    /// The state at a point: held, or replayed from the nearest one that is. `None` if the target cannot save it.
+    /// The state at a point: held, or replayed from the nearest one that is. `None` if the target cannot save
+    /// it.
     pub(crate) fn at(&mut self, point: Point, replay: Replay<'_>) -> Option<Saved> {
         let (legs, from) = self.route(point, replay.archive)?;
         let begin = from.as_ref().map_or(0, |saved| saved.path.len());
@@ -97,16 +103,18 @@ impl Snapshots {
         self.replay(point, legs, from, replay)
     }
 
-    /// The legs to a point from the last snapshot on its way, or from the start.
+    /// The legs to a point from the last snapshot on its path, or from the start.
     fn route<'a>(&mut self, point: Point, archive: &'a Archive) -> Option<(Vec<Leg<'a>>, Option<Saved>)> {
-        let (mut legs, mut next) = (Vec::new(), Some(point));
+        let mut legs = Vec::new();
+        let mut next = Some(point);
         while let Some(Point { recipe: id, depth }) = next {
             let recipe = archive.recipe(id)?;
             let nearest = self.held.range_mut((id, 0)..=(id, depth)).next_back();
             legs.push(Leg { recipe, until: depth, has_begun: nearest.is_some() });
             if let Some((key, (saved, used))) = nearest {
                 self.clock += 1;
-                self.by_use.remove(&std::mem::replace(used, self.clock));
+                self.by_use.remove(used);
+                *used = self.clock;
                 self.by_use.insert(self.clock, *key);
                 return Some((legs, Some(saved.clone())));
             }
@@ -115,6 +123,7 @@ impl Snapshots {
         Some((legs, None))
     }
 
+    /// Runs the legs from a snapshot or from the start, and holds a snapshot of the point at their end.
     fn replay(
         &mut self,
         point: Point,
@@ -122,13 +131,16 @@ impl Snapshots {
         from: Option<Saved>,
         replay: Replay<'_>,
     ) -> Option<Saved> {
-        let (report, execution) = (&mut self.report, &mut self.execution);
+        let report = &mut self.report;
+        let execution = &mut self.execution;
         let (driver, path, start) = match from {
             Some(saved) => (saved.driver, saved.path, Some(saved.snapshot)),
             None => (Driver::new(replay.faults), Path::default(), None),
         };
-        let (mut route, mut snapshot) = (Route { driver, legs, seeds: replay.seeds }, None);
-        apart(&mut **self.world.as_mut()?, |run| {
+        let mut route = Route { driver, legs, seeds: replay.seeds };
+        let mut snapshot = None;
+        let world = self.world.as_mut()?;
+        apart(&mut **world, |run| {
             match &start {
                 Some(start) if run.restore(start, replay.mode.watch) => {
                     resume(run, path.len(), &mut route, &mut Unwatched, report, execution);
@@ -136,7 +148,9 @@ impl Snapshots {
                 Some(_) => return,
                 None => execute(run, replay.mode, &[], Some(&mut route), &mut Unwatched, report, execution),
             }
-            if execution.violation.is_none() && run.enabled().last().number == point.depth {
+            // A replay that fails or ends early is not at the point.
+            let has_arrived = execution.violation.is_none() && run.enabled().last().number == point.depth;
+            if has_arrived {
                 snapshot = run.save();
             }
         });
@@ -156,5 +170,7 @@ impl Snapshots {
         {
             self.held.remove(&oldest);
         }
+        debug_assert_eq!(self.held.len(), self.by_use.len(), "each snapshot has one time of use");
+        debug_assert!(self.held.len() <= HELD_MAX, "the cache is bounded");
     }
 }

@@ -3,7 +3,7 @@
 use crate::coverage::{FacetKeys, Sample};
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
-use crate::sample::RecoverySummary;
+use crate::recovery::RecoverySummary;
 use crate::seeds::SeedCounts;
 use misrule_models::stable_hash;
 use misrule_world::{About, CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
@@ -36,13 +36,14 @@ pub struct Summary {
     pub keys_beyond: Vec<u64>,
     /// Cells over time, at executions whose numbers grow by a fifth at least.
     pub samples: Vec<Sample>,
-    /// What the cells of each facet stand for.
+    /// For each facet, how many executions reached its cells.
     pub keys: BTreeMap<FacetId, FacetKeys>,
-    /// Executions that could enter cells: those that lenses looked at, and those of the corpus that fed the campaign.
+    /// Executions that could reach cells: those that lenses looked at, including those of the regression
+    /// corpus.
     pub executions_entering: u64,
     /// Schedules kept.
     pub kept: usize,
-    /// Whether the strategy ended the campaign, since it has run all that there is in its scope.
+    /// Whether the strategy has run every schedule within its bounds, which ends the campaign.
     pub exhausted: bool,
     /// What the checker counted.
     pub tally: Tally,
@@ -56,9 +57,9 @@ pub struct Summary {
     pub overflow: u64,
     /// What clients did.
     pub calls: CallCounts,
-    /// What was counted of recoveries.
+    /// How recoveries ended.
     pub recovery: RecoverySummary,
-    /// What each mutator was worth.
+    /// What each mutator cost and found.
     pub mutators: Vec<MutatorYield>,
     /// Hash of all executions, the archive and the failures; it does not depend on the clock.
     pub corpus_digest: u64,
@@ -73,23 +74,25 @@ impl Summary {
         self.steps_skipped += u64::from(execution.skipped);
         self.steps_returning += u64::from(observed.returned.min(execution.steps()));
         self.recovery.count(execution);
-        let last = execution.choices.last().map_or(0, stable_hash);
-        let recovering = execution.recovery.map_or(0, |recovered| u64::from(recovered.steps) << 32);
-        self.digest(last ^ u64::from(execution.steps()) ^ recovering);
+        let last_choice = execution.choices.last().map_or(0, stable_hash);
+        let recovery_steps = execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
+        self.digest(last_choice ^ u64::from(execution.steps()) ^ (recovery_steps << 32));
     }
 
-    /// Takes up what the world of a task counted.
+    /// Copies the counts of a task's world, when the task ends.
     pub(crate) fn close(&mut self, about: About<'_>) {
-        (self.tally, self.choices) = (about.tally, about.faults);
-        (self.overflow, self.calls) = (about.overflow, about.calls);
+        self.tally = about.tally;
+        self.choices = about.faults;
+        self.overflow = about.overflow;
+        self.calls = about.calls;
     }
 
-    /// Makes something a part of the digest.
+    /// Mixes `part` into the digest. The order of calls matters.
     pub(crate) fn digest(&mut self, part: u64) {
         self.corpus_digest = mix(self.corpus_digest ^ part);
     }
 
-    /// Adds what a task counted. What is told of the archive is not a sum: it stays as it is.
+    /// Adds what a task counted. The figures of the archive are not sums, so they stay as they are.
     pub(crate) fn add(&mut self, other: &Self) {
         self.executions += other.executions;
         self.steps += other.steps;
@@ -109,7 +112,9 @@ impl Summary {
         if self.mutators.is_empty() {
             self.mutators.clone_from(&other.mutators);
         } else {
-            self.mutators.iter_mut().zip(&other.mutators).for_each(|(sum, more)| sum.add(more));
+            for (sum, more) in self.mutators.iter_mut().zip(&other.mutators) {
+                sum.add(more);
+            }
         }
         self.digest(other.corpus_digest);
     }

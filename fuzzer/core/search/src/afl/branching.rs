@@ -1,7 +1,8 @@
-//! The mutations of `frontier`. `rewind` picks a point near the step that reached a cell; the others stack on it.
+//! The mutations of `frontier`. `rewind` picks a point near the step that reached a cell; the others stack on
+//! it.
 
+use super::context::{Context, Mutation};
 use super::input::{Candidate, Place};
-use super::mutators::{Context, Mutation};
 use crate::recipe::{Kick, Origin, Recipe, Twist};
 use crate::strategy::Part;
 use misrule_world::{Choice, NodeId, Rng};
@@ -17,8 +18,11 @@ pub(super) const BRANCHING: [(&str, Mutation); 7] = [
     ("ambush", ambush),
 ];
 
-/// Steps of a branch beyond the step that it is about. Later steps hardly depend on where it began.
+/// How many steps a branch runs past the cell's step. Most are short, because later steps hardly depend on
+/// where the branch began.
 const LENGTHS: [u32; 8] = [64, 64, 64, 64, 128, 128, 256, 512];
+/// The length in `frontier-without-suffixes`.
+const ONLY_LENGTH: u32 = 128;
 
 /// A kick that is listed twice is drawn twice as often.
 const KICKS: [Kick; 8] = {
@@ -26,40 +30,53 @@ const KICKS: [Kick; 8] = {
     [Reboot, RebootAndPromote, RebootAndPromote, Promote, Retry, EndRound, Isolate, Isolate]
 };
 
-/// Makes the input a branch from just after the cell's step, from just before it, or from 2 to 129 steps earlier.
+/// Makes the input a branch from just after the cell's step, from just before it, or from 2 to 129 steps
+/// earlier.
 fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
-    let (exemplar, mut of_turn) = (cx.turn.exemplar, Rng::new(cx.turn.seed));
-    // A call with many disk operations has many ways to be cut short.
-    let just_before = if exemplar.event.writes >= 3 { 4 } else { 1 };
-    let (place, back) = match of_turn.below(4 + just_before) {
-        // A size grows only if the execution goes on as it was.
-        _ if Some(cx.turn.facet) == cx.settings.growth && of_turn.chance(1, 2) => (Place::Onward, 0),
-        0 | 1 => (Place::After, 0),
-        2 | 3 => {
-            let bound = 2 << of_turn.below(7);
-            (Place::Earlier, 2 + of_turn.below(bound))
-        }
-        _ => (Place::JustBefore, 1),
-    };
+    let exemplar = cx.turn.exemplar;
+    let (place, back) = draw_place(cx);
     let origin = Origin::Branch(cx.archive.rewound(exemplar.point, back));
-    let length = if cx.lacks(Part::Suffixes) { 4 } else { cx.rng.below(LENGTHS.len() as u32) };
-    *input = Candidate {
-        recipe: Recipe {
-            id: cx.rng.next(),
-            origin,
-            root: exemplar.root,
-            draws: input.recipe.draws,
-            ..Recipe::default()
-        },
-        steps: back + LENGTHS[length as usize],
-        is_keyed: true,
-        place,
-        ..Candidate::default()
+    let length = if cx.lacks(Part::Suffixes) {
+        ONLY_LENGTH
+    } else {
+        LENGTHS[cx.rng.below(LENGTHS.len() as u32) as usize]
     };
+    let recipe = Recipe {
+        id: cx.rng.next(),
+        origin,
+        root: exemplar.root,
+        draws: input.recipe.draws,
+        ..Recipe::default()
+    };
+    *input = Candidate { recipe, steps: back + length, is_keyed: true, place, ..Candidate::default() };
     true
 }
 
-/// Makes a branch half as long as the path to it, so that a size can grow or the replay of that path pays off.
+/// Where a branch starts, and how many steps that is before the end of the cell's step.
+fn draw_place(cx: &Context<'_>) -> (Place, u32) {
+    // All branches of a turn draw the same place, so they share one snapshot.
+    let mut rng = Rng::new(cx.turn.seed);
+    // A call with many disk operations can be cut short in many places, so it gets more aimed faults.
+    let just_before = if cx.turn.exemplar.event.writes >= 3 { 4 } else { 1 };
+    let drawn = rng.below(4 + just_before);
+    // A size grows only if the execution goes on as it was.
+    let is_size = Some(cx.turn.facet) == cx.settings.growth;
+    if is_size && rng.chance(1, 2) {
+        return (Place::Onward, 0);
+    }
+    match drawn {
+        0 | 1 => (Place::After, 0),
+        2 | 3 => {
+            // Two draws make short distances likelier than long ones.
+            let bound = 2 << rng.below(7);
+            (Place::Earlier, 2 + rng.below(bound))
+        }
+        _ => (Place::JustBefore, 1),
+    }
+}
+
+/// Makes a branch half as long as the path to it, so that a size can grow or the replay of that path pays
+/// off.
 fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let longer = input.recipe.depth() / 2;
     let pays = input.place == Place::Onward || !cx.settings.has_snapshots(input.recipe.root);
@@ -70,6 +87,7 @@ fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     extends
 }
 
+/// Lets half of the branches draw new fault rates, unless they are to go on undisturbed.
 fn redraw(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let redraws = input.place != Place::Onward && cx.rng.chance(1, 2);
     twist(input, redraws.then_some(Twist::Redraw))
@@ -80,12 +98,13 @@ fn splice(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     if input.place != Place::After || cx.lacks(Part::Mutants) || !cx.rng.chance(1, 8) {
         return false;
     }
+    // Only schedules that reached a new cell have an ending, so try several.
     let other = (0..16).find_map(|_| cx.any_kept().filter(|other| !other.ending.is_empty()));
-    let spliced = other.zip(cx.turn.exemplar.event.node).map(|(other, here)| {
-        let there = other.ending.last().and_then(Choice::node).unwrap_or(here);
-        Twist::Play(other.ending.iter().map(|choice| swapped(*choice, here, there)).collect())
-    });
-    twist(input, spliced)
+    let Some(other) = other else { return false };
+    let Some(here) = cx.turn.exemplar.event.node else { return false };
+    let there = other.ending.last().and_then(Choice::node).unwrap_or(here);
+    let choices = other.ending.iter().map(|choice| swapped(*choice, here, there)).collect();
+    twist(input, Some(Twist::Play(choices)))
 }
 
 /// Puts a fault inside the cell's step, if that writes files.
@@ -98,14 +117,16 @@ fn is_aimed(input: &Candidate, cx: &Context<'_>) -> bool {
     input.place == Place::JustBefore && cx.turn.exemplar.event.writes > 0
 }
 
-/// Kicks the node of the cell's step.
+/// Kicks the node of the cell's step, unless a fault is aimed at that step already.
 fn kick(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let is_near = matches!(input.place, Place::After | Place::JustBefore) && !is_aimed(input, cx);
     let node = cx.turn.exemplar.event.node.filter(|_| is_near);
-    twist(input, node.zip(draw_kick(cx)).map(|(node, kick)| Twist::Kick(node, kick)))
+    let kick = draw_kick(cx);
+    twist(input, node.zip(kick).map(|(node, kick)| Twist::Kick(node, kick)))
 }
 
-/// Kicks the node that next takes a step like the cell's.
+/// Kicks the node that next takes a step like the cell's. After an earlier start, that step may come at
+/// another time or node.
 fn ambush(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let kick = draw_kick(cx).filter(|_| input.place == Place::Earlier);
     twist(input, kick.map(|kick| Twist::Ambush(cx.turn.exemplar.event.shape, kick)))
@@ -117,8 +138,11 @@ fn draw_kick(cx: &mut Context<'_>) -> Option<Kick> {
     (!cx.lacks(Part::Mutants) && cx.rng.chance(3, 4)).then_some(kick)
 }
 
+/// Adds the twist, if there is one, and returns whether there was.
 fn twist(input: &mut Candidate, twist: Option<Twist>) -> bool {
-    twist.map(|twist| input.recipe.twists.push(twist)).is_some()
+    let Some(twist) = twist else { return false };
+    input.recipe.twists.push(twist);
+    true
 }
 
 /// The choice with two nodes exchanged.

@@ -4,14 +4,16 @@ use super::input::{Candidate, Sampler};
 use super::observer::RunObserver;
 use super::{Observers, Settings, State};
 use crate::archive::Archive;
+use crate::disks::Disks;
 use crate::driver::{Driver, Leg, Route};
 use crate::observed::{KeyedStep, Observed};
 use crate::path::Path;
-use crate::recipe::{Event, Recipe};
-use crate::sample::Sampler as Recoveries;
+use crate::recipe::Recipe;
+use crate::recovery::Sampler as Recoveries;
 use crate::seeds::Seed;
 use crate::snapshots::{Replay, Snapshots};
-use crate::strategy::{Disks, Strategy};
+use crate::step::Event;
+use crate::strategy::{Strategy, is_allowed};
 use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
@@ -22,6 +24,7 @@ use std::cell::RefCell;
 
 pub(crate) struct WorldExecutor<'a> {
     pub(crate) run: Box<dyn Run>,
+    /// Within an execution, both the chooser and the watcher call it.
     pub(crate) strategy: RefCell<Box<dyn Strategy>>,
     pub(crate) settings: Settings,
     pub(crate) observers: Observers,
@@ -60,47 +63,62 @@ impl<'a> WorldExecutor<'a> {
 
     fn execute(&mut self, input: &Candidate, archive: &Archive) {
         let Self { run, strategy, settings, snapshots, seeds, recoveries, report, .. } = self;
-        let (mode, faults, depth) =
-            (settings.mode(&input.recipe, input.is_keyed), settings.faults, input.recipe.depth());
+        let mode = settings.mode(&input.recipe, input.is_keyed);
+        let faults = settings.faults;
+        let depth = input.recipe.depth();
         let has_snapshots = settings.has_snapshots(input.recipe.root);
         let origin = input.recipe.parent().filter(|_| has_snapshots);
         let saved = origin.and_then(|point| snapshots.at(point, Replay { archive, mode, faults, seeds }));
+
         let Observed { execution, capturing, keys, steps, before, returned, .. } =
             &mut self.observers.0.observed;
         keys.clear();
         steps.clear();
-        let listener = (input.sampler == Sampler::Strategy).then_some((&*strategy, archive));
-        let mut recorder = Recorder { from: depth + u32::from(depth > 0), keys, steps, listener, capturing };
+        let strategy_picks = input.sampler == Sampler::Strategy;
+        let listener = strategy_picks.then_some((&*strategy, archive));
+        // A branch's ancestors have counted the steps up to its origin. A root also counts the start, step 0.
+        let from = if depth > 0 { depth + 1 } else { 0 };
+        let mut recorder = Recorder { from, keys, steps, listener, capturing };
         let until = depth.saturating_add(input.steps).min(settings.steps_max);
         let legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
         let mut route = Route { driver: Driver::new(faults), legs, seeds };
+
         apart(&mut **run, |run| {
+            // Restoring into the existing world spares the allocations of a copy.
             if let Some(saved) = saved.filter(|saved| run.restore(&saved.snapshot, mode.watch)) {
-                (route.driver, *before, *returned) = (saved.driver, saved.path, 0);
+                route.driver = saved.driver;
+                *before = saved.path;
+                *returned = 0;
                 resume(run, depth, &mut route, &mut recorder, report, execution);
             } else {
-                (*before, *returned) = (Path::default(), depth);
+                *before = Path::default();
+                *returned = depth;
                 route.legs.extend(ancestors(&input.recipe, archive));
-                let mut drawn =
-                    Drawn { route: &mut route, strategy, rng: Rng::new(input.recipe.id), left: input.steps };
-                let chooser: &mut dyn Chooser = if listener.is_some() { &mut drawn } else { drawn.route };
+                let rng = Rng::new(input.recipe.id);
+                let mut drawn = Drawn { route: &mut route, strategy, rng, left: input.steps };
+                let chooser: &mut dyn Chooser = if strategy_picks { &mut drawn } else { drawn.route };
                 execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
             }
-            if let Some(core) = recoveries.draw(execution).filter(|_| !execution.disk_full) {
+            if let Some(core) = recoveries.draw(execution)
+                && !execution.disk_full
+            {
                 recover(run, core, recorder.capturing, report, execution);
                 recoveries.charge(execution);
             }
         });
+
+        // The next root starts with what this one has learned.
         if input.sampler == Sampler::Recipe && depth == 0 {
             self.disks.clone_from(route.driver.disks());
         }
         let observed = &mut self.observers.0.observed;
-        (observed.is_keyed, observed.has_snapshots, observed.draws) =
-            (mode.watch.keys, has_snapshots, mode.seed);
+        observed.is_keyed = mode.watch.keys;
+        observed.has_snapshots = has_snapshots;
+        observed.draws = mode.seed;
     }
 }
 
-/// The legs from the start to a recipe's origin, the first one last.
+/// The legs from the start to a recipe's origin, in reverse order, as a route stacks them.
 fn ancestors<'a>(recipe: &Recipe, archive: &'a Archive) -> impl Iterator<Item = Leg<'a>> {
     let leg = |of: &Recipe| {
         let parent = of.parent()?;
@@ -114,14 +132,23 @@ struct Drawn<'a, 'r> {
     route: &'a mut Route<'r>,
     strategy: &'a RefCell<Box<dyn Strategy>>,
     rng: Rng,
+    /// Choices that it may still make, applied or not.
     left: u32,
 }
 
 impl Chooser for Drawn<'_, '_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
         self.left = self.left.checked_sub(1)?;
-        let scripted = self.route.advance(run.enabled())?.scripted(run.enabled());
-        scripted.or_else(|| self.strategy.borrow_mut().pick(run, &mut self.rng))
+        let enabled = run.enabled();
+        if let Some(choice) = self.route.advance(enabled)?.scripted(enabled) {
+            return Some(choice);
+        }
+        let choice = self.strategy.borrow_mut().pick(run, &mut self.rng)?;
+        debug_assert!(
+            is_allowed(choice, enabled),
+            "a strategy picked {choice:?}, which the contract excludes"
+        );
+        Some(choice)
     }
 }
 

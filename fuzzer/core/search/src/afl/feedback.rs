@@ -1,4 +1,5 @@
-//! Feedbacks: an execution that a cell wants as an exemplar joins the corpus; a failure that is worth a look is a solution.
+//! LibAFL's feedbacks. An execution joins the corpus if a cell wants it as an exemplar. It is a solution if
+//! it fails and is worth minimizing.
 
 use super::input::{Candidate, Sampler};
 use super::observer::{RunObserver, observed};
@@ -59,17 +60,15 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
         let Some(input) = testcase.input_mut().take() else { return Ok(()) };
         let mut recipe = input.recipe;
         if input.sampler != Sampler::Recipe {
+            // It is kept as a list of choices, up to the last step that a cell needs.
             let last = observed.exemplars.last().map_or(0, |(_, exemplar)| exemplar.point.depth);
-            recipe = Recipe {
-                root: recipe.root,
-                draws: recipe.draws,
-                ..Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec())
-            };
+            let listed = Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec());
+            recipe = Recipe { root: recipe.root, draws: recipe.draws, ..listed };
         }
-        recipe.ending = observed
-            .new_points
-            .last()
-            .map_or_else(Vec::new, |(step, _)| observed.choices_up_to(*step, ENDING).to_vec());
+        recipe.ending = match observed.new_points.last() {
+            Some((step, _)) => observed.choices_up_to(*step, ENDING).to_vec(),
+            None => Vec::new(),
+        };
         testcase.set_input(Candidate::kept(recipe));
         testcase.add_metadata(Exemplifies(observed.exemplars.clone()));
         Ok(())
@@ -82,7 +81,7 @@ pub(super) struct Seen(pub(super) BTreeMap<Fingerprint, u64>);
 impl_serdeany!(Seen);
 
 impl Seen {
-    /// Counts a failure, and returns whether it is worth a look.
+    /// Counts a failure, and returns whether it is worth minimizing.
     pub(super) fn count(&mut self, fingerprint: Fingerprint) -> bool {
         let seen = self.0.entry(fingerprint).or_default();
         *seen += 1;
@@ -90,8 +89,8 @@ impl Seen {
     }
 }
 
-/// The objective. Another bug may fail with the same fingerprint, and minimizing each violation takes too long: so the 1st, 2nd,
-/// 4th, 8th and so on are solutions.
+/// The objective. Another bug may fail with the same fingerprint, and minimizing each violation takes too
+/// long: so the 1st, 2nd, 4th, 8th and so on are solutions.
 #[derive(Debug)]
 pub(super) struct FailureFeedback(pub(super) Handle<RunObserver>);
 

@@ -42,8 +42,10 @@ pub(crate) enum Sampler {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Place {
+    /// Just after the step that reached the cell.
     #[default]
     After,
+    /// Just before it, so that a fault can hit the step itself.
     JustBefore,
     /// Some steps earlier, so that the step may come again in another situation.
     Earlier,

@@ -1,8 +1,9 @@
-//! The LibAFL fuzzer of a task: its corpus holds the kept schedules, and its mutational stage makes all guided executions.
-//! LibAFL is named in this module and nowhere else.
+//! The LibAFL fuzzer of a task: its corpus holds the kept schedules, and its mutational stage makes all
+//! guided executions. LibAFL is named in this module and nowhere else.
 
 mod branching;
 mod clock;
+mod context;
 mod executor;
 mod feedback;
 mod input;
@@ -10,15 +11,17 @@ mod mutators;
 mod observer;
 mod scheduler;
 mod settings;
+mod turn;
 
 use crate::archive::Archive;
 use crate::campaign::CampaignError;
+use crate::disks::Disks;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Recipe, Twist};
 use crate::seeds::Seed;
 use crate::snapshots::Snapshots;
-use crate::strategy::{Disks, Mutants, Source, Strategy};
+use crate::strategy::{Mutants, Source, Strategy};
 use executor::WorldExecutor;
 use feedback::{CellFeedback, FailureFeedback, Seen};
 use input::{Candidate, Sampler};
@@ -83,7 +86,7 @@ pub(crate) struct Loop<'a> {
     is_done: bool,
 }
 
-/// An error of LibAFL itself: a bug of ours.
+/// An error from LibAFL means a bug in misrule.
 #[expect(clippy::needless_pass_by_value, reason = "for `map_err`")]
 fn internal(error: Error) -> CampaignError {
     CampaignError::Internal(error.to_string())
@@ -100,10 +103,11 @@ impl<'a> Loop<'a> {
         let Start { run, strategy, settings, archive, seen, focus, snapshots, seeds } = start;
         let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
         let observer = RunObserver { depth_max, ..RunObserver::default() };
-        let (mut feedback, mut objective) =
-            (CellFeedback(observer.handle()), FailureFeedback(observer.handle()));
-        let (rand, corpus, solutions) =
-            (StdRand::with_seed(mix(settings.seed)), InMemoryCorpus::new(), InMemoryCorpus::new());
+        let mut feedback = CellFeedback(observer.handle());
+        let mut objective = FailureFeedback(observer.handle());
+        let rand = StdRand::with_seed(mix(settings.seed));
+        let corpus = InMemoryCorpus::new();
+        let solutions = InMemoryCorpus::new();
         let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
         let scheduler = CellScheduler::new(settings, observer.handle(), focus);
         let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
@@ -121,7 +125,8 @@ impl<'a> Loop<'a> {
             manager: NopEventManager::new(),
             fuzzer,
             executor: WorldExecutor::new(run, strategy, settings, observer, snapshots, seeds),
-            // One execution at a time, so that budgets are exact; the scheduler keeps to a cell for its turn.
+            // One stage runs one execution, so that budgets and the crash journal count executions exactly.
+            // The scheduler stays with a cell until its turn is over.
             stages: (StdMutationalStage::with_max_iterations(stack, NonZeroUsize::MIN), ()),
             rng: Rng::new(settings.seed),
             yields,
@@ -129,11 +134,12 @@ impl<'a> Loop<'a> {
         })
     }
 
-    /// Runs what the strategy plans. Returns whether that is a solution: a failure that is worth a look.
+    /// Runs what the strategy plans. Returns whether that is a solution: a failure that is worth minimizing.
     pub(crate) fn once(&mut self) -> Result<bool, CampaignError> {
         let Self { state, manager, fuzzer, executor, stages, rng, .. } = self;
         let solutions = state.solutions().count();
-        let plan = executor.strategy.get_mut().plan(state.metadata::<Archive>().map_err(internal)?, rng);
+        let archive = state.metadata::<Archive>().map_err(internal)?;
+        let plan = executor.strategy.get_mut().plan(archive, rng);
         let fresh = |recipe, sampler| Candidate {
             recipe,
             steps: plan.tail,
@@ -146,11 +152,11 @@ impl<'a> Loop<'a> {
             Source::Root => Some(fresh(Recipe::root(rng.next(), executor.disks.clone()), Sampler::Recipe)),
             Source::Mutant => None,
         };
-        match input {
+        let evaluated = match input {
             Some(input) => fuzzer.evaluate_input(state, executor, manager, &input).map(drop),
             None => fuzzer.fuzz_one(stages, executor, state, manager).map(drop),
-        }
-        .map_err(internal)?;
+        };
+        evaluated.map_err(internal)?;
         let observed = &executor.observers.0.observed;
         self.is_done = executor.strategy.get_mut().learn(&plan, &observed.execution).is_break();
         for mutator in bits(executor.mutators) {
@@ -163,8 +169,7 @@ impl<'a> Loop<'a> {
     pub(crate) fn feed(&mut self, choices: &[Choice]) -> Result<(), CampaignError> {
         let recipe = Recipe::of(stable_hash(&choices), choices.to_vec());
         let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
-        let fed = self.fuzzer.evaluate_input(&mut self.state, &mut self.executor, &mut self.manager, &input);
-        fed.map(drop).map_err(internal)
+        self.evaluate(&input).map(drop)
     }
 
     /// Executes the campaign's seed at this position. Returns whether that is a solution.
@@ -175,17 +180,17 @@ impl<'a> Loop<'a> {
             draws: Some(seed.draws),
             ..Recipe::root(id, Disks::default())
         };
-        let sampler = if self.executor.settings.mutants == Some(Mutants::Edits) {
-            Sampler::Listed
-        } else {
-            Sampler::Recipe
-        };
-        let input = Candidate { recipe, steps: u32::MAX, sampler, is_keyed: true, ..Candidate::default() };
-        let solutions = self.state.solutions().count();
-        self.fuzzer
-            .evaluate_input(&mut self.state, &mut self.executor, &mut self.manager, &input)
-            .map_err(internal)?;
-        Ok(self.state.solutions().count() > solutions)
+        let is_edited = self.executor.settings.mutants == Some(Mutants::Edits);
+        let sampler = if is_edited { Sampler::Listed } else { Sampler::Recipe };
+        self.evaluate(&Candidate { recipe, steps: u32::MAX, sampler, is_keyed: true, ..Candidate::default() })
+    }
+
+    /// Executes an input that no strategy has planned. Returns whether that is a solution.
+    fn evaluate(&mut self, input: &Candidate) -> Result<bool, CampaignError> {
+        let Self { state, manager, fuzzer, executor, .. } = self;
+        let solutions = state.solutions().count();
+        fuzzer.evaluate_input(state, executor, manager, input).map_err(internal)?;
+        Ok(state.solutions().count() > solutions)
     }
 
     /// What the last execution showed.
@@ -195,10 +200,11 @@ impl<'a> Loop<'a> {
 
     /// How often a failure was seen in the campaign, as far as this task knows.
     pub(crate) fn seen(&self, fingerprint: Fingerprint) -> u64 {
-        self.state.metadata::<Seen>().ok().and_then(|seen| seen.0.get(&fingerprint)).copied().unwrap_or(0)
+        let Ok(Seen(counts)) = self.state.metadata::<Seen>() else { return 0 };
+        counts.get(&fingerprint).copied().unwrap_or(0)
     }
 
-    /// Counts a failure that was found outside the loop. Returns whether it is worth a look.
+    /// Counts a failure that was found outside the loop. Returns whether it is worth minimizing.
     pub(crate) fn count(&mut self, fingerprint: Fingerprint) -> bool {
         self.state.metadata_mut::<Seen>().is_ok_and(|seen| seen.count(fingerprint))
     }

@@ -1,51 +1,24 @@
 //! LibAFL mutators around our mutations, and the stack that applies them.
 
 use super::branching::BRANCHING;
+use super::context::{Context, Mutation};
 use super::input::{Candidate, Sampler};
-use super::scheduler::Turn;
 use super::{Settings, State};
-use crate::archive::Archive;
 use crate::mutate::{MUTATORS, Material, Mutate};
 use crate::recipe::Recipe;
-use crate::strategy::{Mutants, Part};
-use libafl::corpus::{Corpus, CorpusId};
+use crate::strategy::Mutants;
+use libafl::Error;
+use libafl::corpus::CorpusId;
 use libafl::mutators::{MutationResult, Mutator};
-use libafl::state::{HasCorpus, HasRand};
-use libafl::{Error, HasMetadata};
+use libafl::state::HasRand;
 use libafl_bolts::Named;
 use libafl_bolts::rands::Rand;
 use misrule_world::Rng;
 use std::borrow::Cow;
 
-/// Changes an input, and says whether it did.
-pub(super) type Mutation = fn(&mut Candidate, &mut Context<'_>) -> bool;
-
-/// What a mutation may know.
-pub(super) struct Context<'a> {
-    state: &'a State,
-    pub(super) archive: &'a Archive,
-    pub(super) turn: &'a Turn,
-    pub(super) settings: &'a Settings,
-    pub(super) rng: Rng,
-}
-
-impl<'a> Context<'a> {
-    /// Whether the strategy leaves this part out.
-    pub(super) fn lacks(&self, part: Part) -> bool {
-        self.settings.without == Some(part)
-    }
-
-    /// A random entry of the corpus.
-    pub(super) fn any_kept(&mut self) -> Option<&'a Recipe> {
-        let corpus = self.state.corpus();
-        // Entries are never removed, so their ids have no gaps.
-        let testcase = corpus.get(CorpusId(self.rng.below(corpus.count() as u32) as usize)).ok()?.borrow();
-        self.archive.recipe(testcase.input().as_ref()?.recipe.id)
-    }
-}
-
 #[derive(Clone, Copy)]
 enum Change {
+    /// Changes a recipe.
     Branch(Mutation),
     /// Edits a list of choices.
     Edit(Mutate),
@@ -54,6 +27,7 @@ enum Change {
 /// One mutator. It marks the inputs that it changes, so that their finds count for it.
 struct Marking {
     name: Cow<'static, str>,
+    /// Its bit in [`Candidate::mutators`].
     position: usize,
     change: Change,
     settings: Settings,
@@ -68,8 +42,7 @@ impl Named for Marking {
 impl Mutator<Candidate, State> for Marking {
     fn mutate(&mut self, state: &mut State, input: &mut Candidate) -> Result<MutationResult, Error> {
         let rng = Rng::new(state.rand_mut().next());
-        let (archive, turn) = (state.metadata()?, state.metadata()?);
-        let mut cx = Context { state, archive, turn, settings: &self.settings, rng };
+        let mut cx = Context::new(state, &self.settings, rng)?;
         let has_changed = match self.change {
             Change::Branch(mutation) => mutation(input, &mut cx),
             Change::Edit(mutate) => edit(mutate, input, &mut cx),
@@ -83,13 +56,14 @@ impl Mutator<Candidate, State> for Marking {
     }
 }
 
-/// Steps that the strategy draws after an edited schedule, on average.
+/// Mean numbers of steps that the strategy draws after an edited schedule. Each edit picks one.
 const TAILS: [u32; 3] = [1, 20, 200];
 
 fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let other = cx.any_kept().map_or(&[][..], Recipe::script);
     let Settings { nodes, clients, contract, faults, .. } = *cx.settings;
-    let (cells, other_cells) = ([cx.turn.exemplar.point.depth], [cx.rng.below(other.len() as u32)]);
+    let cells = [cx.turn.exemplar.point.depth];
+    let other_cells = [cx.rng.below(other.len() as u32)];
     let material = Material { nodes, clients, contract, faults, cells: &cells, other: (other, &other_cells) };
     let mut choices = input.recipe.script().to_vec();
     if !mutate(&mut choices, &material, &mut cx.rng) {
@@ -97,9 +71,10 @@ fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     }
     let tail = TAILS[cx.rng.below(TAILS.len() as u32) as usize];
     input.steps = choices.len() as u32 + cx.rng.geometric(tail);
-    input.recipe =
-        Recipe { root: input.recipe.root, draws: input.recipe.draws, ..Recipe::of(cx.rng.next(), choices) };
-    (input.sampler, input.is_keyed) = (Sampler::Strategy, true);
+    let edited = Recipe::of(cx.rng.next(), choices);
+    input.recipe = Recipe { root: input.recipe.root, draws: input.recipe.draws, ..edited };
+    input.sampler = Sampler::Strategy;
+    input.is_keyed = true;
     true
 }
 
@@ -116,6 +91,7 @@ impl Stack {
             Some(Mutants::Branches) => BRANCHING.map(|(name, it)| (name, Change::Branch(it))).to_vec(),
             Some(Mutants::Edits) => MUTATORS.map(|(name, it)| (name, Change::Edit(it))).to_vec(),
         };
+        assert!(changes.len() <= u16::BITS as usize, "each mutator has a bit in a candidate");
         let mutators = changes.into_iter().enumerate();
         let marking = |(position, (name, change))| Marking {
             name: Cow::Borrowed(name),
@@ -148,10 +124,13 @@ impl Mutator<Candidate, State> for Stack {
             }
             return Ok(MutationResult::Mutated);
         }
-        let mut left = 1 + state.rand_mut().below_or_zero(3);
-        while left > 0 {
+        // `extend` always applies, so this ends.
+        let mut edits_left = 1 + state.rand_mut().below_or_zero(3);
+        while edits_left > 0 {
             let at = state.rand_mut().below_or_zero(self.mutators.len());
-            left -= usize::from(self.mutators[at].mutate(state, input)? == MutationResult::Mutated);
+            if self.mutators[at].mutate(state, input)? == MutationResult::Mutated {
+                edits_left -= 1;
+            }
         }
         Ok(MutationResult::Mutated)
     }

@@ -1,7 +1,7 @@
 //! The observer: carries what the executor saw, and counts its keys in the archive.
 
 use super::input::Candidate;
-use super::scheduler::BRANCHES;
+use super::turn::BRANCHES;
 use crate::archive::{Archive, Exemplar, Met};
 use crate::observed::Observed;
 use crate::recipe::Point;
@@ -27,7 +27,8 @@ pub(super) fn observed<'a>(
     all: &'a impl MatchName,
     handle: &Handle<RunObserver>,
 ) -> Result<&'a Observed, Error> {
-    all.get(handle).map(|observer| &observer.observed).ok_or_else(|| Error::illegal_state("no run observer"))
+    let observer = all.get(handle).ok_or_else(|| Error::illegal_state("no run observer"))?;
+    Ok(&observer.observed)
 }
 
 impl Named for RunObserver {
@@ -46,7 +47,9 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         }
         let archive = state.metadata_mut::<Archive>()?;
         archive.start_run();
-        let (recipe, root, mut keys) = (input.recipe.id, input.recipe.root, observed.keys.iter());
+        let recipe = input.recipe.id;
+        let root = input.recipe.root;
+        let mut keys = observed.keys.iter();
         for step in &observed.steps {
             let depth = step.number;
             // Copying a state takes longer the deeper it is; without snapshots each branch replays all steps.
@@ -60,15 +63,16 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                     Met::Known(cell) => cell,
                     Met::Again | Met::Beyond => continue,
                 };
-                if let Some(event) = step.event.filter(|_| depth < self.depth_max)
+                if let Some(event) = step.event
+                    && depth < self.depth_max
                     && archive.wants(cell, root, price)
                 {
-                    observed
-                        .exemplars
-                        .push((cell, Exemplar { point: Point { recipe, depth }, event, root, spent: price }));
+                    let exemplar = Exemplar { point: Point { recipe, depth }, event, root, spent: price };
+                    observed.exemplars.push((cell, exemplar));
                 }
             }
         }
+        debug_assert!(keys.as_slice().is_empty(), "each key belongs to a step");
         Ok(())
     }
 }

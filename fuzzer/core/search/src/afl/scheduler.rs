@@ -1,39 +1,21 @@
-//! The scheduler: picks a lens by its share of the cost, a cell by its rarity, and the least used exemplar of that cell.
+//! The scheduler: picks a lens by its share of the cost, a cell by its rarity, and the least used exemplar of
+//! that cell.
 
 use super::feedback::Exemplifies;
 use super::input::Candidate;
 use super::observer::{RunObserver, observed};
+use super::turn::Turn;
 use super::{Settings, State};
-use crate::archive::{Archive, Exemplar};
+use crate::archive::Archive;
 use crate::strategy::{Part, steps_cost};
 use libafl::corpus::{Corpus, CorpusId};
 use libafl::schedulers::Scheduler;
 use libafl::state::HasCorpus;
 use libafl::{Error, HasMetadata};
-use libafl_bolts::impl_serdeany;
 use libafl_bolts::tuples::{Handle, MatchName};
 use misrule_world::{FacetId, Key, Rng, mix};
 use rustc_hash::FxHashMap;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// Branches in a turn. They start from one point, so they share its snapshot.
-pub(super) const BRANCHES: u32 = 6;
-/// A turn also ends when it has cost this many steps.
-const TURN_COST: u32 = 4_000;
-
-/// The cell whose turn it is; mutators read it from the state.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Turn {
-    pub(super) cell: u32,
-    pub(super) facet: FacetId,
-    pub(super) exemplar: Exemplar,
-    /// For draws that are to be the same in all branches of the turn.
-    pub(super) seed: u64,
-    branches: u32,
-    cost: u32,
-}
-impl_serdeany!(Turn);
 
 /// Says which cells a campaign concentrates on.
 pub(crate) type Focus = Box<dyn Fn(Key) -> bool>;
@@ -47,62 +29,80 @@ pub(super) struct CellScheduler {
     entries: FxHashMap<u64, CorpusId>,
     /// What branches from the cells of each facet have cost in this task.
     spent: BTreeMap<FacetId, u64>,
-    weights: Vec<f64>,
+    /// A buffer for the running sums of weights.
+    sums: Vec<f64>,
 }
 
 impl CellScheduler {
     pub(super) fn new(settings: Settings, observer: Handle<RunObserver>, focus: Option<Focus>) -> Self {
-        let (entries, spent, weights) = Default::default();
-        Self { rng: Rng::new(mix(settings.seed ^ 1)), observer, settings, focus, entries, spent, weights }
+        Self {
+            rng: Rng::new(mix(settings.seed ^ 1)),
+            observer,
+            settings,
+            focus,
+            entries: FxHashMap::default(),
+            spent: BTreeMap::new(),
+            sums: Vec::new(),
+        }
     }
 
-    /// The facets, the one that is furthest behind its share first. Lenses have equal shares. Within a lens the first two
-    /// facets have equal shares, the next two half of that, and so on; sizes have a third.
+    /// The facets, the one that is furthest behind its share first. Lenses have equal shares, however many
+    /// cells each has.
     fn facets_by_turn(&self, archive: &Archive) -> Vec<FacetId> {
-        let of_lens =
-            |lens| self.spent.range((lens, 0)..=(lens, u8::MAX)).map(|(_, spent)| spent).sum::<u64>();
-        let divisor =
-            |facet: FacetId| if Some(facet) == self.settings.growth { 3 } else { 1 + u64::from(facet.1 / 2) };
-        let own = |facet: &FacetId| self.spent.get(facet).map_or(0, |spent| spent * divisor(*facet));
         let mut facets: Vec<FacetId> = archive.facets().map(|(facet, _)| facet).collect();
-        facets.sort_by_cached_key(|facet| (of_lens(facet.0), own(facet)));
+        facets.sort_by_cached_key(|facet| (self.spent_on_lens(facet.0), self.weighted_cost(*facet)));
         facets
     }
 
-    /// Draws one of the cells by `weight`; `None` if all weigh nothing.
-    fn draw(&mut self, cells: &[u32], weight: impl Fn(&Self, u32) -> f64) -> Option<u32> {
-        let (mut sums, mut sum) = (std::mem::take(&mut self.weights), 0.0);
-        sums.clear();
-        sums.extend(cells.iter().map(|cell| {
-            sum += weight(self, *cell);
-            sum
+    fn spent_on_lens(&self, lens: u8) -> u64 {
+        self.spent.range((lens, 0)..=(lens, u8::MAX)).map(|(_, spent)| spent).sum()
+    }
+
+    /// What a facet has cost, divided by its share within its lens. The first two facets have a share of 1,
+    /// the next two 1/2, and so on. The facet of sizes has 1/3.
+    fn weighted_cost(&self, facet: FacetId) -> u64 {
+        let factor = if Some(facet) == self.settings.growth { 3 } else { 1 + u64::from(facet.1 / 2) };
+        self.spent.get(&facet).map_or(0, |spent| spent * factor)
+    }
+
+    /// Draws one of the cells by its weight; `None` if none has an exemplar.
+    fn draw(&mut self, cells: &[u32], archive: &Archive) -> Option<u32> {
+        let ignores_rarity = self.settings.without == Some(Part::Picking);
+        let mut total = 0.0;
+        self.sums.clear();
+        self.sums.extend(cells.iter().map(|cell| {
+            let weight = archive.cells()[*cell as usize].weight();
+            total += if ignores_rarity && weight > 0.0 { 1.0 } else { weight };
+            total
         }));
-        let drawn = sum * f64::from(self.rng.below(1 << 30)) / f64::from(1 << 30);
-        let cell = cells.get(sums.partition_point(|sum| *sum <= drawn)).copied();
-        self.weights = sums;
-        cell
+        // The generator draws only integers.
+        let drawn = total * f64::from(self.rng.below(1 << 30)) / f64::from(1 << 30);
+        let at = self.sums.partition_point(|sum| *sum <= drawn);
+        cells.get(at).copied()
+    }
+
+    /// With a goal, three of four turns go to its cells.
+    fn draw_focused(&mut self, archive: &Archive) -> Option<u32> {
+        let focus = self.focus.as_ref()?;
+        if !self.rng.chance(3, 4) {
+            return None;
+        }
+        let focused = (0..).zip(archive.cells()).filter(|(_, cell)| focus(cell.as_key()));
+        let cells: Vec<u32> = focused.map(|(at, _)| at).collect();
+        self.draw(&cells, archive)
+    }
+
+    /// Draws from the facet that is furthest behind, and has anything to return to.
+    fn draw_any(&mut self, archive: &Archive) -> Option<u32> {
+        let facets = self.facets_by_turn(archive);
+        facets.into_iter().find_map(|facet| self.draw(archive.cells_of(facet), archive))
     }
 
     fn next_turn(&mut self, archive: &Archive) -> Option<Turn> {
-        let weight = |this: &Self, cell: u32| match archive.cells()[cell as usize].weight() {
-            weight if weight > 0.0 && this.settings.without == Some(Part::Picking) => 1.0,
-            weight => weight,
-        };
-        let mut cell = None;
-        if let Some(focus) = &self.focus
-            && self.rng.chance(3, 4)
-        {
-            let focused = (0..).zip(archive.cells()).filter(|(_, cell)| focus(cell.as_key()));
-            cell = self.draw(&focused.map(|(at, _)| at).collect::<Vec<_>>(), weight);
-        }
-        let cell = cell.or_else(|| {
-            self.facets_by_turn(archive)
-                .into_iter()
-                .find_map(|facet| self.draw(archive.cells_of(facet), weight))
-        })?;
-        let picked = &archive.cells()[cell as usize];
-        let (facet, exemplar) = ((picked.key.0, picked.key.1), picked.cheapest()?);
-        Some(Turn { cell, facet, exemplar, seed: self.rng.next(), branches: 0, cost: 0 })
+        let at = self.draw_focused(archive).or_else(|| self.draw_any(archive))?;
+        let cell = &archive.cells()[at as usize];
+        let exemplar = cell.cheapest()?;
+        Some(Turn::new(at, cell.facet(), exemplar, self.rng.next()))
     }
 }
 
@@ -112,7 +112,7 @@ impl Scheduler<Candidate, State> for CellScheduler {
         let exemplars = testcase.metadata_map_mut().remove::<Exemplifies>();
         let Some(input) = testcase.input() else { return Ok(()) };
         self.entries.insert(input.recipe.id, id);
-        // An entry without them comes from the archive.
+        // An entry without exemplars was copied from the archive, which has it already.
         let Some(exemplars) = exemplars else { return Ok(()) };
         let recipe = input.recipe.clone();
         drop(testcase);
@@ -127,12 +127,13 @@ impl Scheduler<Candidate, State> for CellScheduler {
         input: &Candidate,
         observers: &OT,
     ) -> Result<(), Error> {
+        // An execution from the start belongs to no turn.
         if input.mutators == 0 {
             return Ok(());
         }
         let cost = steps_cost(&observed(observers, &self.observer)?.execution);
         let turn = state.metadata_mut::<Turn>()?;
-        (turn.branches, turn.cost) = (turn.branches + 1, turn.cost.saturating_add(cost));
+        turn.charge(cost);
         let Turn { cell, facet, exemplar, .. } = *turn;
         *self.spent.entry(facet).or_default() += u64::from(cost);
         state.metadata_mut::<Archive>()?.charge(cell, exemplar.root, cost);
@@ -140,8 +141,7 @@ impl Scheduler<Candidate, State> for CellScheduler {
     }
 
     fn next(&mut self, state: &mut State) -> Result<CorpusId, Error> {
-        if state.metadata_map().get::<Turn>().is_none_or(|it| it.branches >= BRANCHES || it.cost >= TURN_COST)
-        {
+        if state.metadata_map().get::<Turn>().is_none_or(Turn::is_over) {
             let turn = self.next_turn(state.metadata::<Archive>()?);
             state.add_metadata(turn.ok_or_else(|| Error::empty("no cell has an exemplar"))?);
         }

@@ -1,9 +1,9 @@
-//! What stays the same over a task.
+//! The settings of one task.
 
 use crate::campaign::{Campaign, CampaignError, Conformance};
 use crate::following::Following;
 use crate::recipe::Recipe;
-use crate::sample::RecoveryWhen;
+use crate::recovery::RecoveryWhen;
 use crate::signal::{growth_facet, open};
 use crate::snapshots::{CanSave, Snapshots};
 use crate::strategy::{Mutants, Part, StrategyEntry};
@@ -13,7 +13,9 @@ use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub(crate) struct Settings {
+    /// The task's own seed.
     pub(crate) seed: u64,
+    /// The seed of the target's own draws. All tasks share it, so that a recipe means the same in each.
     draw_seed: u64,
     pub(crate) nodes: NodeId,
     pub(crate) clients: u8,
@@ -22,7 +24,8 @@ pub(crate) struct Settings {
     conformance: Conformance,
     /// Whether a specification follows every execution.
     is_followed: bool,
-    /// Whether executions are traced, so that one that fails needs no replay.
+    /// Whether executions are traced. All of a process target are, because a replay takes long and may not
+    /// fail again.
     is_traced: bool,
     pub(crate) recovery: RecoveryWhen,
     /// Longest execution, in steps.
@@ -85,11 +88,12 @@ impl Settings {
     fn watch(&self, root: u32, is_keyed: bool) -> Watch {
         let conformance = match self.conformance {
             Conformance::Always => true,
+            // By root, so that a branch runs the model exactly if its snapshot did.
             Conformance::Sampled => mix(root.into()) & 1 == 0,
             Conformance::Off => false,
         };
         let keys = self.has_lenses && is_keyed;
-        let model = conformance || self.model_guides && keys;
+        let model = conformance || (self.model_guides && keys);
         Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced }
     }
 

@@ -1,18 +1,19 @@
-//! A cell: one abstract state, how rare it is, and some ways to reach it.
+//! A cell: one coverage point, how rare it is, and some schedules that reach it.
 
-use crate::recipe::{Event, Point};
-use misrule_world::Key;
+use crate::recipe::Point;
+use crate::step::Event;
+use misrule_world::{FacetId, Key};
 use serde::{Deserialize, Serialize};
 
-/// One way to reach a cell.
+/// A schedule that reaches a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Exemplar {
     /// Just after the step that reached the cell.
     pub(crate) point: Point,
     pub(crate) event: Event,
-    /// The root of its recipe. A cell has one exemplar for each root.
+    /// The root of its recipe. A cell has at most one exemplar for each root.
     pub(crate) root: u32,
-    /// The price of getting there, plus the cost of the branches from it so far, in steps. The lowest is used next.
+    /// The price of returning to it, plus the cost of its branches so far, in steps. The lowest is used next.
     pub(crate) spent: u32,
 }
 
@@ -25,10 +26,10 @@ pub struct Cell {
     pub(super) runs: u64,
     /// The cost of the branches from it, in steps.
     pub(super) spent: u64,
-    /// The roots of those executions, hashed to one bit each.
+    /// The roots of the executions that reached it, hashed to one bit each.
     pub(super) roots: u128,
     pub(super) exemplars: Vec<Exemplar>,
-    /// The last execution that reached it.
+    /// The last execution that reached it, so that each counts once.
     #[serde(skip)]
     pub(super) entered: u64,
 }
@@ -44,16 +45,25 @@ impl Cell {
         Key { lens, facet, code }
     }
 
-    /// Its chance to be picked, up to a factor: 1/visits². Rarity counts roots, because branches reach the cell that they
-    /// started from again and again, however rare it is.
+    pub(crate) fn facet(&self) -> FacetId {
+        let (lens, facet, _) = self.key;
+        (lens, facet)
+    }
+
+    /// Its chance to be picked, up to a factor: 1/visits².
     #[expect(clippy::cast_precision_loss, reason = "a weight needs no more than 52 bits")]
     pub(crate) fn weight(&self) -> f64 {
-        /// A return and its branches count as one visit for every so many steps.
+        /// Branches from the cell count as one visit for every so many steps.
         const STEPS: u64 = 400;
         if self.exemplars.is_empty() {
             return 0.0;
         }
-        let visits = f64::from(self.roots.count_ones()) * (4 + self.spent / STEPS + self.runs / 16) as f64;
+        // Rarity counts executions from the start, not branches: those keep reaching the cell that they
+        // started from, however rare it is.
+        let roots = f64::from(self.roots.count_ones());
+        // A cell also loses weight with use, so that other cells get their turn.
+        let usage = 4 + self.spent / STEPS + self.runs / 16;
+        let visits = roots * usage as f64;
         1.0 / (visits * visits)
     }
 
@@ -62,12 +72,13 @@ impl Cell {
         self.exemplars.iter().min_by_key(|exemplar| exemplar.spent).copied()
     }
 
+    /// The slot of the exemplar with this root.
     fn kin(&self, root: u32) -> Option<usize> {
         self.exemplars.iter().position(|exemplar| exemplar.root == root)
     }
 
-    /// Where an exemplar would go: in place of the one with its root, into a free slot, or in place of the most used one.
-    /// It replaces only one that has cost more than its price.
+    /// Where an exemplar would go: in place of the one with its root, into a free slot, or in place of the
+    /// most used one. It replaces only one that has cost more than its price.
     pub(super) fn slot(&self, root: u32, price: u32, slots: usize) -> Option<usize> {
         let count = self.exemplars.len();
         let rival = match self.kin(root) {
@@ -81,24 +92,36 @@ impl Cell {
     /// Takes an exemplar, if it has a [slot](Self::slot).
     pub(super) fn offer(&mut self, mut exemplar: Exemplar, slots: usize) {
         let Some(slot) = self.slot(exemplar.root, exemplar.spent, slots) else { return };
-        let Some(old) = self.exemplars.get_mut(slot) else { return self.exemplars.push(exemplar) };
-        if old.root == exemplar.root {
-            // It inherits half of the cost, so that other roots get their turn.
-            exemplar.spent = exemplar.spent.max(old.spent / 2);
+        match self.exemplars.get_mut(slot) {
+            Some(old) => {
+                if old.root == exemplar.root {
+                    // It inherits half of the cost, so that other roots get their turn.
+                    exemplar.spent = exemplar.spent.max(old.spent / 2);
+                }
+                *old = exemplar;
+            }
+            None => self.exemplars.push(exemplar),
         }
-        *old = exemplar;
+        debug_assert!(self.exemplars.len() <= slots, "a cell stays within its slots");
+        debug_assert_eq!(
+            self.exemplars.iter().filter(|it| it.root == exemplar.root).count(),
+            1,
+            "a root has one exemplar"
+        );
     }
 
-    /// Takes an exemplar that another task has found or used. Of two with one root, that one is newer.
+    /// Takes an exemplar that another task has found or used. It replaces the one with its root, because it
+    /// is newer.
     pub(super) fn merge(&mut self, exemplar: Exemplar, slots: usize) {
         match self.kin(exemplar.root).map(|kin| &mut self.exemplars[kin]) {
+            // Both counts include the cost before the tasks began, so a sum would count that twice.
             Some(old) if old.point == exemplar.point => old.spent = old.spent.max(exemplar.spent),
             Some(old) => *old = exemplar,
             None => self.offer(exemplar, slots),
         }
     }
 
-    /// Books the cost of a branch from the exemplar with this root.
+    /// Adds the cost of a branch from the exemplar with this root.
     pub(super) fn charge(&mut self, root: u32, cost: u32) {
         self.spent += u64::from(cost);
         if let Some(kin) = self.kin(root) {

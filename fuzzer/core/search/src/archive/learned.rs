@@ -1,4 +1,4 @@
-//! What tasks tell each other of their archives.
+//! The difference between two archives: a task returns it, and the campaign merges it.
 
 use super::{Archive, Cell};
 use crate::recipe::Recipe;
@@ -8,7 +8,7 @@ use std::sync::Arc;
 /// What executions have added to an archive, or all that an archive holds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Learned {
-    /// Cells that changed: their counts since, and their new or used exemplars.
+    /// Cells that changed: how much their counts grew, and their new or used exemplars.
     cells: Vec<Cell>,
     /// The recipes of these exemplars, with all ancestors: the receiver may have dropped some.
     recipes: Vec<Recipe>,
@@ -31,16 +31,21 @@ impl From<Learned> for Archive {
 }
 
 impl Archive {
-    /// What was added since the archive was as `before`; its cells are the first ones here.
+    /// What this archive has gained since it was a copy of `before`.
     pub(crate) fn learned_since(&self, before: &Self) -> Learned {
         let unknown = Cell::default();
-        let changes = self.cells.iter().enumerate().filter_map(|(at, cell)| {
-            let known = before.cells.get(at).unwrap_or(&unknown);
-            let (runs, spent) = (cell.runs - known.runs, cell.spent - known.spent);
-            let exemplars = cell.exemplars.iter().filter(|it| !known.exemplars.contains(it)).copied();
-            (runs + spent > 0).then(|| Cell { runs, spent, exemplars: exemplars.collect(), ..*cell })
-        });
-        let cells: Vec<Cell> = changes.collect();
+        let mut cells = Vec::new();
+        for (at, cell) in self.cells.iter().enumerate() {
+            let known = before.cells.get(at);
+            assert!(known.is_none_or(|known| known.key == cell.key), "an archive only appends cells");
+            let known = known.unwrap_or(&unknown);
+            let runs = cell.runs - known.runs;
+            let spent = cell.spent - known.spent;
+            if runs + spent > 0 {
+                let changed = cell.exemplars.iter().filter(|exemplar| !known.exemplars.contains(exemplar));
+                cells.push(Cell { runs, spent, exemplars: changed.copied().collect(), ..*cell });
+            }
+        }
         Learned {
             recipes: self.lineages(&cells).into_iter().map(|recipe| Recipe::clone(recipe)).collect(),
             cells,
@@ -49,10 +54,13 @@ impl Archive {
         }
     }
 
-    /// Adds what was learned elsewhere, and drops the recipes that no exemplar needs. Returns how many cells are new.
+    /// Adds what was learned elsewhere, and drops the recipes that no exemplar needs. Returns how many cells
+    /// are new.
     pub(crate) fn learn(&mut self, learned: &Learned) -> u64 {
         self.run += learned.runs;
-        self.beyond.iter_mut().zip(&learned.beyond).for_each(|(sum, more)| *sum += more);
+        for (sum, more) in self.beyond.iter_mut().zip(&learned.beyond) {
+            *sum += more;
+        }
         let before = self.cells.len();
         for change in &learned.cells {
             let Some(at) = self.find_or_add(change.as_key()) else { continue };
@@ -60,13 +68,17 @@ impl Archive {
             cell.runs += change.runs;
             cell.spent += change.spent;
             cell.roots |= change.roots;
-            change.exemplars.iter().for_each(|exemplar| cell.merge(*exemplar, Self::slots(at)));
+            for exemplar in &change.exemplars {
+                cell.merge(*exemplar, Self::slots(at));
+            }
         }
         for recipe in &learned.recipes {
             self.recipes.entry(recipe.id).or_insert_with(|| Arc::new(recipe.clone()));
         }
         let needed = self.lineages(&self.cells).into_iter();
         self.recipes = needed.map(|recipe| (recipe.id, Arc::clone(recipe))).collect();
+        assert_eq!(self.index.len(), self.cells.len(), "each key has one cell");
+        assert_eq!(self.counts.iter().sum::<usize>(), self.cells.len(), "each cell counts for one lens");
         (self.cells.len() - before) as u64
     }
 }

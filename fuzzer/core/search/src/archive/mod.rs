@@ -14,15 +14,17 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Cells of one lens beyond which new keys are counted but not kept: past a few thousand cells a lens guides nothing.
+/// A lens keeps at most this many cells, and only counts further keys. Past a few thousand cells, a lens
+/// guides nothing.
 pub(crate) const CELLS_MAX: usize = 10_000;
 
-/// Exemplars of a cell. Executions that reach one cell differ in all that its lens ignores.
+/// Exemplars of a cell. It keeps several, because executions that reach it differ in all that its lens
+/// ignores.
 const EXEMPLARS: usize = 8;
-/// Cells after this many have one exemplar: every task receives the archive.
+/// Cells after this many have one exemplar. Every task receives the archive, so it must stay small.
 const CELLS_WITH_MANY: u32 = 3_000;
 
-/// What an execution met when it made a key.
+/// What the archive knew of a key that an execution reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Met {
     /// A cell that no execution had reached.
@@ -39,6 +41,7 @@ pub enum Met {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "Learned", into = "Learned")]
 pub struct Archive {
+    /// The position of each key in `cells`.
     index: FxHashMap<Key, u32>,
     cells: Vec<Cell>,
     /// The cells of each facet that has any.
@@ -49,6 +52,7 @@ pub struct Archive {
     beyond: Vec<u64>,
     /// The recipes of the exemplars and their ancestors, by id.
     recipes: FxHashMap<u64, Arc<Recipe>>,
+    /// How many executions have begun, and so the number of the current one.
     run: u64,
 }
 
@@ -67,9 +71,10 @@ impl Archive {
     pub fn meet(&mut self, key: Key, root: u32) -> Met {
         let Some(at) = self.find_or_add(key) else { return Met::Beyond };
         let cell = &mut self.cells[at as usize];
-        if std::mem::replace(&mut cell.entered, self.run) == self.run {
+        if cell.entered == self.run {
             return Met::Again;
         }
+        cell.entered = self.run;
         cell.runs += 1;
         cell.roots |= 1 << (root % u128::BITS);
         if cell.runs == 1 { Met::New(at) } else { Met::Known(at) }
@@ -91,17 +96,21 @@ impl Archive {
         let lens = usize::from(key.lens);
         // A lens that the archive was not made for has no room.
         if self.counts.get(lens).is_none_or(|count| *count >= CELLS_MAX) {
-            self.beyond.get_mut(lens).into_iter().for_each(|beyond| *beyond += 1);
+            if let Some(beyond) = self.beyond.get_mut(lens) {
+                *beyond += 1;
+            }
             return None;
         }
         let at = self.cells.len() as u32;
         self.counts[lens] += 1;
-        self.index.insert(key, at);
+        let known = self.index.insert(key, at);
+        debug_assert!(known.is_none(), "each key has one cell");
         self.facets.entry((key.lens, key.facet)).or_default().push(at);
         self.cells.push(Cell { key: (key.lens, key.facet, key.code), ..Cell::default() });
         Some(at)
     }
 
+    /// How many exemplars the cell at this position may have.
     fn slots(cell: u32) -> usize {
         if cell < CELLS_WITH_MANY { EXEMPLARS } else { 1 }
     }
@@ -113,13 +122,17 @@ impl Archive {
 
     /// Keeps a recipe as an exemplar of these cells.
     pub(crate) fn keep(&mut self, recipe: Recipe, exemplars: &[(u32, Exemplar)]) {
+        debug_assert!(
+            exemplars.iter().all(|(_, it)| it.point.recipe == recipe.id),
+            "an exemplar's recipe is kept with it"
+        );
         self.recipes.insert(recipe.id, Arc::new(recipe));
         for (cell, exemplar) in exemplars {
             self.cells[*cell as usize].offer(*exemplar, Self::slots(*cell));
         }
     }
 
-    /// Books the cost of a branch from a cell's exemplar with this root.
+    /// Adds the cost of a branch from a cell's exemplar with this root.
     pub(crate) fn charge(&mut self, cell: u32, root: u32, cost: u32) {
         self.cells[cell as usize].charge(root, cost);
     }
@@ -135,8 +148,12 @@ impl Archive {
 
     /// The point this many steps earlier, but after the first step. It may lie on an ancestor.
     pub(crate) fn rewound(&self, point: Point, steps: u32) -> Point {
-        let (mut recipe, depth) = (point.recipe, point.depth.saturating_sub(steps).max(1));
-        while let Some(parent) = self.recipe(recipe).and_then(Recipe::parent).filter(|it| depth <= it.depth) {
+        let depth = point.depth.saturating_sub(steps).max(1);
+        let mut recipe = point.recipe;
+        // A recipe shares the steps up to its origin with its parent.
+        while let Some(parent) = self.recipe(recipe).and_then(Recipe::parent)
+            && depth <= parent.depth
+        {
             recipe = parent.recipe;
         }
         Point { recipe, depth }
@@ -151,11 +168,14 @@ impl Archive {
 
     /// The recipes of these cells' exemplars and their ancestors, each once.
     fn lineages(&self, cells: &[Cell]) -> Vec<&Arc<Recipe>> {
-        let (mut seen, mut recipes) = (FxHashSet::default(), Vec::new());
+        let mut seen = FxHashSet::default();
+        let mut recipes = Vec::new();
         for exemplar in cells.iter().flat_map(|cell| &cell.exemplars) {
             let mut next = Some(exemplar.point);
-            while let Some(recipe) =
-                next.filter(|it| seen.insert(it.recipe)).and_then(|it| self.recipes.get(&it.recipe))
+            // A recipe that was seen has brought its ancestors already.
+            while let Some(point) = next
+                && seen.insert(point.recipe)
+                && let Some(recipe) = self.recipes.get(&point.recipe)
             {
                 recipes.push(recipe);
                 next = recipe.parent();
@@ -201,13 +221,16 @@ impl Archive {
 
     /// A hash of all cells and their exemplars, the same for equal archives in every process.
     pub fn digest(&self) -> u64 {
-        self.cells.iter().fold(0, |digest, cell| {
-            let key = mix(u64::from(cell.key.0) << 8 | u64::from(cell.key.1)) ^ cell.key.2;
-            let digest = mix(digest ^ mix(key) ^ mix(cell.runs));
-            cell.exemplars
-                .iter()
-                .fold(digest, |digest, it| mix(digest ^ it.point.recipe ^ u64::from(it.point.depth)))
-        })
+        let mut digest = 0;
+        for cell in &self.cells {
+            let (lens, facet, code) = cell.key;
+            let key = mix(u64::from(lens) << 8 | u64::from(facet)) ^ code;
+            digest = mix(digest ^ mix(key) ^ mix(cell.runs));
+            for exemplar in &cell.exemplars {
+                digest = mix(digest ^ exemplar.point.recipe ^ u64::from(exemplar.point.depth));
+            }
+        }
+        digest
     }
 }
 

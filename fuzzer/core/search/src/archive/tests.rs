@@ -1,5 +1,6 @@
 use super::{Archive, EXEMPLARS, Exemplar, Learned, Met};
-use crate::recipe::{Event, Origin, Point, Recipe};
+use crate::recipe::{Origin, Point, Recipe};
+use crate::step::Event;
 use misrule_world::{Choice, Key};
 
 fn key(code: u64) -> Key {
@@ -73,7 +74,8 @@ fn rewinding_crosses_into_ancestors() {
 fn a_result_brings_the_ancestors_that_the_receiver_has_dropped() {
     let mut start = Archive::new(1);
     reach(&mut start, root(1), 0, 100);
-    let (mut first, mut second) = (start.clone(), start.clone());
+    let mut first = start.clone();
+    let mut second = start.clone();
     for id in 10..20 {
         reach(&mut first, root(id), 0, 5);
     }

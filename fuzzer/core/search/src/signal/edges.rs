@@ -1,7 +1,7 @@
 //! `edges`: the set of code edges that a step ran, where the program counts them (`misrule_edges`).
 //!
-//! Fuzzers of programs (AFL, libFuzzer) have a key for each edge. A step of a protocol runs hundreds, so that such
-//! keys would cost more than the step; the set of them is one key, and tells the path through the code.
+//! AFL and libFuzzer have a key for each edge. A step of a protocol runs hundreds of edges, so such keys
+//! would cost more than the step. Here the whole set is one key, which identifies the path through the code.
 
 use super::{Emit, Signal};
 use misrule_world::{Enabled, Report, mix};

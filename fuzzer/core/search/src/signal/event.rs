@@ -5,8 +5,8 @@ use misrule_world::{Choice, NodeId, Report};
 /// Bits of an event's code.
 pub(super) const BITS: u32 = 14;
 
-/// What a step was: kind of choice, message kind or timer or the like, and how many messages it sent, three for more.
-/// The code names no node, so that what the same node might do at another place is the same.
+/// The node of a step, and its code: the kind of choice; the kind of message, timer or the like; and how many
+/// messages it sent, up to three. The code names no node, so the same event has the same code at every node.
 pub(super) fn event(report: &Report) -> (Option<NodeId>, u16) {
     let detail = match report.choice {
         Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => id.kind,
@@ -18,7 +18,9 @@ pub(super) fn event(report: &Report) -> (Option<NodeId>, u16) {
     };
     let kind = report.choice.kind() as u16 & 0x1f;
     let sent = report.sent.len().min(3) as u16;
-    (report.choice.node(), (kind << 9) | (u16::from(detail & 0x7f) << 2) | sent)
+    let code = (kind << 9) | (u16::from(detail & 0x7f) << 2) | sent;
+    debug_assert!(u32::from(code) < 1 << BITS, "signals pack several codes into one key");
+    (report.choice.node(), code)
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! `goals`: the goals that a step reached, alone and in ordered pairs.
 //!
-//! A goal comes after another one if that was the last goal of the same node, or was reached anywhere in the last few steps.
+//! A goal comes after another one if that was the last goal of the same node, or was reached anywhere in the
+//! last few steps.
 
 use super::{Emit, Signal};
-use crate::campaign::Options;
 use misrule_models::has_model_lens;
 use misrule_world::goals::{self, Kind, Origin};
 use misrule_world::{Enabled, Key, NodeId, Report, Run, Setup, Target, mix};
@@ -13,7 +13,8 @@ pub const GOALS: &str = "goals";
 
 /// The facet of single goals.
 const ALONE: u8 = 0;
-/// The facet of pairs. A code has the later goal in bits 0 to 30, the earlier one in bits 32 to 62, and [`SAME_NODE`].
+/// The facet of pairs. A code has the later goal in bits 0 to 30, the earlier one in bits 32 to 62, and
+/// [`SAME_NODE`].
 const PAIR: u8 = 1;
 const SAME_NODE: u64 = 1 << 63;
 const CODE: u64 = (1 << 31) - 1;
@@ -25,27 +26,25 @@ fn code(id: u64) -> u64 {
     mix(id) & CODE
 }
 
-/// Whether the signal may report anything beside these lenses: the code has goals, the nodes are processes, or a lens runs the model.
+/// Whether the signal can report anything: the code has goals, the nodes are processes, or one of these
+/// lenses runs the model.
 pub fn has_goals(target: &Target, lenses: &[String]) -> bool {
     target.processes || has_model_lens(lenses) || !goals::catalog(target, Kind::Sometimes).is_empty()
 }
 
-/// Whether a key of the signal `goals` is about the goal with this name, alone or in a pair. `key.lens` is not checked.
+/// Whether a key of the signal `goals` is about the goal with this name, alone or in a pair. `key.lens` is
+/// not checked.
 pub fn concerns_goal(key: Key, name: &str) -> bool {
     let code = code(goals::id(name));
-    key.code & CODE == code || (key.facet == PAIR && (key.code >> 32) & CODE == code)
+    let is_later = key.code & CODE == code;
+    let is_earlier = key.facet == PAIR && (key.code >> 32) & CODE == code;
+    is_later || is_earlier
 }
 
 /// How many executions of a run have reached a goal, whoever counts it: the code, the checker or the model.
 pub fn times_reached(run: &dyn Run, name: &str) -> u64 {
-    run.about().tally.sometimes.iter().filter(|(known, _)| *known == name).map(|(_, count)| count).sum()
-}
-
-impl Options {
-    /// Whether an execution of `run` has reached the campaign's goal.
-    pub(crate) fn is_goal_reached(&self, run: &dyn Run) -> bool {
-        self.goal.as_ref().is_some_and(|goal| times_reached(run, goal) > 0)
-    }
+    let tally = run.about().tally;
+    tally.sometimes.iter().filter(|(known, _)| *known == name).map(|(_, count)| count).sum()
 }
 
 /// The last time that a node reached a goal.
@@ -59,7 +58,8 @@ struct Reached {
 
 #[derive(Clone, Debug)]
 pub(super) struct Goals {
-    /// Whether a lens runs the model. Without one, its goals would depend on which executions happen to run it.
+    /// Whether a lens runs the model. Without one, its goals would depend on which executions happen to run
+    /// it.
     reads_model: bool,
     step: u32,
     /// Oldest first.
@@ -71,6 +71,7 @@ impl Goals {
         Self { reads_model: has_model_lens(&setup.lenses), step: 0, history: Vec::new() }
     }
 
+    /// Reports the keys of all goals that the last step reached.
     fn look(&mut self, node: Option<NodeId>, mut key: impl FnMut(u8, u64)) {
         goals::each_reached(|hit| {
             if hit.origin == Origin::Code || self.reads_model {
@@ -82,23 +83,30 @@ impl Goals {
     fn reach(&mut self, now: Reached, key: &mut impl FnMut(u8, u64)) {
         // A condition that is checked at every step counts only at the first.
         let mut latest = self.history.iter().rev().take_while(|before| before.step + 1 >= now.step);
-        if !latest.any(|before| before.code == now.code) {
+        let still_holds = latest.any(|before| before.code == now.code);
+        if !still_holds {
             key(ALONE, now.code);
-            let mut is_last_here = true;
-            for before in self.history.iter().rev() {
-                let is_here = now.node.is_some() && before.node == now.node;
-                let is_recent = now.step - before.step <= RECENT;
-                if before.code != now.code && (is_recent || is_here && is_last_here) {
-                    key(PAIR, now.code | before.code << 32 | if is_here { SAME_NODE } else { 0 });
-                }
-                is_last_here &= !is_here;
-                if !is_recent && !is_last_here {
-                    break;
-                }
-            }
+            self.pair(now, key);
         }
         self.history.retain(|before| (before.code, before.node) != (now.code, now.node));
         self.history.push(now);
+    }
+
+    /// Pairs a goal with the recent ones, and with the last one of its node.
+    fn pair(&self, now: Reached, key: &mut impl FnMut(u8, u64)) {
+        let mut seeks_last_here = true;
+        for before in self.history.iter().rev() {
+            let is_here = now.node.is_some() && before.node == now.node;
+            let is_recent = now.step - before.step <= RECENT;
+            if before.code != now.code && (is_recent || (is_here && seeks_last_here)) {
+                let same_node = if is_here { SAME_NODE } else { 0 };
+                key(PAIR, now.code | before.code << 32 | same_node);
+            }
+            seeks_last_here &= !is_here;
+            if !is_recent && !seeks_last_here {
+                break;
+            }
+        }
     }
 }
 
@@ -126,7 +134,8 @@ mod tests {
 
     /// The keys of the last of these goals, each a name, a node and a step: `a`, `a b`, or `a b here`.
     fn keys(reached: &[(&str, u8, u32)]) -> Vec<String> {
-        let (mut signal, mut keys) = (Goals { reads_model: false, step: 0, history: Vec::new() }, Vec::new());
+        let mut signal = Goals { reads_model: false, step: 0, history: Vec::new() };
+        let mut keys = Vec::new();
         for (name, node, step) in reached {
             keys.clear();
             let now = Reached { code: code(goals::id(name)), node: Some(*node), step: *step };

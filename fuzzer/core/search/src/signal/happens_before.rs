@@ -1,9 +1,10 @@
 //! `happens-before`: summaries of the Lamport timeline.
 //!
-//! After Mallory (Meng, Pirlea, Roychoudhury, Sergey 2023, "Greybox Fuzzing of Distributed Systems", section 4), which
-//! abstracts the timeline of an execution to its happens-before relation between kinds of events. Here a key is what an
-//! event directly follows from (Lamport 1978, section "The partial ordering"): the event before it at its node, the
-//! event that sent its message, and the event before that one. Nodes are not named, as in `DistFuzz` (Zou et al. 2025).
+//! After Mallory (Meng, Pirlea, Roychoudhury, Sergey 2023, "Greybox Fuzzing of Distributed Systems", section
+//! 4), which abstracts the timeline of an execution to its happens-before relation between kinds of events.
+//! Here a key is what an event directly follows from (Lamport 1978, section "The partial ordering"): the
+//! event before it at its node, the event that sent its message, and the event before that one. Nodes are not
+//! named, as in `DistFuzz` (Zou et al. 2025).
 
 use super::event::event;
 use super::{Emit, Signal};
@@ -16,16 +17,16 @@ struct Stamp {
     before: u16,
 }
 
-/// The timeline as far as later events can follow from it.
+/// The part of the timeline that later events can depend on.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HappensBefore {
     /// For each node, its last event.
     last: Vec<u16>,
-    /// For each step, what the messages have that it sent.
+    /// For each step, the stamp of the messages that it sent.
     steps: Vec<Stamp>,
 }
 
-/// The event that sends what nodes send when they start.
+/// Stands for the start of a node, which may send messages too.
 const START: u16 = u16::MAX;
 
 impl HappensBefore {
@@ -47,9 +48,8 @@ impl HappensBefore {
         // A copy has the sender of its message.
         let copied = matches!(report.choice, Choice::Duplicate(_));
         self.steps.push(if copied { sender } else { Stamp { event: code, before } });
-        [before, sender.event, sender.before]
-            .iter()
-            .fold(u64::from(code), |key, part| (key << 16) | u64::from(*part))
+        let causes = [before, sender.event, sender.before];
+        causes.iter().fold(u64::from(code), |key, cause| (key << 16) | u64::from(*cause))
     }
 }
 

@@ -1,7 +1,7 @@
-//! Signals besides lenses: keys made of what steps did, not of the state after them.
+//! Signals: coverage from what a step did. A lens, in contrast, reads the state after it.
 //!
-//! A signal is asked for by name where lenses are, and its keys are entered into the archive as theirs are: it wraps the
-//! world, and adds its keys to each step report that has keys.
+//! Users name signals among the lenses, and the archive treats their keys alike. A wrapper around the world
+//! adds them to each step's report.
 
 mod edges;
 mod event;
@@ -59,7 +59,7 @@ impl Emit {
     }
 }
 
-/// The facet whose cells are sizes, if the setup has one.
+/// The facet whose cells count how far an execution has grown, if the setup has one.
 pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
     setup.lenses.iter().position(|name| name == SHAPE).map(|lens| (lens as u8, shape::GROWTH))
 }
@@ -67,22 +67,25 @@ pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
 /// Opens a target whose setup may name signals among its lenses. They come after all lenses of the target.
 ///
 /// # Errors
-/// Settings that do not go together, a lens that the target does not have, or `edges` in a program that does not count
+/// Settings that conflict, a lens that the target does not have, or `edges` in a program that does not count
 /// them.
 pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
     let is_signal = |name: &String| SIGNALS.iter().any(|(signal, _)| signal == name);
-    let lenses = setup.lenses.iter().rposition(|name| !is_signal(name)).map_or(0, |last| last + 1);
-    if lenses == setup.lenses.len() {
+    let last_lens = setup.lenses.iter().rposition(|name| !is_signal(name));
+    let (lenses, signal_names) = setup.lenses.split_at(last_lens.map_or(0, |last| last + 1));
+    if signal_names.is_empty() {
         return target.open(setup);
     }
-    if setup.lenses[lenses..].iter().any(|name| name == EDGES) && misrule_edges::count() == 0 {
+    if signal_names.iter().any(|name| name == EDGES) && misrule_edges::count() == 0 {
         let how = "MISRULE_EDGES=CRATES RUSTC_WRAPPER=$PWD/fuzzer/edges/rustc cargo build --release --target-dir target/edges";
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
     }
-    let run = target.open(&Setup { lenses: setup.lenses[..lenses].to_vec(), ..setup.clone() })?;
-    let (signals, vocabulary) = (setup.lenses.iter().enumerate().skip(lenses), run.about().vocabulary);
-    let signals =
-        signals.filter_map(|(at, name)| Some((at as u8, named(name, setup, vocabulary)?))).collect();
+    let run = target.open(&Setup { lenses: lenses.to_vec(), ..setup.clone() })?;
+    let vocabulary = run.about().vocabulary;
+    let mut signals = Signals::new();
+    for (at, name) in (lenses.len()..).zip(signal_names) {
+        signals.extend(named(name, setup, vocabulary).map(|signal| (at as u8, signal)));
+    }
     Ok(Box::new(Signalled { run, signals, on: false }))
 }
 

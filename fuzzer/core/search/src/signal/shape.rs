@@ -1,16 +1,17 @@
 //! `shape`: what a step did, in terms that every target has.
 //!
-//! A shape is the kind of input, the kinds of messages sent, whether a client was answered, the order of the kinds of disk
-//! operations, whether the call was cut short, and whether data was unsynced or lost by the last crash. A second facet
-//! counts answers, so that the search also reaches states that take long to grow, such as the first compaction.
+//! A shape is the kind of input, the kinds of messages sent, whether a client was answered, the order of the
+//! kinds of disk operations, whether the call was cut short, and whether data was unsynced or lost by the
+//! last crash. A second facet counts answers, so that the search also reaches states that take long to grow,
+//! such as the first compaction.
 
 use super::{Emit, Signal};
-use crate::recipe::input_kind;
+use crate::step::input_kind;
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Enabled, KeepShape, Report, Vocabulary, bits, mix};
+use misrule_world::{Choice, Enabled, Keep, KeepShape, Report, Vocabulary, bits, mix};
 use std::rc::Rc;
 
-/// The facet of sizes.
+/// The facet of sizes: how many requests were answered.
 pub(super) const GROWTH: u8 = 1;
 
 /// What a crash did to unsynced data.
@@ -26,8 +27,20 @@ enum Loss {
 struct Disk {
     /// Units that were not synced after the node's last step.
     unsynced: u16,
-    /// Of its last crash.
+    /// What its last crash lost.
     loss: Loss,
+}
+
+impl Disk {
+    fn lost_by(self, keep: Keep) -> Loss {
+        match keep.within(self.unsynced).shape() {
+            KeepShape::All => Loss::Nothing,
+            KeepShape::Prefix(kept) if kept >= self.unsynced => Loss::Nothing,
+            KeepShape::Prefix(0) => Loss::All,
+            _ if self.unsynced == 0 => Loss::Nothing,
+            _ => Loss::Part,
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -44,7 +57,8 @@ impl Shape {
     }
 }
 
-/// Hashes of a vocabulary's names. A shape keeps its code in a build that has other names too, or another order.
+/// Hashes of a vocabulary's names. With them, a shape keeps its code in a build that adds names or reorders
+/// them.
 #[derive(Debug, Default)]
 struct Names {
     kinds: Vec<u64>,
@@ -77,8 +91,9 @@ impl Names {
             Choice::Request { operation, .. } => hash(&self.operations, operation),
             _ => input_kind(choice).into(),
         };
-        bits(sent)
-            .fold(mix(input ^ choice.kind() as u64), |sum, kind| sum.wrapping_add(hash(&self.kinds, kind)))
+        let input = mix(input ^ choice.kind() as u64);
+        // A sum, so that the order of the kinds in the vocabulary does not matter.
+        bits(sent).fold(input, |sum, kind| sum.wrapping_add(hash(&self.kinds, kind)))
     }
 }
 
@@ -91,36 +106,34 @@ impl Signal for Shape {
     }
 
     fn step(&mut self, enabled: &Enabled, report: &mut Report, emit: Emit) {
-        let (last, choice) = (enabled.last(), report.choice);
+        let last = enabled.last();
+        let choice = report.choice;
         if let Choice::Crash { node, keep } | Choice::CrashAt { node, keep, .. } = choice {
             let disk = &mut self.disks[usize::from(node)];
-            disk.loss = match keep.within(disk.unsynced).shape() {
-                KeepShape::All => Loss::Nothing,
-                KeepShape::Prefix(kept) if kept >= disk.unsynced => Loss::Nothing,
-                KeepShape::Prefix(0) => Loss::All,
-                _ if disk.unsynced == 0 => Loss::Nothing,
-                _ => Loss::Part,
-            };
+            disk.loss = disk.lost_by(keep);
         }
         let Some(node) = last.node.map(usize::from) else { return };
-        let (disk, is_start) = (&mut self.disks[node], matches!(choice, Choice::Restart { .. }));
+        let disk = &mut self.disks[node];
+        let is_start = matches!(choice, Choice::Restart { .. });
         let damage = if is_start {
             disk.loss as u64
         } else {
-            u64::from(last.writes >= 3 && !last.died && disk.unsynced > 0)
+            let writes_over_unsynced = last.writes >= 3 && !last.died && disk.unsynced > 0;
+            u64::from(writes_over_unsynced)
         };
         disk.unsynced = enabled.unsynced[node];
         // If the call was cut short, only the disk matters.
         let call = if last.died {
             u64::from(is_start)
         } else {
-            self.names.of(choice, last.sent) << 2 ^ u64::from(last.answered) << 1 ^ u64::from(last.refused)
+            let names = self.names.of(choice, last.sent);
+            (names << 2) ^ (u64::from(last.answered) << 1) ^ u64::from(last.refused)
         };
-        emit.key(report, 0, call.rotate_left(36) ^ u64::from(last.disk) << 2 ^ damage);
+        emit.key(report, 0, call.rotate_left(36) ^ (u64::from(last.disk) << 2) ^ damage);
         let grows = if enabled.clients > 0 { last.answered } else { last.writes > 0 };
         if grows {
             self.size += 1;
-            // Four cells for each doubling.
+            // Four cells for each doubling, or every size would be new coverage.
             if self.size.trailing_zeros() + 2 >= self.size.ilog2() {
                 emit.key(report, GROWTH, self.size.into());
             }

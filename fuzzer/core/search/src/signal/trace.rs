@@ -1,8 +1,8 @@
 //! `trace`: sequences of events, as published tools count them.
 //!
-//! The baseline `trace` of `ModelFuzz` (Gulcan et al. 2025, section 5) hashes the event trace of a whole execution,
-//! so that nearly every execution is new. The last few events instead are a k-path, of which there are finitely
-//! many.
+//! The baseline `trace` of `ModelFuzz` (Gulcan et al. 2025, section 5) hashes the event trace of a whole
+//! execution, so nearly every execution is new. Here a key is the last few events, a k-path, and there are
+//! only finitely many of those.
 
 use super::event::{BITS, event};
 use super::{Emit, Signal};
@@ -27,8 +27,9 @@ impl Signal for Trace {
     fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
         let (node, code) = event(report);
         let node = node.map_or(0, |node| u64::from(node) + 1) & ((1 << NODE) - 1);
-        let all = (1 << (EVENTS * (BITS + NODE))) - 1;
-        self.last = ((self.last << (BITS + NODE)) | (node << BITS) | u64::from(code)) & all;
+        let newest = (node << BITS) | u64::from(code);
+        let mask = (1 << (EVENTS * (BITS + NODE))) - 1;
+        self.last = ((self.last << (BITS + NODE)) | newest) & mask;
         emit.key(report, 0, self.last);
     }
 

@@ -1,13 +1,15 @@
 //! How long the tasks of a strategy are.
 
-/// How a campaign is divided into tasks. They are short at first, because most bugs fall soon, and grow to seconds.
+/// How a campaign is divided into tasks. They are short at first, because most bugs fall soon, and grow to
+/// seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Division {
     /// One task: the strategy keeps all that it learns to itself, or goes through its schedules in one order.
     Whole,
     /// For strategies that learn nothing.
     Long,
-    /// A shard learns what the others have found only two generations later, so guided tasks grow slowly.
+    /// For guided strategies. A shard sees the others' finds only two generations later, so these tasks start
+    /// short and grow slowly.
     Short,
     /// The same after a first generation of [`WARM_UP`] steps.
     WarmingUp,
@@ -17,6 +19,7 @@ pub(crate) enum Division {
 const WARM_UP: u64 = 500_000;
 /// Generations after which short tasks double.
 const DOUBLES_EVERY: u32 = 8;
+/// Bounds of a task's steps.
 const SHORTEST: u64 = 12_500;
 const LONGEST: u64 = 3_200_000;
 
@@ -32,12 +35,13 @@ impl Division {
         }
     }
 
-    /// The most executions and steps of a task. Those of processes are far slower, and a task that is stopped must run again.
+    /// The most executions and steps of a task. Processes get short tasks: they are far slower, and a task
+    /// that is stopped must run again.
     pub(crate) fn longest(self, has_processes: bool) -> (u64, u64) {
         if has_processes && self != Self::Whole { (100, 20_000) } else { (u64::MAX, u64::MAX) }
     }
 
-    /// Executions of a task, in a campaign that counts them.
+    /// Executions of a task, in a campaign that counts them. They double five times.
     pub(crate) fn executions(self, generation: u32) -> u64 {
         if self == Self::Whole { u64::MAX } else { 100 << (generation - 1).min(5) }
     }

@@ -1,10 +1,10 @@
 //! `exhaustive`: every schedule within a bound, once; then the campaign ends.
 //!
-//! After Emmi, Qadeer, Rakamaric 2011, "Delay-Bounded Scheduling", section 3: a deterministic scheduler says what
-//! runs, and a schedule may delay it so that the next one in its order runs instead, at most so often in all. Here
-//! the scheduler goes round the nodes: messages and local steps first, then requests, repairs and timers, so that
-//! without a delay the system works undisturbed. Passing over `n` enabled choices costs `n` delays; a fault costs
-//! one.
+//! After Emmi, Qadeer, Rakamaric 2011, "Delay-Bounded Scheduling", section 3: a deterministic scheduler says
+//! what runs. A schedule may delay that choice, so that the next one in the scheduler's order runs instead,
+//! up to a bound on all delays. Here the scheduler goes round the nodes: messages and local steps first, then
+//! requests, repairs and timers. So without a delay the system works undisturbed. Skipping `n` enabled
+//! choices costs `n` delays, and a fault costs one.
 
 use super::{Plan, Strategy};
 use crate::archive::Archive;
@@ -23,18 +23,20 @@ const REQUESTS: u32 = 2;
 #[derive(Clone, Copy, Debug)]
 struct Level {
     chosen: u16,
-    /// Choices in the scheduler's order, before the faults.
+    /// How many options are in the scheduler's order. The faults follow them.
     ordered: u16,
+    /// How many options there are, faults included.
     all: u16,
 }
 
 impl Level {
+    /// The delays that an option costs.
     fn cost(self, option: u16) -> u32 {
         if option < self.ordered { u32::from(option) } else { 1 }
     }
 }
 
-/// Kinds of faults that are asked for.
+/// The kinds of faults that the profile draws.
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 struct Asked {
@@ -44,12 +46,12 @@ struct Asked {
     cut: bool,
 }
 
-/// Depth-first enumeration, one execution a schedule.
+/// Depth-first enumeration. Each execution runs one schedule.
 pub(super) struct Exhaustive {
     faults: Asked,
     steps: u32,
     levels: Vec<Level>,
-    /// How many steps of the execution that runs are chosen.
+    /// How many steps of the current execution are chosen.
     depth: usize,
     requests: u32,
     /// The node after the one that ran last.
@@ -77,7 +79,8 @@ impl Exhaustive {
         }
     }
 
-    /// Lists what can run, in the scheduler's order and faults last; returns how many are no faults.
+    /// Lists the enabled choices in the scheduler's order, and then the faults. Returns how many come before
+    /// the faults.
     fn list(&mut self, enabled: &Enabled) -> u16 {
         let mut out = std::mem::take(&mut self.options);
         out.clear();
@@ -105,6 +108,7 @@ impl Exhaustive {
     /// Goes to the next schedule; false when there is none.
     fn advance(&mut self) -> bool {
         let mut spent: u32 = self.levels.iter().map(|level| level.cost(level.chosen)).sum();
+        assert!(spent <= DELAYS, "a schedule stays within its delays");
         while let Some(mut level) = self.levels.pop() {
             spent -= level.cost(level.chosen);
             let more = (level.chosen + 1..level.all).find(|next| spent + level.cost(*next) <= DELAYS);
@@ -122,17 +126,20 @@ impl Exhaustive {
 fn deliveries(to: NodeId, enabled: &Enabled, with: &mut dyn FnMut(MessageId)) {
     for from in 0..enabled.nodes {
         let next = enabled.links.waiting(from, to).take(enabled.reach(from, to).into());
-        next.for_each(|(id, _)| with(id));
+        for (id, _) in next {
+            with(id);
+        }
     }
 }
 
-/// A request of each operation at each running node. Arguments are the same in each schedule.
+/// A request of each operation at each running node. Arguments come from a fixed seed, so that a prefix of a
+/// schedule repeats exactly.
 fn requests(nodes: impl Iterator<Item = NodeId>, enabled: &Enabled, out: &mut Vec<Choice>) {
     for node in nodes.filter(|node| enabled.is_up(*node)) {
         for (operation, (_, argument)) in enabled.operations.iter().enumerate() {
-            let (operation, mut same) = (operation as u8, Rng::new(0));
+            let operation = operation as u8;
             let Some(client) = enabled.asks(operation, |_| 0) else { continue };
-            let argument = draw_argument(*argument, node, enabled, &mut same);
+            let argument = draw_argument(*argument, node, enabled, &mut Rng::new(0));
             out.push(Choice::Request { node, operation, argument, client });
         }
     }
@@ -160,7 +167,9 @@ fn faults(asked: Asked, enabled: &Enabled, out: &mut Vec<Choice>) {
 
 impl Strategy for Exhaustive {
     fn plan(&mut self, _archive: &Archive, _rng: &mut Rng) -> Plan {
-        (self.depth, self.requests, self.turn) = (0, 0, 0);
+        self.depth = 0;
+        self.requests = 0;
+        self.turn = 0;
         Plan::fresh(self.steps, 0)
     }
 
@@ -168,7 +177,7 @@ impl Strategy for Exhaustive {
         let enabled = run.enabled();
         let ordered = self.list(enabled);
         if ordered == 0 {
-            // All that is left to do is to break things.
+            // Only faults are left.
             return None;
         }
         if self.depth == self.levels.len() {

@@ -1,13 +1,29 @@
 //! `frontier`: returns to rare steps, and branches there with faults aimed at them.
 //!
-//! After Go-Explore (Ecoffet et al. 2021, "First return, then explore"). This file only divides the budget; the scheduler and
-//! the mutators are in `afl`.
+//! After Go-Explore (Ecoffet et al. 2021, "First return, then explore"). This file only divides the budget;
+//! the scheduler and the mutators are in `afl`.
 
-use super::{Context, Part, Plan, Source, Strategy, steps_cost};
+use super::{Context, Plan, Source, Strategy, steps_cost};
 use crate::archive::Archive;
 use misrule_engine::Execution;
 use misrule_world::{Choice, Rng, Run};
 use std::ops::ControlFlow;
+
+/// A part of `frontier` that a variant leaves out, to measure what it is worth.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part {
+    /// Preferring rare cells.
+    Picking,
+    /// The mutator `extend`.
+    Extension,
+    /// Nearly all executions from the start.
+    Random,
+    /// Kicks, aimed faults and splices.
+    Mutants,
+    /// Branches of several lengths.
+    Suffixes,
+    Snapshots,
+}
 
 pub(super) struct Frontier {
     steps_max: u32,
@@ -26,8 +42,9 @@ impl Frontier {
 
 impl Strategy for Frontier {
     fn plan(&mut self, archive: &Archive, _rng: &mut Rng) -> Plan {
-        let is_root = self.cost_of_roots * self.parts <= self.cost || !archive.has_recipes();
-        Plan { source: if is_root { Source::Root } else { Source::Mutant }, ..Plan::fresh(self.steps_max, 0) }
+        let roots_are_due = self.cost_of_roots * self.parts <= self.cost;
+        let source = if roots_are_due || !archive.has_recipes() { Source::Root } else { Source::Mutant };
+        Plan { source, ..Plan::fresh(self.steps_max, 0) }
     }
 
     /// Recipes draw all its choices.
@@ -38,7 +55,9 @@ impl Strategy for Frontier {
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()> {
         let cost = u64::from(steps_cost(run));
         self.cost += cost;
-        self.cost_of_roots += if plan.source == Source::Root { cost } else { 0 };
+        if plan.source == Source::Root {
+            self.cost_of_roots += cost;
+        }
         ControlFlow::Continue(())
     }
 }

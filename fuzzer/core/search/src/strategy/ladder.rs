@@ -1,6 +1,6 @@
-//! Equal shares of steps or of cost for each of several alternatives.
+//! The ladder of execution lengths, and equal shares of steps for its rungs.
 
-/// Shares steps, or what they cost, equally between arms: the arm that has used the fewest comes next.
+/// Shares steps equally among alternatives, its arms. The arm that has used the fewest comes next.
 #[derive(Clone, Debug)]
 pub(super) struct EqualShares {
     used: Vec<u64>,
@@ -18,11 +18,13 @@ impl EqualShares {
     }
 
     pub(super) fn charge(&mut self, arm: usize, used: u64) {
+        // An execution without steps must cost something too, or its arm would run for ever.
         self.used[arm] += used.max(1);
     }
 }
 
-/// Lengths of random executions: the best length differs a thousandfold between targets, and no length fits all.
+/// Lengths of random executions: the best length differs a thousandfold between targets, and no length fits
+/// all.
 const LENGTHS: [u32; 7] = [30, 100, 300, 1_000, 3_000, 10_000, 30_000];
 
 /// The lengths of the ladder that are no longer than `steps_max`; at least one.

@@ -1,8 +1,8 @@
-//! `mixed`: shares of the cost for strategies that find different bugs.
+//! `mixed`: divides the cost among strategies that find different bugs.
 //!
-//! No strategy is best for every bug. One that has a sixteenth of the cost needs about 16 times as long as it would alone in a long
-//! campaign, and its share never depends on what was found so far. Most bugs fall to `rounds` at once, so the first generation hardly pays
-//! for guidance.
+//! No strategy is best for every bug. In a long campaign, one with a sixteenth of the cost needs about 16
+//! times as long as it would alone, and its share never depends on what was found so far. Cost is counted in
+//! steps, with no factor for each strategy: such factors differ between targets.
 
 use super::frontier::Frontier;
 use super::pct::Pct;
@@ -16,7 +16,7 @@ use std::ops::ControlFlow;
 
 struct Member {
     strategy: Box<dyn Strategy>,
-    /// Its share of the cost, in 32nds.
+    /// Its share of the cost, out of [`SHARES`].
     share: u64,
     spent: u64,
     /// Its next execution, if it plans ahead.
@@ -26,7 +26,8 @@ struct Member {
 impl Member {
     /// The member with the lowest value runs next.
     fn due(&self) -> u64 {
-        (self.spent + self.planned.as_ref().map_or(0, |plan| plan.tail.into())) / self.share
+        let planned = self.planned.as_ref().map_or(0, |plan| u64::from(plan.tail));
+        (self.spent + planned) / self.share
     }
 }
 
@@ -39,24 +40,31 @@ pub(super) struct Mixed {
 
 /// The position of `frontier`, the only member that learns from lenses.
 const GUIDED: usize = 0;
-/// Members from this position on plan ahead, and wait until their share covers the plan. One of their long executions would otherwise
-/// take a third of a short task.
+/// Members from this position on plan ahead, and wait until their share covers the plan. One of their long
+/// executions would otherwise take a third of a short task.
 const FIRST_WALK: usize = 2;
 
 /// A step that lenses look at costs about as much as this many others.
 const LOOK: u64 = 2;
 
+/// The sum of all shares.
+const SHARES: u64 = 32;
+
 impl Mixed {
     pub(super) fn new(cx: Context) -> Self {
         let Context { faults, steps_max, .. } = cx;
         let member = |share, strategy| Member { strategy, share, spent: 0, planned: None };
-        let (guided, walks) = if cx.generation <= 1 { (2, 1) } else { (26, 2) };
+        // The first generation is mostly `rounds`: most bugs fall to it before guidance would pay for itself.
+        let is_warming_up = cx.generation <= 1;
+        let guided = if is_warming_up { 2 } else { 26 };
+        let walk = if is_warming_up { 1 } else { 2 };
         let members = [
             member(guided, Box::new(Frontier::new(cx))),
-            member(32 - guided - 2 * walks, Box::new(Rounds::new(faults, steps_max))),
-            member(walks, Box::new(Random::new(faults, steps_max))),
-            member(walks, Box::new(Pct::new(faults, steps_max))),
+            member(SHARES - guided - 2 * walk, Box::new(Rounds::new(faults, steps_max))),
+            member(walk, Box::new(Random::new(faults, steps_max))),
+            member(walk, Box::new(Pct::new(faults, steps_max))),
         ];
+        assert!(members.iter().all(|member| member.share > 0), "every strategy gets its turn");
         Self { members, now: GUIDED }
     }
 }
@@ -70,6 +78,7 @@ impl Strategy for Mixed {
         self.now = behind.map_or(GUIDED, |(at, _)| at);
         let member = &mut self.members[self.now];
         let plan = member.planned.take().unwrap_or_else(|| member.strategy.plan(archive, rng));
+        // Keys would only slow the other members down.
         Plan { keys: plan.keys && self.now == GUIDED, ..plan }
     }
 
@@ -79,7 +88,8 @@ impl Strategy for Mixed {
 
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()> {
         let member = &mut self.members[self.now];
-        member.spent += u64::from(steps_cost(run)) * if plan.keys { LOOK } else { 1 };
+        let factor = if plan.keys { LOOK } else { 1 };
+        member.spent += u64::from(steps_cost(run)) * factor;
         member.strategy.learn(plan, run)
     }
 }

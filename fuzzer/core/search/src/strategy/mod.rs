@@ -1,4 +1,4 @@
-//! Strategy: what runs next. One file a strategy; `docs/search.md` describes each.
+//! Strategies decide what runs next. Each has its own file, and `docs/search.md` describes them.
 
 mod baselines;
 mod division;
@@ -13,13 +13,14 @@ mod rounds;
 mod table;
 
 pub(crate) use division::Division;
-pub(crate) use rounds::{Disks, Rounds};
+pub(crate) use frontier::Part;
+pub(crate) use rounds::Rounds;
+pub(crate) use table::Mutants;
 pub use table::{Listens, STRATEGIES, StrategyEntry, VARIANTS};
-pub(crate) use table::{Mutants, Part};
 
 use crate::archive::Archive;
 use misrule_engine::Execution;
-use misrule_world::{Choice, FaultProfile, Key, Rng, Run};
+use misrule_world::{Choice, Enabled, FaultProfile, Key, Rng, Run};
 use std::ops::ControlFlow;
 
 /// Decides what runs next.
@@ -42,11 +43,11 @@ pub trait Strategy {
 pub struct Plan {
     /// Who makes the execution.
     pub source: Source,
-    /// How many steps to draw from the start; mutators decide that themselves.
+    /// How many steps to draw from the start. Mutants ignore it.
     pub tail: u32,
-    /// Which of the strategy's arms this is; meaningful to the strategy only.
+    /// Which of its alternatives the strategy chose, such as a length. Only the strategy reads it.
     pub arm: usize,
-    /// Whether lenses look at the execution. Where they do not, it is faster and shows nothing new.
+    /// Whether lenses look at the execution. Without them it is faster, but finds no coverage.
     pub keys: bool,
 }
 
@@ -62,13 +63,13 @@ pub enum Source {
 }
 
 impl Plan {
-    /// To draw so many steps from the start.
+    /// A plan to draw `tail` steps from the start.
     pub fn fresh(tail: u32, arm: usize) -> Self {
         Self { source: Source::Strategy, tail, arm, keys: true }
     }
 }
 
-/// What a strategy is made for.
+/// The arguments of a strategy's constructor.
 #[derive(Clone, Copy)]
 struct Context {
     faults: FaultProfile,
@@ -77,8 +78,20 @@ struct Context {
     without: Option<Part>,
 }
 
-/// What an execution has cost, in steps; at least 1. Taking up a snapshot costs more the deeper it is. Replays that make a snapshot
-/// are not counted: they depend on the worker.
+/// Whether the contract allows a choice in this state. Strategies pick no others.
+pub(crate) fn is_allowed(choice: Choice, enabled: &Enabled) -> bool {
+    match choice {
+        Choice::Crash { node, .. } => enabled.may_crash(node),
+        // The drawer may aim a crash point at any restart. The world decides whether it applies.
+        Choice::CrashAt { .. } => true,
+        _ => enabled.contract.allows(choice.kind()),
+    }
+}
+
+/// What an execution has cost, in steps; at least 1. Replays that make a snapshot are not counted, because
+/// they depend on the worker's cache.
 pub(crate) fn steps_cost(run: &Execution) -> u32 {
-    (run.steps() + if run.resumed > 0 { 30 + run.resumed / 24 } else { 0 }).max(1)
+    // An estimate: restoring a snapshot takes longer the deeper it is.
+    let restoring = if run.resumed > 0 { 30 + run.resumed / 24 } else { 0 };
+    (run.steps() + restoring).max(1)
 }

@@ -1,9 +1,10 @@
 //! `pct`: priorities that change at few points.
 //!
-//! After Burckhardt, Kothari, Musuvathi, Nagarakatte 2010, "A Randomized Scheduler with Probabilistic Guarantees of
-//! Failure Bugs", section 3: each thread has a random priority, the highest that is enabled runs, and at `d - 1`
-//! random steps the one that runs falls below all others. Here links and timers are the threads; the drawer picks
-//! between the kinds, and `d` is drawn for each execution, since nobody knows a bug's depth.
+//! After Burckhardt, Kothari, Musuvathi, Nagarakatte 2010, "A Randomized Scheduler with Probabilistic
+//! Guarantees of Finding Bugs", section 3: each thread has a random priority, the highest that is enabled
+//! runs, and at `d - 1` random steps the one that runs falls below all others. Here links and timers are the
+//! threads; the drawer picks between the kinds, and `d` is drawn for each execution, since nobody knows a
+//! bug's depth.
 
 use super::priority::Priorities;
 use super::random::Random;
@@ -20,7 +21,7 @@ const DEPTH_MAX: u32 = 8;
 pub(super) struct Pct {
     random: Random,
     priorities: Priorities,
-    /// Picks at which a priority still changes, the last one first.
+    /// The picks at which a priority has yet to fall. A stack: the earliest is the last.
     changes: Vec<u32>,
     picks: u32,
     /// How many steps are planned; 0 once priorities are drawn.
@@ -41,6 +42,7 @@ impl Pct {
     fn begin(&mut self, enabled: &Enabled, rng: &mut Rng) {
         let planned = std::mem::take(&mut self.planned);
         self.picks = 0;
+        // The lowest priorities are reserved for the change points.
         self.priorities.draw(enabled, u64::from(DEPTH_MAX), rng);
         self.changes.clear();
         let changes = rng.below(DEPTH_MAX);
@@ -64,10 +66,13 @@ impl Strategy for Pct {
         let drawn = self.random.pick(run, rng)?;
         let (choice, place) = self.priorities.instead(drawn, enabled);
         if let Some(place) = place {
-            // A change point at which a fault came waits for the next delivery or timer.
+            // If a fault came at a change point, the change waits for the next delivery or timer.
             while self.changes.last().is_some_and(|change| *change <= self.picks) {
                 self.changes.pop();
-                self.priorities.set(place, self.changes.len() as u64);
+                // Each change falls below the one before.
+                let priority = self.changes.len() as u64;
+                debug_assert!(priority < u64::from(DEPTH_MAX), "it falls below all drawn priorities");
+                self.priorities.set(place, priority);
             }
         }
         self.picks += 1;

@@ -1,5 +1,5 @@
-//! Priorities over what can run: links for deliveries, timers of nodes. The drawer says which kind of choice comes
-//! next, by weight, and the priorities which one of the kind: faults and requests cannot be starved.
+//! Priorities of links and timers, for `pct` and `pos`. The drawer picks the kind of choice by weight, and
+//! the priorities pick one of that kind. So faults and requests cannot starve.
 
 use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng, TIMERS_MAX, bits};
 
@@ -15,14 +15,15 @@ pub(super) struct Priorities {
 }
 
 impl Priorities {
-    /// Draws all anew. Priorities are at least `floor`, so that those below it can be given by hand.
+    /// Draws all priorities. They are at least `floor`, so that the caller can [set](Self::set) lower ones.
     pub(super) fn draw(&mut self, enabled: &Enabled, floor: u64, rng: &mut Rng) {
         self.nodes = usize::from(enabled.nodes);
         self.all.clear();
         self.all.resize_with(self.nodes * (self.nodes + TIMERS_MAX), || rng.next().max(floor));
     }
 
-    /// What runs instead of a drawn choice, and its place; a choice that is neither delivery nor timer runs itself.
+    /// The choice of the drawn kind with the highest priority, and its place. Only deliveries and timers are
+    /// replaced.
     pub(super) fn instead(&self, drawn: Choice, enabled: &Enabled) -> (Choice, Option<Place>) {
         match drawn {
             Choice::Deliver(id) => match self.link(enabled) {
@@ -62,16 +63,16 @@ impl Priorities {
 
     /// The timer to fire.
     fn timer(&self, enabled: &Enabled) -> Option<(Place, NodeId, u8)> {
-        let mut best: Option<(u64, Place, NodeId, u8)> = None;
+        let mut best: Option<(Place, NodeId, u8)> = None;
         for (node, timers) in enabled.timers.iter().enumerate() {
             for timer in bits(*timers) {
                 let place = self.place(node, timer);
-                if best.is_none_or(|(priority, ..)| self.all[place] > priority) {
-                    best = Some((self.all[place], place, node as NodeId, timer));
+                if best.is_none_or(|(highest, ..)| self.all[place] > self.all[highest]) {
+                    best = Some((place, node as NodeId, timer));
                 }
             }
         }
-        best.map(|(_, place, node, timer)| (place, node, timer))
+        best
     }
 
     fn place(&self, node: usize, timer: u8) -> Place {
@@ -79,9 +80,10 @@ impl Priorities {
     }
 }
 
-/// The message of the link; where links reorder, at a place that the drawn one makes random. It is never
-/// farther back than the drawn one, which the contract allows.
+/// The message to deliver from a link. If links reorder, the position of the drawn message makes it random.
+/// It is never farther back than the drawn one, so the contract allows it.
 fn next_message(link: Place, drawn: MessageId, enabled: &Enabled) -> Option<MessageId> {
+    debug_assert!(enabled.deliverable[link] > 0, "only a link with a deliverable message runs");
     let (from, to) = enabled.ends(link);
     let at = enabled.links.position(drawn)? % usize::from(enabled.deliverable[link].max(1));
     enabled.links.message(from, to, at)

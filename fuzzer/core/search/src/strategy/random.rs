@@ -7,17 +7,18 @@ use misrule_engine::{Drawer, Execution};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
-/// Where [calls are long](Enabled::has_long_calls), each execution makes timers and abandoned calls this many times rarer while there
-/// is something else to do. At their usual weight, a timer ends nearly every call.
+/// Where [calls are long](Enabled::has_long_calls), each execution makes timers and abandoned calls this many
+/// times rarer while there is something else to do. At their usual weight, a timer ends nearly every call.
 const RARER: [u32; 4] = [1, 8, 32, 32];
 
-/// The strong random walk.
+/// A random walk with weights that each execution draws.
 pub(super) struct Random {
     drawer: Drawer,
     lengths: Vec<u32>,
     shares: EqualShares,
+    /// Whether the next pick is the first of an execution.
     fresh: bool,
-    /// While messages or local steps wait, one of this many timers and abandoned calls that are drawn happens.
+    /// While messages or local steps wait, only one in this many drawn timers and abandoned calls happens.
     rarer: u32,
 }
 
@@ -57,8 +58,9 @@ impl Strategy for Random {
         self.begin(enabled, rng);
         loop {
             let choice = self.drawer.pick(enabled, rng)?;
-            let is_early = matches!(choice, Choice::Timer { .. } | Choice::Abandon { .. })
-                && enabled.waiting + enabled.locals_enabled > 0;
+            let may_end_a_call = matches!(choice, Choice::Timer { .. } | Choice::Abandon { .. });
+            let has_work = enabled.waiting + enabled.locals_enabled > 0;
+            let is_early = may_end_a_call && has_work;
             if self.rarer == 1 || !is_early || rng.chance(1, self.rarer) {
                 return Some(choice);
             }

@@ -2,14 +2,14 @@
 
 use super::baselines::{BonusMaxRl, Corpus, Mallory, ModelFuzz, Pos};
 use super::exhaustive::Exhaustive;
-use super::frontier::Frontier;
+use super::frontier::{Frontier, Part};
 use super::mixed::Mixed;
 use super::pct::Pct;
 use super::random::Random;
 use super::{Context, Division, Rounds, Strategy};
 use misrule_world::FaultProfile;
 
-/// What a strategy learns from where the user names no lens.
+/// What a strategy learns from if the user names no lens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listens {
     /// Nothing: keys would change nothing.
@@ -23,19 +23,10 @@ pub enum Listens {
 /// How a strategy changes kept schedules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mutants {
+    /// Branches from recipes, in `afl::branching`.
     Branches,
+    /// Edits lists of choices, in `mutate`.
     Edits,
-}
-
-/// A part of `frontier` that a variant leaves out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Part {
-    Picking,
-    Extension,
-    Random,
-    Mutants,
-    Suffixes,
-    Snapshots,
 }
 
 /// A strategy by its name.
@@ -59,7 +50,8 @@ impl StrategyEntry {
         STRATEGIES.iter().chain(&VARIANTS).find(|strategy| strategy.name == name)
     }
 
-    /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max` steps.
+    /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max`
+    /// steps.
     pub fn make(&self, faults: FaultProfile, steps_max: u32, generation: u32) -> Box<dyn Strategy> {
         (self.make)(Context { faults, steps_max, generation, without: self.without })
     }
@@ -92,6 +84,7 @@ const fn frontier(name: &'static str, about: &'static str, without: Option<Part>
     }
 }
 
+/// A published method that learns within one process, so its campaign is one task.
 const fn listening(to: &'static str, entry: StrategyEntry) -> StrategyEntry {
     StrategyEntry { listens: Listens::To(to), division: Division::Whole, ..entry }
 }

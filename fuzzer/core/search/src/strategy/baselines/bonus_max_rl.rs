@@ -1,9 +1,10 @@
 //! `bonus-max-rl`: tabular Q-learning with a bonus for states that were seldom visited.
 //!
-//! After Borgarelli, Enea, Majumdar, Nagendra 2024, "Reward Augmentation in Reinforcement Learning for Testing
-//! Distributed Systems", section 4 (BonusMaxRL): `Q(s,a) <- (1 - alpha) Q(s,a) + alpha max(1 / visits(s'), gamma
-//! max Q(s',.))`, from an optimistic 1. The state is the last keys of a lens; actions are the deliveries, timers
-//! and local steps that are enabled. The drawer picks faults and requests, and the table does not learn from them.
+//! After Borgarelli, Enea, Majumdar, Nagendra 2024, "Reward Augmentation in Reinforcement Learning for
+//! Testing Distributed Systems", section 4 (BonusMaxRL): `Q(s,a) <- (1 - alpha) Q(s,a) + alpha max(1 /
+//! visits(s'), gamma max Q(s',.))`, from an optimistic 1. The state is the last keys of a lens; actions are
+//! the deliveries, timers and local steps that are enabled. The drawer picks faults and requests, and the
+//! table does not learn from them.
 
 use crate::archive::Archive;
 use crate::strategy::random::Random;
@@ -47,6 +48,7 @@ impl BonusMaxRl {
         }
     }
 
+    /// The slot of an action's value in the current state.
     fn place(&self, choice: Choice) -> usize {
         let action = match choice {
             Choice::Deliver(id) => u64::from(id.from) << 8 | u64::from(id.to),
@@ -59,15 +61,16 @@ impl BonusMaxRl {
 
     /// The action with the highest value, and its slot. The drawn one wins ties.
     fn best(&self, drawn: Choice, enabled: &Enabled) -> (Choice, usize) {
-        let place = self.place(drawn);
-        let mut best = (self.deficits[place], drawn, place);
+        let mut best = drawn;
+        let mut best_place = self.place(drawn);
         actions(enabled, &mut |choice| {
             let place = self.place(choice);
-            if self.deficits[place] < best.0 {
-                best = (self.deficits[place], choice, place);
+            if self.deficits[place] < self.deficits[best_place] {
+                best = choice;
+                best_place = place;
             }
         });
-        (best.1, best.2)
+        (best, best_place)
     }
 
     /// Learns what the last action was worth, now that the highest value of its next state is known.
@@ -76,7 +79,9 @@ impl BonusMaxRl {
         let visits = self.visits[self.state as usize & (VISITS - 1)].max(1);
         let worth = (ONE / visits).max(highest / 100 * GAMMA);
         let before = ONE - self.deficits[last];
-        self.deficits[last] = ONE - (before / 100 * (100 - ALPHA) + worth / 100 * ALPHA);
+        let after = before / 100 * (100 - ALPHA) + worth / 100 * ALPHA;
+        debug_assert!(after <= ONE, "no value exceeds the optimistic start");
+        self.deficits[last] = ONE - after;
     }
 }
 
@@ -85,7 +90,9 @@ fn actions(enabled: &Enabled, with: &mut dyn FnMut(Choice)) {
     for (link, count) in enabled.deliverable.iter().enumerate() {
         if *count > 0 {
             let (from, to) = enabled.ends(link);
-            enabled.links.message(from, to, 0).map(Choice::Deliver).into_iter().for_each(&mut *with);
+            if let Some(first) = enabled.links.message(from, to, 0) {
+                with(Choice::Deliver(first));
+            }
         }
     }
     for node in 0..enabled.nodes {
@@ -144,7 +151,9 @@ mod tests {
             learner.reward(highest);
             ONE - learner.deficits[place]
         };
-        let (first, often, ahead) = (after(1, 0), after(100, 0), after(100, ONE));
+        let first = after(1, 0);
+        let often = after(100, 0);
+        let ahead = after(100, ONE);
         let near = |value: u32, hundredths: u32| value.abs_diff(ONE / 100 * hundredths) < ONE / 100;
         assert!(near(first, 100), "{first}");
         assert!(near(often, 80), "{often}");

@@ -1,7 +1,8 @@
 //! `corpus`: edits kept schedules as lists of choices, as fuzzers of programs edit bytes.
 //!
-//! After AFL, with the energy by rarity of `AFLFast` (Boehme, Pham, Roychoudhury 2016, "Coverage-based Greybox
-//! Fuzzing as Markov Chain", section 4). One to three edits make a mutant; then `random` draws some more steps.
+//! After AFL, with the energy by rarity of `AFLFast` (Boehme, Pham, Roychoudhury 2016, "Coverage-based
+//! Greybox Fuzzing as Markov Chain", section 4). One to three edits make a mutant; then `random` draws some
+//! more steps.
 
 use crate::archive::Archive;
 use crate::strategy::random::Random;
@@ -10,7 +11,7 @@ use misrule_engine::Execution;
 use misrule_world::{Choice, FaultProfile, Rng, Run};
 use std::ops::ControlFlow;
 
-/// Random executions get one in this many steps: they bring what there is to mutate.
+/// Random executions get one in this many steps. They supply the schedules to mutate.
 const PARTS: u64 = 10;
 
 pub(crate) struct Corpus {

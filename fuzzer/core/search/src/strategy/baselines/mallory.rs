@@ -1,12 +1,12 @@
 //! `mallory`: Q-learning over the timeline chooses kinds of faults within an execution.
 //!
-//! After Meng, Pirlea, Roychoudhury, Sergey 2023, "Greybox Fuzzing of Distributed Systems" (Mallory), section 4: an
-//! execution has some decisions; at each, a table tells from a summary of the timeline which kind of fault comes
-//! next, and a fault is punished when what follows has been seen before. Other choices are drawn by weight.
-//! The constants are those of the published code; its softmax over actions is left out, since at its temperature it
-//! is nearly uniform.
+//! After Meng, Pirlea, Roychoudhury, Sergey 2023, "Greybox Fuzzing of Distributed Systems" (Mallory), section
+//! 4. An execution has a few decisions. At each, a table maps a summary of the timeline to the next kind of
+//! fault. A fault is punished if no new coverage follows it. Other choices are drawn by weight. The constants
+//! are those of the published code; its softmax over actions is left out, since at its temperature it is
+//! nearly uniform.
 
-use super::News;
+use super::NewKeys;
 use crate::archive::Archive;
 use crate::strategy::random::Random;
 use crate::strategy::{Plan, Strategy};
@@ -14,7 +14,7 @@ use misrule_engine::Execution;
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultKind, FaultProfile, FaultWeights, Key, Rng, Run, mix};
 use std::ops::ControlFlow;
 
-/// Decisions in an execution: 30 seconds, one each 2.5.
+/// Decisions in an execution: the published runs take 30 seconds, and decide every 2.5.
 const DECISIONS: u32 = 12;
 /// Fewest steps between two decisions.
 const STEPS_MIN: u32 = 5;
@@ -31,7 +31,7 @@ const OFTEN: u32 = 8;
 /// States that are kept; those whose hashes agree in these bits share a row.
 const STATES: usize = 1 << 14;
 
-/// What can be chosen, and the weight that must not be 0 for it; `None` leaves the system alone.
+/// The actions, each with the weight that the profile must give it. `None` leaves the system alone.
 const ACTIONS: [Option<(ChoiceKind, FaultKind)>; 10] = [
     None,
     Some((ChoiceKind::Drop, FaultKind::Drop)),
@@ -48,7 +48,7 @@ const ACTIONS: [Option<(ChoiceKind, FaultKind)>; 10] = [
 /// Actions 1 to this one last until the next decision.
 const LASTING: usize = 3;
 
-/// Q-learning that picks nemeses.
+/// Q-learning that picks faults.
 pub(crate) struct Mallory {
     random: Random,
     profile: FaultProfile,
@@ -58,8 +58,9 @@ pub(crate) struct Mallory {
     /// The last key of the timeline.
     summary: u64,
     /// Whether a key was new since the last decision.
-    news: bool,
-    found: News,
+    has_new_key: bool,
+    new_keys: NewKeys,
+    /// Steps between two decisions.
     steps: u32,
     step: u32,
     /// State and action of the last decision.
@@ -69,13 +70,14 @@ pub(crate) struct Mallory {
 impl Mallory {
     pub(crate) fn new(faults: FaultProfile, steps_max: u32) -> Self {
         Self {
+            // Only the table picks faults.
             random: Random::new(FaultProfile::None, steps_max),
             profile: faults,
             faults: FaultWeights::default(),
             values: vec![[0; ACTIONS.len()]; STATES],
             summary: 0,
-            news: false,
-            found: News::default(),
+            has_new_key: false,
+            new_keys: NewKeys::default(),
             steps: STEPS_MIN,
             step: 0,
             last: None,
@@ -101,16 +103,17 @@ impl Mallory {
             best().nth(rng.below(best().count() as u32) as usize).unwrap_or(0)
         };
         self.last = Some((state, action));
-        self.news = false;
+        self.has_new_key = false;
         action
     }
 
     fn reward(&mut self, state: usize) {
         let Some((before, action)) = self.last else { return };
-        let reward = if self.news { 0 } else { SEEN };
+        let reward = if self.has_new_key { 0 } else { SEEN };
         let ahead = self.values[state].iter().max().copied().unwrap_or(0);
         let value = &mut self.values[before][action];
-        *value += (reward + ahead * GAMMA / 100 - *value) * ALPHA / 100;
+        let target = reward + ahead * GAMMA / 100;
+        *value += (target - *value) * ALPHA / 100;
     }
 
     /// The fault that is due now, if there is one and it is enabled.
@@ -135,15 +138,18 @@ impl Mallory {
 impl Strategy for Mallory {
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
         let plan = self.random.plan(archive, rng);
-        self.found.0.clear();
+        self.new_keys.0.clear();
         self.faults = self.profile.weights(rng);
         self.steps = (plan.tail / DECISIONS).max(STEPS_MIN);
-        (self.step, self.summary, self.news, self.last) = (0, 0, false, None);
+        self.step = 0;
+        self.summary = 0;
+        self.has_new_key = false;
+        self.last = None;
         plan
     }
 
     fn saw(&mut self, keys: &[Key], archive: &Archive) {
-        self.news |= self.found.saw(keys, archive);
+        self.has_new_key |= self.new_keys.saw(keys, archive);
         self.summary = keys.last().map_or(self.summary, |key| key.code);
     }
 
@@ -173,7 +179,7 @@ mod tests {
         for _ in 0..4_000 {
             let action = learner.decide(&mut rng);
             chosen[action] += 1;
-            learner.news = action == 4;
+            learner.has_new_key = action == 4;
         }
         // All but a part of the random decisions.
         assert!(chosen[4] > 4_000 * (90 - EPSILON) / 100, "{chosen:?}");

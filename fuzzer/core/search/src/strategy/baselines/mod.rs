@@ -18,9 +18,9 @@ use rustc_hash::FxHashSet;
 
 /// The keys of an execution that no earlier one had. The archive learns of them only when it ends.
 #[derive(Default)]
-struct News(FxHashSet<Key>);
+struct NewKeys(FxHashSet<Key>);
 
-impl News {
+impl NewKeys {
     /// Whether one of the keys of a step is new.
     fn saw(&mut self, keys: &[Key], archive: &Archive) -> bool {
         let before = self.0.len();

@@ -1,9 +1,9 @@
 //! `pos`: random priorities, drawn anew for what races with the step that runs.
 //!
-//! After Yuan, Yang, Gu 2018, "Partial Order Aware Concurrency Sampling", section 4 (POS): each pending event has a
-//! random priority, the highest runs, and those in a race with it draw anew. Here events are the first messages of
-//! links and the timers that are set, and two race when they are of the same node; the drawer picks between the
-//! kinds.
+//! After Yuan, Yang, Gu 2018, "Partial Order Aware Concurrency Sampling", section 4 (POS): each pending event
+//! has a random priority, the highest runs, and those in a race with it draw anew. Here events are the first
+//! messages of links and the timers that are set, and two race when they are of the same node; the drawer
+//! picks between the kinds.
 
 use crate::archive::Archive;
 use crate::strategy::priority::Priorities;
@@ -17,6 +17,7 @@ use std::ops::ControlFlow;
 pub(crate) struct Pos {
     random: Random,
     priorities: Priorities,
+    /// Whether the next pick is the first of an execution.
     fresh: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Which node clients ask.
 //!
-//! They try the round's actor, and keep asking every node that acted on its last request. That includes a deposed leader that has not
-//! heard of its successor.
+//! They try the round's actor, and keep asking every node that acted on its last request. That includes a
+//! deposed leader that has not heard of its successor.
 
 use super::Activity;
 use misrule_engine::Drawer;
@@ -29,7 +29,8 @@ impl Clients {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let known = rng.bit_of((self.serving | 1 << self.guess) & enabled.up);
+        let likely = self.serving | (1 << self.guess);
+        let known = rng.bit_of(likely & enabled.up);
         // Some requests go elsewhere: followers may serve reads, and some systems have no leader.
         let node = known.filter(|_| rng.chance(15, 16)).or_else(|| rng.bit_of(enabled.up))?;
         let choice = drawer.ask(kind, node, enabled, rng)?;
@@ -46,8 +47,8 @@ impl Clients {
             self.last_server = node;
         } else {
             self.serving &= !(1 << node);
-            self.guess =
-                rng.bit_of(self.serving & enabled.up).or_else(|| rng.bit_of(enabled.up)).unwrap_or(0);
+            let server = rng.bit_of(self.serving & enabled.up);
+            self.guess = server.or_else(|| rng.bit_of(enabled.up)).unwrap_or(0);
         }
     }
 }

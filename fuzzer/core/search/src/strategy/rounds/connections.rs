@@ -9,7 +9,7 @@ pub(super) struct Connections {
     broken: Vec<bool>,
     /// Whether a broken link holds its messages back instead of losing them.
     hold: bool,
-    /// Cuts and clogs that were compared with what is wanted: two for each link.
+    /// How far [`next`](Self::next) has come. It compares each link twice: its cut, then its clog.
     compared: usize,
 }
 
@@ -18,7 +18,8 @@ impl Connections {
     pub(super) fn open(&mut self, hold: bool, enabled: &Enabled) {
         self.broken.clear();
         self.broken.resize(enabled.links.all().len(), false);
-        (self.hold, self.compared) = (hold, 0);
+        self.hold = hold;
+        self.compared = 0;
     }
 
     /// Isolates a node, separates two groups of nodes, or breaks one link in one direction.
@@ -35,9 +36,11 @@ impl Connections {
         }
     }
 
-    /// Gives `actor` a bare majority, nearly always without `rival`: the actor can take over while its rival still serves clients.
+    /// Gives `actor` a bare majority, nearly always without `rival`: the actor can take over while its rival
+    /// still serves clients.
     pub(super) fn majority(&mut self, actor: NodeId, rival: NodeId, enabled: &Enabled, rng: &mut Rng) {
         let nodes = u32::from(enabled.nodes);
+        // With fewer nodes, a majority leaves nobody out.
         if nodes < 3 {
             return self.break_any(enabled, rng);
         }
@@ -46,13 +49,17 @@ impl Connections {
         while group.count_ones() <= nodes / 2 {
             group |= (1 << rng.below(nodes)) & !excluded;
         }
+        debug_assert_eq!(group.count_ones(), nodes / 2 + 1, "the majority is bare");
         self.separate(group, enabled);
     }
 
+    /// Breaks the links between the nodes of a bit set and all others, and opens the rest.
     fn separate(&mut self, group: u64, enabled: &Enabled) {
         for (from, links) in self.broken.chunks_mut(enabled.nodes.into()).enumerate() {
             for (to, broken) in links.iter_mut().enumerate() {
-                *broken = (group >> from ^ group >> to) & 1 != 0;
+                let has_sender = (group >> from) & 1 != 0;
+                let has_receiver = (group >> to) & 1 != 0;
+                *broken = has_sender != has_receiver;
             }
         }
     }
@@ -64,17 +71,19 @@ impl Connections {
 
     /// The next choice that makes a link match; `None` when all do.
     ///
-    /// Holding messages back needs no choice: the round does not deliver them. But if the contract bounds delays, a waiting
-    /// message stops all timers unless its link is clogged.
+    /// Holding messages back needs no choice: the round does not deliver them, and a clog would add steps
+    /// that the minimizer must remove. But if the contract bounds delays, a waiting message stops all timers
+    /// unless its link is clogged.
     pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
         let clogs = self.hold && enabled.contract.clock.delay.is_some();
         while let Some(broken) = self.broken.get(self.compared / 2) {
-            let (at, is_clog) = (self.compared / 2, self.compared % 2 == 1);
+            let at = self.compared / 2;
+            let is_clog = self.compared % 2 == 1;
             self.compared += 1;
             let link = &enabled.links.all()[at];
-            let (is, wanted) =
-                if is_clog { (link.clog.on, *broken && clogs) } else { (link.cut.on, *broken && !self.hold) };
-            if wanted != is {
+            let is_on = if is_clog { link.clog.on } else { link.cut.on };
+            let wanted = *broken && if is_clog { clogs } else { !self.hold };
+            if wanted != is_on {
                 let (from, to) = enabled.ends(at);
                 return Some(match (is_clog, wanted) {
                     (false, true) => Choice::Cut { from, to },

@@ -1,7 +1,8 @@
 //! Which message a round delivers next.
 //!
-//! A round mostly delivers its own messages. Those left over from earlier rounds are *late*: they wait at the front of their link, and
-//! arrive now and then. So the protocol makes progress, and old messages meet nodes that have moved on.
+//! A round mostly delivers its own messages. Those left over from earlier rounds are *late*: they wait at the
+//! front of their link, and arrive now and then. So the protocol makes progress, and old messages meet nodes
+//! that have moved on.
 
 use super::parameters::{MESSAGE_WEIGHT, Parameters};
 use misrule_engine::Drawer;
@@ -13,26 +14,30 @@ const LATE_MAX: u16 = 12;
 /// Remembers which messages are late.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Messages {
-    /// For each link, how many messages at its front are late. It is a count, so after a drop the next message moves up.
+    /// For each link, how many messages at its front are late. It is a count, so after a drop the next
+    /// message moves up.
     late: Vec<u16>,
     /// For each link, how many messages the current draw may take.
     candidates: Vec<u16>,
     /// Whether a round of this execution began with a timer set.
     has_timers: bool,
-    /// The node whose local steps wait until nothing else is left, and then half of the time for a later stage.
+    /// The slow node. Its local steps wait until nothing else is left, and then half of the time until a
+    /// later stage.
     slow: Option<NodeId>,
 }
 
 impl Messages {
     /// An execution begins: no message is late, and no node is slow.
     pub(super) fn begin(&mut self, enabled: &Enabled) {
-        (self.has_timers, self.slow) = (false, None);
+        self.has_timers = false;
+        self.slow = None;
         self.late.clear();
         self.late.resize(enabled.deliverable.len(), 0);
         self.candidates.resize(self.late.len(), 0);
     }
 
-    /// A round begins: waiting messages become late, up to [`late_max`] on each link. The slow node may change.
+    /// A round begins: waiting messages become late, up to [`late_max`] on each link. The slow node may
+    /// change.
     pub(super) fn begin_round(&mut self, parameters: &Parameters, enabled: &Enabled, rng: &mut Rng) {
         if rng.chance(1, 2) {
             self.slow = parameters.slow_node.hits(rng).then(|| rng.below(enabled.nodes.into()) as NodeId);
@@ -57,19 +62,19 @@ impl Messages {
         let postponed = self.slow.map_or(0, |node| enabled.locals[usize::from(node)].count_ones());
         let locals = enabled.locals_enabled - postponed;
         loop {
-            let late =
-                if parameters.deliver_late.hits(rng) { self.count(broken, enabled, u16::min) } else { 0 };
-            let messages = if late > 0 { late } else { self.count(broken, enabled, u16::saturating_sub) };
+            // `min` counts the late messages of a link, and `saturating_sub` the others.
+            let wants_late = parameters.deliver_late.hits(rng);
+            let late = if wants_late { self.count(broken, enabled, u16::min) } else { 0 };
+            let takes_late = late > 0;
+            let messages = if takes_late { late } else { self.count(broken, enabled, u16::saturating_sub) };
             let weights = messages * MESSAGE_WEIGHT + locals * parameters.local_weight;
+            // A number past the last message stands for a local step.
             let Some((link, at)) = self.candidate(rng.below(weights) / MESSAGE_WEIGHT) else {
-                if locals == 0 && rng.chance(1, 2) {
-                    return None;
-                }
-                let mut steps = std::iter::from_fn(|| drawer.of_kind(ChoiceKind::Local, enabled, rng));
-                return steps.find(|step| locals == 0 || step.caller() != self.slow);
+                return self.local(locals, drawer, enabled, rng);
             };
-            let first = if late > 0 { 0 } else { self.late[link] };
-            if late > 0 {
+            debug_assert!(enabled.deliverable[link] > 0, "a round picks only deliverable messages");
+            let first = if takes_late { 0 } else { self.late[link] };
+            if takes_late {
                 self.late[link] -= 1;
             } else if first < late_max(enabled) && parameters.delay.hits(rng) {
                 self.late[link] += 1;
@@ -80,9 +85,20 @@ impl Messages {
                 continue;
             }
             let (from, to) = enabled.ends(link);
+            // The contract bounds how far a message may overtake.
             let position = (first + at).min(enabled.contract.reach() - 1);
             return enabled.links.message(from, to, position.into()).map(Choice::Deliver);
         }
+    }
+
+    /// A local step. `prompt` counts those of all nodes but the slow one, which gets its turn only if there
+    /// are none.
+    fn local(&self, prompt: u32, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if prompt == 0 && rng.chance(1, 2) {
+            return None;
+        }
+        let mut steps = std::iter::from_fn(|| drawer.of_kind(ChoiceKind::Local, enabled, rng));
+        steps.find(|step| prompt == 0 || step.caller() != self.slow)
     }
 
     /// Sets the candidates of each link from its deliverable and its late messages, and returns their sum.
@@ -108,8 +124,8 @@ impl Messages {
     }
 }
 
-/// Newer messages must be able to overtake the late ones, and have room on the link. If the contract bounds delays, a late message
-/// would stop all timers.
+/// The most late messages on a link. Newer messages must be able to overtake them, and have room on the link.
+/// If the contract bounds delays, a late message would stop all timers.
 fn late_max(enabled: &Enabled) -> u16 {
     let contract = &enabled.contract;
     if contract.clock.delay.is_some() {
@@ -129,9 +145,11 @@ mod tests {
     fn the_slow_node_syncs_last_or_in_a_later_stage() {
         let target = misrule_small_raft::small_raft();
         let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
-        let (mut report, mut rng) = (Report::default(), Rng::new(1));
+        let mut report = Report::default();
+        let mut rng = Rng::new(1);
         run.reset(1, Watch::default(), &mut report);
-        let (mut messages, mut drawer) = (Messages::default(), Drawer::new(FaultProfile::Default));
+        let mut messages = Messages::default();
+        let mut drawer = Drawer::new(FaultProfile::Default);
         messages.begin(run.enabled());
         drawer.reset(run.enabled(), &mut rng);
         messages.slow = Some(0);

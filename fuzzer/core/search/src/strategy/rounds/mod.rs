@@ -1,22 +1,21 @@
 //! `rounds`: draws an execution round by round instead of step by step.
 //!
-//! A round restarts nodes, picks one as its *actor*, and sets who can talk to whom. It fires a timer of the actor until the actor
-//! reacts, and delivers the messages that follow. Then clients make requests, some of the resulting messages arrive, and a node may
-//! crash.
+//! A round restarts nodes, picks one as its *actor*, and sets who can talk to whom. It fires a timer of the
+//! actor until the actor reacts, and delivers the messages that follow. Then clients make requests, some of
+//! the resulting messages arrive, and a node may crash.
 
 mod clients;
 mod connections;
-mod disks;
 mod messages;
 mod parameters;
 mod patience;
 mod steering;
 
-use super::{Plan, Strategy};
+use super::{Plan, Strategy, is_allowed};
 use crate::archive::Archive;
+use crate::disks::Disks;
 use clients::Clients;
 use connections::Connections;
-pub(crate) use disks::Disks;
 use messages::Messages;
 use misrule_engine::{Drawer, Execution, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
@@ -32,24 +31,32 @@ const DELIVERIES_MAX: u32 = 150;
 
 /// Changes when a node reacts to an input: it sends, answers, writes, or enables a local step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Activity(u64, u32);
+struct Activity {
+    effects: u64,
+    locals: u32,
+}
 
 impl Activity {
     fn of(enabled: &Enabled) -> Self {
-        Self(enabled.totals.outputs + enabled.totals.writes, enabled.locals_enabled)
+        Self { effects: enabled.totals.outputs + enabled.totals.writes, locals: enabled.locals_enabled }
     }
 }
 
 /// The parts of a round, in order.
 #[derive(Clone, Copy, Debug)]
 enum Stage {
+    /// Restarts nodes that are down.
     Restart,
+    /// Cuts, heals, clogs and unclogs links until they are as the round wants them.
     Connect,
+    /// May set one of the target's random values.
     Draw,
     /// Fires this timer of the actor until the activity changes.
     Timer(Option<u8>, Activity),
+    /// Delivers the exchange that the timer started.
     Deliver,
     Request,
+    /// Delivers messages that the requests caused. More requests may follow.
     DeliverMore,
     Crash,
     /// Replaces `Crash`: all nodes lose power.
@@ -69,7 +76,7 @@ pub(crate) struct Rounds {
     connections: Connections,
     messages: Messages,
     clients: Clients,
-    /// Only where calls are long.
+    /// Only if calls are long. The search of other systems was tuned with clients that give up at once.
     patience: Option<Patience>,
     disks: Disks,
     actor: NodeId,
@@ -77,7 +84,7 @@ pub(crate) struct Rounds {
     last: NodeId,
     /// The choice that must come next: the call that a fault was just aimed at, or the restart of a reboot.
     follow_up: Option<Choice>,
-    /// Rounds after this one.
+    /// How many rounds follow this one.
     more: u32,
     stage: Stage,
     /// Choices that the stage may still make.
@@ -122,16 +129,21 @@ impl Rounds {
         }
         self.disks.observe(enabled);
         loop {
+            // The drawer expands some faults into several choices, and those come first.
             if let Some(choice) = self.drawer.rest(enabled) {
-                if self.drawer.faults().draws(choice.kind()) {
+                if self.draws(choice.kind()) {
                     return Some(choice);
                 }
                 continue;
             }
             match self.choose(enabled, rng) {
-                Some(choice) if self.drawer.faults().draws(choice.kind()) => {
-                    return Some(self.interrupt(choice, enabled, rng));
+                Some(choice) if self.draws(choice.kind()) => {
+                    let choice = self.interrupt(choice, enabled, rng);
+                    debug_assert!(self.draws(choice.kind()), "the profile excludes {choice:?}");
+                    debug_assert!(is_allowed(choice, enabled), "the contract excludes {choice:?}");
+                    return Some(choice);
                 }
+                // Not every stage looks at the profile.
                 Some(_) => {}
                 None => self.next_stage(enabled, rng)?,
             }
@@ -147,20 +159,29 @@ impl Rounds {
         self.messages.begin(enabled);
         self.disks.begin();
         self.actor = rng.below(enabled.nodes.into()) as NodeId;
-        (self.clients, self.last, self.follow_up) = (Clients::default(), self.actor, None);
+        self.last = self.actor;
+        self.follow_up = None;
+        self.clients = Clients::default();
         self.clients.last_server = self.actor;
-        // Messages may wait already, sent at boot or on the way to a cell. They get their turn before the first round makes them late.
+        // Messages may wait already, sent at boot or on the way to a cell. They get their turn before the
+        // first round makes them late.
         let deliveries = if enabled.waiting > 0 { few(rng) } else { 0 };
-        (self.more, self.stage, self.left) = (self.parameters.rounds, Stage::DeliverMore, deliveries);
+        self.more = self.parameters.rounds;
+        self.enter(Stage::DeliverMore, deliveries);
+    }
+
+    /// Starts a stage that may make this many choices.
+    fn enter(&mut self, stage: Stage, choices: u32) {
+        self.stage = stage;
+        self.left = choices;
     }
 
     /// Goes on to the next stage; `None` after the last round.
     fn next_stage(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
-        let has_more = matches!(self.stage, Stage::DeliverMore) && self.has_more_requests(rng);
-        (self.stage, self.left) = match self.stage {
+        match self.stage {
             Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
-                (Stage::Restart, enabled.nodes.into())
+                self.enter(Stage::Restart, enabled.nodes.into());
             }
             Stage::Restart => {
                 if let Some(patience) = &mut self.patience {
@@ -168,51 +189,72 @@ impl Rounds {
                 }
                 self.pick_actor(enabled, rng);
                 self.connect(enabled, rng);
-                self.messages.begin_round(&self.parameters, enabled, rng);
-                (Stage::Connect, u32::MAX)
+                self.enter_connect(enabled, rng);
             }
-            Stage::Connect => (Stage::Draw, rng.below(2)),
+            Stage::Connect => self.enter(Stage::Draw, rng.below(2)),
             Stage::Draw => {
                 let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
-                (Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX)
+                self.enter(Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX);
             }
-            Stage::Timer(..) if self.calm.keeps_actor() || self.parameters.settle.hits(rng) => {
-                (Stage::Deliver, DELIVERIES_MAX)
+            Stage::Timer(..) => {
+                let settles = self.calm.keeps_actor() || self.parameters.settle.hits(rng);
+                let deliveries = if settles { DELIVERIES_MAX } else { few(rng) };
+                self.enter(Stage::Deliver, deliveries);
             }
-            Stage::Timer(..) => (Stage::Deliver, few(rng)),
-            Stage::DeliverMore if !has_more => {
-                let crashes =
-                    self.calm.rounds == 0 && self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
-                if crashes && self.parameters.outage.hits(rng) {
-                    (Stage::Outage, enabled.nodes.into())
+            Stage::Deliver => self.enter_request(rng),
+            Stage::Request => {
+                let finishes = self.patience.as_ref().is_some_and(|patience| patience.finishes(rng));
+                let deliveries = if finishes { DELIVERIES_MAX } else { few(rng) };
+                self.enter(Stage::DeliverMore, deliveries);
+            }
+            Stage::DeliverMore => {
+                if self.has_more_requests(rng) {
+                    self.enter_request(rng);
                 } else {
-                    (Stage::Crash, crashes.into())
+                    self.enter_crash(enabled, rng);
                 }
             }
-            Stage::Deliver | Stage::DeliverMore => {
-                self.clients.guess = self.actor;
-                (Stage::Request, rng.below(self.parameters.requests + 1))
-            }
-            Stage::Request if self.patience.as_ref().is_some_and(|it| it.finishes(rng)) => {
-                (Stage::DeliverMore, DELIVERIES_MAX)
-            }
-            Stage::Request => (Stage::DeliverMore, few(rng)),
-        };
+        }
         Some(())
+    }
+
+    fn enter_connect(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        self.messages.begin_round(&self.parameters, enabled, rng);
+        // The stage ends by itself once all links match.
+        self.enter(Stage::Connect, u32::MAX);
+    }
+
+    fn enter_request(&mut self, rng: &mut Rng) {
+        // The actor's timer may have made it the leader.
+        self.clients.guess = self.actor;
+        self.enter(Stage::Request, rng.below(self.parameters.requests + 1));
+    }
+
+    /// A round without a crash passes through the stage too, with no choice to make.
+    fn enter_crash(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        let crashes = self.calm.rounds == 0 && self.happens(self.parameters.crash, ChoiceKind::Crash, rng);
+        if crashes && self.parameters.outage.hits(rng) {
+            self.enter(Stage::Outage, enabled.nodes.into());
+        } else {
+            self.enter(Stage::Crash, crashes.into());
+        }
     }
 
     /// Whether more requests follow in this round.
     fn has_more_requests(&mut self, rng: &mut Rng) -> bool {
-        self.patience.as_mut().is_some_and(|it| it.goes_on(rng)) || self.parameters.more_requests.hits(rng)
+        let system_answers = self.patience.as_mut().is_some_and(|patience| patience.goes_on(rng));
+        system_answers || self.parameters.more_requests.hits(rng)
     }
 
-    /// Whether a fault happens that has this chance in the default profile. Another profile scales the chance by the fault's weight.
+    /// Whether a fault happens that has this chance in the default profile. Another profile scales the chance
+    /// by the fault's weight.
     fn happens(&self, chance: Chance, fault: ChoiceKind, rng: &mut Rng) -> bool {
-        chance.0 > 0
-            && rng.chance(
-                chance.0 * self.drawer.faults().of_choice(fault),
-                Chance::WHOLE * self.usual.of_choice(fault),
-            )
+        if chance.0 == 0 {
+            return false;
+        }
+        let weight = self.drawer.faults().of_choice(fault);
+        let usual_weight = self.usual.of_choice(fault);
+        rng.chance(chance.0 * weight, Chance::WHOLE * usual_weight)
     }
 
     /// Mostly picks another node, one whose timer may fire if there is any.
@@ -223,7 +265,8 @@ impl Rounds {
         let timers = enabled.timers.iter().enumerate();
         let armed: u64 = timers.map(|(node, timers)| u64::from(*timers != 0) << node).sum();
         let candidates = if armed == 0 { enabled.up } else { armed };
-        self.actor = rng.bit_of(candidates & !(1 << self.actor)).unwrap_or(self.actor);
+        let others = candidates & !(1 << self.actor);
+        self.actor = rng.bit_of(others).unwrap_or(self.actor);
     }
 
     /// Decides who can talk to whom.
@@ -238,7 +281,8 @@ impl Rounds {
         }
         let hold = hold.hits(rng);
         self.connections.open(hold, enabled);
-        if !self.happens(partition, if hold { ChoiceKind::Clog } else { ChoiceKind::Cut }, rng) {
+        let fault = if hold { ChoiceKind::Clog } else { ChoiceKind::Cut };
+        if !self.happens(partition, fault, rng) {
             return;
         }
         if majority.hits(rng) {
@@ -253,13 +297,16 @@ impl Rounds {
         self.left = self.left.checked_sub(1)?;
         match self.stage {
             Stage::Restart if rng.chance(7, 8) => self.drawer.of_kind(ChoiceKind::Restart, enabled, rng),
+            // Sometimes nodes stay down for another round.
             Stage::Restart => None,
             Stage::Connect => self.connections.next(enabled),
             Stage::Draw => self.drawer.of_kind(ChoiceKind::Draw, enabled, rng),
             Stage::Timer(timer, before) => {
-                let timer =
-                    timer.filter(|timer| enabled.timers[usize::from(self.actor)] & 1 << timer != 0)?;
-                (Activity::of(enabled) == before).then_some(Choice::Timer { node: self.actor, timer })
+                let timer = timer?;
+                let is_set = enabled.timers[usize::from(self.actor)] & (1 << timer) != 0;
+                // A node that counts ticks reacts only after several.
+                let has_reacted = Activity::of(enabled) != before;
+                (is_set && !has_reacted).then_some(Choice::Timer { node: self.actor, timer })
             }
             Stage::Deliver | Stage::DeliverMore if enabled.waiting + enabled.locals_enabled == 0 => None,
             Stage::Deliver | Stage::DeliverMore => {
@@ -280,7 +327,7 @@ impl Rounds {
     /// A message or a local step; sometimes a reboot or a timer.
     fn deliver(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         if self.happens(self.parameters.reboot, ChoiceKind::Crash, rng) && enabled.may_crash(self.last) {
-            let restarts = self.drawer.faults().draws(ChoiceKind::Restart);
+            let restarts = self.draws(ChoiceKind::Restart);
             self.follow_up = restarts.then_some(Choice::Restart { node: self.last });
             return Some(draw_power_loss(self.last, enabled, rng));
         }
@@ -298,41 +345,58 @@ impl Rounds {
         if happens { self.drawer.of_kind(fault, enabled, rng) } else { None }
     }
 
-    /// A request or a retry. If all clients wait, an operator asks or a client retries or gives up. Where calls are long, a client
-    /// does that only when its patience has run out.
+    /// A request, a retry, or a client that gives up.
     fn request(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if enabled.clients_waiting != 0 && !enabled.asks_once && self.parameters.retry.hits(rng) {
-            self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng)
-        } else if let Some(patience) = &self.patience {
-            let Some(client) = patience.overdue(enabled) else {
-                return match patience.server(enabled, rng) {
-                    Some(node) => self.drawer.ask(ChoiceKind::Request, node, enabled, rng),
-                    None => self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng),
-                };
-            };
-            if !enabled.asks_once && !self.parameters.give_up.hits(rng) {
-                return rng.bit_of(enabled.up).map(|node| Choice::Retry { node, client });
-            }
-            self.left += 1;
-            Some(Choice::Abandon { client })
-        } else if enabled.clients > 0 && enabled.clients_free() == 0 {
-            if enabled.operators != 0
-                && rng.chance(1, 2)
-                && let Some(request) = self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
-            {
-                return Some(request);
-            }
-            if !enabled.asks_once && !self.parameters.give_up.hits(rng) {
-                return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
-            }
-            self.left += 1;
-            self.drawer.of_kind(ChoiceKind::Abandon, enabled, rng)
-        } else {
-            self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
+        let may_retry = enabled.clients_waiting != 0 && !enabled.asks_once;
+        if may_retry && self.parameters.retry.hits(rng) {
+            return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
         }
+        if let Some(patience) = &self.patience {
+            if let Some(client) = patience.overdue(enabled) {
+                return self.end_wait(client, enabled, rng);
+            }
+            if let Some(node) = patience.server(enabled, rng) {
+                return self.drawer.ask(ChoiceKind::Request, node, enabled, rng);
+            }
+        } else if enabled.clients > 0 && enabled.clients_free() == 0 {
+            return self.unblock(enabled, rng);
+        }
+        self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
     }
 
-    /// Returns the choice, or a fault that is aimed at it; then the choice comes next.
+    /// A patient client has waited long enough, and retries or gives up.
+    fn end_wait(&mut self, client: u8, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if self.retries(enabled, rng) {
+            return rng.bit_of(enabled.up).map(|node| Choice::Retry { node, client });
+        }
+        // Giving up only frees the client, so it does not count as one of the stage's requests.
+        self.left += 1;
+        Some(Choice::Abandon { client })
+    }
+
+    /// All clients wait. So an operator asks, or a client retries or gives up.
+    fn unblock(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if enabled.operators != 0
+            && rng.chance(1, 2)
+            && let Some(request) = self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
+        {
+            return Some(request);
+        }
+        if self.retries(enabled, rng) {
+            return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
+        }
+        // As in `end_wait`, giving up is no request.
+        self.left += 1;
+        self.drawer.of_kind(ChoiceKind::Abandon, enabled, rng)
+    }
+
+    /// Whether a waiting client retries instead of giving up. Mostly it does: abandoned calls slow down the
+    /// history checker.
+    fn retries(&self, enabled: &Enabled, rng: &mut Rng) -> bool {
+        !enabled.asks_once && !self.parameters.give_up.hits(rng)
+    }
+
+    /// Returns the choice, or a fault that is aimed at it. After a fault, the choice comes next.
     fn interrupt(&mut self, choice: Choice, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let Some(node) = choice.caller() else { return choice };
         self.last = node;

@@ -1,4 +1,4 @@
-//! What an execution of `rounds` is like: every parameter with its range.
+//! The parameters that an execution of `rounds` draws, and their ranges.
 
 use misrule_world::Rng;
 
@@ -35,7 +35,8 @@ pub(super) struct Parameters {
     pub(super) requests: u32,
     /// A request is the retry of a waiting client.
     pub(super) retry: Chance,
-    /// When all clients wait, one gives up instead of retrying. History checkers never see the answer to an abandoned call.
+    /// When all clients wait, one gives up instead of retrying. History checkers never see the answer to an
+    /// abandoned call.
     pub(super) give_up: Chance,
     /// Requests and their deliveries are followed by more of them in the same round.
     pub(super) more_requests: Chance,
@@ -45,7 +46,8 @@ pub(super) struct Parameters {
     pub(super) crash_last: Chance,
     /// That crash hits every node, as far as the contract allows.
     pub(super) outage: Chance,
-    /// The node that ran last crashes and restarts between two deliveries, so it gets the replies to what it sent before.
+    /// The node that ran last crashes and restarts between two deliveries, so it gets the replies to what it
+    /// sent before.
     pub(super) reboot: Chance,
     /// A call with many disk operations gets a crash point or a disk fault.
     pub(super) interrupt: Chance,
@@ -63,6 +65,7 @@ pub(super) struct Parameters {
     pub(super) local_weight: u32,
 }
 
+/// The weight of a message against a local step, when a round picks what to deliver.
 pub(super) const MESSAGE_WEIGHT: u32 = 6;
 
 impl Parameters {
@@ -77,7 +80,8 @@ impl Parameters {
         Self {
             rounds: rounds / 2 + rng.below(rounds),
             same_actor: Chance(one_of([0, 0, 16, 40], rng)),
-            // With a clock, timers fire in order: a partition must last many rounds before anything times out.
+            // With a clock, timers fire in order: a partition must last many rounds before anything times
+            // out.
             same_links: Chance(if has_clock { one_of([24, 56, 60, 62], rng) } else { one_of([0, 24], rng) }),
             partition: Chance(one_of([0, 16, 40, 40, 40, 60, 60, 60], rng)),
             majority: Chance(one_of([0, 56, 64, 64], rng)),
@@ -104,13 +108,22 @@ impl Parameters {
     /// The same, but no fault is drawn, all links open, and each exchange is delivered whole.
     pub(super) fn without_faults(self) -> Self {
         let Self { same_actor, requests, retry, give_up, more_requests, local_weight, .. } = self;
-        let (settle, deliver_late) = (Chance(Chance::WHOLE), Chance(Chance::WHOLE));
-        let clients = Self { requests, retry, give_up, more_requests, ..Self::default() };
-        Self { same_actor, settle, deliver_late, local_weight, ..clients }
+        Self {
+            same_actor,
+            requests,
+            retry,
+            give_up,
+            more_requests,
+            local_weight,
+            settle: Chance(Chance::WHOLE),
+            deliver_late: Chance(Chance::WHOLE),
+            ..Self::default()
+        }
     }
 }
 
-/// The value in one execution of eight, else 0: for faults that few bugs need, and that slow down the search for the others.
+/// The value in one execution of eight, else 0: for faults that few bugs need, and that slow down the search
+/// for the others.
 fn seldom(value: u32, rng: &mut Rng) -> u32 {
     one_of([0, 0, 0, 0, 0, 0, 0, value], rng)
 }

@@ -1,8 +1,8 @@
 //! How long clients wait, in a system whose [calls are long](Enabled::has_long_calls).
 //!
-//! Elsewhere a client gives up as soon as a round wants a request and all clients wait. A call over TCP has hardly begun by then.
-//! And under constant faults few calls end at all, so checkers never see what the faults did: if too many calls are lost, faults
-//! pause for some rounds.
+//! Elsewhere a client gives up as soon as a round wants a request and all clients wait. A call over TCP has
+//! hardly begun by then. And under constant faults few calls end at all, so checkers never see what the
+//! faults did: if too many calls are lost, faults pause for some rounds.
 
 use super::parameters::{Chance, Parameters, one_of};
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Rng, bits};
@@ -36,8 +36,8 @@ pub(super) struct Patience {
     debt_max: u32,
     /// Whether a client got a result since more requests were last considered.
     is_served: bool,
-    /// Bit set of the nodes that have answered a call, and lost or refused none since. That a node acts on a request says nothing
-    /// here: it may only pass on an error.
+    /// Bit set of the nodes that have answered a call, and lost or refused none since. That a node acts on a
+    /// request says nothing here: it may only pass on an error.
     answering: u64,
     /// Grows with each abandoned call, and shrinks with each result.
     debt: u32,
@@ -83,8 +83,8 @@ impl Patience {
             _ => {}
         }
         if let Some(node) = last.node {
-            self.answering =
-                self.answering & !(u64::from(last.refused) << node) | u64::from(last.answered) << node;
+            self.answering &= !(u64::from(last.refused) << node);
+            self.answering |= u64::from(last.answered) << node;
         }
         self.is_served |= last.answered;
         self.debt = self.debt.saturating_sub(last.answered.into());
@@ -103,7 +103,11 @@ impl Patience {
         }
         match &mut self.pause {
             Some((left @ 1.., _)) if self.debt > 0 => *left -= 1,
-            Some((_, usual)) => (*parameters, self.debt, self.pause) = (*usual, 0, None),
+            Some((_, usual)) => {
+                *parameters = *usual;
+                self.debt = 0;
+                self.pause = None;
+            }
             None if self.debt >= self.debt_max => {
                 self.pause = Some((PAUSE_MAX, *parameters));
                 *parameters = parameters.without_faults();
@@ -119,7 +123,10 @@ impl Patience {
 
     /// Whether more requests follow because the system answers. That state takes many steps to reach.
     pub(super) fn goes_on(&mut self, rng: &mut Rng) -> bool {
-        std::mem::take(&mut self.is_served) && (self.pause.is_some() && self.debt > 0 || self.go_on.hits(rng))
+        let was_served = std::mem::take(&mut self.is_served);
+        // Each result lowers the debt, so more requests end a pause sooner.
+        let repays_debt = self.pause.is_some() && self.debt > 0;
+        was_served && (repays_debt || self.go_on.hits(rng))
     }
 
     /// A node that answers, if the next request is to go to one.

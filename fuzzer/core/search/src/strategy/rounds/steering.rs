@@ -1,4 +1,4 @@
-//! How a branch takes the sampler over in the middle of an execution.
+//! How a branch steers the sampler in the middle of an execution.
 
 use super::{Disks, Parameters, Rounds, Stage};
 use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
@@ -33,7 +33,7 @@ impl Rounds {
         self.disks.clone_from(disks);
     }
 
-    /// Goes on for as many rounds as are asked for.
+    /// Gives the sampler so many more rounds that the branch's length ends the execution.
     pub(crate) fn prolong(&mut self, enabled: &Enabled, rng: &mut Rng) {
         if std::mem::take(&mut self.fresh) {
             self.begin(enabled, rng);
@@ -55,36 +55,42 @@ impl Rounds {
         self.follow_up = None;
     }
 
+    /// Ends the round without a crash.
     pub(crate) fn end_round(&mut self) {
-        (self.stage, self.left) = (Stage::Crash, 0);
+        self.enter(Stage::Crash, 0);
     }
 
     /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
     pub(crate) fn promote(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
-        (self.actor, self.calm) = (node, Calm { rounds: 1 + rng.below(3), keeps_actor: true });
+        self.actor = node;
+        self.calm = Calm { rounds: 1 + rng.below(3), keeps_actor: true };
         self.connections.open(true, enabled);
         if self.draws(ChoiceKind::Clog) && rng.chance(1, 2) {
-            let server = Some(self.clients.last_server).filter(|server| *server != node);
-            self.connections.majority(node, server.unwrap_or((node + 1) % enabled.nodes), enabled, rng);
+            let server = self.clients.last_server;
+            let rival = if server == node { (node + 1) % enabled.nodes } else { server };
+            self.connections.majority(node, rival, enabled, rng);
         }
-        self.connect_now(enabled, rng);
+        self.enter_connect(enabled, rng);
     }
 
-    /// Ends the round, and puts `node` on the small side of a partition until the large side has had time to act.
+    /// Ends the round, and puts `node` on the small side of a partition until the large side has had time to
+    /// act.
     pub(crate) fn isolate(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
-        let (holds, cuts) = (self.draws(ChoiceKind::Clog), self.draws(ChoiceKind::Cut));
-        let Some(actor) = rng.bit_of(enabled.all_nodes() & !(1 << node)).filter(|_| holds || cuts) else {
-            return self.end_round();
+        let may_hold = self.draws(ChoiceKind::Clog);
+        let may_cut = self.draws(ChoiceKind::Cut);
+        let other = rng.bit_of(enabled.all_nodes() & !(1 << node));
+        let Some(actor) = other.filter(|_| may_hold || may_cut) else {
+            self.end_round();
+            return;
         };
-        let rounds = if enabled.contract.clock.within.is_some() { 8 + rng.below(64) } else { rng.below(6) };
-        (self.actor, self.calm) = (actor, Calm { rounds, keeps_actor: false });
-        self.connections.open(holds && (!cuts || rng.chance(3, 4)), enabled);
+        // With a clock, timers fire in order: a partition must last many rounds before anything times out.
+        let has_clock = enabled.contract.clock.within.is_some();
+        let rounds = if has_clock { 8 + rng.below(64) } else { rng.below(6) };
+        self.actor = actor;
+        self.calm = Calm { rounds, keeps_actor: false };
+        let holds = may_hold && (!may_cut || rng.chance(3, 4));
+        self.connections.open(holds, enabled);
         self.connections.majority(actor, node, enabled, rng);
-        self.connect_now(enabled, rng);
-    }
-
-    fn connect_now(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        self.messages.begin_round(&self.parameters, enabled, rng);
-        (self.stage, self.left) = (Stage::Connect, u32::MAX);
+        self.enter_connect(enabled, rng);
     }
 }

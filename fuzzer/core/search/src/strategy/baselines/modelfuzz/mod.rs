@@ -1,21 +1,21 @@
 //! `modelfuzz` and `modelfuzz-as-published`: Algorithm 1 with its own schedules, mutators and parameters.
 //!
-//! After Gulcan, Ozkan, Majumdar, Nagendra 2025, "Model-guided Fuzzing of Distributed Systems", section
-//! 3 and Algorithm 1, with the parameters of its benchmark of Redis: a queue of schedules, first in first out; each
+//! After Gulcan, Ozkan, Majumdar, Nagendra 2025, "Model-guided Fuzzing of Distributed Systems", section 3 and
+//! Algorithm 1, with the parameters of its benchmark of Redis: a queue of schedules, first in first out; each
 //! schedule that met new states of the model leaves three mutants for each; every 200 executions the queue is
 //! replaced by 20 random schedules.
 //!
 //! The published code has defects. `modelfuzz-as-published` keeps the first two, and `modelfuzz` none:
 //!
-//! - It replays all requests at the first step, before any node can serve them. The population counts as replayed too,
-//!   so only schedules drawn for an empty queue keep the timing of their requests.
+//! - It replays all requests at the first step, before any node can serve them. The population counts as
+//!   replayed too, so only schedules drawn for an empty queue keep the timing of their requests.
 //! - Its exchange of deliveries has no effect, and a mutator that cannot work voids the mutant.
-//! - Restarts without the disk, events that the model's mapping loses, and the key that a trailing stutter hides belong to
-//!   the world, the mapping and the lens, which are ours.
+//! - Restarts without the disk, events that the model's mapping loses, and the key that a trailing stutter
+//!   hides belong to the world, the mapping and the lens, which are ours.
 
 mod schedule;
 
-use super::News;
+use super::NewKeys;
 use crate::archive::Archive;
 use crate::strategy::random::Random;
 use crate::strategy::{Plan, Strategy};
@@ -35,11 +35,11 @@ const POPULATION: u32 = 20;
 const PERIOD: u64 = 200;
 /// The longest queue. More entries would never run, because the queue is emptied every [`PERIOD`].
 const QUEUE_MAX: usize = PERIOD as usize;
-/// Steps from when a timer is set until it fires: at least this many, and less than twice as many. The published
-/// cluster ticks three times a step and times out after 20 ticks.
+/// Steps from when a timer is set until it fires: at least this many, and less than twice as many. The
+/// published cluster ticks three times a step and times out after 20 ticks.
 const PATIENCE: u64 = 4;
 
-/// What is to be executed.
+/// A schedule in the queue. It is drawn only when it runs.
 #[derive(Clone, Copy, Debug)]
 enum Entry {
     /// A random schedule, of the population or for an empty queue.
@@ -68,17 +68,18 @@ pub(crate) struct ModelFuzz {
     steps_max: u32,
     executions: u64,
     queue: VecDeque<Entry>,
-    /// Schedules that have mutants in the queue; the first so many are in use.
+    /// Schedules that have mutants in the queue. Only the first `used` count; the others keep their buffers.
     parents: Vec<Schedule>,
     used: usize,
+    /// The planned entry, until the first pick.
     entry: Option<Entry>,
     schedule: Schedule,
     /// Steps with new keys.
-    news: u32,
-    found: News,
+    steps_with_new_keys: u32,
+    new_keys: NewKeys,
     step: u32,
     todo: VecDeque<Todo>,
-    /// For each timer of each node the step at which it fires; 0 for those that are not set.
+    /// For each timer of each node, the step at which it fires; 0 if it is not set.
     due: Vec<u32>,
 }
 
@@ -95,8 +96,8 @@ impl ModelFuzz {
             used: 0,
             entry: None,
             schedule: Schedule::default(),
-            news: 0,
-            found: News::default(),
+            steps_with_new_keys: 0,
+            new_keys: NewKeys::default(),
             step: 0,
             todo: VecDeque::new(),
             due: Vec::new(),
@@ -197,13 +198,13 @@ impl Strategy for ModelFuzz {
         self.executions += 1;
         let unplanned = Entry::Random { seed: rng.next(), replayed: false };
         self.entry = Some(self.queue.pop_front().unwrap_or(unplanned));
-        self.news = 0;
-        self.found.0.clear();
+        self.steps_with_new_keys = 0;
+        self.new_keys.0.clear();
         Plan::fresh(self.steps_max, 0)
     }
 
     fn saw(&mut self, keys: &[Key], archive: &Archive) {
-        self.news += u32::from(self.found.saw(keys, archive));
+        self.steps_with_new_keys += u32::from(self.new_keys.saw(keys, archive));
     }
 
     fn pick(&mut self, run: &dyn Run, _rng: &mut Rng) -> Option<Choice> {
@@ -214,8 +215,8 @@ impl Strategy for ModelFuzz {
         }
         loop {
             while let Some(todo) = self.todo.pop_front() {
-                if let Some(choice) =
-                    self.choice(todo, enabled).filter(|choice| self.faults.draws(choice.kind()))
+                if let Some(choice) = self.choice(todo, enabled)
+                    && self.faults.draws(choice.kind())
                 {
                     return Some(choice);
                 }
@@ -229,8 +230,9 @@ impl Strategy for ModelFuzz {
     }
 
     fn learn(&mut self, _plan: &Plan, _run: &Execution) -> ControlFlow<()> {
+        assert!(self.queue.len() <= QUEUE_MAX, "the queue is bounded");
         let room = QUEUE_MAX - self.queue.len();
-        let mutants = ((self.news * MUTANTS) as usize).min(room);
+        let mutants = ((self.steps_with_new_keys * MUTANTS) as usize).min(room);
         if mutants > 0 {
             if self.used == self.parents.len() {
                 self.parents.push(Schedule::default());

@@ -49,13 +49,12 @@ impl Schedule {
         self.timeouts = other.timeouts;
     }
 
-    /// Draws everything anew. Sender, receiver and number are uniform, so that nearly half of the steps deliver
-    /// nothing, as in the published code.
+    /// Draws everything anew. Sender, receiver and number are uniform, so that nearly half of the steps
+    /// deliver nothing, as in the published code.
     pub(super) fn draw(&mut self, nodes: NodeId, crashes: bool, rng: &mut Rng) {
         let nodes = u32::from(nodes);
-        let (deliveries, horizon) = (&mut self.deliveries, HORIZON as usize);
-        deliveries.clear();
-        deliveries.resize_with(horizon, || Delivery {
+        self.deliveries.clear();
+        self.deliveries.resize_with(HORIZON as usize, || Delivery {
             from: rng.below(nodes) as NodeId,
             to: rng.below(nodes) as NodeId,
             messages: rng.below(MESSAGES) as u8,
@@ -63,8 +62,10 @@ impl Schedule {
         self.crashes.clear();
         self.restarts.clear();
         self.requests.clear();
-        for _ in 0..if crashes { CRASHES } else { 0 } {
-            let (step, node) = (distinct(&self.crashes, rng), rng.below(nodes) as NodeId);
+        let crashes = if crashes { CRASHES } else { 0 };
+        for _ in 0..crashes {
+            let step = distinct(&self.crashes, rng);
+            let node = rng.below(nodes) as NodeId;
             self.crashes.push((step, node));
             self.restarts.push((step + rng.below(HORIZON - step), node));
         }
@@ -75,36 +76,48 @@ impl Schedule {
         self.timeouts = rng.next();
     }
 
-    /// Applies all mutators, one after the other. As published, the exchange of deliveries is lost, since choices are
-    /// looked up by step, and a mutator that fails fails the mutant: then this is false.
+    /// Applies all mutators, one after the other. Returns false if one fails and voids the mutant, as in the
+    /// published code.
     pub(super) fn mutate(&mut self, as_published: bool, rng: &mut Rng) -> bool {
-        let any = |rng: &mut Rng| rng.below(HORIZON) as usize;
         for _ in 0..SWAPS {
-            let (a, b) = (any(rng), any(rng));
+            let (a, b) = two_below(HORIZON, rng);
+            // The published code looks choices up by step, so its exchange has no effect.
             if !as_published {
                 self.deliveries.swap(a, b);
             }
         }
         for _ in 0..SWAPS {
-            let (a, b) = (any(rng), any(rng));
-            let number = self.deliveries[a].messages;
-            self.deliveries[a].messages = std::mem::replace(&mut self.deliveries[b].messages, number);
+            let (a, b) = two_below(HORIZON, rng);
+            let messages = self.deliveries[a].messages;
+            self.deliveries[a].messages = self.deliveries[b].messages;
+            self.deliveries[b].messages = messages;
         }
         if self.crashes.len() < CRASHES_MIN {
             return !as_published;
         }
         for _ in 0..CRASH_SWAPS {
-            let (a, b) = (rng.below(CRASHES) as usize, rng.below(CRASHES) as usize);
+            let (a, b) = two_below(CRASHES, rng);
             let victim = self.crashes[a].1;
-            self.crashes[a].1 = std::mem::replace(&mut self.crashes[b].1, victim);
+            self.crashes[a].1 = self.crashes[b].1;
+            self.crashes[b].1 = victim;
         }
         true
     }
 
-    /// Loses the steps of requests, as the published code records them: on a replay all come at the first step.
+    /// Loses the steps of requests, as the published code records them: on a replay all come at the first
+    /// step.
     pub(super) fn forget_steps_of_requests(&mut self) {
-        self.requests.iter_mut().for_each(|request| request.0 = 0);
+        for (step, _) in &mut self.requests {
+            *step = 0;
+        }
     }
+}
+
+/// Two positions to exchange. They may be equal.
+fn two_below(bound: u32, rng: &mut Rng) -> (usize, usize) {
+    let first = rng.below(bound) as usize;
+    let second = rng.below(bound) as usize;
+    (first, second)
 }
 
 /// A step that is not taken yet.
@@ -131,7 +144,8 @@ mod tests {
     #[test]
     fn schedules_have_the_published_sizes() {
         let schedule = drawn(true);
-        let (crashes, restarts) = (&schedule.crashes, &schedule.restarts);
+        let crashes = &schedule.crashes;
+        let restarts = &schedule.restarts;
         assert_eq!((schedule.deliveries.len(), crashes.len(), schedule.requests.len()), (100, 10, 5));
         assert!(crashes.iter().zip(restarts).all(|(c, r)| c.0 <= r.0 && r.0 < HORIZON && c.1 == r.1));
         assert!(drawn(false).crashes.is_empty());
@@ -139,7 +153,8 @@ mod tests {
 
     #[test]
     fn mutants_differ_and_keep_when_requests_come() {
-        let (mut mutant, parent) = (drawn(true), drawn(true));
+        let mut mutant = drawn(true);
+        let parent = drawn(true);
         assert!(mutant.mutate(false, &mut Rng::new(2)));
         assert_ne!(mutant.deliveries, parent.deliveries);
         assert_ne!(mutant.crashes, parent.crashes);
@@ -148,7 +163,8 @@ mod tests {
 
     #[test]
     fn as_published_deliveries_stay_and_few_crashes_fail() {
-        let (mut mutant, parent) = (drawn(true), drawn(true));
+        let mut mutant = drawn(true);
+        let parent = drawn(true);
         assert!(mutant.mutate(true, &mut Rng::new(2)));
         let links = |s: &Schedule| s.deliveries.iter().map(|d| (d.from, d.to)).collect::<Vec<_>>();
         assert_eq!(links(&mutant), links(&parent));

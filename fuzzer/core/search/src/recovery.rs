@@ -1,19 +1,19 @@
-//! Which executions of a campaign end in a recovery, and of which core.
+//! Which executions end in a recovery, and which nodes take part in it: its core.
 
 use misrule_engine::{Execution, RecoveryEnd};
 use misrule_world::{NodeId, Recovery, Rng, Run, mix, whole_core};
 use serde::{Deserialize, Serialize};
 
-/// When the executions of a campaign end in a recovery. Nothing does where the target promises nothing.
+/// When the executions of a campaign end in a recovery. None does if the target promises no progress.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RecoveryWhen {
     /// Never.
     Never,
-    /// As long as recoveries have taken less than their [share](Recovery::sampled) of steps, mostly one for 16 others: long
-    /// executions are followed by several.
+    /// While recoveries have taken less than their [share](Recovery::sampled) of steps, usually one for 16
+    /// others. So a long execution pays for several.
     #[default]
     Sampled,
-    /// Each, unless it has failed before.
+    /// After each execution that has not failed.
     Always,
 }
 
@@ -22,7 +22,7 @@ impl RecoveryWhen {
     pub const ALL: [(Self, &'static str); 3] =
         [(Self::Never, "never"), (Self::Sampled, "sampled"), (Self::Always, "always")];
 
-    /// The word.
+    /// Its name on the command line.
     pub fn word(self) -> &'static str {
         Self::ALL[self as usize].1
     }
@@ -33,7 +33,7 @@ impl RecoveryWhen {
 pub struct RecoverySummary {
     /// Executions that ended in one.
     pub executions: u64,
-    /// Their steps; they are no part of the campaign's steps.
+    /// Their steps. They do not count among the campaign's steps.
     pub steps: u64,
     /// Those that made progress.
     pub progressed: u64,
@@ -68,13 +68,15 @@ impl RecoverySummary {
 /// Tells the generator of recoveries from others with the same seed.
 const SALT: u64 = 16;
 
-/// Draws recoveries. It has a generator of its own, so that what else is drawn does not depend on it.
+/// Draws recoveries. It has its own generator, so that recoveries do not change what the search draws.
 pub(crate) struct Sampler {
     when: RecoveryWhen,
     policy: Option<Recovery>,
     nodes: NodeId,
     rng: Rng,
+    /// Ordinary steps so far.
     steps: u64,
+    /// Steps of recoveries so far.
     recovering: u64,
 }
 
@@ -91,24 +93,27 @@ impl Sampler {
         }
     }
 
-    /// The core whose recovery is to end an execution, if one is.
+    /// Whether a recovery follows this execution, and if so its core, as a bit set.
     pub(crate) fn draw(&mut self, execution: &Execution) -> Option<u32> {
         let policy = self.policy.as_ref()?;
         self.steps += u64::from(execution.steps());
-        let others = u64::from(policy.sampled);
-        let due = self.when == RecoveryWhen::Always || self.recovering * others < self.steps;
-        if !due || execution.violation.is_some() {
+        let is_paid_for = self.recovering * u64::from(policy.sampled) < self.steps;
+        let is_due = self.when == RecoveryWhen::Always || is_paid_for;
+        if !is_due || execution.violation.is_some() {
             return None;
         }
         let mut core = whole_core(self.nodes);
-        for _ in 0..self.rng.below(u32::from(policy.may_stay_down) + 1) {
+        let left_out = self.rng.below(u32::from(policy.may_stay_down) + 1);
+        for _ in 0..left_out {
             let spare = u64::from(core & !policy.needed);
-            core &= !self.rng.bit_of(spare).map_or(0, |node| 1 << node);
+            if let Some(node) = self.rng.bit_of(spare) {
+                core &= !(1 << node);
+            }
         }
         policy.refusal(core, self.nodes).is_none().then_some(core)
     }
 
-    /// Takes note of what a recovery has cost.
+    /// Counts the steps of a recovery against their share.
     pub(crate) fn charge(&mut self, execution: &Execution) {
         self.recovering += execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
     }

@@ -1,38 +1,39 @@
-//! What is known after some of a campaign's tasks.
+//! Merges the results of tasks.
 
 use crate::archive::Archive;
 use crate::campaign::Campaign;
-use crate::coverage::{Sample, keys, sample};
-use crate::seeds::{Find, Point};
+use crate::coverage::{Point, Sample, keys, sample};
+use crate::found::Found;
+use crate::seeds::Find;
 use crate::summary::Summary;
-use crate::task::{Found, TaskResult};
+use crate::task::TaskResult;
 use misrule_engine::Fingerprint;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The results of the first tasks of a campaign, put together in their order.
+/// The results of the first tasks of a campaign, merged in task order.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Fold {
-    pub(crate) summary: Summary,
-    pub(crate) archive: Archive,
-    /// Failing executions that are worth a look, in the order in which they were found.
-    pub(crate) found: Vec<Found>,
+pub(super) struct Fold {
+    pub(super) summary: Summary,
+    pub(super) archive: Archive,
+    /// Failing executions that may be worth minimizing, in the order in which they were found.
+    pub(super) found: Vec<Found>,
     /// How often each failure was seen.
-    pub(crate) seen: BTreeMap<Fingerprint, u64>,
+    pub(super) seen: BTreeMap<Fingerprint, u64>,
     /// Failures that count for the end of the campaign.
-    pub(crate) counted: usize,
+    pub(super) counted: usize,
     /// The execution that met the last new cell.
-    pub(crate) last_new: u64,
+    pub(super) last_new: u64,
 }
 
 impl Fold {
-    pub(crate) fn new(lenses: usize) -> Self {
+    pub(super) fn new(lenses: usize) -> Self {
         Self { archive: Archive::new(lenses), ..Self::default() }
     }
 
     /// Adds the result of the next task. Returns those of its finds that are new to the campaign too.
-    pub(crate) fn add(
+    pub(super) fn add(
         &mut self,
         result: &TaskResult,
         campaign: &Campaign<'_>,
@@ -42,22 +43,26 @@ impl Fold {
         let new = result.finds.iter().filter(|find| find.points.iter().any(|(_, point)| is_new(*point)));
         let mut finds: Vec<Find> = new.cloned().collect();
         finds.retain_mut(|find| find.retain(is_new));
-        let (executions, steps) = (self.summary.executions, self.summary.steps);
+        // The task counted its executions and steps from zero.
+        let executions_before = self.summary.executions;
+        let steps_before = self.summary.steps;
         self.summary.add(&result.summary);
         if self.archive.learn(&result.learned) > 0 {
-            self.last_new = executions + result.last_new;
+            self.last_new = executions_before + result.last_new;
         }
         for (fingerprint, count) in &result.seen {
             *self.seen.entry(*fingerprint).or_default() += count;
         }
         for found in &result.found {
-            let looks = self.found.iter().filter(|known| known.fingerprint == found.fingerprint).count();
-            // Several tasks may have met it first. It is worth as many looks as if one had.
-            if looks as u32 > self.seen[&found.fingerprint].ilog2() {
+            let kept = self.found.iter().filter(|known| known.fingerprint == found.fingerprint).count();
+            // Several tasks may each have taken it for new. Keep as many as a single task would: one for each
+            // doubling of its count.
+            if kept as u32 > self.seen[&found.fingerprint].ilog2() {
                 continue;
             }
-            self.counted += usize::from(looks == 0 && campaign.ends_with(found));
-            let (execution, steps) = (executions + found.execution, steps + found.steps);
+            self.counted += usize::from(kept == 0 && campaign.ends_with(found));
+            let execution = executions_before + found.execution;
+            let steps = steps_before + found.steps;
             self.found.push(Found { execution, steps, ..found.clone() });
         }
         self.sample(elapsed, false);
@@ -71,7 +76,7 @@ impl Fold {
     }
 
     /// Whether the campaign has done what it was asked for.
-    pub(crate) fn is_over(&self, campaign: &Campaign<'_>) -> bool {
+    pub(super) fn is_over(&self, campaign: &Campaign<'_>) -> bool {
         let options = campaign.options;
         let reached = |limit: Option<u64>, value| limit.is_some_and(|limit| value >= limit);
         self.summary.exhausted
@@ -81,10 +86,11 @@ impl Fold {
             || (options.stop_after_failures > 0 && self.counted >= options.stop_after_failures)
     }
 
-    /// The counts, with what can be told of the archive.
-    pub(crate) fn summary(mut self, elapsed: Duration) -> Summary {
+    /// The counts, with the figures of the archive filled in.
+    pub(super) fn summary(mut self, elapsed: Duration) -> Summary {
         self.sample(elapsed, true);
-        let (mut summary, archive) = (self.summary, &self.archive);
+        let mut summary = self.summary;
+        let archive = &self.archive;
         summary.cells = (0..archive.lenses()).map(|lens| archive.count(lens)).collect();
         summary.keys_beyond = archive.beyond().to_vec();
         summary.keys = keys(archive);

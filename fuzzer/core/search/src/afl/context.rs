@@ -1,0 +1,44 @@
+//! What a mutation may read.
+
+use super::input::Candidate;
+use super::turn::Turn;
+use super::{Settings, State};
+use crate::archive::Archive;
+use crate::recipe::Recipe;
+use crate::strategy::Part;
+use libafl::corpus::{Corpus, CorpusId};
+use libafl::state::HasCorpus;
+use libafl::{Error, HasMetadata};
+use misrule_world::Rng;
+
+/// Changes an input, and says whether it did.
+pub(super) type Mutation = fn(&mut Candidate, &mut Context<'_>) -> bool;
+
+/// What a mutation may know.
+pub(super) struct Context<'a> {
+    state: &'a State,
+    pub(super) archive: &'a Archive,
+    pub(super) turn: &'a Turn,
+    pub(super) settings: &'a Settings,
+    pub(super) rng: Rng,
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn new(state: &'a State, settings: &'a Settings, rng: Rng) -> Result<Self, Error> {
+        Ok(Self { state, archive: state.metadata()?, turn: state.metadata()?, settings, rng })
+    }
+
+    /// Whether the strategy leaves this part out.
+    pub(super) fn lacks(&self, part: Part) -> bool {
+        self.settings.without == Some(part)
+    }
+
+    /// A random entry of the corpus.
+    pub(super) fn any_kept(&mut self) -> Option<&'a Recipe> {
+        let corpus = self.state.corpus();
+        // Entries are never removed, so their ids have no gaps.
+        let id = CorpusId(self.rng.below(corpus.count() as u32) as usize);
+        let testcase = corpus.get(id).ok()?.borrow();
+        self.archive.recipe(testcase.input().as_ref()?.recipe.id)
+    }
+}

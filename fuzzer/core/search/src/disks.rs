@@ -1,0 +1,87 @@
+//! Aims crash points and disk faults at the calls that write.
+//!
+//! Such a fault applies to a node's next call only, and most calls write nothing. So the sampler learns how
+//! many disk operations each kind of call does, and puts faults right before calls with many, such as a
+//! compaction. It remembers this across executions, so it can also interrupt the call that creates a node's
+//! first file.
+//!
+//! It learns from the world's `Totals`, so adapters need to declare nothing.
+
+use crate::step::input_kind;
+use misrule_engine::{draw_keep, draw_outcome};
+use misrule_world::{Choice, Enabled, NodeId, Rng};
+use serde::{Deserialize, Serialize};
+
+/// What the sampler has learned about disks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Disks {
+    /// Bit set of the nodes that had files in any execution.
+    files: u64,
+    /// The [kinds of calls](input_kind) that have written, each with the disk operations of the last one that
+    /// did.
+    operations: Vec<(u16, u16)>,
+    /// The running call: its kind, and the world's count of disk operations before it.
+    running: Option<(u16, u64)>,
+}
+
+impl Disks {
+    /// A call runs next, without a fault.
+    pub(crate) fn watch(&mut self, call: Choice, enabled: &Enabled) {
+        self.running = Some((input_kind(call), enabled.totals.writes));
+    }
+
+    /// An execution begins: the last call belongs to another one.
+    pub(crate) fn begin(&mut self) {
+        self.running = None;
+    }
+
+    /// Looks at what the last call did.
+    pub(crate) fn observe(&mut self, enabled: &Enabled) {
+        self.files |= enabled.files;
+        if let Some((kind, before)) = self.running.take()
+            && enabled.totals.writes > before
+        {
+            let operations = u16::try_from(enabled.totals.writes - before).unwrap_or(u16::MAX);
+            match self.operations.iter_mut().find(|(known, _)| *known == kind) {
+                Some(known) => known.1 = operations,
+                None => self.operations.push((kind, operations)),
+            }
+        }
+    }
+
+    /// Proposes a fault inside the call. The chance grows with the pairs of operations whose order a crash
+    /// can expose: it is 1/32 for one operation, and 1 for six or more.
+    pub(crate) fn fault(
+        &self,
+        call: Choice,
+        node: NodeId,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        if self.files & 1 << node == 0 {
+            return None;
+        }
+        let kind = input_kind(call);
+        let known = self.operations.iter().find(|(known, _)| *known == kind);
+        let operations = known.map_or(0, |(_, operations)| u32::from(*operations));
+        if !rng.chance(operations * operations, 32) {
+            return None;
+        }
+        debug_assert!(operations > 0, "only a call that writes gets a fault");
+        if rng.chance(1, 2)
+            && let Some(outcome) = draw_outcome(enabled, rng)
+        {
+            return Some(Choice::Disk { node, outcome, at: draw_failing_operation(operations, rng) });
+        }
+        let at = rng.below(operations + 1) as u16;
+        let units = (1 + operations.min(64)) << rng.below(4);
+        enabled.may_crash(node).then(|| Choice::CrashAt { node, at, keep: draw_keep(units, rng) })
+    }
+}
+
+/// Draws the operation that a disk fault hits, in a call with so many. The fault counts only the operations
+/// that can fail in its way, so small numbers are likelier to hit one.
+pub(crate) fn draw_failing_operation(operations: u32, rng: &mut Rng) -> u16 {
+    let bound = 1 + rng.below(operations);
+    1 + rng.below(bound) as u16
+}

@@ -1,0 +1,78 @@
+//! Jobs: what a worker does. It runs a task, or minimizes a failure.
+
+use crate::campaign::{Campaign, CampaignError, Observer};
+use crate::found::Found;
+use crate::running::Running;
+use crate::signal::open;
+use crate::snapshots::Snapshots;
+use crate::task::{Place, Task, TaskResult};
+use misrule_engine::{Attempts, Failure, Opened};
+use misrule_world::mix;
+use serde::{Deserialize, Serialize};
+
+/// Names a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Work {
+    /// A task.
+    Task(Place),
+    /// The minimization of the failure with this [key](field@Found::key).
+    Minimize(u64),
+}
+
+/// What a worker is to do.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Job {
+    /// Run a part of the campaign.
+    Task(Box<Task>),
+    /// Minimize and classify a failure. This is a job of its own, so that the other workers keep searching.
+    Minimize(Box<Found>),
+}
+
+/// The result of a job.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Done {
+    /// The result of a task.
+    Task(Box<TaskResult>),
+    /// The failure.
+    Minimize(Box<Failure>),
+}
+
+impl Job {
+    /// Runs the job. `snapshots` only save time: pass the same ones to all jobs of a worker.
+    ///
+    /// # Errors
+    /// A target that cannot be opened, a strategy that does not exist, a mapping that cannot be evaluated, an
+    /// internal error.
+    pub fn run(
+        self,
+        campaign: &Campaign<'_>,
+        snapshots: &mut Snapshots,
+        observer: &mut dyn Observer,
+    ) -> Result<Done, CampaignError> {
+        match self {
+            Self::Task(task) => {
+                let result = Running::run(campaign, *task, snapshots, observer)?;
+                Ok(Done::Task(result.into()))
+            }
+            Self::Minimize(found) => {
+                let failure = minimize(campaign, *found, observer)?;
+                Ok(Done::Minimize(failure.into()))
+            }
+        }
+    }
+}
+
+fn minimize(
+    campaign: &Campaign<'_>,
+    found: Found,
+    observer: &mut dyn Observer,
+) -> Result<Failure, CampaignError> {
+    let Found { violation, choices, captured, seed: own_seed, .. } = found;
+    let mut run = open(campaign.target, campaign.setup)?;
+    let opened = Opened { target: campaign.target, setup: campaign.setup, run: &mut *run };
+    let seed = own_seed.unwrap_or(mix(campaign.options.seed));
+    let budget = campaign.options.minimize;
+    let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
+    let failure = Failure::examine_captured(opened, seed, violation, choices, captured, budget, &mut goes_on);
+    Ok(Failure { seed: own_seed, ..failure })
+}

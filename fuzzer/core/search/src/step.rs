@@ -1,0 +1,42 @@
+//! What the search remembers of a step, and when two steps count as alike.
+
+use misrule_world::{Choice, LastStep, NodeId, mix};
+use serde::{Deserialize, Serialize};
+
+/// A step that reached a cell.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Event {
+    pub(crate) choice: Choice,
+    pub(crate) node: Option<NodeId>,
+    /// Its disk operations. 0 if the node has no files, because only files get faults inside a call.
+    pub(crate) writes: u16,
+    pub(crate) shape: u32,
+}
+
+impl Event {
+    /// `files` is the bit set of nodes that have files. The start is no event.
+    pub(crate) fn of(step: &LastStep, files: u64) -> Option<Self> {
+        let has_files = step.node.is_some_and(|node| files >> node & 1 != 0);
+        let writes = if has_files { u16::try_from(step.writes).unwrap_or(u16::MAX) } else { 0 };
+        Some(Self { choice: step.choice?, node: step.node, writes, shape: shape(step) })
+    }
+}
+
+/// Equal for steps with the same kind of input, the same kinds of messages sent and the same kinds of disk
+/// operations.
+pub(crate) fn shape(step: &LastStep) -> u32 {
+    let input = u64::from(step.choice.map_or(0, input_kind));
+    let disk = u64::from(step.disk) << 16;
+    let sent = step.sent.rotate_left(48);
+    mix(sent ^ disk ^ input) as u32
+}
+
+/// Tells inputs apart by their message kind, timer, local step or operation, and not by node or client.
+pub(crate) fn input_kind(choice: Choice) -> u16 {
+    let name = match choice {
+        Choice::Deliver(id) => id.kind,
+        Choice::Retry { .. } | Choice::Abandon { .. } => 0,
+        _ => choice.about().1,
+    };
+    (choice.kind() as u16) << u8::BITS | u16::from(name)
+}

@@ -1,0 +1,83 @@
+//! How many tasks a generation has, and how long each may run.
+
+use super::Tasks;
+use crate::strategy::{Division, StrategyEntry};
+use crate::task::Place;
+
+impl Tasks<'_> {
+    /// How many tasks a generation has.
+    pub fn shards(&self, generation: u32) -> u32 {
+        match generation {
+            0 => (self.campaign.corpus.len() + self.batches.len()) as u32,
+            _ if self.is_whole() => 1,
+            _ => self.campaign.options.shards,
+        }
+    }
+
+    /// Whether budgets count executions. Otherwise they count steps.
+    pub(super) fn counts_executions(&self) -> bool {
+        self.campaign.options.stop_after_executions.is_some()
+    }
+
+    /// The budget of the whole campaign, if it has one.
+    fn limit(&self) -> Option<u64> {
+        let options = self.campaign.options;
+        options.stop_after_executions.or(options.stop_after_steps)
+    }
+
+    /// The budget of a task of this generation, unless the campaign's limit cuts it.
+    fn length(&self, generation: u32) -> u64 {
+        let division = self.division();
+        let (executions_max, steps_max) = division.longest(self.campaign.target.processes);
+        if self.counts_executions() {
+            division.executions(generation).min(executions_max)
+        } else {
+            division.steps(generation, self.campaign.options.shards).min(steps_max)
+        }
+    }
+
+    /// Sets the budget of a generation, once the generation before last is finished. Together all tasks stay
+    /// within the campaign's limit, in whatever order they run.
+    pub(super) fn plan(&mut self, generation: u32) {
+        if self.planned.contains_key(&generation) {
+            return;
+        }
+        let Some(limit) = self.limit() else { return };
+        let Some(fold) = self.folds.get(&generation.saturating_sub(2)) else { return };
+        let done = if self.counts_executions() { fold.summary.executions } else { fold.summary.steps };
+        // The generation in between may still be running, so count all that it may use.
+        let in_between = if generation > 1 { self.planned.get(&(generation - 1)) } else { None };
+        let reserved = in_between.copied().unwrap_or(0);
+        let left = limit.saturating_sub(done.saturating_add(reserved));
+        let wanted = self.length(generation).saturating_mul(u64::from(self.shards(generation)));
+        self.planned.insert(generation, left.min(wanted));
+    }
+
+    /// How many executions or steps the task may have; `None` for no limit.
+    pub(super) fn budget(&self, place: Place) -> Option<u64> {
+        let Place { generation, shard } = place;
+        // The regression corpus and the seeds count toward no budget.
+        if generation == 0 {
+            return None;
+        }
+        let length = self.length(generation);
+        if self.limit().is_none() {
+            return (!self.is_whole()).then_some(length);
+        }
+        // The first shards get full tasks, and the last ones what is left.
+        let planned = self.planned.get(&generation).copied().unwrap_or(u64::MAX);
+        let taken = length.saturating_mul(shard.into());
+        Some(planned.saturating_sub(taken).min(length))
+    }
+
+    fn division(&self) -> Division {
+        // The first task reports an unknown strategy.
+        let strategy = StrategyEntry::named(&self.campaign.options.guidance);
+        strategy.map_or(Division::Long, |strategy| strategy.division)
+    }
+
+    /// Whether the whole search is one task.
+    fn is_whole(&self) -> bool {
+        self.division() == Division::Whole
+    }
+}

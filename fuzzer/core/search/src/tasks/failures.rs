@@ -1,0 +1,125 @@
+//! Which failing executions are minimized, and which are reported as failures.
+//!
+//! Two bugs may fail with one fingerprint. So a fingerprint is minimized again now and then, and counts as
+//! another failure if its minimal schedule needs other faults.
+
+use super::Tasks;
+use super::fold::Fold;
+use crate::found::Found;
+use crate::job::Work;
+use misrule_engine::{Failure, Fingerprint};
+use std::collections::BTreeSet;
+
+impl Tasks<'_> {
+    /// How often a failure was seen.
+    pub fn seen(&self, fingerprint: Fingerprint) -> u64 {
+        self.front.seen.get(&fingerprint).copied().unwrap_or(0)
+    }
+
+    /// All failing executions that may be worth minimizing, in order.
+    pub fn found(&self) -> impl Iterator<Item = &Found> + Clone {
+        let merged = self.front.found.iter();
+        let early = self.early.iter();
+        // Failures of processes count in the order in which they arrive, all others in task order.
+        if self.campaign.target.processes { early.chain(merged) } else { merged.chain(early) }
+    }
+
+    /// Lets a failure be minimized before its task merges, if it is the first with its fingerprint.
+    pub fn foresee(&mut self, found: Found) {
+        if self.found().any(|known| known.fingerprint == found.fingerprint) {
+            return;
+        }
+        let (executions_before, steps_before, _) = self.progress();
+        let execution = executions_before + found.execution;
+        let steps = steps_before + found.steps;
+        self.early.push(Found { execution, steps, ..found });
+    }
+
+    /// Whether a target of processes has shown enough failures to end the campaign. Its tasks take too long
+    /// to wait for earlier ones, so its failures count as they arrive.
+    pub fn has_enough(&self) -> bool {
+        let wanted = self.campaign.options.stop_after_failures;
+        if !self.campaign.target.processes || wanted == 0 {
+            return false;
+        }
+        let ending = self.found().filter(|found| self.campaign.ends_with(found));
+        let fingerprints: BTreeSet<_> = ending.map(|found| found.fingerprint).collect();
+        fingerprints.len() >= wanted
+    }
+
+    /// Whether a failing execution is worth minimizing, after the ones `before` it. The first with a
+    /// fingerprint always is.
+    fn is_worth_minimizing<'f>(&self, found: &Found, before: impl Iterator<Item = &'f Found>) -> bool {
+        let mut alike = before.filter(|known| known.fingerprint == found.fingerprint);
+        // Another one pays only if it can be compared with minimal schedules, and starts no processes.
+        alike.all(|known| {
+            let is_minimal = self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
+            !self.campaign.target.processes && is_minimal && !self.campaign.knows(known.fingerprint)
+        })
+    }
+
+    /// Whether `found`, at this position of [`found`](Self::found), still has to be minimized.
+    fn is_unsettled(&self, at: usize, found: &Found) -> bool {
+        found.can_be_minimized()
+            && !self.minimized.contains_key(&found.key)
+            && self.is_worth_minimizing(found, self.found().take(at))
+    }
+
+    pub(super) fn next_to_minimize(&self) -> Option<u64> {
+        let unsettled = self.found().enumerate().filter(|(at, found)| self.is_unsettled(*at, found));
+        let mut keys = unsettled.map(|(_, found)| found.key);
+        keys.find(|key| !self.running.contains(&Work::Minimize(*key)))
+    }
+
+    /// The failures up to the first that still has to be minimized. Later calls only add to this list, so it
+    /// is the same for any number of workers.
+    pub fn failures(&self) -> Vec<Failure> {
+        let all = self.counted(&self.front);
+        let unsettled = all.iter().enumerate().position(|(at, found)| self.is_unsettled(at, found));
+        let settled = &all[..unsettled.unwrap_or(all.len())];
+        self.failures_of(&self.front, settled)
+    }
+
+    /// The failing executions that count. Those of processes count before their task has merged.
+    pub(super) fn counted<'f>(&'f self, fold: &'f Fold) -> Vec<&'f Found> {
+        let early = if self.campaign.target.processes { &self.early[..] } else { &[] };
+        early.iter().chain(&fold.found).collect()
+    }
+
+    /// The distinct failures among these failing executions.
+    pub(super) fn failures_of(&self, fold: &Fold, all: &[&Found]) -> Vec<Failure> {
+        let mut failures: Vec<Failure> = Vec::new();
+        for (at, found) in all.iter().enumerate() {
+            if !self.is_worth_minimizing(found, all[..at].iter().copied()) {
+                continue;
+            }
+            let minimized = self.minimized.get(&found.key).cloned();
+            let failure = minimized.unwrap_or_else(|| found.as_found());
+            let mut alike = failures.iter().filter(|known| known.fingerprint == found.fingerprint);
+            if !alike.all(|known| is_another_bug(&failure, known)) {
+                continue;
+            }
+            failures.push(Failure {
+                execution_found: found.execution,
+                steps_found: found.steps,
+                known: self.campaign.knows(found.fingerprint),
+                ..failure
+            });
+        }
+        // Executions that were not minimized cannot be told apart, so they count for the first failure with
+        // their fingerprint.
+        for (fingerprint, count) in &fold.seen {
+            let mut alike = failures.iter_mut().filter(|failure| failure.fingerprint == *fingerprint);
+            if let Some(first) = alike.next() {
+                first.count = count - alike.count() as u64;
+            }
+        }
+        failures
+    }
+}
+
+/// Whether a failure needs other faults than an `earlier` one with its fingerprint. Only minimal schedules
+/// show what they need.
+fn is_another_bug(failure: &Failure, earlier: &Failure) -> bool {
+    failure.minimal && earlier.minimal && !earlier.known && earlier.needs() != failure.needs()
+}

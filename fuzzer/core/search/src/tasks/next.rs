@@ -1,0 +1,148 @@
+//! Which job runs next, and what a task starts from.
+
+use super::Tasks;
+use crate::archive::Archive;
+use crate::following::Ledger;
+use crate::job::{Job, Work};
+use crate::task::{Place, Task, TaskResult};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+impl Tasks<'_> {
+    /// The next job. `None` means that a running job must end first; if none is running, the campaign has
+    /// ended.
+    pub fn next_work(&mut self) -> Option<Work> {
+        let work = match self.next_to_minimize() {
+            Some(key) => Work::Minimize(key),
+            None => Work::Task(self.next_task()?),
+        };
+        let is_new = self.running.insert(work);
+        debug_assert!(is_new, "a running job is not handed out again");
+        Some(work)
+    }
+
+    /// Takes back a job that was not done, so that it can be handed out again.
+    pub fn give_back(&mut self, work: Work) {
+        self.running.remove(&work);
+    }
+
+    /// Lets no other task begin.
+    pub fn end(&mut self) {
+        self.is_ended = true;
+    }
+
+    fn next_task(&mut self) -> Option<Place> {
+        while !self.is_over() && !self.is_ended {
+            // Any later generation starts from this one, which is not finished.
+            let generation = self.next.generation;
+            let mut places = self.places(generation).chain(self.places(generation + 1));
+            let place = places.find(|place| self.is_open(*place) && self.has_inputs(*place))?;
+            if self.is_needless(place) {
+                return None;
+            }
+            if self.budget(place) != Some(0) {
+                return Some(place);
+            }
+            // The tasks before it may use up the campaign's budget. If they do not, the next generation gets
+            // the rest.
+            self.results.insert(place, Arc::default());
+            self.advance();
+        }
+        None
+    }
+
+    /// Whether the task has not begun.
+    fn is_open(&self, place: Place) -> bool {
+        let work = Work::Task(place);
+        !self.has(work) && !self.stopped.contains_key(&place) && !self.running.contains(&work)
+    }
+
+    /// Whether all results that the task starts from are there.
+    fn has_inputs(&self, place: Place) -> bool {
+        let Place { generation, shard } = place;
+        match generation {
+            0 => true,
+            1 => self.folds.contains_key(&0),
+            _ => {
+                let previous = Place { generation: generation - 1, shard };
+                self.folds.contains_key(&(generation - 2)) && self.results.contains_key(&previous)
+            }
+        }
+    }
+
+    /// Whether the campaign ends before this task, as far as is known.
+    pub fn is_needless(&self, place: Place) -> bool {
+        if place < self.next {
+            return true;
+        }
+        // The whole regression corpus is replayed, whatever it shows.
+        if place.generation == 0 {
+            return false;
+        }
+        let mut earlier = self.results.range(self.next..place);
+        self.is_over() || self.has_enough() || earlier.any(|(_, result)| self.ends_campaign(result))
+    }
+
+    /// Whether this result alone ends the campaign once it merges.
+    fn ends_campaign(&self, result: &TaskResult) -> bool {
+        let stops_at_first = self.campaign.options.stop_after_failures == 1;
+        let has_failed = || result.found.iter().any(|found| self.campaign.ends_with(found));
+        result.summary.exhausted || (stops_at_first && has_failed())
+    }
+
+    /// The job to send to a worker. `None` for a failure that is not known here.
+    pub fn job(&mut self, work: Work) -> Option<Job> {
+        match work {
+            Work::Task(place) => Some(Job::Task(self.task(place).into())),
+            Work::Minimize(key) => {
+                let found = self.found().find(|found| found.key == key)?;
+                Some(Job::Minimize(found.clone().into()))
+            }
+        }
+    }
+
+    fn task(&self, place: Place) -> Task {
+        let Place { generation, shard } = place;
+        // Not `front`: how far that is depends on the workers. Generations 1 and 2 both start from generation
+        // 0.
+        let fold = if generation > 0 { self.folds.get(&generation.saturating_sub(2)) } else { None };
+        let previous = if generation > 1 {
+            self.results.get(&Place { generation: generation - 1, shard })
+        } else {
+            None
+        };
+
+        let lenses = self.campaign.setup.lenses.len();
+        let mut archive = fold.map_or_else(|| Archive::new(lenses), |fold| fold.archive.clone());
+        let mut seen = fold.map_or_else(BTreeMap::new, |fold| fold.seen.clone());
+        if let Some(previous) = previous {
+            archive.learn(&previous.learned);
+            for (fingerprint, count) in &previous.seen {
+                *seen.entry(*fingerprint).or_default() += count;
+            }
+        }
+        let summaries = [fold.map(|fold| &fold.summary), previous.map(|result| &result.summary)];
+        let failures_before = fold.map_or(0, |fold| fold.counted);
+        let budget = self.budget(place);
+        Task {
+            place,
+            executions: budget.filter(|_| self.counts_executions()),
+            steps: budget.filter(|_| !self.counts_executions()),
+            seeds: self.seeds_of(place),
+            archive,
+            seen,
+            stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
+            ledger: Ledger::of(summaries.into_iter().flatten()),
+        }
+    }
+
+    /// The seeds that a task replays. In generation 0, the batches of seeds follow the entries of the
+    /// regression corpus.
+    fn seeds_of(&self, place: Place) -> Range<usize> {
+        match (place.shard as usize).checked_sub(self.campaign.corpus.len()) {
+            Some(batch) if place.generation == 0 => self.batches[batch].clone(),
+            _ => 0..0,
+        }
+    }
+}
