@@ -1,7 +1,7 @@
 //! Which steps of a trace a page has: all of a short one; of a long one those that matter, and the last ones.
 
 use crate::choice::Choice;
-use crate::html::PageStep;
+use crate::page_step::PageStep;
 use crate::values::{Failure, Field, Step};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};

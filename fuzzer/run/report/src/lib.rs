@@ -31,6 +31,7 @@ mod excerpt;
 mod explained;
 pub mod export;
 mod html;
+mod page_step;
 mod share;
 pub mod terminal;
 mod values;
