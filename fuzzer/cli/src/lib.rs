@@ -132,6 +132,7 @@ mod config;
 mod corpus_tests;
 mod former;
 mod legacy;
+mod logger;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -167,7 +168,8 @@ pub use misrule_world::{
 use clap::Parser;
 use clap::error::ErrorKind;
 use exit::Error;
-use misrule_campaign::{failures, folder, minimizing, named, pool, resolve, schedules, shown};
+use misrule_campaign::{minimizing, pool};
+use misrule_files::{failures, folder, named, resolve, schedules, shown};
 use misrule_host::{build, clock, interrupt, numbers, session};
 use serde_json::json;
 use session::{Quiet, Screen, Session};
@@ -185,22 +187,13 @@ use std::process::ExitCode;
 )]
 pub fn main(targets: Vec<Target>) -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    in_session(&targets, |session| match log() {
+    in_session(&targets, |session| match logger::install(session) {
         Ok(()) => run(session, &arguments),
         Err(text) => {
             let _ = writeln!(session.err, "error: {text}");
             exit::USAGE
         }
     })
-}
-
-/// Writes to standard error what supervisors do, if `MISRULE_LOG` asks for it. Nothing inside an execution is logged.
-fn log() -> Result<(), String> {
-    let Ok(level) = std::env::var("MISRULE_LOG") else { return Ok(()) };
-    let level: tracing::Level =
-        level.parse().map_err(|_| format!("MISRULE_LOG={level}: write error, warn, info, debug or trace"))?;
-    tracing_subscriber::fmt().with_max_level(level).with_writer(io::stderr).with_ansi(false).init();
-    Ok(())
 }
 
 /// Runs a command with the streams and the directory of this process, unless the process was started as a worker.

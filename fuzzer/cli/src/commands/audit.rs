@@ -3,12 +3,11 @@
 use super::{word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, INTERRUPTED, OK};
-use crate::failures::{AS_FOUND, Saver};
-use crate::folder::Folder;
-use crate::interrupt;
-use crate::numbers;
-use crate::resolve;
+use crate::failures::Saver;
+use crate::folder::{AS_FOUND, Folder};
+use crate::minimizing::examine;
 use crate::session::Session;
+use crate::{interrupt, numbers, resolve};
 use clap::Args;
 use misrule_engine::{Audit, AuditOptions, AuditRow, audit};
 use misrule_report::terminal::{self, grouped};
@@ -104,7 +103,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let mut failures = Vec::new();
     for (at, row) in audited.rows.iter().enumerate() {
         let (saver, run) = (saver(&setups[row.contract]), &mut *runs[row.contract]);
-        let mut saved = saver.examine(session, arguments.quiet, run, at + 1, &row.violation, &row.choices)?;
+        let mut saved = examine(&saver, session, arguments.quiet, run, at + 1, &row.violation, &row.choices)?;
         saved.finish(&folder, row.executions.iter().sum())?;
         failures.push(saved.record.json());
     }

@@ -2,12 +2,11 @@
 
 use super::{word, write_json};
 use crate::exit::{Error, OK};
-use crate::numbers;
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
-use crate::shown;
+use crate::{numbers, shown};
 use clap::Args;
-use misrule_campaign::commands::check_consent;
+use misrule_files::commands::check_consent;
 use misrule_host::files::read_text;
 use misrule_report::compare::{common, compare};
 use misrule_report::terminal::clean;

@@ -7,7 +7,8 @@ use crate::exit::{Error, INPUT, INTERRUPTED, OK, UNWRITTEN};
 use crate::interrupt;
 use crate::session::Session;
 use clap::{Args, Subcommand};
-use misrule_campaign::coverage::{self, Group, Loss, Minimized, Reach, Size, Survey, abridged};
+use misrule_campaign::coverage::{Group, abridged};
+use misrule_campaign::survey::{self, Loss, Minimized, Reach, Size, Survey};
 use misrule_host::files::read_text;
 use misrule_report::terminal::{clean, grouped};
 use serde_json::{Map, Value, json};
@@ -57,11 +58,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let (Command::Coverage(flags) | Command::Minimize(flags)) = &arguments.command;
     let (watch, limits) = (Stopwatch::start(), flags.workers.limits());
     let minimizes = matches!(arguments.command, Command::Minimize(_));
-    let _lock = minimizes.then(|| coverage::lock(session, &flags.directory)).transpose()?;
+    let _lock = minimizes.then(|| survey::lock(session, &flags.directory)).transpose()?;
     let survey = Survey::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
     let minimizes = minimizes && !interrupt::requested();
     let minimized =
-        minimizes.then(|| coverage::minimize(session, &flags.directory, &survey, limits)).transpose()?;
+        minimizes.then(|| survey::minimize(session, &flags.directory, &survey, limits)).transpose()?;
     if interrupt::requested() {
         session.warn("interrupted; the corpus has all its coverage")?;
         return Ok(INTERRUPTED);

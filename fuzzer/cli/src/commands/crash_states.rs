@@ -5,13 +5,13 @@ use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, INTERRUPTED, OK, UNKNOWN};
 use crate::failures::Saver;
 use crate::folder::Folder;
-use crate::interrupt;
-use crate::numbers;
+use crate::minimizing::examine;
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
+use crate::{interrupt, numbers};
 use clap::Args;
-use misrule_campaign::spec::evaluated;
 use misrule_engine::{CrashCounts, CrashOptions, CrashReport, crash_states};
+use misrule_files::spec::evaluated;
 use misrule_report::terminal::{self, grouped};
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -65,7 +65,7 @@ pub(super) struct Arguments {
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = arguments.target.as_ref().map(|name| session.target(name)).transpose()?;
     let mut loaded = schedules::load(session, &arguments.schedule, target)?;
-    misrule_campaign::commands::announce(session, &loaded)?;
+    misrule_files::commands::announce(session, &loaded)?;
     if arguments.contract.is_some() || !arguments.set.is_empty() {
         let reset =
             loaded.setup.contract.reset_by(arguments.contract.as_deref().unwrap_or_default()).join(",");
@@ -174,7 +174,7 @@ fn save(
     let mut failures = Vec::new();
     for (at, broken) in explored.broken.iter().enumerate() {
         let (run, violation, choices) = (&mut *loaded.run, &broken.violation, &broken.choices);
-        let mut saved = saver.examine(session, quiet, run, at + 1, violation, choices)?;
+        let mut saved = examine(&saver, session, quiet, run, at + 1, violation, choices)?;
         saved.finish(folder, broken.states)?;
         failures.push(saved.record.json());
     }

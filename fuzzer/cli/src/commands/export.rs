@@ -6,13 +6,11 @@ mod tla;
 
 use super::{SpecFlags, word, write_json};
 use crate::exit::{Error, OK};
-use crate::folder;
-use crate::schedules;
 use crate::session::Session;
-use crate::shown;
+use crate::{folder, schedules, shown};
 use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
-use misrule_campaign::commands::check_consent;
+use misrule_files::commands::check_consent;
 use misrule_report::Style;
 use misrule_report::export::{self, Trace};
 use misrule_report::terminal::{self, Detail};

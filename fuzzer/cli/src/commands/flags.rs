@@ -3,7 +3,7 @@
 use crate::exit::Error;
 use crate::session::Session;
 use clap::{Args, ValueHint};
-use misrule_campaign::spec::{Given, Spec};
+use misrule_files::spec::{Given, Spec};
 
 /// The flags that name a TLA+ specification.
 #[derive(Debug, Args)]

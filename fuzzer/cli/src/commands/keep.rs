@@ -2,15 +2,14 @@
 
 use super::{SpecFlags, word, write_json};
 use crate::exit::Error;
-use crate::failures::{Record, safe};
-use crate::folder::write;
-use crate::named;
+use crate::failures::Record;
+use crate::folder::{safe, write};
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
-use crate::shown;
+use crate::{named, shown};
 use clap::Args;
-use misrule_campaign::spec::Spec;
 use misrule_engine::Fingerprint;
+use misrule_files::spec::Spec;
 use misrule_world::{Comment, CommentPlace, Expectation};
 use serde_json::json;
 use std::path::Path;
@@ -43,7 +42,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let source = named::schedule(session, Path::new(&arguments.failure))?;
     let spec = arguments.spec.read(session)?;
     let mut loaded = schedules::load_with(session, &source, None, spec.as_ref())?;
-    misrule_campaign::commands::announce(session, &loaded)?;
+    misrule_files::commands::announce(session, &loaded)?;
     let shown = follow(session, &mut loaded, spec.is_some())?;
     let Expectation::Fail { property, fingerprint } = &loaded.file.header.expect else {
         let text = format!("{}: no failure: its header has no line `expect fail`", loaded.path);

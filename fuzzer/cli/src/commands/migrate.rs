@@ -6,7 +6,7 @@ use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use clap::Args;
 use misrule_campaign::regress::schedules_below;
-use misrule_campaign::upgrade::former_settings;
+use misrule_files::upgrade::former_settings;
 use misrule_host::files::{read, write};
 use misrule_world::Expectation;
 use misrule_world::text::{Dialect, FORMAT, parse_header, print, utf8};

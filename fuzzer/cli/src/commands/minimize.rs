@@ -3,21 +3,19 @@
 use super::{SpecFlags, word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, INTERRUPTED, OK};
-use crate::folder;
-use crate::interrupt;
 use crate::minimizing::Minimizing;
-use crate::numbers;
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
-use crate::shown;
+use crate::{folder, interrupt, numbers, shown};
 use clap::Args;
-use misrule_campaign::brake::{Brake, EXPLAIN_FOR};
-use misrule_campaign::failures::shrunk;
+use misrule_campaign::fatal;
 use misrule_campaign::watchdog::Watchdog;
-use misrule_campaign::{commands, failures, fatal};
 use misrule_engine::{
     Attempts, Budget, Capture, Failure, Fingerprint, Opened, Replay, Shrunk, replay_recorded,
 };
+use misrule_files::commands;
+use misrule_files::failures::{self, shrunk};
+use misrule_host::brake::{Brake, EXPLAIN_FOR};
 use misrule_report as report;
 use misrule_world::{Choice, Header, Run, Schedule, ScheduleFile, Settings, Setup, Target, Violation};
 use serde_json::{Value, json};

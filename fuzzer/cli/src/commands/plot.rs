@@ -5,7 +5,7 @@ use crate::exit::{Error, OK};
 use crate::folder::Folder;
 use crate::session::Session;
 use clap::Args;
-use misrule_campaign::watch::REPORT;
+use misrule_campaign::watch::{REPORT, write_report};
 use serde_json::json;
 use std::path::PathBuf;
 
@@ -24,7 +24,7 @@ pub(super) struct Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    Folder::existing(session, &arguments.folder).write_report(session)?;
+    write_report(session, &Folder::existing(session, &arguments.folder))?;
     let page = arguments.folder.join(REPORT).display().to_string();
     if arguments.json {
         write_json(session, &json!({ "page": page }))?;

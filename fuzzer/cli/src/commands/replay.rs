@@ -2,15 +2,15 @@
 
 use super::{SpecFlags, word, write_json};
 use crate::exit::{DIVERGED, Error, FOUND, INTERRUPTED, OK, UNKNOWN};
-use crate::failures::log_lines;
+use crate::failures::{Explanation, log_lines};
 use crate::schedules::{self, Checked, Loaded};
 use crate::session::Session;
 use crate::shown;
 use clap::Args;
-use misrule_campaign::commands;
-use misrule_campaign::pool::Limits;
+use misrule_campaign::Limits;
 use misrule_campaign::regress::{Outcome, Tested, replay_all};
 use misrule_engine::Recovered;
+use misrule_files::commands;
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
 use misrule_world::text::choice_line;
@@ -293,7 +293,7 @@ fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value 
         "property": replay.violation.as_ref().map(|violation| violation.property.clone()),
         "message": replay.violation.as_ref().map(|violation| violation.message.clone()),
         "class": failure.as_ref().map(|failure| &failure.class),
-        "explanation": failure.as_ref().map(|failure| shown::explanation_json(&failure.explanation)),
+        "explanation": failure.as_ref().map(|failure| Explanation::from(&failure.explanation)),
         "trace_hash": replay.trace_hash,
         "steps": replay.steps(),
         "skipped": replay.skipped,

@@ -2,13 +2,11 @@
 
 use super::{SpecFlags, word, write_json};
 use crate::exit::{Error, OK};
-use crate::numbers;
-use crate::schedules;
 use crate::session::Session;
-use crate::shown;
+use crate::{numbers, schedules, shown};
 use clap::Args;
-use misrule_campaign::commands::check_consent;
 use misrule_engine::explain::causes;
+use misrule_files::commands::check_consent;
 use misrule_report::Step;
 use misrule_report::terminal::{self, Detail};
 use serde_json::{Value, json};

@@ -5,6 +5,7 @@ use crate::exit::{Error, OK};
 use crate::session::Session;
 use clap::Args;
 use misrule_campaign::watch;
+use misrule_files::progress;
 use misrule_report::Style;
 use std::path::PathBuf;
 
@@ -28,7 +29,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let path = session.at(&arguments.folder);
     let input = |error: std::io::Error| Error::Input(error.to_string());
-    let (status, age) = watch::read_status(&path).map_err(input)?;
+    let (status, age) = progress::read_status(&path).map_err(input)?;
     let running = status.is_running(age);
     if arguments.json {
         let mut value = serde_json::to_value(&status).map_err(|error| Error::Internal(error.to_string()))?;
@@ -47,7 +48,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     } else if !running {
         writeln!(session.out, "\nNot running: its last sign is {} old.", watch::duration(age.as_secs_f64()))?;
     }
-    if let Ok(read) = watch::read_samples(&path) {
+    if let Ok(read) = progress::read_samples(&path) {
         // Warnings follow the answer, and were told above.
         if let Some(advice) = watch::outlook(&status, &read.samples).first() {
             writeln!(session.out, "\nIs it worth continuing? {} {}", advice.answer, advice.reason)?;

@@ -1,6 +1,6 @@
 //! Stands in for the commands of the feature `lab`, to say what they need.
 
-pub(super) use missing as experiment;
+pub(super) use missing as runner;
 pub(super) use missing as lens;
 pub(super) use missing as report;
 

@@ -1,7 +1,8 @@
 //! `status` and `plot`: what they say of a run folder.
 
 use super::Sandbox;
-use misrule_campaign::watch::{Recorder, STATS, STATUS, Status};
+use misrule_files::progress::{Recorder, STATS, STATUS};
+use misrule_files::status::Status;
 use std::fs::{self, File};
 use std::time::SystemTime;
 

@@ -1,10 +1,10 @@
 //! A campaign as a call in a test.
 
-use crate::options::{Audience, Options, Start};
+use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::regressions;
 use crate::result::CampaignResult;
-use crate::run::{Purpose, run_plan};
+use crate::run::run_plan;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Conformance, RecoveryWhen};
@@ -239,7 +239,7 @@ impl Campaign {
         let mut result = CampaignResult::new(plan.search.seed, directory.clone());
         regressions::replay(&session, &plan, &directory, &mut result)?;
         if result.is_ok() {
-            result.add(run_plan(&mut session, plan, Purpose::Search)?, temporary)?;
+            result.add(run_plan(&mut session, plan, None, Purpose::Search)?, temporary)?;
         }
         Ok(result)
     }

@@ -1,19 +1,19 @@
 //! The regression corpus of a campaign: `corpus/TARGET/*.schedule`.
 
-use crate::brake::Brake;
-use crate::folder;
+use crate::coverage;
 use crate::plan::Plan;
-use crate::schedules::{self, Loaded};
-use crate::spec::Spec;
-use crate::{commands, coverage};
+use misrule_files::listing::schedules_in;
+use misrule_files::schedules::{self, Loaded};
+use misrule_files::spec::Spec;
+use misrule_files::{commands, folder};
+use misrule_host::brake::Brake;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use misrule_search::Entry;
 use misrule_world::{Expectation, Target};
 use serde::{Deserialize, Serialize};
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The files as they were when the campaign began. Workers get this copy, so the directory may change meanwhile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -75,18 +75,4 @@ pub(crate) fn hash(corpus: &[Loaded<'_>]) -> u64 {
         format!("{:?}", (path, setup, file.header.seed, &file.schedule, &file.header.expect, spec))
     };
     stable_hash(&corpus.iter().map(one).collect::<Vec<_>>())
-}
-
-/// The schedules directly in a directory, in the order of names; none if it does not exist.
-pub(crate) fn schedules_in(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    let unreadable = |error| Error::Input(format!("{}: {error}", directory.display()));
-    let entries = match std::fs::read_dir(session.at(directory)) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries.map_err(unreadable)?,
-    };
-    let paths = entries.map(|entry| Ok(directory.join(entry?.file_name())));
-    let mut paths = paths.collect::<Result<Vec<_>, _>>().map_err(unreadable)?;
-    paths.retain(|path| path.extension().is_some_and(|ending| ending == "schedule"));
-    paths.sort();
-    Ok(paths)
 }

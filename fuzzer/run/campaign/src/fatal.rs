@@ -1,10 +1,11 @@
 //! Minimizes a schedule that ends its process. Each attempt runs in a worker, which writes down what it executes.
 
-use crate::folder::write;
-use crate::pool::{Event, Limits, Order, Pool, read_journal};
-use crate::schedules::Loaded;
-use crate::spec::Spec;
+use crate::options::Limits;
+use crate::pool::{Event, Order, Pool, read_journal};
 use misrule_engine::{Attempts, Budget, Fingerprint, Minimized, minimize_with};
+use misrule_files::folder::write;
+use misrule_files::schedules::Loaded;
+use misrule_files::spec::Spec;
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;

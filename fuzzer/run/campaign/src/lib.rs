@@ -1,49 +1,55 @@
-//! Campaigns: options, worker processes, the run directory, failures on disk, and regression runs. `misrule_search` decides
-//! what runs next, without a clock, a file or a process; this crate has those.
+//! Campaigns: options, worker processes, checkpoints, corpora and regression runs. `misrule_search` decides
+//! what runs next, without a clock or a process; this crate has those. `misrule_files` reads and writes
+//! schedules and run directories.
 //!
 //! [`run`] runs one campaign. It has two callers: the command `fuzz`, and [`Campaign`] in a test.
+//!
+//! Modules import only those in rows further down, or to their right:
+//!
+//! | layer | modules |
+//! | --- | --- |
+//! | a campaign in a test | `builder`, `regressions`, `result` |
+//! | what commands call | `run`, [`regress`], [`survey`], [`fatal`], [`minimizing`] |
+//! | the campaign loop | `supervisor`, `store`, [`steady`], [`problems`], [`followed`] |
+//! | worker processes | [`pool`] |
+//! | what a worker does with one file | `entry`, `corpus`, [`coverage`] |
+//! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
+//! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`], [`codec`] |
 //!
 //! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any release.
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
-pub mod brake;
 mod builder;
 pub mod codec;
-pub mod commands;
 mod corpus;
 pub mod coverage;
-pub mod early_run;
+mod entry;
 pub mod exchange;
-pub mod failures;
 pub mod fatal;
-pub mod folder;
+pub mod followed;
 pub mod goals;
 pub mod http;
-pub mod lenses;
 pub mod minimizing;
-pub mod named;
 mod options;
 mod plan;
 pub mod pool;
 pub mod problems;
 pub mod regress;
 mod regressions;
-pub mod resolve;
 mod result;
 mod run;
-pub mod schedules;
-pub mod shown;
-pub mod spec;
 pub mod steady;
 mod store;
 mod supervisor;
-pub mod upgrade;
+pub mod survey;
+mod verdict;
 pub mod watch;
 pub mod watchdog;
 
 pub use builder::Campaign;
-pub use options::{Audience, Options, Start};
+pub use options::{Audience, Limits, Options, Start};
 pub use plan::{CAMPAIGN, Plan};
 pub use result::{CampaignFailure, CampaignResult};
-pub use run::{Finished, Verdict, pull, run};
+pub use run::{Finished, pull, run, run_after_steady};
 pub use store::supervisors;
+pub use verdict::Verdict;

@@ -1,10 +1,16 @@
-//! Tells on the terminal how far a minimization is, and says when its best schedule is worth a file.
+//! Minimizing in this process: tells on the terminal how far it is, and says when its best schedule is worth
+//! a file.
 
-use misrule_engine::Attempts;
+use misrule_engine::{Attempts, Budget, Failure};
+use misrule_files::failures::{Saved, Saver};
+use misrule_files::folder::{AS_FOUND, MINIMIZED, Name};
+use misrule_host::brake::{Brake, MINIMIZE_FOR};
 use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
+use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::grouped;
-use misrule_world::{Choice, Violation};
+use misrule_world::{Choice, Run, Violation};
 use std::time::Duration;
 
 /// Between two progress lines on a terminal, where the line is rewritten, and between two files.
@@ -72,4 +78,40 @@ impl Minimizing {
             let _ = session.err.rewrite("");
         }
     }
+}
+
+/// Minimizes a failure in this process, and saves it with this number. Ctrl-C ends the minimizing.
+pub fn examine(
+    saver: &Saver<'_>,
+    session: &mut Session<'_>,
+    quiet: bool,
+    run: &mut dyn Run,
+    number: usize,
+    violation: &Violation,
+    choices: &[Choice],
+) -> Result<Saved, Error> {
+    // The process may be killed while it minimizes.
+    saver.keep(violation, choices, AS_FOUND)?;
+    let mut minimizing = Minimizing::new(violation, choices.len(), quiet);
+    let mut trouble = None;
+    let brake = Brake::for_processes(saver.target, MINIMIZE_FOR);
+    let mut goes_on = |attempts: &Attempts<'_>| {
+        if let Some(better) = minimizing.tell(session, attempts) {
+            trouble = saver.keep(violation, &better, MINIMIZED).err();
+        }
+        trouble.is_none() && !interrupt::requested() && !brake.is_pulled()
+    };
+    let found = choices.to_vec();
+    let failure =
+        Failure::examine(run, saver.seed, violation.clone(), found, Budget::default(), &mut goes_on);
+    minimizing.end(session);
+
+    let brake = Brake::for_processes(saver.target, Duration::MAX);
+    let slot = saver.slot(&Name::new(number, violation));
+    let mut saved = saver.save(&failure, slot, &brake)?;
+    if let Some(error) = trouble.or(saved.problem.take().map(Error::Write)) {
+        return Err(error);
+    }
+    saver.discard(violation);
+    Ok(saved)
 }

@@ -1,10 +1,11 @@
 //! What a campaign is asked to do, in the words of the flags of `fuzz`.
 
-use crate::pool::Limits;
-use crate::spec::{Given, Spec};
+use misrule_files::spec::{Given, Spec};
+use misrule_host::session::Session;
 use misrule_search::{Conformance, RecoveryWhen};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -91,6 +92,31 @@ pub struct Options {
     pub quiet: bool,
 }
 
+/// How many workers there are, and what each may use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Limits {
+    /// Worker processes; by default one for each core. With 0, everything runs in this process.
+    pub workers: Option<usize>,
+    /// The memory of a worker, in MiB.
+    pub memory: u64,
+    /// A worker that shows no progress for this long hangs.
+    pub hang_after: Duration,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { workers: None, memory: 4096, hang_after: Duration::from_secs(20) }
+    }
+}
+
+impl Limits {
+    /// How many workers to start. A test has no program to start.
+    pub(crate) fn workers(self, session: &Session<'_>) -> usize {
+        let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+        session.program.as_ref().map_or(0, |_| self.workers.unwrap_or_else(cores))
+    }
+}
+
 /// Where a campaign keeps its files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Start {
@@ -113,6 +139,14 @@ pub enum Audience {
     Json,
     /// A test: as for a program, and reports name no commands, since there may be no binary to run them.
     Test,
+}
+
+/// Whether a campaign searches.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Search,
+    /// It only saves the failures that the server has.
+    Pull,
 }
 
 impl Default for Options {

@@ -1,17 +1,19 @@
 //! A campaign with every option resolved, and the files that record it.
 
-use crate::brake::Brake;
-use crate::failures::pretty;
-use crate::folder::{Folder, write};
+use crate::goals;
 use crate::options::{Options, Start};
-use crate::spec::{self, Spec};
-use crate::steady::Steady;
-use crate::{goals, resolve, store};
 use misrule_engine::Budget;
+use misrule_files::failures::{Saver, pretty};
+use misrule_files::folder::{Folder, write};
+use misrule_files::resolve;
+use misrule_files::schedules::Loaded;
+use misrule_files::spec::{self, Spec};
+use misrule_host::brake::Brake;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_host::{build, clock};
 use misrule_models::stable_hash;
+use misrule_report::Style;
 use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, STRATEGIES};
 use misrule_world::observe::{at_spec, has_spec_lens, spec_lens_name};
 use misrule_world::{Settings, Setup, Target, Vocabulary, mix};
@@ -40,8 +42,6 @@ pub struct Plan<'a> {
     pub search: misrule_search::Options,
     /// How many processes work for it; 0 if this one does.
     pub workers: usize,
-    /// The steady execution that ran before it.
-    pub steady: Option<Steady>,
     /// The fault profile as it was asked for, perhaps by its file.
     faults: String,
     started: String,
@@ -66,7 +66,8 @@ impl<'a> Plan<'a> {
             goals::add_lenses(&attached, &settings, goal, &mut lenses);
         }
         check_together(asked, &attached, &settings, &lenses)?;
-        let (now, workers) = (clock::since_1970(), asked.limits.workers(session).min(asked.shards as usize));
+        let now = clock::since_1970();
+        let workers = asked.limits.workers(session).min(asked.shards as usize);
         // All who join a campaign have its seed, unless they name another.
         let drawn = || match &asked.join {
             Some(url) => stable_hash(&url.rsplit('/').next()) >> 32,
@@ -104,16 +105,43 @@ impl<'a> Plan<'a> {
             views: Vec::new(),
             ..asked.clone()
         };
-        let (setup, faults) = (Setup { settings, contract, lenses }, asked.faults.clone());
+        let setup = Setup { settings, contract, lenses };
+        let faults = asked.faults.clone();
         let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
-        let (brake, started) = (Brake::default(), clock::utc(now));
-        let (attached, steady) = (brake.on(&attached), None);
-        Ok(Self { target, attached, brake, notes, setup, options, search, workers, steady, faults, started })
+        let started = clock::utc(now);
+        let brake = Brake::default();
+        let attached = brake.on(&attached);
+        Ok(Self { target, attached, brake, notes, setup, options, search, workers, faults, started })
     }
 
     /// The specification that follows executions.
     pub fn spec(&self) -> Option<&Spec> {
         self.options.spec_text.as_ref()
+    }
+
+    /// What saves the failures of this campaign into `folder`.
+    pub(crate) fn saver<'s>(
+        &'s self,
+        corpus: &'s [Loaded<'s>],
+        folder: &'s Folder,
+        program: Option<&'s str>,
+        style: Style,
+    ) -> Saver<'s> {
+        Saver {
+            target: &self.attached,
+            spec: self.spec(),
+            setup: &self.setup,
+            seed: mix(self.search.seed),
+            corpus,
+            folder,
+            program,
+            style,
+        }
+    }
+
+    /// The comment for a saved schedule that names the options that its header lacks.
+    pub(crate) fn found_with(&self) -> String {
+        format!("# Found with faults {}, recovery {}.", self.options.faults, self.options.recovery.word())
     }
 
     /// The specification as a JSON object; null without one.
@@ -275,7 +303,7 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// The campaign's specification. Only a supervisor reads files, and one that joins without them gets the server's text.
+/// The campaign's specification. Only a supervisor reads files; everybody else has the text.
 fn spec_of(session: &Session<'_>, asked: &Options) -> Result<Option<Spec>, Error> {
     if asked.spec_text.is_some() {
         return Ok(asked.spec_text.clone());
@@ -283,12 +311,7 @@ fn spec_of(session: &Session<'_>, asked: &Options) -> Result<Option<Spec>, Error
     if let Start::Resume(folder) = &asked.start {
         return asked.spec.find(session, folder);
     }
-    let url = asked.join.as_ref().filter(|_| asked.spec.is_missing(session));
-    let theirs = url.and_then(|url| store::options_at(url).ok()).map(|(_, theirs)| theirs);
-    match theirs.filter(|theirs| theirs.spec == asked.spec) {
-        Some(theirs) => Ok(theirs.spec_text),
-        None => asked.spec.read(session),
-    }
+    asked.spec.read(session)
 }
 
 /// The names of `--lens` with those that `--view` stands for, and the operators of the specification among them.

@@ -1,7 +1,7 @@
 //! What a campaign exercised, and what it should have seen and has not.
 
 use crate::goals::{self, Unreached};
-use crate::watch::Exercised;
+use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Summary};
 use misrule_world::{ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Target, Traffic};
@@ -154,7 +154,7 @@ pub fn faults(summary: &Summary) -> impl Iterator<Item = (ChoiceKind, FaultCount
 #[cfg(test)]
 mod tests {
     use crate::goals::Unreached;
-    use crate::run::Verdict;
+    use crate::verdict::Verdict;
     use misrule_search::Outcome;
     use misrule_world::{ChoiceKind, FaultKind, FaultProfile, FaultWeights, Requests, Traffic};
 

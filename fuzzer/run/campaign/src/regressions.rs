@@ -1,12 +1,12 @@
 //! The schedules that failed in earlier runs of a test. Unlike those in `corpus/`, each must pass, whatever its header records.
 
-use crate::corpus::schedules_in;
-use crate::failures::shrunk;
 use crate::plan::Plan;
 use crate::result::{CampaignFailure, CampaignResult};
-use crate::schedules::{self, Loaded};
-use crate::{folder, shown};
 use misrule_engine::{Fingerprint, Source};
+use misrule_files::failures::shrunk;
+use misrule_files::listing::schedules_in;
+use misrule_files::schedules::{self, Loaded};
+use misrule_files::{folder, shown};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::{self as report, Style};
@@ -81,11 +81,6 @@ fn is_same_test(one: &Settings, other: &Settings) -> bool {
     one.iter().zip(other.iter()).all(|(one, other)| one == other || one.0 == TOKIO_RULES)
 }
 
-/// The comment that names the campaign's part that a header lacks.
-pub(crate) fn origin(plan: &Plan<'_>) -> String {
-    format!("# Found with faults {}, recovery {}.", plan.options.faults, plan.options.recovery.word())
-}
-
 /// Whether the campaign has the schedule's contract and draws all its kinds of choices.
 fn is_possible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> bool {
     let is_drawn = |choice: &Choice| match choice {
@@ -93,7 +88,7 @@ fn is_possible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> bool {
         _ => plan.search.faults.draws(choice.kind()),
     };
     // The minimizer may have added a fault.
-    let is_own = loaded.file.comments.iter().any(|comment| comment.text == origin(plan));
+    let is_own = loaded.file.comments.iter().any(|comment| comment.text == plan.found_with());
     loaded.setup.contract == plan.setup.contract
         && (is_own || loaded.file.schedule.choices.iter().all(is_drawn))
 }

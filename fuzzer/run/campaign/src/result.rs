@@ -1,10 +1,9 @@
 //! What a campaign in a test found.
 
-use crate::failures::{MINIMIZED, safe};
-use crate::folder::write;
-use crate::regressions;
-use crate::run::{Finished, Verdict};
-use crate::spec::Followed;
+use crate::followed::Followed;
+use crate::run::Finished;
+use crate::verdict::Verdict;
+use misrule_files::folder::{MINIMIZED, safe, write};
 use misrule_host::exit::Error;
 use misrule_report::terminal::{clean, grouped};
 use std::fmt::{self, Write};
@@ -90,8 +89,7 @@ impl CampaignResult {
         error.map_or(Ok(()), Err)?;
         for saved in saved {
             let path = folder.failure(&saved.name).join(MINIMIZED);
-            let schedule =
-                fs::read_to_string(&path).map(|text| format!("{text}{}\n", regressions::origin(&plan)));
+            let schedule = fs::read_to_string(&path).map(|text| format!("{text}{}\n", plan.found_with()));
             let record = saved.record;
             self.failures.push(CampaignFailure {
                 schedule: schedule.map_err(|error| Error::Input(format!("{}: {error}", path.display())))?,

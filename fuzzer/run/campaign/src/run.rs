@@ -2,69 +2,39 @@
 
 use crate::corpus::{self, Corpus};
 use crate::coverage::{self, Growth, Keeper, Seeds};
-use crate::failures::{Saved, Saver};
-use crate::folder::{FAILURES, Folder, write};
+use crate::followed::Followed;
 use crate::goals::{self, Unreached, Witness};
-use crate::lenses::{LENSES, Record};
-use crate::options::{Audience, Options, Start};
+use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::pool::{Brief, Pool};
 use crate::problems;
-use crate::schedules::Loaded;
-use crate::spec::{COPY, Followed};
-use crate::steady::Steady;
+use crate::steady::{Pace, Steady};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
-use crate::watch::Server;
+use crate::verdict::Verdict;
+use crate::watch::{Pages, Server, write_report};
 use crate::watchdog::Watchdog;
+use misrule_files::failures::Saved;
+use misrule_files::folder::{self, FAILURES, Folder, write};
+use misrule_files::lenses::{LENSES, Record};
+use misrule_files::schedules::Loaded;
+use misrule_files::spec::{COPY, Spec};
 use misrule_host::exit::{self, Error};
 use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_search::{Campaign, Outcome};
 use misrule_world::{Target, Traffic};
+use std::time::Duration;
 
-/// What a campaign says of its target.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// Nothing was found.
-    Pass,
-    /// Something was found.
-    Fail,
-    /// Nothing was found, but a strict campaign missed something, the goal was not reached, the specification took no action,
-    /// nothing was decided, or results are missing.
-    Unknown,
-    /// A signal ended it.
-    Interrupted,
-}
-
-impl Verdict {
-    /// Its word in output, and its exit code.
-    pub const fn word_and_code(self) -> (&'static str, u8) {
-        match self {
-            Self::Pass => ("pass", exit::OK),
-            Self::Fail => ("fail", exit::FOUND),
-            Self::Unknown => ("unknown", exit::UNKNOWN),
-            Self::Interrupted => ("interrupted", exit::INTERRUPTED),
-        }
-    }
-
-    pub(crate) fn of(outcome: &Outcome, is_in_doubt: bool) -> Self {
-        if outcome.interrupted {
-            Self::Interrupted
-        } else if !outcome.failures.is_empty() {
-            Self::Fail
-        } else if is_in_doubt {
-            Self::Unknown
-        } else {
-            Self::Pass
-        }
-    }
-}
+/// After a failure of the steady execution, the campaign looks this long for a short schedule.
+const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
 /// A campaign that has ended.
 pub struct Finished<'a> {
     /// What it was to do.
     pub plan: Plan<'a>,
+    /// The steady execution that ran before it.
+    pub steady: Option<Steady>,
     /// Its run directory.
     pub folder: Folder,
     /// Its counts and failures.
@@ -108,22 +78,58 @@ fn goal<'a>(plan: &'a Plan<'_>, outcome: &Outcome) -> Option<(&'a str, u64)> {
     Some((goal, counted.map_or(0, |(_, count)| *count)))
 }
 
-/// Whether a campaign searches.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    Search,
-    /// It only saves the failures that the server has.
-    Pull,
-}
-
 /// Runs a campaign. Progress goes to the session's streams.
 pub fn run<'a>(
     session: &mut Session<'_>,
     target: &'a Target,
     options: &Options,
 ) -> Result<Finished<'a>, Error> {
-    let plan = Plan::resolve(session, target, options)?;
-    run_plan(session, plan, Purpose::Search)
+    let plan = plan(session, target, options)?;
+    run_plan(session, plan, None, Purpose::Search)
+}
+
+/// Runs one [steady](crate::steady) execution, then the campaign.
+pub fn run_after_steady<'a>(
+    session: &mut Session<'_>,
+    target: &'a Target,
+    options: &Options,
+    pace: Pace,
+) -> Result<Finished<'a>, Error> {
+    let mut plan = plan(session, target, options)?;
+    // The campaign would refuse the directory too, but only after the steady execution has taken its time.
+    if let Start::Out(path) = &options.start
+        && session.at(path).exists()
+    {
+        return Err(folder::exists(path));
+    }
+    if session.program.is_some() {
+        interrupt::install();
+    }
+    let steady = Steady::execute(session, &plan, pace)?;
+    if options.audience == Audience::Terminal {
+        writeln!(session.out, "{}", steady.in_words())?;
+    }
+    if steady.has_failed() {
+        plan.options.time = plan.options.time.map(|time| time.min(SEARCH_AFTER_FAILURE));
+    }
+    run_plan(session, plan, Some(steady), Purpose::Search)
+}
+
+/// Resolves the options. A machine that joins without the files of the specification gets the server's text.
+fn plan<'a>(session: &Session<'_>, target: &'a Target, asked: &Options) -> Result<Plan<'a>, Error> {
+    let spec_text = asked.spec_text.clone().or_else(|| spec_on_server(session, asked));
+    Plan::resolve(session, target, &Options { spec_text, ..asked.clone() })
+}
+
+/// The specification of the campaign that is joined, if it has the same name and is missing here.
+fn spec_on_server(session: &Session<'_>, asked: &Options) -> Option<Spec> {
+    let url = asked.join.as_ref()?;
+    // A run directory has a copy of its specification.
+    if matches!(asked.start, Start::Resume(_)) || !asked.spec.is_missing(session) {
+        return None;
+    }
+    let (_, theirs) = store::options_at(url).ok()?;
+    theirs.spec_text.filter(|_| theirs.spec == asked.spec)
 }
 
 /// Saves the failures of the campaign at `url` in a new run directory.
@@ -144,12 +150,13 @@ pub fn pull<'a>(
         ..theirs
     };
     let plan = Plan::resolve(session, session.target(&target)?, &options)?;
-    run_plan(session, plan, Purpose::Pull)
+    run_plan(session, plan, None, Purpose::Pull)
 }
 
 pub(crate) fn run_plan<'a>(
     session: &mut Session<'_>,
     mut plan: Plan<'a>,
+    steady: Option<Steady>,
     purpose: Purpose,
 ) -> Result<Finished<'a>, Error> {
     let options = &plan.options;
@@ -191,12 +198,14 @@ pub(crate) fn run_plan<'a>(
         session.out.flush()?;
     }
     if let Some(web) = &web {
-        web.show(folder.pages(session));
+        web.show(Pages::of(session, &folder));
         writeln!(session.err, "live page: http://{}/", web.address())?;
     }
     let program = (options.audience != Audience::Test).then(|| session.name.clone());
-    let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), session.style);
-    plan.steady.iter().for_each(|steady| steady.keep(&saver));
+    let saver = plan.saver(&corpus, &folder, program.as_deref(), session.style);
+    if let Some(steady) = &steady {
+        steady.keep(&saver);
+    }
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));
@@ -209,14 +218,14 @@ pub(crate) fn run_plan<'a>(
     // A specification that cannot be evaluated is bad input: there is no verdict to print.
     if let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) {
         let _ = plan.write_manifest(&folder, Some(Verdict::Unknown.word_and_code().0));
-        let _ = folder.write_report(session);
+        let _ = write_report(session, &folder);
         return Err(error);
     }
-    if let Some(steady) = &plan.steady {
+    if let Some(steady) = &steady {
         ended.error =
             ended.error.or(steady.report(session, &saver, options.audience, &mut ended.saved).err());
     }
-    Ok(conclude(session, plan, folder, ended, purpose))
+    Ok(conclude(session, plan, steady, folder, ended, purpose))
 }
 
 /// Says what the campaign does not use of its corpora.
@@ -261,6 +270,7 @@ fn watchdog(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<W
 fn conclude<'a>(
     session: &Session<'_>,
     plan: Plan<'a>,
+    steady: Option<Steady>,
     folder: Folder,
     ended: Ended,
     purpose: Purpose,
@@ -273,23 +283,25 @@ fn conclude<'a>(
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
     problems.extend(followed.iter().flat_map(Followed::problems));
-    let steady = plan.steady.as_ref();
-    problems.extend(problems::never_succeeded([&traffic].into_iter().chain(steady.map(|it| &it.traffic))));
-    problems.extend(steady.into_iter().flat_map(Steady::problems));
+    let steady_traffic = steady.iter().map(|it| &it.traffic);
+    problems.extend(problems::never_succeeded([&traffic].into_iter().chain(steady_traffic)));
+    problems.extend(steady.iter().flat_map(Steady::problems));
     let has_ended_early = outcome.interrupted || !outcome.failures.is_empty() || !saved.is_empty();
     let idle = problems::decided_nothing(summary, plan.target)
         .filter(|_| purpose == Purpose::Search && !has_ended_early);
-    let steady = steady.map_or(Verdict::Pass, Steady::verdict);
+    let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
     // Other targets have always passed with the shortest `--time`, so for them it is a warning.
     let is_in_doubt = (idle.is_some() && (plan.target.processes || plan.options.strict))
-        || steady == Verdict::Unknown
+        || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
         || (plan.options.strict && !problems.is_empty())
         || !doubts.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {
-        Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady == Verdict::Fail => Verdict::Fail,
+        Verdict::Pass | Verdict::Unknown if !saved.is_empty() || steady_verdict == Verdict::Fail => {
+            Verdict::Fail
+        }
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
@@ -302,25 +314,24 @@ fn conclude<'a>(
     errors.extend(plan.write_manifest(&folder, Some(verdict.word_and_code().0)).err());
     let lenses = Record::of(plan.target.name, &plan.search.guidance, &plan.setup, summary).text();
     errors.extend(lenses.and_then(|text| write(&folder.path.join(LENSES), &text)).err());
-    errors.extend(folder.write_report(session).err());
+    errors.extend(write_report(session, &folder).err());
     problems.extend(errors.iter().map(Error::to_string));
-    let (seconds, cpu_seconds, error) = (moment.seconds, moment.cpu_seconds, errors.into_iter().next());
-    let unreached = unreached.names;
     Finished {
         plan,
+        steady,
         folder,
         outcome,
         saved,
-        unreached,
+        unreached: unreached.names,
         witness,
         followed,
         traffic,
         growth,
         verdict,
         problems,
-        error,
-        seconds,
-        cpu_seconds,
+        error: errors.into_iter().next(),
+        seconds: moment.seconds,
+        cpu_seconds: moment.cpu_seconds,
         can_resume,
     }
 }

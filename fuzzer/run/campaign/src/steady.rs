@@ -3,25 +3,20 @@
 
 mod figures;
 
-use crate::brake::Brake;
-use crate::failures::{Saved, Saver, Slot};
-use crate::options::{Audience, Options, Start};
+use crate::options::Audience;
 use crate::plan::Plan;
-use crate::resolve;
-use crate::run::{Finished, Purpose, Verdict, run_plan};
+use crate::verdict::Verdict;
 use misrule_engine::{Capturing, Execution, Failure, Misfit, Mode, RecoveryEnd, Watcher, execute};
+use misrule_files::failures::{Saved, Saver, Slot};
+use misrule_files::resolve;
+use misrule_host::brake::Brake;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::clean;
-use misrule_world::{
-    Choice, ClientEvent, Numbering, Report, Run, Setup, Target, Traffic, Watch, mix, whole_core,
-};
+use misrule_world::{Choice, ClientEvent, Numbering, Report, Run, Setup, Traffic, Watch, mix, whole_core};
 use std::time::Duration;
-
-/// After a failure of the steady execution, the campaign looks this long for a short schedule.
-const SEARCH_AFTER_FAILURE: Duration = Duration::from_secs(5);
 
 /// When the wall time is over, the nodes get this long for one more reply or step. If none comes, a node may hang.
 const LAST_REPLY: Duration = Duration::from_secs(2);
@@ -73,35 +68,9 @@ enum End {
     Stuck,
 }
 
-/// Runs the steady execution, then the campaign.
-pub fn run<'a>(
-    session: &mut Session<'_>,
-    target: &'a Target,
-    options: &Options,
-    pace: Pace,
-) -> Result<Finished<'a>, Error> {
-    let mut plan = Plan::resolve(session, target, options)?;
-    if let Start::Out(path) = &options.start
-        && session.at(path).exists()
-    {
-        return Err(crate::folder::exists(path));
-    }
-    if session.program.is_some() {
-        interrupt::install();
-    }
-    let steady = Steady::execute(session, &plan, pace)?;
-    if options.audience == Audience::Terminal {
-        writeln!(session.out, "{}", steady.in_words())?;
-    }
-    if steady.failure.is_some() {
-        plan.options.time = plan.options.time.map(|time| time.min(SEARCH_AFTER_FAILURE));
-    }
-    plan.steady = Some(steady);
-    run_plan(session, plan, Purpose::Search)
-}
-
 impl Steady {
-    fn execute(session: &mut Session<'_>, plan: &Plan<'_>, pace: Pace) -> Result<Self, Error> {
+    /// Runs it with the target and the settings of a campaign.
+    pub(crate) fn execute(session: &mut Session<'_>, plan: &Plan<'_>, pace: Pace) -> Result<Self, Error> {
         let mut set = plan.options.set.clone();
         set.retain(|(name, _)| !["load", "interval"].contains(&name.as_str()));
         set.push(("load".to_owned(), pace.seconds.to_string()));
@@ -142,6 +111,11 @@ impl Steady {
             _ => End::Complete,
         };
         Ok(Self { pace, setup, traffic, took, end, failure })
+    }
+
+    /// Whether it has found a failure.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.failure.is_some()
     }
 
     fn is_stopped(&self) -> bool {

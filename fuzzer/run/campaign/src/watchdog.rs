@@ -1,12 +1,12 @@
 //! Ends this process if it cannot end by itself. Nothing else gets it out of a step of the target that never returns.
 
-use crossbeam_channel::{RecvTimeoutError, Sender, bounded};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::INTERRUPTED;
 use misrule_host::interrupt;
 use misrule_host::session::{Session, plain};
 use misrule_report::terminal::clean;
 use std::io::{self, Write};
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 /// How long a command has to end by itself.
@@ -28,7 +28,9 @@ impl Watchdog {
         last_words: impl FnOnce() -> (String, u8) + Send + 'static,
     ) -> Option<Self> {
         session.program.as_ref()?;
-        let ((sender, dropped), begun) = (bounded::<()>(0), Stopwatch::start());
+        // Nothing is sent: the thread ends when the sender is dropped.
+        let (sender, dropped) = channel::<()>();
+        let begun = Stopwatch::start();
         let watch = move || {
             let mut ending: Option<Stopwatch> = None;
             while dropped.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {

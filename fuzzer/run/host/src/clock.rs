@@ -39,9 +39,17 @@ pub fn since_1970() -> Duration {
 
 /// `20261201T053411Z`.
 pub fn utc(since_1970: Duration) -> String {
+    humantime::format_rfc3339_seconds(moment(since_1970)).to_string().replace(['-', ':'], "")
+}
+
+/// The present moment, for a line of a log: `2026-12-01T05:34:11.123456Z`.
+pub fn timestamp() -> String {
+    humantime::format_rfc3339_micros(moment(since_1970())).to_string()
+}
+
+fn moment(since_1970: Duration) -> SystemTime {
     // RFC 3339 ends with the year 9999.
-    let time = SystemTime::UNIX_EPOCH + since_1970.min(Duration::from_secs(253_402_300_799));
-    humantime::format_rfc3339_seconds(time).to_string().replace(['-', ':'], "")
+    SystemTime::UNIX_EPOCH + since_1970.min(Duration::from_secs(253_402_300_799))
 }
 
 #[cfg(test)]

@@ -2,12 +2,12 @@
 
 use crate::build;
 use crate::commands::word;
-use misrule_campaign::failures::Saved;
+use misrule_campaign::followed::Followed;
 use misrule_campaign::goals::Witness;
 use misrule_campaign::problems::{faults, undecided};
-use misrule_campaign::spec::Followed;
 use misrule_campaign::watch::{self, REPORT};
 use misrule_campaign::{Finished, Plan};
+use misrule_files::failures::Saved;
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{clean, grouped};

@@ -10,7 +10,8 @@ use crate::exit::Error;
 use crate::session::Session;
 use clap::{Args, Parser, Subcommand};
 use flags::Test;
-use misrule_campaign::{Audience, steady};
+use misrule_campaign::Audience;
+use misrule_campaign::steady::Steady;
 use misrule_host::files::quoted;
 use serde_json::json;
 use translate::Translation;
@@ -71,14 +72,14 @@ fn test(flags: &Test, session: &mut Session<'_>) -> Result<u8, Error> {
         session.out.flush()?;
     }
     let finished = match pace {
-        Some(pace) => steady::run(session, target, &options, pace)?,
+        Some(pace) => misrule_campaign::run_after_steady(session, target, &options, pace)?,
         None => misrule_campaign::run(session, target, &options)?,
     };
-    if let Some(note) = finished.plan.steady.as_ref().and_then(steady::Steady::note) {
+    if let Some(note) = finished.steady.as_ref().and_then(Steady::note) {
         writeln!(session.err, "note: {note}")?;
         notes.push(note.to_owned());
     }
-    let steady = finished.plan.steady.as_ref().map(steady::Steady::json);
+    let steady = finished.steady.as_ref().map(Steady::json);
     fuzz::print_with(
         session,
         &finished,

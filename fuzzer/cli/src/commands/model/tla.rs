@@ -30,7 +30,7 @@ pub(super) fn run(check: &Check, name: &str, session: &mut Session<'_>) -> Resul
             "a TLA+ specification takes its constants from --config, not from --size, --set or --contract";
         return Err(Error::Usage(text.to_owned()));
     }
-    let read = misrule_campaign::spec::read(session, Path::new(name), check.config.as_deref())?;
+    let read = misrule_files::spec::read(session, Path::new(name), check.config.as_deref())?;
     let spec = Spec::load(&read.sources).map_err(|error| read.error(&error))?;
     for note in spec.notes() {
         session.warn(&clean(note))?;

@@ -30,7 +30,7 @@ struct Told<'a> {
 
 pub(super) fn run(arguments: &Check, session: &mut Session<'_>) -> Result<u8, Error> {
     let target = session.target_or_only(arguments.target.as_deref())?;
-    let read = misrule_campaign::spec::read(session, &arguments.spec, arguments.spec_config.as_deref())?;
+    let read = misrule_files::spec::read(session, &arguments.spec, arguments.spec_config.as_deref())?;
     let spec = Rc::new(Spec::load(&read.sources).map_err(|error| read.error(&error))?);
     for note in spec.notes() {
         session.warn(&clean(note))?;

@@ -1,7 +1,8 @@
 //! One file of a coverage corpus: a schedule whose comments name its lenses, and the points that it was kept for.
 
-use crate::schedules;
-use crate::spec::Spec;
+use misrule_files::listing::any_below;
+use misrule_files::schedules;
+use misrule_files::spec::Spec;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Find, Point};
@@ -45,6 +46,8 @@ impl Writer<'_> {
             let place = if after == 0 { CommentPlace::OwnLine } else { CommentPlace::SameLine };
             comments.push(Comment { after, place, text: format!("# {COVERS} {}", words.join(" ")) });
         }
+        // A schedule keeps the draws that it was found with, so directories of several campaigns merge
+        // without drift.
         let header = schedules::header(self.target, self.setup, find.draws, Expectation::None);
         let schedule = Schedule { choices: find.choices.clone(), tail: None };
         let file = ScheduleFile { header, schedule, comments, lines: Vec::new() };
@@ -53,7 +56,7 @@ impl Writer<'_> {
 }
 
 /// The name of the file with this text.
-pub(super) fn name(text: &str) -> String {
+pub(crate) fn name(text: &str) -> String {
     format!("{:016x}.schedule", xxh3_64(text.as_bytes()))
 }
 
@@ -95,11 +98,11 @@ pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)
 
 /// The schedules in a directory, at any depth, in the order of names; none if it does not exist. A directory inside that cannot be
 /// read is listed like a file, so that reading it names the problem.
-pub(super) fn list(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
+pub(crate) fn list(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
     match std::fs::read_dir(session.at(directory)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
         Err(error) => Err(Error::Input(format!("{}: {error}", directory.display()))),
-        Ok(_) => crate::regress::any_below(session, &[directory.to_owned()]),
+        Ok(_) => any_below(session, &[directory.to_owned()]),
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::OWN;
 use super::file::{self, Writer};
-use crate::folder::Folder;
 use crate::plan::Plan;
+use misrule_files::folder::Folder;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::files::write_unsynced;

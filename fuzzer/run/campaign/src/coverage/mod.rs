@@ -1,22 +1,23 @@
 //! The coverage corpus: a directory of passing schedules that campaigns start from and add to, whatever build wrote them.
 //!
 //! Each file stands alone and is named by its content. So directories merge by copying, and a kill loses at most the file that
-//! was being written.
+//! was being written. Each file records its own points, so no index must survive a merge or a kill.
+//!
+//! Files hold choices, not recipes: a recipe means nothing to another build's sampler.
+//!
+//! This module reads and writes single files. [`survey`](crate::survey) works on a whole directory.
 
-mod cover;
-mod file;
+pub(crate) mod file;
 mod keeper;
-mod minimize;
+mod measure;
 mod seeds;
-mod survey;
 
 pub(crate) use file::is_named_by_content;
 pub use keeper::Growth;
 pub(crate) use keeper::Keeper;
-pub use minimize::{Minimized, Size, lock, minimize};
+pub use measure::Group;
+pub(crate) use measure::{Measure, Measured, Opened, group_of};
 pub(crate) use seeds::{Seeds, is_asked};
-pub use survey::{Group, Loss, Reach, Survey};
-pub(crate) use survey::{Measure, Measured, Opened};
 
 /// Where a campaign without `--corpus` keeps its finds, in its run directory.
 pub(crate) const OWN: &str = "corpus";

@@ -1,10 +1,9 @@
 //! Reads the files of a coverage corpus as seeds for this build.
 
 use super::file;
-use crate::folder;
 use crate::plan::Plan;
-use crate::schedules;
 use misrule_engine::Script;
+use misrule_files::{folder, schedules};
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
 use misrule_host::session::Session;

@@ -5,8 +5,8 @@ mod witness;
 pub use witness::Witness;
 
 use crate::options::Options;
-use crate::resolve;
 use misrule_engine::{Step, replay};
+use misrule_files::resolve;
 use misrule_host::exit::Error;
 use misrule_models::{has_model_lens, model_lens_name};
 use misrule_search::GOALS;

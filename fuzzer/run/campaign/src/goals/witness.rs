@@ -1,9 +1,9 @@
 //! Minimizes and saves a schedule that reaches a goal.
 
-use crate::failures::Saver;
-use crate::folder::write;
-use crate::schedules;
 use misrule_engine::{Budget, Fingerprint, GoesOn, minimize, replay_recorded};
+use misrule_files::failures::Saver;
+use misrule_files::folder::write;
+use misrule_files::schedules;
 use misrule_host::exit::Error;
 use misrule_search::{open, times_reached};
 use misrule_world::{

@@ -1,17 +1,12 @@
-//! File jobs: work on one file each, outside a campaign. A worker may die of one, and the others go on.
+//! File jobs: work on one file each, outside a campaign.
 
-use super::{Answer, Event, Limits, Order, Pool};
 use crate::coverage::{Measure, Measured, Opened};
-use crate::regress::{self, Repairing, Tested};
-use crate::spec::Spec;
-use misrule_host::clock::Stopwatch;
-use misrule_host::exit::Error;
-use misrule_host::interrupt;
+use crate::entry::{self, Repairing, Tested};
+use misrule_files::spec::Spec;
 use misrule_host::session::Session;
 use misrule_search::Point;
-use misrule_world::Violation;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -33,6 +28,11 @@ pub(crate) enum Outcome {
 }
 
 impl FileJob {
+    /// The job to execute a file of a coverage corpus, and to make its text for `keep`.
+    pub(crate) fn measure(how: &Measure, file: &Path, keep: Option<BTreeSet<Point>>) -> Self {
+        Self::Measure { how: how.clone(), file: OsString::from(file), keep }
+    }
+
     /// Does it. `opened` only saves time. `alive` is called after each step or execution.
     pub(super) fn run(
         self,
@@ -42,7 +42,7 @@ impl FileJob {
     ) -> Outcome {
         match self {
             Self::Replay { file, update, spec } => {
-                Outcome::Tested(regress::test(session, Path::new(&file), update, spec.as_ref(), alive))
+                Outcome::Tested(entry::test(session, Path::new(&file), update, spec.as_ref(), alive))
             }
             Self::Repair { file, tested, how } => {
                 Outcome::Tested(how.repair(session, Path::new(&file), &tested, alive))
@@ -53,52 +53,4 @@ impl FileJob {
             }
         }
     }
-}
-
-/// Takes the position of a job, its outcome or how its worker died, and the seconds that it took.
-pub(crate) type Take<'a> = dyn FnMut(usize, Result<Outcome, Violation>, f64) -> Result<(), Error> + 'a;
-
-/// Does one job for each entry of `has_processes`, in any order; fewer after Ctrl-C.
-pub(crate) fn run_file_jobs(
-    session: &Session<'_>,
-    limits: Limits,
-    has_processes: &[bool],
-    job: &dyn Fn(usize) -> FileJob,
-    take: &mut Take<'_>,
-) -> Result<(), Error> {
-    let count = has_processes.len();
-    let Some(mut pool) = Pool::new(session, limits.workers(session).min(count), limits, None) else {
-        let mut opened = None;
-        return (0..count).take_while(|_| !interrupt::requested()).try_for_each(|at| {
-            let since = Stopwatch::start();
-            take(at, Ok(job(at).run(session, &mut opened, &mut || ())), since.elapsed().as_secs_f64())
-        });
-    };
-    interrupt::install();
-    // Nodes that are processes come first: a worker limits its memory once it runs other code under test.
-    let mut order: Vec<usize> = (0..count).collect();
-    order.sort_by_key(|at| !has_processes[*at]);
-    let (mut order, mut running, mut done) = (order.into_iter(), BTreeMap::new(), 0);
-    while done < count && !interrupt::requested() {
-        while let Some(worker) = pool.idle()
-            && let Some(at) = order.next()
-        {
-            running.insert(worker, (at, Stopwatch::start()));
-            pool.expect_processes(worker, has_processes[at]);
-            pool.start(worker, &Order::FileJob { job: job(at).into(), has_processes: has_processes[at] })?;
-        }
-        let Some((worker, event)) = pool.next()? else { continue };
-        let outcome = match event {
-            Event::Progress(_) => continue,
-            Event::Answer(Answer::FileJob(outcome)) => Ok(*outcome),
-            Event::Died(violation) => Err(violation),
-            Event::Answer(_) | Event::Lost => {
-                return Err(Error::Internal("a job has no result".to_owned()));
-            }
-        };
-        let (at, since) = running[&worker];
-        take(at, outcome, since.elapsed().as_secs_f64())?;
-        done += 1;
-    }
-    Ok(())
 }

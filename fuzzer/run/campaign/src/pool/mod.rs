@@ -1,24 +1,25 @@
 //! Worker processes. Each does one order at a time, and may die of it. Campaigns, regression runs and the minimizer all drive them
 //! through `Pool`.
 
+mod batch;
 mod file_job;
 mod frame;
 mod journal;
 mod pipes;
 mod processes;
 mod protocol;
-mod pulse;
 mod worker;
 
-pub(crate) use file_job::{FileJob, Outcome, run_file_jobs};
+pub(crate) use batch::run_file_jobs;
+pub(crate) use file_job::{FileJob, Outcome};
 pub(crate) use journal::{Noted, read_journal};
 pub(crate) use processes::running;
 pub(crate) use protocol::{Answer, Brief, Order, Progress};
-pub(crate) use pulse::{is_stopped, with_pulse};
 pub(crate) use worker::{Supervision, Worker};
 pub use worker::{is_worker, serve};
 
 use crate::codec::{decode, encode};
+use crate::options::Limits;
 use misrule_engine::Source;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
@@ -27,7 +28,6 @@ use misrule_world::Violation;
 use processes::{Death, How, Processes};
 use protocol::Greeting;
 use std::collections::BTreeMap;
-use std::num::NonZeroUsize;
 use std::time::Duration;
 
 /// How long [`Pool::next`] waits, so that callers can look at the clock and at Ctrl-C.
@@ -41,31 +41,6 @@ const PROCESSES_SLOWER: u32 = 60;
 
 /// The property that a silent worker breaks.
 const ENDS: &str = "execution-ends";
-
-/// How many workers there are, and what each may use.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Limits {
-    /// Worker processes; by default one for each core. With 0, everything runs in this process.
-    pub workers: Option<usize>,
-    /// The memory of a worker, in MiB.
-    pub memory: u64,
-    /// A worker that shows no progress for this long hangs.
-    pub hang_after: Duration,
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self { workers: None, memory: 4096, hang_after: Duration::from_secs(20) }
-    }
-}
-
-impl Limits {
-    /// How many workers to start. A test has no program to start.
-    pub(crate) fn workers(self, session: &Session<'_>) -> usize {
-        let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
-        session.program.as_ref().map_or(0, |_| self.workers.unwrap_or_else(cores))
-    }
-}
 
 /// What happened to an order.
 pub(crate) enum Event {
@@ -143,7 +118,7 @@ impl Pool {
     }
 
     /// A worker that has not answered this long after it was stopped. None while events wait: its answer may be among them.
-    pub(crate) fn overdue(&self, patience: Duration) -> Option<usize> {
+    pub(crate) fn overdue(&mut self, patience: Duration) -> Option<usize> {
         let is_overdue = |open: &Open| open.stopped.is_some_and(|since| since.elapsed() > patience);
         let overdue = self.open.iter().find(|(_, open)| is_overdue(open)).map(|(worker, _)| *worker);
         overdue.filter(|_| !self.processes.has_events())

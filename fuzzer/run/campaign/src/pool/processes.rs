@@ -2,11 +2,11 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::worker::ARGUMENT;
-use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 use std::io::{self, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -70,6 +70,8 @@ pub(super) struct Processes {
     workers: Vec<Option<Worker>>,
     sender: Sender<Heard>,
     receiver: Receiver<Heard>,
+    /// What `has_events` took from the receiver, which has no way to peek. It is the next to be read.
+    peeked: Option<Heard>,
     started: u64,
 }
 
@@ -96,10 +98,10 @@ struct Heard {
 impl Processes {
     /// Room for this many processes of `program`. Each starts with its first job.
     pub(super) fn new(program: PathBuf, greeting: Vec<u8>, workers: usize, silence_max: Duration) -> Self {
-        let (sender, receiver) = unbounded();
+        let (sender, receiver) = channel();
         let silence_max = vec![silence_max; workers];
         let workers = (0..workers).map(|_| None).collect();
-        Self { program, greeting, silence_max, workers, sender, receiver, started: 0 }
+        Self { program, greeting, silence_max, workers, sender, receiver, peeked: None, started: 0 }
     }
 
     /// Gives a worker its next job.
@@ -128,7 +130,11 @@ impl Processes {
         let until = now() + wait;
         loop {
             let left = until.saturating_duration_since(now());
-            match self.receiver.recv_timeout(left.min(LOOK_EVERY)) {
+            let heard = match self.peeked.take() {
+                Some(heard) => Ok(heard),
+                None => self.receiver.recv_timeout(left.min(LOOK_EVERY)),
+            };
+            match heard {
                 Ok(heard) => {
                     if let Some(event) = self.take(heard) {
                         return Some(event);
@@ -160,8 +166,11 @@ impl Processes {
     }
 
     /// Whether [`next`](Self::next) has something to read.
-    pub(super) fn has_events(&self) -> bool {
-        !self.receiver.is_empty()
+    pub(super) fn has_events(&mut self) -> bool {
+        if self.peeked.is_none() {
+            self.peeked = self.receiver.try_recv().ok();
+        }
+        self.peeked.is_some()
     }
 
     fn take(&mut self, heard: Heard) -> Option<(usize, Event)> {
@@ -203,7 +212,7 @@ impl Processes {
             Ok(status) => status.signal().map_or_else(|| How::Exit(status.code().unwrap_or(-1)), How::Signal),
             Err(_) => How::Exit(-1),
         };
-        tracing::info!(worker = place, ?how, "a worker has ended");
+        log::info!("a worker has ended worker={place} how={how:?}");
         let errors = worker.errors.lock().unwrap_or_else(PoisonError::into_inner);
         Death { how, errors: String::from_utf8_lossy(&errors).trim().to_owned(), was_ready: worker.is_ready }
     }
@@ -225,7 +234,7 @@ impl Processes {
         let mut stdout = child.stdout.take().ok_or_else(missing)?;
         let mut stderr = child.stderr.take().ok_or_else(missing)?;
         self.started += 1;
-        tracing::info!(worker = place, process = child.id(), "started a worker");
+        log::info!("started a worker worker={place} process={}", child.id());
         let (number, sender, errors) = (self.started, self.sender.clone(), Arc::default());
         let kept: Arc<Mutex<Vec<u8>>> = Arc::clone(&errors);
         let listener = listen(move || {

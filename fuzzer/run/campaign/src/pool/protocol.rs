@@ -2,17 +2,21 @@
 
 use super::file_job::{FileJob, Outcome};
 use crate::corpus::Corpus;
-use crate::failures::{Saved, Saver, Slot};
 use crate::goals::Witness;
 use crate::options::Options;
 use crate::plan::Plan;
-use crate::spec::Spec;
 use misrule_engine::Failure;
+use misrule_files::failures::{Saved, Saver, Slot};
+use misrule_files::spec::Spec;
 use misrule_report::Style;
 use misrule_search::{Done, Found, Job, Reaching, Seed};
 use misrule_world::Choice;
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
+use std::time::Duration;
+
+/// How often a job reports its progress.
+pub(super) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 /// The first thing that a worker hears.
 #[derive(Serialize, Deserialize)]

@@ -3,19 +3,20 @@
 use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
-use super::protocol::{Answer, Brief, Greeting, Order, Progress};
-use super::pulse;
-use crate::brake::{Brake, MINIMIZE_FOR};
+use super::protocol::{Answer, Brief, Greeting, Order, Progress, REPORT_EVERY};
 use crate::codec::{decode, encode};
+use crate::corpus;
 use crate::coverage::Opened;
-use crate::failures::Saver;
-use crate::folder::Folder;
 use crate::goals::Witness;
 use crate::plan::Plan;
-use crate::{corpus, schedules};
 use misrule_engine::{Attempts, Execution, Misfit, Mode, execute_explicit};
+use misrule_files::failures::Saver;
+use misrule_files::folder::Folder;
+use misrule_files::schedules;
+use misrule_host::brake::{Brake, MINIMIZE_FOR};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
+use misrule_host::pulse;
 use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Reaching, Snapshots};
@@ -26,9 +27,6 @@ use std::time::Duration;
 
 /// The only argument of a worker process.
 pub(super) const ARGUMENT: &str = "--misrule-worker";
-
-/// How often a job reports its progress.
-pub(super) const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 /// The supervisor, as an order sees it.
 pub(crate) trait Supervision {
@@ -183,12 +181,13 @@ pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
         process.work(None)
     };
     let mut plan = Plan::resolve(session, session.target(&target)?, &options)?;
-    (plan.search.seeds, plan.search.keeps_finds) = (seeds.into(), true);
+    plan.search.seeds = seeds.into();
+    plan.search.keeps_finds = true;
     let corpus = corpus.load(plan.target)?;
-    let (entries, folder) =
-        (corpus::entries(&corpus, &plan.brake), Folder::existing(session, Path::new(&folder)));
+    let entries = corpus::entries(&corpus, &plan.brake);
+    let folder = Folder::existing(session, Path::new(&folder));
     let style = if is_colored { Style::Color } else { Style::Plain };
-    let saver = Saver::of(&plan, &corpus, &folder, program.as_deref(), style);
+    let saver = plan.saver(&corpus, &folder, program.as_deref(), style);
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     process.work(Some(Worker { campaign, saver: &saver, brake: &plan.brake }))

@@ -1,6 +1,6 @@
 //! The results as JUnit XML, in the form that Jenkins, GitLab and others read.
 
-use super::entry::{Outcome, Tested};
+use crate::entry::{Outcome, Tested};
 use misrule_host::exit::{INPUT, OK};
 use misrule_host::files::quoted;
 use misrule_report::escape;

@@ -1,24 +1,20 @@
 //! Regression runs: replays schedules and compares each with its header. A worker may die of one, and the others go on.
 
-mod entry;
 mod junit;
-mod repair;
-mod search;
-mod states;
 
-pub(crate) use entry::test;
-pub use entry::{Outcome, Tested};
+pub use crate::entry::{Outcome, Repairing, Tested};
 pub use junit::junit;
-pub use repair::Repairing;
 
-use crate::pool::{self, FileJob, Limits, run_file_jobs, was_silent};
-use crate::schedules;
-use crate::spec::Spec;
+use crate::entry;
+use crate::options::Limits;
+use crate::pool::{self, FileJob, run_file_jobs, was_silent};
+use misrule_files::listing::any_below;
+use misrule_files::schedules;
+use misrule_files::spec::Spec;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Replays all files and returns what they showed, in their order; fewer after Ctrl-C. With `update`, a schedule that passes now
 /// records that. `spec` replaces the specification of each.
@@ -85,36 +81,6 @@ fn as_tested(outcome: pool::Outcome) -> Result<Tested, Error> {
     }
 }
 
-/// All schedules in these directories, at any depth, in the order of names.
-pub(crate) fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
-    let mut found = Vec::new();
-    let mut open = folders.to_vec();
-    while let Some(folder) = open.pop() {
-        let entries = match std::fs::read_dir(session.at(&folder)) {
-            Ok(entries) => entries,
-            Err(error) if error.kind() == ErrorKind::NotFound => continue,
-            // A file that was named itself; or a directory that cannot be read, which the replay then says.
-            Err(_) => {
-                found.push(folder);
-                continue;
-            }
-        };
-        for entry in entries {
-            let entry = entry.map_err(|error| Error::Input(format!("{}: {error}", folder.display())))?;
-            let path = folder.join(entry.file_name());
-            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                open.push(path);
-            } else if path.extension().is_some_and(|ending| ending == "schedule")
-                && !is_special(&entry.path())
-            {
-                found.push(path);
-            }
-        }
-    }
-    found.sort();
-    Ok(found)
-}
-
 /// All schedules in these directories, at any depth, in the order of names. It is an error if there is none.
 pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     let found = any_below(session, folders)?;
@@ -127,9 +93,4 @@ pub fn schedules_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec
         return Err(Error::Input(text));
     }
     Ok(found)
-}
-
-/// Whether it is a pipe or a device, which may never be read to its end.
-fn is_special(path: &Path) -> bool {
-    path.metadata().is_ok_and(|file| !file.is_file() && !file.is_dir())
 }

@@ -1,8 +1,8 @@
 //! What a steady execution measured, in words and as JSON.
 
 use super::Steady;
-use crate::shown::headline;
 use misrule_engine::Failure;
+use misrule_files::shown::headline;
 use misrule_report::terminal::{clean, grouped};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -49,7 +49,7 @@ impl Steady {
     }
 
     /// Lines for people.
-    pub(super) fn in_words(&self) -> String {
+    pub(crate) fn in_words(&self) -> String {
         let (pace, traffic, took) = (&self.pace, &self.traffic, self.took.as_secs_f64());
         let (seconds, rate, operations) = (pace.seconds, pace.rate, grouped(self.operations()));
         let mut out =

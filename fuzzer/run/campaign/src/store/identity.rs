@@ -1,12 +1,13 @@
 //! What makes two runs one campaign: the options that results depend on, the specification, the corpus, and the code under test.
 
 use super::programs;
+use crate::corpus;
 use crate::options::Options;
 use crate::plan::Plan;
 use crate::pool::running;
-use crate::schedules::Loaded;
-use crate::spec::{COPY, Spec};
-use crate::{commands, corpus};
+use misrule_files::commands;
+use misrule_files::schedules::Loaded;
+use misrule_files::spec::{COPY, Spec};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use serde::{Deserialize, Serialize};

@@ -12,13 +12,12 @@ pub use shared::supervisors;
 use crate::codec::{decode, encode};
 use crate::coverage::Seeds;
 use crate::exchange::{self, Exchange, Put, Trouble};
-use crate::folder::Folder;
-use crate::options::Start;
+use crate::options::{Purpose, Start};
 use crate::plan::Plan;
-use crate::run::Purpose;
-use crate::schedules::Loaded;
 use identity::Identity;
 use misrule_engine::Failure;
+use misrule_files::folder::Folder;
+use misrule_files::schedules::Loaded;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
@@ -31,7 +30,8 @@ use std::time::Duration;
 
 /// Group and name of the campaign's identity.
 const IDENTITY: (&str, &str) = ("identity", "campaign");
-/// The group of the seeds that the campaign began with.
+/// The group of the seeds that the campaign began with. They are stored because recipes name a seed by its
+/// position, and the coverage corpus grows meanwhile.
 const SEEDS: &str = "seeds";
 /// The group of minimized failures.
 const MINIMIZED: &str = "minimized";
@@ -300,7 +300,7 @@ impl Store {
             return false;
         }
         let (value, mut differs) = (self.seal(group, name, value), false);
-        tracing::debug!(group, name, bytes = value.len(), "keeps a value");
+        log::debug!("keeps a value group={group:?} name={name:?} bytes={}", value.len());
         for exchange in &mut self.exchanges {
             match exchange.put(group, name, &value) {
                 Ok(put) => differs |= put == Put::Different,
@@ -339,7 +339,7 @@ impl Store {
         let Some(checkpoint) = self.exchanges.first().and_then(|_| tasks.checkpoint()) else { return };
         let (group, name) = (fold(generation), generation.to_string());
         let value = self.seal(&group, &name, &checkpoint);
-        tracing::info!(generation, bytes = value.len(), "keeps a checkpoint");
+        log::info!("keeps a checkpoint generation={generation} bytes={}", value.len());
         let keep = |exchange: &mut Box<dyn Exchange>| {
             if exchange.names(&group)?.contains(&name) {
                 return Ok(());

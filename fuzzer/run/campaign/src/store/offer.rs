@@ -1,10 +1,10 @@
 //! What to do instead of resuming a campaign whose code has changed.
 
 use crate::coverage::OWN;
-use crate::folder::Folder;
 use crate::options::Options;
 use crate::plan::Plan;
-use crate::resolve;
+use misrule_files::folder::Folder;
+use misrule_files::resolve;
 use misrule_host::files::quoted;
 use misrule_host::session::Session;
 use serde_json::Value;

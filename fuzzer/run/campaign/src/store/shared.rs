@@ -2,10 +2,10 @@
 
 use super::{CHECKPOINT_EVERY, IDENTITY, Identity, MINIMIZED, SEEDS, Store, UNFINISHED, fold, name, results};
 use crate::exchange::{self, Exchange, Put, Trouble};
-use crate::failures::Saver;
 use crate::options::Options;
-use crate::watch::Status;
 use misrule_engine::Failure;
+use misrule_files::failures::Saver;
+use misrule_files::status::Status;
 use misrule_host::clock::{Stopwatch, pause};
 use misrule_host::exit::Error;
 use misrule_host::files::quoted;

@@ -3,9 +3,10 @@
 //! Workers report failures in the order of the clock, and the campaign counts them in the order of its tasks. Only the second
 //! order gives numbers and files, so these are the same for any number of workers.
 
-use crate::failures::{MINIMIZED, Name, Record, Saved, Saver, Slot, id};
-use crate::watch::FailureStatus;
 use misrule_engine::{Failure, Fingerprint};
+use misrule_files::failures::{Record, Saved, Saver, Slot};
+use misrule_files::folder::{MINIMIZED, Name, id};
+use misrule_files::status::FailureStatus;
 use misrule_host::exit::Error;
 use misrule_search::{Found, Tasks};
 use misrule_world::Choice;

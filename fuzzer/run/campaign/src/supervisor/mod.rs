@@ -9,15 +9,15 @@ mod view;
 pub(crate) use view::View;
 
 use crate::coverage::{Growth, Keeper};
-use crate::failures::{Saved, Saver};
 use crate::goals::Witness;
+use crate::options::Purpose;
 use crate::plan::Plan;
 use crate::pool::{Pool, Progress, Supervision};
-use crate::run::Purpose;
 use crate::store::Store;
-use crate::watch::read_status;
 use ledger::{Ledger, Moment};
 use misrule_engine::Failure;
+use misrule_files::failures::{Saved, Saver};
+use misrule_files::progress::read_status;
 use misrule_host::clock::{Stopwatch, cpu_seconds};
 use misrule_host::exit::Error;
 use misrule_host::interrupt;

@@ -1,9 +1,10 @@
 //! Gives orders to workers and takes their answers. A worker may die of the target, and the campaign continues.
 
 use super::Supervisor;
-use crate::failures::Slot;
 use crate::pool::{Answer, Event, Noted, Order, Pool, Worker, read_journal, was_silent};
 use misrule_engine::Failure;
+use misrule_files::failures::Slot;
+use misrule_files::spec;
 use misrule_host::exit::Error;
 use misrule_search::{Done, Found, Job, Place, Reaching, TaskResult, Work};
 use misrule_world::Violation;
@@ -166,7 +167,7 @@ impl Supervisor<'_, '_> {
                     _ => None,
                 };
                 let spec = entry.and_then(|entry| entry.spec.as_ref()).or(self.plan.spec());
-                self.check(Err(crate::spec::error(spec, &text)));
+                self.check(Err(spec::error(spec, &text)));
             }
             (Some(Asked::Save(failure, _)), Answer::Saved(saved)) => {
                 self.take_saved(&failure, saved.map(|saved| *saved).map_err(Error::Write));

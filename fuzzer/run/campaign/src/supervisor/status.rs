@@ -2,13 +2,14 @@
 
 use super::Supervisor;
 use super::orders::Asked;
-use crate::failures::id;
+use crate::followed::Followed;
 use crate::goals::Unreached;
 use crate::plan::Plan;
 use crate::problems;
-use crate::spec::Followed;
-use crate::watch::{Exercised, Status, WorkerStatus};
+use misrule_files::folder::id;
+use misrule_files::status::{Status, WorkerStatus};
 use misrule_host::exit::Error;
+use misrule_report::Exercised;
 use misrule_search::{Campaign, Outcome, Progress, Summary, Work};
 use std::collections::BTreeMap;
 

@@ -1,8 +1,10 @@
 //! Shows a campaign: on the terminal, in the files of its directory, and over HTTP.
 
-use crate::folder::Folder;
 use crate::options::{Audience, Options};
-use crate::watch::{LastMinute, Recorder, Redraw, Server, Size, Status, line};
+use crate::watch::{LastMinute, Redraw, Server, Size, line};
+use misrule_files::folder::Folder;
+use misrule_files::progress::Recorder;
+use misrule_files::status::Status;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::Style;

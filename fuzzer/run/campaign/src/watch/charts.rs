@@ -1,6 +1,6 @@
 //! How a campaign went, as charts.
 
-use super::Sample;
+use misrule_files::status::Sample;
 use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 
 /// A chart is a few hundred pixels wide.
@@ -69,7 +69,8 @@ fn float(count: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{Sample, charts};
+    use super::charts;
+    use misrule_files::status::Sample;
     use misrule_report::{Campaign, campaign_page};
 
     fn page(samples: &[Sample]) -> String {

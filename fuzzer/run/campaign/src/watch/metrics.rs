@@ -1,6 +1,6 @@
 //! The status as metrics, in the text format of Prometheus.
 
-use super::Status;
+use misrule_files::status::Status;
 use std::fmt::{Display, Write};
 
 /// Failures beyond this number have no metric of their own: each label value is a time series that Prometheus stores.
@@ -76,7 +76,7 @@ fn label(name: &str, value: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::metrics;
-    use crate::watch::{FailureStatus, Status, WorkerStatus};
+    use misrule_files::status::{FailureStatus, Status, WorkerStatus};
     use std::collections::BTreeSet;
 
     fn status() -> Status {

@@ -1,133 +1,19 @@
-//! What people see of a campaign while it runs: a block of text on the terminal, files in the run directory, metrics for
-//! Prometheus, and a page. All of them show a [`Status`].
+//! What people see of a campaign while it runs: a block of text on the terminal, metrics for Prometheus, and
+//! a page. All of them show a [`Status`](misrule_files::status::Status).
 
 mod charts;
 mod metrics;
 mod outlook;
 mod pages;
 mod recent;
-mod records;
 mod redraw;
 mod server;
 mod text;
 
-pub use misrule_report::Exercised;
 pub use outlook::outlook;
-pub use pages::{Pages, REPORT};
+pub use pages::{Pages, REPORT, write_report};
 pub use recent::LastMinute;
-pub use records::{Recorder, STATS, STATUS, Sample, Samples, read_samples, read_status};
 pub use redraw::{Redraw, Size};
 pub use server::{ServeError, Server};
 pub(crate) use text::count;
 pub use text::{block, duration, faults, line};
-
-use serde::{Deserialize, Serialize};
-use std::time::Duration;
-
-/// A running campaign writes its status each second.
-const SILENCE_MAX: Duration = Duration::from_secs(10);
-
-/// The current state of a campaign. The supervisor fills it in a few times a second.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Status {
-    /// The target.
-    pub target: String,
-    /// Seconds since the campaign began, those of earlier sessions included.
-    pub seconds: f64,
-    /// Seconds that are left, if there is a limit of time.
-    pub seconds_left: Option<f64>,
-    /// Executions so far.
-    pub executions: u64,
-    /// Executed steps so far.
-    pub steps: u64,
-    /// Steps that the campaign may take, if there is a limit.
-    pub steps_limit: Option<u64>,
-    /// Executions that the campaign may take, if there is a limit.
-    pub executions_limit: Option<u64>,
-    /// Different states that lenses have seen.
-    pub cells: u64,
-    /// Seconds since the last new one.
-    pub seconds_since_new: f64,
-    /// What the last minute added. [`LastMinute::fill`] computes it.
-    pub recent: Recent,
-    /// Finished generations.
-    pub generations: u32,
-    /// New failures and those that the corpus records, in the order in which they were found.
-    pub failures: Vec<FailureStatus>,
-    /// What it could do and how often it did, as of the last generation.
-    pub exercised: Vec<Exercised>,
-    /// Workers by name.
-    pub workers: Vec<WorkerStatus>,
-    /// Whether it has run all that there is in the scope of its strategy.
-    pub exhausted: bool,
-    /// Why the campaign has ended, if it has.
-    pub ended: Option<String>,
-    /// What went wrong and did not stop the campaign, each once.
-    pub warnings: Vec<String>,
-}
-
-impl Status {
-    /// How many failures the corpus does not record.
-    pub fn new_failures(&self) -> u64 {
-        self.failures.iter().filter(|failure| !failure.known).count() as u64
-    }
-
-    /// How often workers were started again.
-    pub fn restarts(&self) -> u64 {
-        self.workers.iter().map(|worker| u64::from(worker.restarts)).sum()
-    }
-
-    /// Whether the campaign runs, if its status file is so old.
-    pub fn is_running(&self, age: Duration) -> bool {
-        self.ended.is_none() && age < SILENCE_MAX
-    }
-}
-
-/// What a campaign did over the last minute, or since its session began if that is shorter.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Recent {
-    /// The length of this time in seconds.
-    pub seconds: f64,
-    /// New executions.
-    pub executions: u64,
-    /// New steps.
-    pub steps: u64,
-    /// New states.
-    pub cells: u64,
-}
-
-/// A failure, as the status shows it.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct FailureStatus {
-    /// The first digits of its fingerprint.
-    pub id: String,
-    /// The property that it violates.
-    pub property: String,
-    /// Seconds from the start of the campaign to when it was found first.
-    pub seconds_found: f64,
-    /// How often it was found.
-    pub count: u64,
-    /// Whether the corpus records it.
-    pub known: bool,
-    /// Steps of the schedule that was found first.
-    pub steps_found: u64,
-    /// Steps of the shortest schedule so far.
-    pub steps: u64,
-    /// Whether it is being minimized.
-    pub minimizing: bool,
-}
-
-/// A worker, as the status shows it.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct WorkerStatus {
-    /// Its name: a number, behind the machine's name where there are several machines.
-    pub name: String,
-    /// Executions a second over the last seconds.
-    pub rate: f64,
-    /// What it does, e.g. `generation 7, task 3` or `minimizes logs-match`.
-    pub task: String,
-    /// How often its process died and was started again.
-    pub restarts: u32,
-}

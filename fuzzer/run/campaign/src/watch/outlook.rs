@@ -1,7 +1,7 @@
 //! Whether a campaign is worth continuing.
 
 use super::text::{count, duration, moment, short};
-use super::{Sample, Status};
+use misrule_files::status::{Sample, Status};
 use misrule_report::Advice;
 
 /// Shorter campaigns find only what is easy to find.
@@ -81,7 +81,7 @@ fn latest(status: &Status) -> String {
 #[cfg(test)]
 mod tests {
     use super::outlook;
-    use crate::watch::{FailureStatus, Sample, Status};
+    use misrule_files::status::{FailureStatus, Sample, Status};
 
     /// A campaign that finds a state a second up to some moment, and failures at others.
     fn samples(seconds: u32, states_until: u32, failures_at: &[u32]) -> Vec<Sample> {

@@ -2,12 +2,15 @@
 
 use super::charts::charts;
 use super::outlook::{SECONDS_MIN, outlook};
-use super::records::{about, read, read_samples, read_status};
 use super::text::{count, duration, faults, moment, rate, short, time};
-use super::{FailureStatus, Sample, Samples, Status, WorkerStatus};
-use crate::early_run::Layout;
-use crate::shown;
 use misrule_engine::Source;
+use misrule_files::folder::{Folder, Layout};
+use misrule_files::progress::{Samples, about, read, read_samples, read_status};
+use misrule_files::shown;
+use misrule_files::status::{FailureStatus, Sample, Status, WorkerStatus};
+use misrule_host::exit::Error;
+use misrule_host::files::{quoted, write};
+use misrule_host::session::Session;
 use misrule_report::{Campaign, FailureEntry, campaign_page};
 use serde_json::Value;
 use std::fs;
@@ -29,7 +32,19 @@ pub struct Pages {
     pub program: String,
 }
 
+/// Writes the page of a campaign, from what is in its directory.
+pub fn write_report(session: &Session<'_>, folder: &Folder) -> Result<(), Error> {
+    let page = Pages::of(session, folder).campaign(false).map_err(|error| Error::Input(error.to_string()))?;
+    write(&folder.path.join(REPORT), &page)
+}
+
 impl Pages {
+    /// The pages in a run directory.
+    pub fn of(session: &Session<'_>, folder: &Folder) -> Self {
+        let shown = quoted(&folder.shown.display().to_string());
+        Self { folder: folder.path.clone(), shown, program: session.name.clone() }
+    }
+
     /// The page of the campaign, made from the files in the directory. It says which of them it cannot read. A `live` page
     /// follows the campaign.
     ///
@@ -264,7 +279,7 @@ fn workers(status: &Status) -> Vec<[String; 4]> {
 #[cfg(test)]
 mod tests {
     use super::figures;
-    use crate::watch::{Sample, Status, WorkerStatus};
+    use misrule_files::status::{Sample, Status, WorkerStatus};
 
     #[test]
     fn a_page_never_says_0_workers() {

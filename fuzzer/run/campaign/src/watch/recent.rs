@@ -1,6 +1,6 @@
 //! What the last minute added.
 
-use super::{Recent, Status};
+use misrule_files::status::{Recent, Status};
 use std::collections::VecDeque;
 
 /// How far back rates look, in seconds.
@@ -37,7 +37,7 @@ impl LastMinute {
 #[cfg(test)]
 mod tests {
     use super::LastMinute;
-    use crate::watch::{Recent, Status};
+    use misrule_files::status::{Recent, Status};
 
     #[test]
     fn the_last_minute_is_what_counts() {

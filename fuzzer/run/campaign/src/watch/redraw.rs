@@ -1,6 +1,7 @@
 //! Draws the status over itself on a terminal.
 
-use super::{Status, block};
+use super::block;
+use misrule_files::status::Status;
 
 /// The size of a terminal in letters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +61,7 @@ impl Redraw {
 #[cfg(test)]
 mod tests {
     use super::{Redraw, Size};
-    use crate::watch::{FailureStatus, Status};
+    use misrule_files::status::{FailureStatus, Status};
 
     fn status(cells: u64) -> Status {
         let failure =

@@ -1,8 +1,9 @@
 //! Answers over HTTP: metrics for Prometheus, and the pages of a campaign for people.
 
+use super::Pages;
 use super::metrics::metrics;
-use super::{Pages, Status};
 use crate::http::{self, Request, Response};
+use misrule_files::status::Status;
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener, ToSocketAddrs};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -114,7 +115,8 @@ fn is_foreign(host: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::{ServeError, Server};
-    use crate::watch::{Pages, Status};
+    use crate::watch::Pages;
+    use misrule_files::status::Status;
     use std::fs;
     use std::io::{Read, Write};
     use std::net::{Shutdown, SocketAddr, TcpStream};

@@ -1,6 +1,6 @@
 //! The status as text: a block for terminals, a line for logs.
 
-use super::{FailureStatus, Status};
+use misrule_files::status::{FailureStatus, Status};
 use misrule_report::Style;
 use misrule_report::terminal::{DIM, RED, clean, grouped};
 

@@ -1,23 +1,15 @@
 //! Experiments: bugs by search strategies, N campaigns each, all rows in one file.
 //!
-//! `file` reads what a person wrote, `place` says where it is wrong, `spec` reads its TLA+. `probe` resolves each cell by asking the program that
-//! will run it. `pool` runs campaigns as child processes, `child` is one of them, `row` what is known of it afterwards.
-//! `folder` holds rows and what was registered; `machine` tells where it ran. `command` is `misrule experiment`, `told` what
-//! it prints.
+//! `file` reads what a person wrote, `place` says where it is wrong, and `spec` reads its TLA+. `row` is
+//! what is known of a campaign afterwards. `folder` holds rows and what was registered; `machine` tells where
+//! it ran.
 
-mod child;
-mod command;
 pub(crate) mod file;
 pub(crate) mod folder;
 pub(crate) mod machine;
 mod place;
-mod pool;
-mod probe;
 pub(crate) mod row;
-mod spec;
-mod told;
-
-pub use command::{Arguments, run};
+pub(crate) mod spec;
 
 use misrule_models::stable_hash;
 use misrule_world::mix;

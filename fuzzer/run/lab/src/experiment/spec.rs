@@ -1,9 +1,8 @@
 //! The TLA+ specifications of an experiment. They are read once: the registration covers their content, and campaigns get a copy.
 
-use super::Cell;
-use super::file::File;
 use super::place::Table;
-use misrule_campaign::spec::{Given, Spec};
+use super::{Cell, Experiment};
+use misrule_files::spec::{Given, Spec};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use serde::{Deserialize, Serialize};
@@ -44,10 +43,10 @@ impl Specification {
 }
 
 /// Reads the specifications of an experiment whose file is in `base`.
-pub(super) fn read(session: &Session<'_>, file: &mut File, base: &Path) -> Result<(), Error> {
-    let (bugs, arms) = (file.experiment.bugs.iter_mut(), file.experiment.arms.iter_mut());
-    let all = bugs.map(|bug| &mut bug.options).chain(arms.map(|arm| &mut arm.options));
-    for spec in all.filter_map(|options| options.spec.as_mut()) {
+pub(crate) fn read(session: &Session<'_>, experiment: &mut Experiment, base: &Path) -> Result<(), Error> {
+    let of_bugs = experiment.bugs.iter_mut().map(|bug| &mut bug.options);
+    let of_arms = experiment.arms.iter_mut().map(|arm| &mut arm.options);
+    for spec in of_bugs.chain(of_arms).filter_map(|options| options.spec.as_mut()) {
         let below = |path: &Option<String>| path.as_ref().map(|path| base.join(path).display().to_string());
         let given =
             Given { module: below(&spec.given.module), config: below(&spec.given.config), ..spec.given };
@@ -61,14 +60,14 @@ pub(super) fn read(session: &Session<'_>, file: &mut File, base: &Path) -> Resul
 #[derive(Default)]
 pub(crate) struct Flags {
     /// These name a copy, which no edit changes while the experiment runs.
-    pub(super) run: Vec<String>,
+    pub(crate) run: Vec<String>,
     /// These name the original, for people.
-    pub(super) shown: Vec<String>,
+    pub(crate) shown: Vec<String>,
 }
 
 impl Flags {
     /// Copies the cell's specification into `scratch`.
-    pub(super) fn of(cell: Cell<'_>, scratch: &Path) -> Result<Self, Error> {
+    pub(crate) fn of(cell: Cell<'_>, scratch: &Path) -> Result<Self, Error> {
         let Some(spec) = cell.spec().and_then(|spec| spec.read.as_ref()) else { return Ok(Self::default()) };
         let copy = spec.copy_to(&scratch.join(format!("spec-{:016x}", spec.hash())))?;
         Ok(Self { run: copy.words(), shown: spec.given().words() })

@@ -3,7 +3,7 @@
 mod verdict;
 
 use clap::Args;
-use misrule_campaign::lenses::{Facet, Record};
+use misrule_files::lenses::{Facet, Record};
 use misrule_host::exit::{Error, OK};
 use misrule_host::session::{Session, write_json};
 use misrule_report::terminal::{clean, grouped, table};

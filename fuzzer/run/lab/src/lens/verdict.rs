@@ -1,6 +1,6 @@
 //! Whether a lens is too coarse or too fine.
 
-use misrule_campaign::lenses::{Facet, Record};
+use misrule_files::lenses::{Facet, Record};
 
 /// A lens of more cells guides nothing: about 5,000 was the limit in the trials that `frontier` comes from.
 pub(crate) const CELLS_FINE: u64 = 5_000;
@@ -141,7 +141,7 @@ fn growth(over_time: &[(u64, u64)]) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::{Verdict, lens};
-    use misrule_campaign::lenses::{Facet, Record, Run, Sample};
+    use misrule_files::lenses::{Facet, Record, Run, Sample};
 
     /// A run of which each sample has these steps and cells, and whose median key was seen by this many of 100 executions.
     fn run(over_time: &[(u64, u32)], median: u64) -> Record {

@@ -1,7 +1,7 @@
 //! The figures as rows of named values: for CSV files and JSON.
 
+use super::effort::Effort;
 use super::figures::{CellFigures, Comparison};
-use super::results::Effort;
 use crate::experiment::row::End;
 use crate::statistics::Interval;
 use serde_json::{Map, Value, json};

@@ -2,6 +2,7 @@
 
 mod coverage;
 mod csv;
+mod effort;
 mod figures;
 mod overall;
 mod results;

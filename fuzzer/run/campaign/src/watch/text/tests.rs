@@ -1,7 +1,7 @@
 //! The status as people read it.
 
 use super::{block, duration, line, short};
-use crate::watch::{FailureStatus, Recent, Status, WorkerStatus};
+use misrule_files::status::{FailureStatus, Recent, Status, WorkerStatus};
 use xxhash_rust::xxh3::xxh3_64;
 
 fn failure(property: &str, count: u64, steps: u64) -> FailureStatus {

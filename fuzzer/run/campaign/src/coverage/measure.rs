@@ -1,0 +1,162 @@
+//! Executes one file of a coverage corpus, and tells what it reaches.
+
+use super::file::{self, Writer};
+use super::seeds;
+use misrule_files::spec::{self, Spec};
+use misrule_files::upgrade::add_former_settings;
+use misrule_files::{folder, resolve, schedules, shown};
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_search::{Point, STRATEGIES};
+use misrule_world::observe::spec_lens_name;
+use misrule_world::{Contract, Expectation, FaultProfile, Run, Settings, Setup, Target, Vocabulary};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// What files must share for their coverage to be compared.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Group {
+    /// The target.
+    pub target: String,
+    /// The settings that are not at their defaults.
+    pub settings: Vec<(String, String)>,
+    /// The contract.
+    pub contract: String,
+    /// The specification whose views are among the lenses.
+    pub spec: Option<String>,
+}
+
+/// The group of a file on this build, and the lenses that it names. A setting that is gone is left out.
+pub(crate) fn group_of(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Error> {
+    let bytes = folder::read(session, path)?;
+    let (mut header, body) = file::header(path, &bytes)?;
+    let line = body.header_lines().target;
+    let target = session.target(&header.target);
+    let target = target.map_err(|error| Error::Input(format!("{}:{line}:8: {error}", path.display())))?;
+    add_former_settings(target, &mut header);
+    resolve::drop_unknown(target, &mut header.settings);
+    let settings = Settings::resolve(&target.settings, &header.settings).unwrap_or_default();
+    let contract =
+        Contract::default().overridden(&header.contract).map_or(header.contract, |it| it.to_string());
+    let lenses: Vec<String> = file::lenses(&String::from_utf8_lossy(&bytes)).map(str::to_owned).collect();
+    let has_views = lenses.iter().any(|lens| spec_lens_name(lens).is_some());
+    let spec = body.spec().filter(|_| has_views).map(|(lines, _)| lines.module.clone());
+    Ok((
+        Group { target: header.target, settings: resolve::stated(target, &settings), contract, spec },
+        lenses,
+    ))
+}
+
+/// How to execute the files of a group.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Measure {
+    pub(crate) group: Group,
+    pub(crate) lenses: Vec<String>,
+    spec: Option<Spec>,
+}
+
+/// What the execution of a file has shown.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Measured {
+    /// Its points, each after its step.
+    pub(crate) reached: Vec<(u32, Point)>,
+    /// The points that its comments record, each with its line.
+    pub(crate) recorded: Vec<(Point, usize)>,
+    pub(crate) steps: u32,
+    pub(crate) is_repaired: bool,
+    /// Whether it is a regression test.
+    pub(crate) is_test: bool,
+    /// Whether it has comments of its user.
+    pub(crate) has_notes: bool,
+    pub(crate) failure: Option<String>,
+    /// The file for the points that were asked for, if it reaches all of them.
+    pub(crate) text: Option<String>,
+}
+
+/// The world that a worker has opened last.
+pub(crate) struct Opened {
+    group: Group,
+    setup: Setup,
+    run: Box<dyn Run>,
+    vocabulary: Vocabulary,
+}
+
+impl Measure {
+    /// `path` is one of the group's files.
+    pub(crate) fn new(
+        session: &Session<'_>,
+        group: Group,
+        path: &Path,
+        lens: Option<&str>,
+    ) -> Result<Self, Error> {
+        let target = session.target(&group.target)?;
+        let spec = match group.spec {
+            Some(_) => schedules::spec_of(session, path, &folder::read(session, path)?)?,
+            None => None,
+        };
+        let lenses = lens.iter().flat_map(|names| names.split(',')).map(str::to_owned).collect();
+        let mut how = Self { group, lenses, spec };
+        let settings = resolve::settings(target, &how.group.settings)?;
+        how.lenses = resolve::lenses(&how.attached(target)?, &settings, lens, STRATEGIES[0].name, true)?;
+        how.open(target).map(|_| how)
+    }
+
+    fn attached(&self, target: &Target) -> Result<Target, Error> {
+        let views = self.lenses.iter().filter_map(|lens| spec_lens_name(lens)).map(str::to_owned);
+        spec::attached(target, self.spec.as_ref(), &views.collect::<Vec<_>>())
+    }
+
+    fn open(&self, target: &Target) -> Result<Opened, Error> {
+        let settings = resolve::settings(target, &self.group.settings)?;
+        let contract = resolve::contract(Contract::default(), Some(&self.group.contract))?;
+        let setup = Setup { settings, contract, lenses: self.lenses.clone() };
+        let run = misrule_search::open(&self.attached(target)?, &setup)
+            .map_err(|error| Error::Input(error.to_string()))?;
+        Ok(Opened { group: self.group.clone(), vocabulary: run.about().vocabulary.clone(), setup, run })
+    }
+
+    /// Executes a file, and makes its text for `keep`. `opened` only saves time.
+    pub(crate) fn run(
+        &self,
+        session: &Session<'_>,
+        path: &Path,
+        keep: Option<&BTreeSet<Point>>,
+        opened: &mut Option<Opened>,
+        alive: &mut dyn FnMut(),
+    ) -> Result<Measured, Error> {
+        let target = session.target(&self.group.target)?;
+        let Opened { setup, run, vocabulary, .. } = match opened.take().filter(|it| it.group == self.group) {
+            Some(same) => opened.insert(same),
+            None => opened.insert(self.open(target)?),
+        };
+        let (seed, file) = seeds::read(session, path, target, vocabulary, FaultProfile::Swarm)?;
+        let (mut find, execution) = seed.measure(&mut **run, setup, alive);
+        let evaluated = execution
+            .violation
+            .iter()
+            .try_for_each(|violation| spec::evaluated(self.spec.as_ref(), violation));
+        evaluated.map_err(|error| Error::Input(format!("{}: {error}", path.display())))?;
+        let line =
+            |step: u32| step.checked_sub(1).and_then(|at| file.lines.get(at as usize)).copied().unwrap_or(1);
+        let reached = find.points.clone();
+        let text =
+            keep.filter(|keep| find.retain(|point| keep.contains(&point)) && find.points.len() == keep.len());
+        Ok(Measured {
+            reached,
+            recorded: file::points(&file, &self.lenses)
+                .into_iter()
+                .map(|(step, point)| (point, line(step)))
+                .collect(),
+            steps: execution.steps(),
+            is_repaired: execution.violation.is_none() && execution.choices != file.schedule.choices,
+            has_notes: file::has_notes(&file),
+            is_test: file.header.expect != Expectation::None,
+            failure: execution
+                .violation
+                .as_ref()
+                .map(|it| format!("{}: {}", it.property, shown::headline(it))),
+            text: text.map(|_| Writer { target, setup, spec: self.spec.as_ref(), vocabulary }.text(&find)),
+        })
+    }
+}

@@ -1,0 +1,235 @@
+//! One schedule of the regression corpus: whether it still behaves as its header records, and its repair.
+//!
+//! This is the work of one worker. `regress` hands the schedules out.
+
+mod repair;
+mod search;
+mod states;
+
+pub use repair::Repairing;
+
+use misrule_engine::Fingerprint;
+use misrule_files::folder::{read, write};
+use misrule_files::schedules::{self, Checked, Loaded};
+use misrule_files::shown;
+use misrule_files::spec::Spec;
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::{DIVERGED, Error, FOUND, INPUT, OK, UNKNOWN};
+use misrule_host::session::Session;
+use misrule_world::text::{parse_header, utf8};
+use misrule_world::{Expectation, Violation};
+use serde::{Deserialize, Serialize};
+use states::record_states;
+use std::path::Path;
+
+/// What a replay showed, compared with what the header records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It fails, and so it is recorded.
+    Fails,
+    /// It passes, and so it is recorded.
+    Passes,
+    /// It passes now, and a failure was recorded. The header says so now.
+    Updated,
+    /// It no longer behaved as recorded, and the file has a repair now.
+    Repaired,
+    /// A repair was found, and not written.
+    Repairable,
+    /// It passes, and a failure is recorded: the bug may be fixed.
+    PassesNow,
+    /// It fails, and a pass or another failure is recorded.
+    FailsOtherwise,
+    /// It passes, but some of its choices no longer fit the program.
+    Drifted,
+    /// The same outcome with another trace.
+    Diverged,
+    /// No progress after faults stopped, but none is promised; or misrule cannot tell.
+    Unknown,
+    /// The file is no schedule that can be replayed.
+    Unreadable,
+    /// This build lacks its target, and its directory says that it may.
+    Skipped,
+}
+
+impl Outcome {
+    /// Its name in output, and the exit code that it asks for.
+    pub const fn word_and_code(self) -> (&'static str, u8) {
+        match self {
+            Self::Fails => ("fails-as-recorded", OK),
+            Self::Passes => ("passes-as-recorded", OK),
+            Self::Updated => ("updated", OK),
+            Self::Repaired => ("repaired", OK),
+            Self::Repairable => ("repairable", DIVERGED),
+            Self::PassesNow => ("passes-now", DIVERGED),
+            Self::FailsOtherwise => ("fails-otherwise", FOUND),
+            Self::Drifted => ("drifted", DIVERGED),
+            Self::Diverged => ("diverged", DIVERGED),
+            Self::Unknown => ("unknown", UNKNOWN),
+            Self::Unreadable => ("unreadable", INPUT),
+            Self::Skipped => ("skipped", OK),
+        }
+    }
+}
+
+/// A schedule that was replayed, or could not be.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Tested {
+    /// Its path as given.
+    pub file: String,
+    /// What it showed.
+    pub outcome: Outcome,
+    /// What is to be said about it, beginning with the file; empty where it behaves as recorded and nothing has changed.
+    pub text: String,
+    /// How long that took.
+    pub seconds: f64,
+    /// The error that its replay ended in, such as a call that is not simulated.
+    pub error: Option<String>,
+    /// What a repair changes, as a unified diff.
+    pub diff: Option<String>,
+}
+
+/// Replays a schedule. Calls `alive` after each step.
+pub(crate) fn test(
+    session: &Session<'_>,
+    path: &Path,
+    update: bool,
+    spec: Option<&Spec>,
+    alive: &mut dyn FnMut(),
+) -> Tested {
+    let (watch, mut ended_in) = (Stopwatch::start(), None);
+    let (outcome, text) = match schedules::load_with(session, path, None, spec) {
+        Ok(mut loaded) => {
+            let checked = loaded.replay(false, &mut |_, _| alive());
+            match checked.evaluated() {
+                Ok(checked) => conclude(session, path, &mut loaded, &checked, update),
+                Err(error) => {
+                    ended_in = Some(error.to_string());
+                    (Outcome::Unreadable, format!("{}: {error}", loaded.path))
+                }
+            }
+        }
+        Err(error) => match left_out(session, path) {
+            Some(text) => (Outcome::Skipped, text),
+            None => (Outcome::Unreadable, error.to_string()),
+        },
+    };
+    Tested {
+        file: path.display().to_string(),
+        outcome,
+        text,
+        seconds: watch.elapsed().as_secs_f64(),
+        error: ended_in,
+        diff: None,
+    }
+}
+
+/// The outcome of a replay. With `update`, the header follows a fixed bug, and a specification whose change made no difference.
+fn conclude(
+    session: &Session<'_>,
+    path: &Path,
+    loaded: &mut Loaded<'_>,
+    checked: &Checked,
+    update: bool,
+) -> (Outcome, String) {
+    match (judge(loaded, checked), loaded.spec_note()) {
+        ((Outcome::PassesNow, _), _) if update => guard(session, path, loaded, checked),
+        ((outcome @ (Outcome::Fails | Outcome::Passes), _), Some(note)) => {
+            let next = match (loaded.has_spec_changed(), update) {
+                (false, _) => String::new(),
+                (true, false) => "; it behaves as recorded, and --update records the new hash".to_owned(),
+                (true, true) => write(&session.at(path), &loaded.text()).map_or_else(
+                    |error| format!("; {error}"),
+                    |()| "; the header has the new hash now".to_owned(),
+                ),
+            };
+            (outcome, format!("{}: {note}{next}", loaded.path))
+        }
+        ((outcome, text), Some(note)) if !text.contains(&note) => (outcome, format!("{text}; {note}")),
+        (judged, _) => judged,
+    }
+}
+
+/// Why a schedule is skipped: its target is not in this build, and a file `OPTIONAL` beside it allows that. Any other unknown
+/// target is an error, or a renamed target would silently lose its tests.
+fn left_out(session: &Session<'_>, path: &Path) -> Option<String> {
+    let target = schedules::header_of(&read(session, path).ok()?)?.target;
+    let is_in_its_directory = session.at(path).parent()?.ends_with(&target);
+    let why = read(session, &path.with_file_name("OPTIONAL")).ok()?;
+    let why = String::from_utf8_lossy(&why).lines().next().unwrap_or_default().to_owned();
+    (is_in_its_directory && session.target(&target).is_err())
+        .then(|| format!("{}: skipped: this build has no target `{target}`. {why}", path.display()))
+}
+
+/// What to say of a schedule whose replay ended its process.
+pub(crate) fn died(session: &Session<'_>, path: &Path, violation: &Violation, seconds: f64) -> Tested {
+    let file = path.display().to_string();
+    let header = read(session, path).and_then(|bytes| {
+        let header = utf8(&bytes).and_then(parse_header);
+        header.map(|(header, _)| header.expect).map_err(|error| Error::parse(&file, &error))
+    });
+    let (outcome, text) = match header {
+        Ok(expect) => failing(&file, &expect, violation),
+        Err(error) => (Outcome::Unreadable, error.to_string()),
+    };
+    Tested { file, outcome, text, seconds, error: None, diff: None }
+}
+
+/// What to say of a schedule whose nodes are processes, and kept their worker waiting for too long.
+pub(crate) fn too_slow(path: &Path, seconds: f64) -> Tested {
+    let file = path.display().to_string();
+    let text = format!("{file}: inconclusive: a step took too long for --hang-after");
+    Tested { file, outcome: Outcome::Unknown, text, seconds, error: None, diff: None }
+}
+
+fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
+    let (path, expect) = (&loaded.path, &loaded.file.header.expect);
+    let notes = || format!("{path}: {}: {}", checked.verdict, checked.notes.join("; "));
+    match (checked.verdict, &checked.replay.violation, expect) {
+        ("diverged", ..) => (Outcome::Diverged, notes()),
+        (_, Some(violation), _) => failing(path, expect, violation),
+        ("drift", ..) => (Outcome::Drifted, loaded.first_drift(&checked.replay).unwrap_or_else(notes)),
+        ("unknown", ..) => (Outcome::Unknown, notes()),
+        (_, None, Expectation::Fail { property, fingerprint }) => {
+            let text = format!(
+                "{path}: passes now, but `expect fail {property} {fingerprint}` is recorded. Is the bug fixed? Then keep \
+                 the schedule as a guard: change that line to `expect pass` and drop the `trace` line, or add --update. \
+                 If not, `regress --repair` looks for it nearby"
+            );
+            (Outcome::PassesNow, text)
+        }
+        (_, None, Expectation::Pass | Expectation::None) => (Outcome::Passes, String::new()),
+    }
+}
+
+fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome, String) {
+    let fingerprint = Fingerprint::of(violation).to_string();
+    let recorded = match expect {
+        Expectation::Fail { fingerprint: recorded, .. } if *recorded == fingerprint => {
+            return (Outcome::Fails, String::new());
+        }
+        Expectation::Fail { property, fingerprint } => format!("`fail {property} {fingerprint}`"),
+        Expectation::Pass | Expectation::None => "a pass".to_owned(),
+    };
+    let (property, message) = (&violation.property, shown::headline(violation));
+    let text =
+        format!("{path}: fails otherwise: {property} ({fingerprint}): {message}; {recorded} is recorded");
+    (Outcome::FailsOtherwise, text)
+}
+
+/// Records that a schedule passes: it guards a fixed bug from now on.
+fn guard(
+    session: &Session<'_>,
+    path: &Path,
+    loaded: &mut Loaded<'_>,
+    checked: &Checked,
+) -> (Outcome, String) {
+    record_states(loaded, &checked.replay.choices);
+    let header = &mut loaded.file.header;
+    header.expect = Expectation::Pass;
+    header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
+    loaded.target.version.clone_into(&mut header.version);
+    match write(&session.at(path), &loaded.text()) {
+        Ok(()) => (Outcome::Updated, format!("{}: passes now, and its header says so", loaded.path)),
+        Err(error) => (Outcome::PassesNow, format!("{}: passes now, but {error}", loaded.path)),
+    }
+}

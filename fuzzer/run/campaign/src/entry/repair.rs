@@ -1,0 +1,259 @@
+//! Repairs a schedule of the regression corpus that no longer fits, and shows the difference.
+
+use super::search::{Repair, Search, Wanted};
+use super::states::{Recorder, States, record_states};
+use super::{Outcome, Tested, failing, test};
+use crate::coverage::is_asked;
+use misrule_engine::{Fingerprint, Script};
+use misrule_files::folder::{read, write};
+use misrule_files::schedules::{self, Loaded};
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_world::text::choice_line;
+use misrule_world::{Choice, Comment, CommentPlace, Expectation, Schedule, Vocabulary};
+use serde::{Deserialize, Serialize};
+use similar::{Algorithm, DiffTag, TextDiff, capture_diff_slices};
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::Duration;
+
+/// How schedules are repaired.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Repairing {
+    /// How long the search for one may take.
+    pub time: Duration,
+    /// Whether files are written.
+    pub update: bool,
+}
+
+impl Repairing {
+    /// Repairs a file whose replay has shown `tested`, if it needs that.
+    pub(crate) fn repair(
+        self,
+        session: &Session<'_>,
+        path: &Path,
+        tested: &Tested,
+        alive: &mut dyn FnMut(),
+    ) -> Tested {
+        let since = Stopwatch::start();
+        let loaded = schedules::load_foreign(session, path).ok().filter(|(loaded, _)| !loaded.ends_process());
+        let repaired = loaded.and_then(|(loaded, written)| {
+            Subject { how: self, session, path, loaded, written, tested }.repair(alive)
+        });
+        let updates = self.update && tested.outcome != Outcome::Unreadable;
+        let done = repaired
+            .unwrap_or_else(|| if updates { test(session, path, true, None, alive) } else { tested.clone() });
+        Tested { seconds: tested.seconds + since.elapsed().as_secs_f64(), ..done }
+    }
+}
+
+/// One file, read with the names that it was written with.
+struct Subject<'a, 's> {
+    how: Repairing,
+    session: &'a Session<'s>,
+    path: &'a Path,
+    loaded: Loaded<'s>,
+    written: Vocabulary,
+    tested: &'a Tested,
+}
+
+impl Subject<'_, '_> {
+    /// `None` if there is nothing to repair.
+    fn repair(mut self, alive: &mut dyn FnMut()) -> Option<Tested> {
+        let (outcome, wanted) = (self.tested.outcome, self.loaded.wanted().map(str::to_owned));
+        let mut wanted = wanted.as_deref().map(Wanted::new);
+        let record =
+            States::take(&mut self.loaded.file).filter(|record| Recorder::of(&self.loaded, record).is_some());
+        match (outcome, &record) {
+            (Outcome::Passes, None) => return self.how.update.then(|| self.record()).flatten(),
+            (Outcome::Passes, Some(record)) if self.reaches(record) => return None,
+            (Outcome::Fails, _) => return None,
+            _ => {}
+        }
+        let (script, recovery) = self.script();
+        let (since, time) = (Stopwatch::start(), self.how.time);
+        let mut search = Search {
+            loaded: &mut self.loaded,
+            script: &script,
+            recovery,
+            since,
+            time,
+            tried: 0,
+            was_late: false,
+            alive,
+        };
+        let found = match (search.fitted(wanted.as_mut()), &mut wanted) {
+            (Some((repair, true)), _) => Ok(search.shortened(repair)),
+            _ if outcome == Outcome::FailsOtherwise => return None,
+            (Some((other, false)), _) => return Some(self.fails_otherwise(&other)),
+            (None, Some(wanted)) => match search.failure(wanted, outcome == Outcome::PassesNow) {
+                Some(repair) => Ok(search.shortened(repair)),
+                None if search.was_late => Err("no schedule nearby has shown the failure".to_owned()),
+                None => Err("no schedule nearby shows the failure. If the bug is fixed, write `expect pass`"
+                    .to_owned()),
+            },
+            (None, None) => search.guard(record.as_ref()),
+        };
+        let late =
+            search.was_late.then(|| format!(". --time ended the search after {} schedules", search.tried));
+        Some(match (found, late) {
+            (Ok(repair), _) => self.apply(&repair, record.is_some()),
+            (Err(_), None) if outcome == Outcome::PassesNow && self.how.update => return None,
+            (Err(_), None) if outcome == Outcome::PassesNow => {
+                let text = "passes now, and no schedule nearby fails. If the bug is fixed, --update makes it a guard";
+                self.told(outcome, format!("{}: {text}", self.loaded.path))
+            }
+            (Err(why), late) => self.lost(&(why + &late.unwrap_or_default())),
+        })
+    }
+
+    /// Its choices for a search, and the recovery that ends them.
+    fn script(&mut self) -> (Script, Option<Choice>) {
+        let choices = self.choices();
+        let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
+        let own = self.loaded.run.about().vocabulary;
+        let (mut script, mut used) = (Script::new(choices, own, &self.written), BTreeSet::new());
+        // A request that a person wrote may break these rules on purpose, but not one that stands in for another.
+        if self.written.operations != own.operations {
+            script.retain(|choice| is_asked(*choice, own, &mut used));
+        }
+        (script, recovery)
+    }
+
+    /// The schedule as it is fitted shows a failure that it does not record. That must not be repaired away.
+    fn fails_otherwise(mut self, other: &Repair) -> Tested {
+        let expect = self.loaded.file.header.expect.clone();
+        self.rewrite(other, expect.clone());
+        let Some(violation) = &other.violation else { return self.tested.clone() };
+        let (outcome, text) = failing(&self.loaded.path, &expect, violation);
+        Tested {
+            diff: Some(self.diff()),
+            ..self.told(outcome, format!("{text}. That needs these changes, which are never written"))
+        }
+    }
+
+    /// Puts the choices of a repair in place of the file's.
+    fn rewrite(&mut self, repair: &Repair, expect: Expectation) {
+        let lines = |vocabulary, choices: &[Choice]| {
+            choices.iter().map(|it| choice_line(vocabulary, *it)).collect::<Vec<_>>()
+        };
+        let Loaded { file, run, target, setup, .. } = &mut self.loaded;
+        let (old, new) =
+            (lines(&self.written, &file.schedule.choices), lines(run.about().vocabulary, &repair.choices));
+        move_comments(&mut file.comments, &old, &new);
+        file.header = schedules::header(target, setup, repair.seed, expect);
+        file.schedule = Schedule { choices: repair.choices.clone(), tail: None };
+    }
+
+    /// How the schedule differs from its file.
+    fn diff(&self) -> String {
+        let old =
+            String::from_utf8_lossy(&read(self.session, self.path).unwrap_or_default()).replace("\r\n", "\n");
+        let (new, path) = (self.loaded.text(), &self.loaded.path);
+        TextDiff::from_lines(&old, &new).unified_diff().header(path, path).to_string()
+    }
+
+    /// Replaces the file, or the one that it links to.
+    fn write(&self) -> Result<(), Error> {
+        let path = self.session.at(self.path);
+        write(&if path.is_symlink() { path.canonicalize()? } else { path }, &self.loaded.text())
+    }
+
+    /// The choices of the file, with those that its tail draws now.
+    fn choices(&mut self) -> Vec<Choice> {
+        let mut choices = self.loaded.file.schedule.choices.clone();
+        if self.loaded.file.schedule.tail.is_some() && self.tested.outcome != Outcome::Unreadable {
+            let replay = self.loaded.replay(false, &mut |_, _| {}).replay;
+            choices.pop_if(|last| matches!(last, Choice::Recover { .. }));
+            choices.extend(replay.choices.iter().skip(choices.len() - replay.drift.len()));
+        }
+        choices
+    }
+
+    /// Whether a guard whose lines fit still reaches its states, as far as this build can tell.
+    fn reaches(&mut self, record: &States) -> bool {
+        let choices = self.choices();
+        Recorder::of(&self.loaded, record)
+            .is_none_or(|mut recorder| recorder.states(&choices).hashes.is_superset(&record.hashes))
+    }
+
+    /// Records the states of a guard that has none yet.
+    fn record(&mut self) -> Option<Tested> {
+        (self.loaded.file.header.expect == Expectation::Pass && !self.loaded.has_spec_changed())
+            .then_some(())?;
+        let choices = self.choices();
+        record_states(&mut self.loaded, &choices).then_some(())?;
+        let said = match self.write() {
+            Ok(()) => "its states are recorded now".to_owned(),
+            Err(error) => error.to_string(),
+        };
+        Some(self.told(Outcome::Passes, format!("{}: {said}", self.loaded.path)))
+    }
+
+    fn told(&self, outcome: Outcome, text: String) -> Tested {
+        Tested { outcome, text, ..self.tested.clone() }
+    }
+
+    fn lost(&self, why: &str) -> Tested {
+        let (outcome, text) = match self.tested.outcome {
+            Outcome::Passes => {
+                (Outcome::Drifted, format!("{}: passes, but misses recorded states", self.loaded.path))
+            }
+            Outcome::PassesNow => (Outcome::PassesNow, format!("{}: passes now", self.loaded.path)),
+            outcome => (outcome, self.tested.text.clone()),
+        };
+        self.told(outcome, format!("{text}; cannot be repaired: {why}"))
+    }
+
+    /// Makes the new file, checks it by a replay, and writes it if that is wanted.
+    fn apply(mut self, repair: &Repair, had_record: bool) -> Tested {
+        let expect = match &repair.violation {
+            Some(violation) => schedules::expects(&violation.property, Fingerprint::of(violation)),
+            None => self.loaded.file.header.expect.clone(),
+        };
+        let has_moved = expect != self.loaded.file.header.expect;
+        self.rewrite(repair, expect);
+        let loaded = &mut self.loaded;
+        let checked = loaded.replay(false, &mut |_, _| {});
+        loaded.file.header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
+        if repair.violation.is_none() {
+            record_states(loaded, &repair.choices);
+        }
+        let what = match (&repair.violation, checked.verdict) {
+            (Some(violation), "fail") if has_moved => format!("the panic has moved to {}", violation.detail),
+            (Some(_), "fail") if repair.is_far => "a new search finds the same failure".to_owned(),
+            (Some(_), "fail") => "a schedule nearby shows the same failure".to_owned(),
+            (None, "pass") if had_record => "a schedule nearby passes and reaches the same states".to_owned(),
+            (None, "pass") => {
+                "a schedule nearby passes and has all its steps; no states were recorded".to_owned()
+            }
+            (_, verdict) => return self.lost(&format!("the replay of the repair ends as `{verdict}`")),
+        };
+        let (diff, path) = (self.diff(), &self.loaded.path);
+        let (outcome, next) = match self.how.update.then(|| self.write()) {
+            Some(Ok(())) => (Outcome::Repaired, "the file has it now".to_owned()),
+            Some(Err(error)) => (Outcome::Repairable, error.to_string()),
+            None => (Outcome::Repairable, "--update writes it".to_owned()),
+        };
+        Tested { diff: Some(diff), ..self.told(outcome, format!("{path}: {what}; {next}")) }
+    }
+}
+
+/// Keeps each comment at its line. One whose line is gone gets a line of its own there.
+fn move_comments(comments: &mut [Comment], old: &[String], new: &[String]) {
+    // For each number of old lines, the number of new ones, and whether the last of them stayed.
+    let mut places = vec![(0, true)];
+    for change in capture_diff_slices(Algorithm::Myers, old, new) {
+        let (tag, from, to) = change.as_tag_tuple();
+        let is_paired = |at: usize| tag == DiffTag::Equal || at < to.len();
+        places.extend((0..from.len()).map(|at| (to.end.min(to.start + at + 1), is_paired(at))));
+    }
+    for comment in comments {
+        let (after, is_kept) = places.get(comment.after).copied().unwrap_or((new.len(), false));
+        comment.after = after;
+        if !is_kept {
+            comment.place = CommentPlace::OwnLine;
+        }
+    }
+}

@@ -1,0 +1,290 @@
+//! Searches for the choices that repair a schedule.
+
+use super::states::{Recorder, States};
+use misrule_engine::{
+    Budget, Candidate, Drifted, FULL, Fingerprint, PLAIN, Script, Worth, minimize, search_near,
+};
+use misrule_files::resolve;
+use misrule_files::schedules::Loaded;
+use misrule_host::clock::Stopwatch;
+use misrule_search::{Campaign, Found, Observer, Progress, RecoveryWhen, Seed, Snapshots, Tasks, Work};
+use misrule_world::{Choice, Setup, Violation, Watch};
+use std::time::Duration;
+
+/// Steps of one search near a schedule. An execution counts as 50 more.
+const NEAR_STEPS: u64 = 1_000_000;
+/// Steps of the guided search that follows it; fewer if the bug is probably fixed.
+const GUIDED_STEPS: (u64, u64) = (5_000_000, 200_000);
+/// After the first repair of a guard, this many candidates may still beat it with more of the old steps.
+const RIVALS: u32 = 1_000;
+/// A panic may have moved to any line up to this one.
+const LINES_MAX: u32 = 50_000;
+
+/// The failure that a header records.
+pub(super) struct Wanted<'a> {
+    fingerprint: &'a str,
+    /// The panics that were looked at, and whether each is the wanted one.
+    known: Vec<(Fingerprint, bool)>,
+}
+
+impl<'a> Wanted<'a> {
+    pub(super) fn new(fingerprint: &'a str) -> Self {
+        Self { fingerprint, known: Vec::new() }
+    }
+
+    /// Whether a violation is that failure. The fingerprint of a panic has its line, which may have changed: with `may_move`, a
+    /// panic in the same file counts.
+    pub(super) fn is(&mut self, violation: &Violation, may_move: bool) -> bool {
+        let (own, wanted) =
+            (Fingerprint::of(violation), u64::from_str_radix(self.fingerprint, 16).map(Fingerprint));
+        let place = violation.detail.rsplit_once(':').filter(|_| may_move && violation.checker == "panic");
+        let Some((file, _)) = place.filter(|_| wanted != Ok(own)) else { return wanted == Ok(own) };
+        if let Some((_, is)) = self.known.iter().find(|(known, _)| *known == own) {
+            return *is;
+        }
+        let mut moved = violation.clone();
+        let is = (1..=LINES_MAX).any(|line| {
+            moved.detail = format!("{file}:{line}");
+            Ok(Fingerprint::of(&moved)) == wanted
+        });
+        self.known.push((own, is));
+        is
+    }
+}
+
+/// Choices that repair a schedule.
+pub(super) struct Repair {
+    pub(super) choices: Vec<Choice>,
+    /// The seed of the target's own draws.
+    pub(super) seed: u64,
+    /// How they fail, unless they are a guard.
+    pub(super) violation: Option<Violation>,
+    /// Whether the guided search found them, which may have gone far from the schedule.
+    pub(super) is_far: bool,
+}
+
+impl Repair {
+    /// A candidate, if it fails.
+    fn failing(candidate: &Candidate<'_>, seed: u64) -> Option<Self> {
+        let (violation, choices) =
+            (candidate.execution.violation.clone()?, candidate.execution.choices.clone());
+        Some(Self { choices, seed, violation: Some(violation), is_far: false })
+    }
+}
+
+/// The search for one schedule.
+pub(super) struct Search<'a, 'l> {
+    pub(super) loaded: &'a mut Loaded<'l>,
+    pub(super) script: &'a Script,
+    /// The recovery that ends the schedule, if one does.
+    pub(super) recovery: Option<Choice>,
+    pub(super) since: Stopwatch,
+    pub(super) time: Duration,
+    /// How many candidates have run.
+    pub(super) tried: u64,
+    /// Whether the time has ended a part of it.
+    pub(super) was_late: bool,
+    pub(super) alive: &'a mut dyn FnMut(),
+}
+
+impl Search<'_, '_> {
+    /// The schedule as it is fitted, if that fails, and whether that is the wanted failure. One checker may hide another. A panic
+    /// may have moved only here, and only if it comes with the last step: any other is a new one.
+    pub(super) fn fitted(&mut self, mut wanted: Option<&mut Wanted<'_>>) -> Option<(Repair, bool)> {
+        let (seed, mut other) = (self.loaded.file.header.seed, None);
+        for watch in self.watches().iter().rev() {
+            let mut found = None;
+            self.near(*watch, (0, Duration::MAX), false, &mut |candidate| {
+                found = Repair::failing(candidate, seed).map(|repair| (repair, candidate.has_ended));
+                Worth::Enough
+            });
+            let Some((repair, has_ended)) = found else { break };
+            if wanted
+                .as_mut()
+                .zip(repair.violation.as_ref())
+                .is_some_and(|(wanted, it)| wanted.is(it, has_ended))
+            {
+                return Some((repair, true));
+            }
+            other = other.or(Some((repair, false)));
+            if wanted.is_none() {
+                break;
+            }
+        }
+        other
+    }
+
+    /// What executions may compute, cheapest first.
+    fn watches(&self) -> &'static [Watch] {
+        let is_plain = !self.loaded.target.has_model() && self.loaded.spec.is_none();
+        if is_plain { &[FULL] } else { &[PLAIN, FULL] }
+    }
+
+    /// Choices that show the wanted failure. `seems_fixed` if the schedule fits and passes.
+    pub(super) fn failure(&mut self, wanted: &mut Wanted<'_>, seems_fixed: bool) -> Option<Repair> {
+        let (seed, watches) = (self.loaded.file.header.seed, self.watches());
+        let parts = watches.len() as u32 * 2;
+        let near = (1..).zip(watches).find_map(|(part, watch)| {
+            let mut found = None;
+            self.near(*watch, (NEAR_STEPS, self.time / parts * part), true, &mut |candidate| {
+                let is_wanted = candidate.execution.violation.as_ref().is_some_and(|it| wanted.is(it, false));
+                found = is_wanted.then(|| Repair::failing(candidate, seed)).flatten();
+                if is_wanted { Worth::Enough } else { Worth::Part(0) }
+            });
+            found
+        });
+        near.or_else(|| self.guided(wanted, if seems_fixed { GUIDED_STEPS.1 } else { GUIDED_STEPS.0 }))
+    }
+
+    /// The repair of a failure, minimized if it has grown.
+    pub(super) fn shortened(&mut self, repair: Repair) -> Repair {
+        let is_short = !repair.is_far && repair.choices.len() <= self.loaded.file.schedule.choices.len();
+        if is_short { repair } else { self.minimized(repair) }
+    }
+
+    /// Choices that pass, and reach the recorded states. Without a record, each choice of the schedule must have a counterpart.
+    ///
+    /// # Errors
+    /// What the best candidate lacks.
+    pub(super) fn guard(&mut self, record: Option<&States>) -> Result<Repair, String> {
+        let mut record = record.and_then(|states| Some((Recorder::of(self.loaded, states)?, &states.hashes)));
+        let steps = self.script.choices().len();
+        let all = record.as_ref().map_or(steps, |(_, hashes)| hashes.len());
+        let (has_record, mut best, mut found) = (record.is_some(), 0, None);
+        let mut more = if self.loaded.target.processes { 1 } else { RIVALS };
+        self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
+            let execution = candidate.execution;
+            if execution.violation.is_some() {
+                return Worth::Part(0);
+            }
+            let part = match &mut record {
+                Some((recorder, hashes)) => {
+                    recorder.states(&execution.choices).hashes.intersection(hashes).count()
+                }
+                None => candidate.followed,
+            };
+            best = best.max(part);
+            let is_whole = part == all && candidate.has_ended && !execution.disk_full;
+            if is_whole && found.as_ref().is_none_or(|(most, _)| candidate.followed > *most) {
+                found = Some((candidate.followed, execution.choices.clone()));
+            }
+            more -= u32::from(found.is_some());
+            if more == 0 || is_whole && candidate.followed == steps {
+                Worth::Enough
+            } else {
+                Worth::Part(part)
+            }
+        });
+        let seed = self.loaded.file.header.seed;
+        found.map(|(_, choices)| Repair { choices, seed, violation: None, is_far: false }).ok_or_else(|| {
+            match has_record {
+                _ if best == all => "no schedule nearby ends with its last step".to_owned(),
+                true => format!("the best schedule nearby reaches {best} of its {all} recorded states. To go by its steps alone, delete its lines `# states`"),
+                false => format!(
+                    "it records no states, and the best schedule nearby has {best} of its {all} steps"
+                ),
+            }
+        })
+    }
+
+    /// Runs candidates until `judge` has enough, or they have used the steps or the time. One runs in any case.
+    fn near(
+        &mut self,
+        watch: Watch,
+        (steps, time): (u64, Duration),
+        has_tails: bool,
+        judge: &mut dyn FnMut(&Candidate<'_>) -> Worth,
+    ) {
+        let Self { loaded, script, recovery, since, tried, was_late, alive, .. } = self;
+        let drifted =
+            Drifted { script, recovery: *recovery, seed: loaded.file.header.seed, watch, has_tails };
+        let mut spent = 0;
+        search_near(&mut *loaded.run, drifted, &mut |candidate| {
+            alive();
+            let execution = candidate.execution;
+            spent +=
+                u64::from(50 + execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
+            let worth = judge(&candidate);
+            let is_late = spent < steps && since.elapsed() >= time;
+            (*tried, *was_late) = (*tried + 1, *was_late || is_late);
+            if spent >= steps || is_late { Worth::Enough } else { worth }
+        });
+    }
+
+    /// A campaign whose only seed is the schedule.
+    fn guided(&mut self, wanted: &mut Wanted<'_>, steps: u64) -> Option<Repair> {
+        let Loaded { attached: target, setup, file, .. } = &*self.loaded;
+        let options = misrule_search::Options {
+            guidance: "frontier".to_owned(),
+            shards: 1,
+            stop_after_steps: Some(steps),
+            stop_after_failures: 0,
+            steps_max: target.steps_max,
+            recovery: if self.recovery.is_some() { RecoveryWhen::Sampled } else { RecoveryWhen::Never },
+            seeds: [Seed { draws: file.header.seed, script: self.script.clone() }].into(),
+            ..misrule_search::Options::default()
+        };
+        let lenses = resolve::lenses(target, &setup.settings, None, &options.guidance, false).ok()?;
+        let campaign =
+            Campaign { target, setup: &Setup { lenses, ..setup.clone() }, options: &options, corpus: &[] };
+        let (mut tasks, mut snapshots) = (Tasks::new(campaign), Snapshots::default());
+        let (since, time) = (self.since, self.time);
+        let mut looking =
+            Looking { wanted, found: None, is_late: &|| since.elapsed() >= time, alive: self.alive };
+        while let Some(work) = tasks.next_work().filter(|_| looking.found.is_none() && !(looking.is_late)()) {
+            // Other failures are not minimized.
+            if let Work::Task(_) = work {
+                let done = tasks.job(work)?.run(&campaign, &mut snapshots, &mut looking).ok()?;
+                tasks.put(work, done, Duration::ZERO);
+            }
+        }
+        self.was_late |= since.elapsed() >= time;
+        let Found { choices, seed, violation, .. } = looking.found?;
+        Some(Repair { choices, seed: seed?, violation: Some(violation), is_far: true })
+    }
+
+    /// The repair with fewer choices. That may take as long again as the search.
+    fn minimized(&mut self, repair: Repair) -> Repair {
+        let Some(fingerprint) = repair.violation.as_ref().map(Fingerprint::of) else { return repair };
+        let (since, Self { loaded, alive, time, .. }) = (Stopwatch::start(), self);
+        let shorter = [PLAIN, FULL].into_iter().find_map(|watch| {
+            minimize(
+                &mut *loaded.run,
+                repair.seed,
+                watch,
+                &repair.choices,
+                fingerprint,
+                Budget::default(),
+                &mut |_| {
+                    alive();
+                    since.elapsed() < *time
+                },
+            )
+        });
+        match shorter.filter(|shorter| shorter.choices.len() < repair.choices.len()) {
+            Some(shorter) => Repair { choices: shorter.choices, ..repair },
+            None => repair,
+        }
+    }
+}
+
+/// Stops a campaign at the wanted failure.
+struct Looking<'a, 'w> {
+    wanted: &'a mut Wanted<'w>,
+    found: Option<Found>,
+    is_late: &'a dyn Fn() -> bool,
+    alive: &'a mut dyn FnMut(),
+}
+
+impl Observer for Looking<'_, '_> {
+    fn progress(&mut self, _: &Progress) -> bool {
+        (self.alive)();
+        self.found.is_some() || (self.is_late)()
+    }
+
+    fn failed(&mut self, found: &Found) {
+        if self.found.is_none() && self.wanted.is(&found.violation, false) {
+            self.found = Some(found.clone());
+        }
+    }
+}

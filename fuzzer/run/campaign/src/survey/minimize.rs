@@ -1,0 +1,174 @@
+//! Shrinks a coverage corpus to few and short files with the same coverage.
+//!
+//! It first removes the files that add nothing, and then replaces the others one by one. The directory has all its coverage at
+//! every moment.
+
+use super::cover::cover;
+use super::{Member, Reach, Survey};
+use crate::coverage::file;
+use crate::options::Limits;
+use crate::pool::{FileJob, Outcome, run_file_jobs};
+use misrule_host::exit::Error;
+use misrule_host::files::write;
+use misrule_host::session::Session;
+use misrule_search::Point;
+use std::collections::BTreeSet;
+use std::fs::{File, TryLockError};
+use std::io::ErrorKind;
+use std::path::Path;
+
+/// How large some files are.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Size {
+    /// How many they are.
+    pub schedules: u64,
+    /// Their steps on this build.
+    pub steps: u64,
+    /// Their bytes.
+    pub bytes: u64,
+}
+
+impl Size {
+    fn add(&mut self, steps: u32, bytes: u64) {
+        (self.schedules, self.steps, self.bytes) =
+            (self.schedules + 1, self.steps + u64::from(steps), self.bytes + bytes);
+    }
+}
+
+/// What minimizing did to the files that could be executed.
+#[derive(Debug, Default)]
+pub struct Minimized {
+    /// Their size before.
+    pub before: Size,
+    /// Their size now.
+    pub after: Size,
+    /// Why files could not be written or removed.
+    pub problems: Vec<String>,
+}
+
+/// A file that stays.
+struct Kept<'a> {
+    member: &'a Member,
+    /// What it is needed for.
+    needed: &'a [(u32, u32)],
+    /// The points that it is to record.
+    records: BTreeSet<Point>,
+}
+
+impl Kept<'_> {
+    fn steps(&self) -> u32 {
+        self.needed.last().map_or(0, |(step, _)| *step)
+    }
+
+    /// Whether the file is as it would be written.
+    fn is_current(&self) -> bool {
+        let measured = &self.member.measured;
+        !measured.is_repaired
+            && measured.steps == self.steps()
+            && measured.recorded.iter().map(|(point, _)| *point).collect::<BTreeSet<_>>() == self.records
+    }
+}
+
+/// Keeps other processes from minimizing a directory, as long as the result lives: each might remove what the other relies on.
+pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Error> {
+    let file = File::open(session.at(directory)).ok();
+    // Some file systems have no locks.
+    match file.as_ref().map(File::try_lock) {
+        Some(Err(TryLockError::WouldBlock)) => {
+            Err(Error::Usage(format!("another process minimizes {}", directory.display())))
+        }
+        _ => Ok(file),
+    }
+}
+
+/// Minimizes the files of a complete survey. Hold the [`lock`] from before the survey.
+pub fn minimize(
+    session: &Session<'_>,
+    directory: &Path,
+    survey: &Survey,
+    limits: Limits,
+) -> Result<Minimized, Error> {
+    let mut done = Minimized::default();
+    let bytes = |path: &Path| session.at(path).metadata().map_or(0, |file| file.len());
+    for reach in &survey.reaches {
+        // What is reached only through a link is not safe: its file may be one that goes.
+        let is_fixed = |Member { path, measured: it, .. }: &&Member| {
+            it.is_test
+                || it.has_notes
+                || it.failure.is_some()
+                || session.at(path).is_symlink()
+                || reach.points.is_empty()
+        };
+        let (fixed, free): (Vec<&Member>, Vec<_>) = reach.members.iter().partition(is_fixed);
+        for Member { path, measured, .. } in &reach.members {
+            done.before.add(measured.steps, bytes(path));
+        }
+        let (kept, needless) = choose(reach, &free);
+        for member in needless {
+            done.problems.extend(remove(session, &member.path));
+        }
+        let (current, stale): (Vec<_>, Vec<_>) = kept.iter().partition(|kept| kept.is_current());
+        let mut unchanged: Vec<&Member> =
+            fixed.into_iter().chain(current.iter().map(|kept| kept.member)).collect();
+        let has_processes = vec![session.target(&reach.group.target)?.processes; stale.len()];
+        let job =
+            |at: usize| FileJob::measure(&reach.how, &stale[at].member.path, Some(stale[at].records.clone()));
+        run_file_jobs(session, limits, &has_processes, &job, &mut |at, outcome, _| {
+            let Kept { member, .. } = stale[at];
+            // Nodes that are processes may do something else the second time.
+            let text = if let Ok(Outcome::Measured(Ok(measured))) = outcome { measured.text } else { None };
+            match text.map(|text| replace(session, directory, &member.path, &text).map(|()| text.len())) {
+                Some(Ok(length)) => done.after.add(stale[at].steps(), length as u64),
+                Some(Err(problem)) => {
+                    done.problems.push(problem);
+                    unchanged.push(member);
+                }
+                None => unchanged.push(member),
+            }
+            Ok(())
+        })?;
+        for Member { path, measured, .. } in unchanged {
+            done.after.add(measured.steps, bytes(path));
+        }
+    }
+    Ok(done)
+}
+
+/// The files to keep, and the others. A point stays recorded where it is, so that few files change.
+fn choose<'a>(reach: &Reach, members: &[&'a Member]) -> (Vec<Kept<'a>>, Vec<&'a Member>) {
+    let lengths =
+        cover(&members.iter().map(|member| &member.reached[..]).collect::<Vec<_>>(), reach.points.len());
+    let points = |needed: &'a [(u32, u32)]| needed.iter().map(|(_, point)| reach.points[*point as usize]);
+    let (mut kept, mut needless) = (Vec::new(), Vec::new());
+    for (member, length) in members.iter().copied().zip(lengths) {
+        let recorded: BTreeSet<Point> = member.measured.recorded.iter().map(|(point, _)| *point).collect();
+        let needed = &member.reached[..length];
+        match length {
+            0 => needless.push(member),
+            _ => kept.push(Kept {
+                member,
+                needed,
+                records: points(needed).filter(|it| recorded.contains(it)).collect(),
+            }),
+        }
+    }
+    let mut recorded: BTreeSet<Point> = kept.iter().flat_map(|kept| kept.records.iter().copied()).collect();
+    kept.sort_by_cached_key(Kept::is_current);
+    for Kept { needed, records, .. } in &mut kept {
+        records.extend(points(needed).filter(|point| recorded.insert(*point)));
+    }
+    (kept, needless)
+}
+
+fn replace(session: &Session<'_>, directory: &Path, old: &Path, text: &str) -> Result<(), String> {
+    let new = directory.join(file::name(text));
+    write(&session.at(&new), text).map_err(|error| error.to_string())?;
+    (new != old).then(|| remove(session, old)).flatten().map_or(Ok(()), Err)
+}
+
+/// Removes a file, or says why it cannot.
+fn remove(session: &Session<'_>, path: &Path) -> Option<String> {
+    let error =
+        std::fs::remove_file(session.at(path)).err().filter(|error| error.kind() != ErrorKind::NotFound)?;
+    Some(format!("cannot remove {}: {error}", path.display()))
+}

@@ -1,0 +1,211 @@
+//! Executes each file of a coverage corpus, and tells what they reach and what they no longer reach.
+
+mod cover;
+mod minimize;
+
+pub use minimize::{Minimized, Size, lock, minimize};
+
+use crate::coverage::{Group, Measure, Measured, file, group_of};
+use crate::goals;
+use crate::options::Limits;
+use crate::pool::{FileJob, Outcome, run_file_jobs};
+use misrule_files::commands;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_search::{GOALS, Point, concerns_goal};
+use misrule_world::Target;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+/// What one file reaches.
+struct Member {
+    path: PathBuf,
+    /// Points by their positions in [`Reach::points`], each after its step.
+    reached: Vec<(u32, u32)>,
+    measured: Measured,
+}
+
+/// A recorded point that no file reaches any more.
+#[derive(Clone, Debug)]
+pub struct Loss {
+    /// Its lens.
+    pub lens: String,
+    /// A file that reached it, and the line of that step.
+    pub file: PathBuf,
+    /// The line.
+    pub line: usize,
+    /// Its name, if it is a goal.
+    pub goal: Option<&'static str>,
+}
+
+/// What the files of one group reach.
+pub struct Reach {
+    /// The group.
+    pub group: Group,
+    /// Each lens, with how many points the files reach, and how many they record.
+    pub lenses: Vec<(String, usize, usize)>,
+    /// The goals that they reach, and the others.
+    pub goals: (Vec<&'static str>, Vec<&'static str>),
+    /// What they record and do not reach.
+    pub lost: Vec<Loss>,
+    /// How many files there are, and how many of them were repaired or cut.
+    pub files: (usize, usize),
+    /// Their steps.
+    pub steps: u64,
+    points: Vec<Point>,
+    members: Vec<Member>,
+    how: Measure,
+}
+
+/// What a coverage corpus reaches on this build.
+#[derive(Default)]
+pub struct Survey {
+    /// By group.
+    pub reaches: Vec<Reach>,
+    /// Why files are not used, one line for each.
+    pub unused: Vec<String>,
+    /// The files that fail, one line for each.
+    pub failing: Vec<String>,
+    /// Lenses that files name and this build lacks, one line for each.
+    pub notes: Vec<String>,
+}
+
+impl Survey {
+    /// Executes all files below `directory`. `lens` replaces the lenses that they name. Ctrl-C leaves it incomplete.
+    pub fn of(
+        session: &mut Session<'_>,
+        directory: &Path,
+        lens: Option<&str>,
+        limits: Limits,
+    ) -> Result<Self, Error> {
+        let paths = file::list(session, directory)?;
+        if paths.is_empty() {
+            let text = "no schedule there; `fuzz --corpus DIR` makes a coverage corpus";
+            return Err(Error::Input(format!("{}: {text}", directory.display())));
+        }
+        let mut survey = Self::default();
+        let mut groups: BTreeMap<Group, (Vec<PathBuf>, BTreeSet<String>)> = BTreeMap::new();
+        for path in paths {
+            match group_of(session, &path) {
+                Ok((group, lenses)) => {
+                    let (paths, all) = groups.entry(group).or_default();
+                    paths.push(path);
+                    all.extend(lenses);
+                }
+                Err(error) => survey.unused.push(error.to_string()),
+            }
+        }
+        for (group, (paths, lenses)) in groups {
+            let named = lens.map(str::to_owned).or_else(|| survey.usable(session, &group, &paths[0], lenses));
+            match Measure::new(session, group, &paths[0], named.as_deref()) {
+                Ok(how) => survey.add(session, how, &paths, limits)?,
+                Err(error @ Error::Usage(_)) if lens.is_some() => return Err(error),
+                Err(error) => {
+                    survey.unused.extend(paths.iter().map(|path| format!("{}: {error}", path.display())));
+                }
+            }
+        }
+        Ok(survey)
+    }
+
+    /// Those of these lenses that this build has, joined by commas.
+    fn usable(
+        &mut self,
+        session: &Session<'_>,
+        group: &Group,
+        path: &Path,
+        lenses: BTreeSet<String>,
+    ) -> Option<String> {
+        let is_gone = |lens: &String| {
+            matches!(Measure::new(session, group.clone(), path, Some(lens)), Err(Error::Usage(_)))
+        };
+        let (gone, usable): (Vec<_>, Vec<_>) = lenses.into_iter().partition(is_gone);
+        self.notes.extend(
+            gone.iter()
+                .map(|lens| format!("`{}` has no lens `{lens}` now: its points are lost", group.target)),
+        );
+        (!usable.is_empty()).then(|| usable.join(","))
+    }
+
+    fn add(
+        &mut self,
+        session: &mut Session<'_>,
+        how: Measure,
+        paths: &[PathBuf],
+        limits: Limits,
+    ) -> Result<(), Error> {
+        let target = session.target(&how.group.target)?;
+        commands::announce_of(session, target, &how.group.settings, &paths[0])?;
+        let mut numbers = BTreeMap::new();
+        let mut members = BTreeMap::new();
+        let job = |at: usize| FileJob::measure(&how, &paths[at], None);
+        run_file_jobs(session, limits, &vec![target.processes; paths.len()], &job, &mut |at, outcome, _| {
+            let path = &paths[at];
+            match outcome {
+                Ok(Outcome::Measured(Ok(mut measured))) => {
+                    let mut number = |point| {
+                        let next = numbers.len() as u32;
+                        *numbers.entry(point).or_insert(next)
+                    };
+                    let reached = std::mem::take(&mut measured.reached);
+                    let reached = reached.into_iter().map(|(step, point)| (step, number(point))).collect();
+                    members.insert(at, Member { path: path.clone(), reached, measured });
+                }
+                Ok(Outcome::Measured(Err(problem))) => self.unused.push(problem),
+                Ok(Outcome::Tested(_)) => {
+                    return Err(Error::Internal("a measurement has no result".to_owned()));
+                }
+                Err(death) => self.failing.push(format!("{} fails: {}", path.display(), death.message)),
+            }
+            Ok(())
+        })?;
+        let members: Vec<Member> = members.into_values().collect();
+        for Member { path, measured, .. } in members.iter().filter(|member| !member.measured.is_test) {
+            self.failing
+                .extend(measured.failure.iter().map(|why| format!("{} fails: {why}", path.display())));
+        }
+        self.unused.sort();
+        self.reaches.push(Reach::new(target, how, &numbers, members));
+        Ok(())
+    }
+}
+
+impl Reach {
+    fn new(target: &Target, how: Measure, numbers: &BTreeMap<Point, u32>, members: Vec<Member>) -> Self {
+        let mut recorded = BTreeMap::new();
+        for member in &members {
+            for (point, line) in &member.measured.recorded {
+                recorded.entry(*point).or_insert((&member.path, *line));
+            }
+        }
+        let lens_of = |point: &Point| &how.lenses[usize::from(point.facet.0)];
+        let is_goal = |point: &Point, name| {
+            lens_of(point) == GOALS && point.facet.1 == 0 && concerns_goal((*point).into(), name)
+        };
+        let names =
+            if how.lenses.iter().any(|lens| lens == GOALS) { goals::names(target) } else { Vec::new() };
+        let loss = |(point, (file, line)): (&Point, &(&PathBuf, usize))| Loss {
+            lens: lens_of(point).clone(),
+            file: (*file).clone(),
+            line: *line,
+            goal: names.iter().copied().find(|name| is_goal(point, name)),
+        };
+        let counts = |lens: &String| {
+            let is_of = |point: &&Point| lens_of(point) == lens;
+            (lens.clone(), numbers.keys().filter(is_of).count(), recorded.keys().filter(is_of).count())
+        };
+        let mut points: Vec<Point> = numbers.keys().copied().collect();
+        points.sort_by_key(|point| numbers[point]);
+        Self {
+            group: how.group.clone(),
+            lenses: how.lenses.iter().map(counts).collect(),
+            goals: names.iter().partition(|name| points.iter().any(|point| is_goal(point, name))),
+            lost: recorded.iter().filter(|(point, _)| !numbers.contains_key(point)).map(loss).collect(),
+            files: (members.len(), members.iter().filter(|member| member.measured.is_repaired).count()),
+            steps: members.iter().map(|member| u64::from(member.measured.steps)).sum(),
+            points,
+            members,
+            how,
+        }
+    }
+}

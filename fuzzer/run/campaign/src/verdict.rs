@@ -1,0 +1,42 @@
+//! What a campaign says of its target, as a word and as an exit code.
+
+use misrule_host::exit;
+use misrule_search::Outcome;
+
+/// What a campaign says of its target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// Nothing was found.
+    Pass,
+    /// Something was found.
+    Fail,
+    /// Nothing was found, but a strict campaign missed something, the goal was not reached, the
+    /// specification took no action, nothing was decided, or results are missing.
+    Unknown,
+    /// A signal ended it.
+    Interrupted,
+}
+
+impl Verdict {
+    /// Its word in output, and its exit code.
+    pub const fn word_and_code(self) -> (&'static str, u8) {
+        match self {
+            Self::Pass => ("pass", exit::OK),
+            Self::Fail => ("fail", exit::FOUND),
+            Self::Unknown => ("unknown", exit::UNKNOWN),
+            Self::Interrupted => ("interrupted", exit::INTERRUPTED),
+        }
+    }
+
+    pub(crate) fn of(outcome: &Outcome, is_in_doubt: bool) -> Self {
+        if outcome.interrupted {
+            Self::Interrupted
+        } else if !outcome.failures.is_empty() {
+            Self::Fail
+        } else if is_in_doubt {
+            Self::Unknown
+        } else {
+            Self::Pass
+        }
+    }
+}

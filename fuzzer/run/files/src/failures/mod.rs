@@ -1,0 +1,367 @@
+//! Saves failures: each gets a directory with its schedules, trace, log and page.
+//!
+//! The files of a numbered directory are made together, from one [`Failure`], so they agree. Until a failure has its number, its
+//! schedules are kept in a pending directory, in case the process is killed.
+
+mod files;
+mod origin;
+mod record;
+mod replace;
+pub mod shrunk;
+
+pub use files::{log_lines, pretty};
+pub use record::{Explanation, Record};
+pub use replace::{replace, shorten_record};
+
+use crate::folder::{AS_FOUND, FAILURES, Folder, MINIMIZED, Name, write};
+use crate::schedules::{self, Loaded};
+use crate::shown;
+use crate::spec::{Spec, evaluated};
+use misrule_engine::{Capture, Failure, Fingerprint, Replay, Source, replay_recorded};
+use misrule_history::specifications::Named;
+use misrule_history::{History, Limits, Order};
+use misrule_host::brake::{Brake, EXPLAIN_FOR};
+use misrule_host::build;
+use misrule_host::exit::Error;
+use misrule_host::files::quoted;
+use misrule_report::{self as report, Style};
+use misrule_search::Found;
+use misrule_world::{Choice, Header, Run, Schedule, Setup, Target, Violation, histories};
+use origin::Origin;
+use record::RECORD;
+use serde::{Deserialize, Serialize};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// How often a failure is replayed when it is saved.
+const REPLAYS: usize = 3;
+
+/// The page of a failure.
+const PAGE: &str = "failure.html";
+/// What the nodes logged in its execution.
+const LOG: &str = "log.txt";
+/// The same for the execution that found it, where nodes are processes.
+const LOG_AS_FOUND: &str = "found-log.txt";
+/// What clients saw.
+const HISTORY: &str = "history.jsonl";
+
+/// The place of a failure in its run.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Slot {
+    /// Its number, from 1.
+    pub number: usize,
+    /// Whether it is the first with its fingerprint, which then names it in commands.
+    pub is_first: bool,
+}
+
+/// A saved failure.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Saved {
+    /// The name of its directory.
+    pub name: String,
+    /// Its report for the terminal; empty if it was shown before the campaign was resumed.
+    pub text: String,
+    /// Its `failure.json`.
+    pub record: Record,
+    /// What could not be written.
+    pub problem: Option<String>,
+}
+
+impl Saved {
+    /// A failure that was saved before the campaign was resumed.
+    pub fn earlier(name: &Name, record: Record) -> Self {
+        Self { name: name.to_string(), text: String::new(), record, problem: None }
+    }
+
+    /// Writes `failure.json` once more, with the final count.
+    pub fn finish(&mut self, folder: &Folder, count: u64) -> Result<(), Error> {
+        self.record.count = count;
+        write(&folder.failure(&self.name).join(RECORD), &pretty(&self.record.json()))
+    }
+}
+
+/// What the failures of a run share.
+pub struct Saver<'a> {
+    /// The target, with the specification attached.
+    pub target: &'a Target,
+    /// The specification, if there is one.
+    pub spec: Option<&'a Spec>,
+    /// What it is opened with.
+    pub setup: &'a Setup,
+    /// The seed of the target's own random draws.
+    pub seed: u64,
+    /// The regression corpus.
+    pub corpus: &'a [Loaded<'a>],
+    /// The run directory.
+    pub folder: &'a Folder,
+    /// The program's name, if reports are to name commands.
+    pub program: Option<&'a str>,
+    /// Whether reports have colors.
+    pub style: Style,
+}
+
+impl Saver<'_> {
+    /// The same for an execution with its own seed, if it has one.
+    #[must_use]
+    pub fn seeded(&self, seed: Option<u64>) -> Self {
+        Self { seed: seed.unwrap_or(self.seed), ..*self }
+    }
+
+    /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is an error.
+    pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
+        evaluated(self.spec, violation)?;
+        let (origin, name) = (self.origin(violation), Name::pending(violation));
+        self.write(&name, &[(file, origin.text(&*origin.open()?, choices))])?;
+        Ok(self.shown(&name, file))
+    }
+
+    /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was captured.
+    pub fn keep_found(&self, found: &Found) -> Result<PathBuf, Error> {
+        self.seeded(found.seed).keep_captured(&found.violation, &found.choices, found.captured.as_ref())
+    }
+
+    /// The same, from its parts.
+    pub fn keep_captured(
+        &self,
+        violation: &Violation,
+        choices: &[Choice],
+        captured: Option<&Capture>,
+    ) -> Result<PathBuf, Error> {
+        let (origin, name) = (self.origin(violation), Name::pending(violation));
+        let run = origin.open()?;
+        self.write(&name, &origin.files_found(&*run, choices, captured))?;
+        Ok(self.shown(&name, AS_FOUND))
+    }
+
+    /// Removes what was kept of a pending failure.
+    pub fn discard(&self, violation: &Violation) {
+        let _ = fs::remove_dir_all(self.folder.failure(&Name::pending(violation).to_string()));
+    }
+
+    /// The slot of a directory among those that the run has.
+    pub fn slot(&self, own: &Name) -> Slot {
+        let mut names = self.folder.failures().into_iter().filter_map(|name| Name::parse(&name));
+        let is_first = !names.any(|name| name.id == own.id && (1..own.number).contains(&name.number));
+        Slot { number: own.number, is_first }
+    }
+
+    /// Saves a failure without running the target: there is no time, or its replay would end this process.
+    pub fn save_at_once(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+        let saver = self.seeded(failure.seed);
+        match failure.capture() {
+            Some(_) => saver.save(failure, slot, &Brake::for_processes(self.target, Duration::ZERO)),
+            None => saver.save_unreplayed(failure, slot),
+        }
+    }
+
+    /// Saves only its schedules and its record.
+    fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
+        let violation = &failure.violation;
+        let (origin, name) = (self.origin(violation), Name::new(slot.number, violation));
+        let smaller = origin.shrunk(&failure.shrunk)?;
+        let path = self.shown(&name, MINIMIZED).display().to_string();
+        let next = match self.program {
+            Some(program) => format!("minimize   {program} minimize {}", quoted(&path)),
+            None => format!("schedule   {}", quoted(&path)),
+        };
+        let record = Record::new(failure, &self.told(failure, report::Failure::default()), path);
+        let files = [
+            (MINIMIZED, smaller.text(&*smaller.open()?, &failure.minimized)),
+            (RECORD, pretty(&record.json())),
+            (AS_FOUND, origin.text(&*origin.open()?, &failure.found)),
+        ];
+        let problem = self.write(&name, &files).err().map(|error| error.to_string());
+        let steps = report::terminal::grouped(failure.minimized.len() as u64);
+        let text = format!(
+            "FAILED  {}: {}\n\n{}{}\n{next}\n",
+            violation.property,
+            report::terminal::clean(shown::headline(violation)),
+            report::terminal::reasons(&shown::reasons(violation)),
+            match Source::of(violation) {
+                Some(Source::Process) => format!("process    ended in step {steps}"),
+                _ => format!("steps      {steps}; their replay did not finish"),
+            }
+        );
+        Ok(Saved { name: name.to_string(), text, record, problem })
+    }
+
+    /// Replays a failure and writes its directory. If `brake` is armed, replays beyond the first get a few seconds.
+    pub fn save(&self, failure: &Failure, slot: Slot, brake: &Brake) -> Result<Saved, Error> {
+        if Source::of(&failure.violation) == Some(Source::Process) {
+            return self.save_unreplayed(failure, slot);
+        }
+        let as_found = self.origin(&failure.violation);
+        let mut origin = as_found.shrunk(&failure.shrunk)?;
+        let seed = origin.header.seed;
+        let run = &mut brake.hold(origin.open()?, self.target.processes);
+        let Some((replay, replayed)) = self.replay(failure, run, seed, brake) else {
+            return self.save_unreplayed(failure, slot);
+        };
+        let found = as_found.files_found(&*as_found.open()?, &failure.found, failure.captured.as_ref());
+        let is_flaky = failure.capture().is_some() && replayed.0 < replayed.1;
+        if is_flaky {
+            // That a variant passes would prove nothing.
+            brake.limit(Duration::ZERO);
+        }
+        if self.recorded(&failure.violation).is_none() {
+            origin.header.trace_hash = self.target.recorded(&replay.trace_hash);
+        }
+        let history = history(&replay, &*run)?;
+        let seen = history.as_ref().filter(|history| !history.operations().is_empty());
+        let specification = seen.and_then(|history| self.specification(history));
+        let name = Name::new(slot.number, &failure.violation);
+        let shown = shown::replayed(self.target, &origin.setup, &*run, seed, &replay);
+        let minimal = failure.minimal && !is_flaky;
+        let mut report = report::Failure {
+            name: name.to_string(),
+            replayed,
+            explanation: shown::explanation(&mut *run, seed, &replay, &shown.steps),
+            commands: self.commands(minimal, &name, slot, specification),
+            minimal,
+            ..self.told(failure, shown)
+        };
+        if is_flaky {
+            report
+                .evidence
+                .push_str("; replays do not always fail, so steps and log are from the execution that did");
+        }
+        let mut record = Record::new(failure, &report, self.shown(&name, MINIMIZED).display().to_string());
+        record.specification = specification.map(|named| named.name().to_owned());
+        let mut files =
+            vec![(MINIMIZED, origin.text(&*run, &failure.minimized)), (RECORD, pretty(&record.json()))];
+        files.extend(found);
+        files.extend(history.map(|history| (HISTORY, misrule_history::print(&history))));
+        files.push((LOG, log_lines(&report.steps)));
+        files.push((PAGE, report::html_page(&report)));
+        files.push(("trace.jsonl", files::trace_lines(&report.steps)));
+        let problem = self.write(&name, &files).err().map(|error| error.to_string());
+        Ok(Saved { text: report::failure(&report, self.style), name: report.name, record, problem })
+    }
+
+    /// The execution to show, how many replays failed in the same way, and how many ran. `None` if the brake leaves none to show.
+    fn replay(
+        &self,
+        failure: &Failure,
+        run: &mut dyn Run,
+        seed: u64,
+        brake: &Brake,
+    ) -> Option<(Replay, (u32, u32))> {
+        let fingerprint = failure.fingerprint.to_string();
+        let wanted = self.recorded(&failure.violation).is_none().then_some(fingerprint.as_str());
+        let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
+        let captured = failure
+            .capture()
+            .map(|it| it.as_replay(run.about().vocabulary, &schedule.choices, &failure.violation));
+        let mut replay = |keep| {
+            let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
+            (!brake.has_cut()).then_some(replay)
+        };
+        let is_replayed = captured.is_none();
+        let first = captured.or_else(|| replay(true))?;
+        brake.limit(EXPLAIN_FOR);
+        // Values in messages of a process may differ, such as random ids, and the failure be the same.
+        let is_same = |replay: &Replay| {
+            (self.target.processes || replay.trace_hash == first.trace_hash)
+                && replay.fingerprint().is_some_and(|shown| wanted.is_none() || shown == failure.fingerprint)
+        };
+        let others = std::iter::from_fn(|| replay(false)).map(|replay| is_same(&replay));
+        let all = is_replayed.then(|| is_same(&first)).into_iter().chain(others).take(REPLAYS);
+        let counts = all.fold((0, 0), |(same, all), is_same| (same + u32::from(is_same), all + 1));
+        Some((first, counts))
+    }
+
+    fn write(&self, name: &Name, files: &[(&str, String)]) -> Result<(), Error> {
+        files::write_all(&self.folder.path, &self.folder.failure(&name.to_string()), files)
+    }
+
+    /// The path of a failure's file, as it is shown.
+    fn shown(&self, name: &Name, file: &str) -> PathBuf {
+        self.folder.shown.join(FAILURES).join(name.to_string()).join(file)
+    }
+
+    /// What to do next: a title and a command or a file each.
+    fn commands(
+        &self,
+        is_minimal: bool,
+        name: &Name,
+        slot: Slot,
+        specification: Option<Named>,
+    ) -> Vec<(String, String)> {
+        let file = |file| quoted(&self.shown(name, file).display().to_string());
+        let page = ("page".to_owned(), file(PAGE));
+        let Some(program) = self.program else { return vec![page] };
+        // Names are looked up only below runs/TARGET.
+        let source = match self.folder.shown.parent() == Some(&Path::new("runs").join(self.target.name)) {
+            true if slot.is_first => name.id.clone(),
+            true => name.to_string(),
+            false => file(MINIMIZED),
+        };
+        let command = |title: &str, word: &str| (title.to_owned(), format!("{program} {word} {source}"));
+        let mut commands = vec![command("replay", "replay"), command("all steps", "show")];
+        commands.extend((!is_minimal).then(|| command("minimize", "minimize")));
+        commands.extend(self.target.processes.then(|| ("log".to_owned(), file(LOG))));
+        commands.push(page);
+        let check = |named: Named| format!("{program} history {} --spec {}", file(HISTORY), named.name());
+        commands.extend(specification.map(|named| ("history".to_owned(), check(named))));
+        commands
+    }
+
+    fn origin(&self, violation: &Violation) -> Origin<'_> {
+        match self.recorded(violation) {
+            Some(Loaded { attached, setup, spec, file, .. }) => {
+                Origin::new(attached, setup, spec.as_ref(), file.header.clone())
+            }
+            None => Origin::new(self.target, self.setup, self.spec, self.header(violation)),
+        }
+    }
+
+    /// The corpus entry that a failure of the regression replay is about.
+    fn recorded(&self, violation: &Violation) -> Option<&Loaded<'_>> {
+        let about = |entry: &&Loaded<'_>| entry.path == violation.detail;
+        self.corpus.iter().find(about).filter(|_| Source::of(violation) == Some(Source::Regression))
+    }
+
+    /// The specification that the history is of: the target's, unless its clients did something else.
+    fn specification(&self, history: &History) -> Option<Named> {
+        let limits = Limits { stop_after_steps: 0, expired: &mut || true };
+        self.target.specification.filter(|named| named.check(history, Order::RealTime, limits).is_ok())
+    }
+
+    fn header(&self, violation: &Violation) -> Header {
+        let expect = schedules::expects(&violation.property, Fingerprint::of(violation));
+        schedules::header(self.target, self.setup, self.seed, expect)
+    }
+
+    /// What reports tell of a failure, over what its replay has shown.
+    fn told(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
+        report::Failure {
+            checker: failure.violation.checker.to_owned(),
+            property: failure.violation.property.clone(),
+            message: shown::headline(&failure.violation).to_owned(),
+            reasons: shown::reasons(&failure.violation),
+            fingerprint: failure.fingerprint.to_string(),
+            meaning: shown::meaning(self.target, &failure.violation.property).to_owned(),
+            class: failure.class.name().to_owned(),
+            evidence: failure.evidence.clone(),
+            known: failure.known,
+            target: format!("{} {}", self.target.name, self.target.version),
+            build: build::version(),
+            steps_found: failure.found.len(),
+            shrunk: shrunk::shown(&failure.shrunk),
+            executions_minimize: failure.executions_minimize,
+            minimal: failure.minimal,
+            ..shown
+        }
+    }
+}
+
+/// What the clients of a replay saw; none where the target has no clients.
+fn history(replay: &Replay, run: &dyn Run) -> Result<Option<History>, Error> {
+    let vocabulary = run.about().vocabulary;
+    if vocabulary.clients == 0 {
+        return Ok(None);
+    }
+    let events = replay.trace.steps.iter().flat_map(|step| &step.told.clients);
+    histories::history(vocabulary, events).map(Some).map_err(|error| Error::Internal(error.to_string()))
+}

@@ -1,0 +1,57 @@
+//! Opens the target of a failure, and prints its schedules.
+
+use super::{LOG_AS_FOUND, log_lines, shrunk};
+use crate::folder::AS_FOUND;
+use crate::spec::Spec;
+use crate::{resolve, schedules, shown};
+use misrule_engine::{Capture, Shrunk};
+use misrule_host::exit::Error;
+use misrule_world::{Choice, Comment, Header, Run, Schedule, ScheduleFile, Setup, Target};
+
+/// What the schedules of a failure run on: the campaign's target, or that of a corpus entry.
+pub(super) struct Origin<'a> {
+    target: &'a Target,
+    pub(super) setup: Setup,
+    spec: Option<&'a Spec>,
+    pub(super) header: Header,
+    comments: Vec<Comment>,
+}
+
+impl<'a> Origin<'a> {
+    pub(super) fn new(target: &'a Target, setup: &Setup, spec: Option<&'a Spec>, header: Header) -> Self {
+        Self { target, setup: setup.clone(), spec, header, comments: Vec::new() }
+    }
+
+    /// What the minimized schedule runs on.
+    pub(super) fn shrunk(&self, changes: &[Shrunk]) -> Result<Self, Error> {
+        let (setup, mut header) = (shrunk::setup(self.target, &self.setup, changes)?, self.header.clone());
+        if !changes.is_empty() {
+            header.settings = resolve::stated(self.target, &setup.settings);
+        }
+        Ok(Self { setup, header, comments: shrunk::comments(changes), ..*self })
+    }
+
+    pub(super) fn open(&self) -> Result<Box<dyn Run>, Error> {
+        misrule_search::open(self.target, &self.setup).map_err(|error| Error::Internal(error.to_string()))
+    }
+
+    /// The files of the execution that found a failure.
+    pub(super) fn files_found(
+        &self,
+        run: &dyn Run,
+        choices: &[Choice],
+        captured: Option<&Capture>,
+    ) -> Vec<(&'static str, String)> {
+        let vocabulary = run.about().vocabulary;
+        // The capture has the names of messages, so it is read first.
+        let log = captured.map(|captured| log_lines(&shown::steps(captured.trace(vocabulary), vocabulary)));
+        [(AS_FOUND, self.text(run, choices))].into_iter().chain(log.map(|log| (LOG_AS_FOUND, log))).collect()
+    }
+
+    /// The text of a schedule.
+    pub(super) fn text(&self, run: &dyn Run, choices: &[Choice]) -> String {
+        let (header, comments) = (self.header.clone(), self.comments.clone());
+        let schedule = Schedule { choices: choices.to_vec(), tail: None };
+        schedules::print_file(run, &ScheduleFile { header, schedule, comments, lines: Vec::new() }, self.spec)
+    }
+}

@@ -1,0 +1,83 @@
+//! Rewrites the directory of a failure that was minimized further.
+
+use super::record::RECORD;
+use super::{Record, Saver, pretty};
+use crate::folder::{AS_FOUND, FAILURES, Folder, MINIMIZED, Name, write};
+use crate::schedules::{self, Loaded};
+use misrule_engine::{Failure, Minimized, Shrunk};
+use misrule_host::brake::Brake;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_world::Setup;
+use std::path::Path;
+use std::time::Duration;
+
+/// If `loaded` is the minimized schedule of a failure in a run, writes all files of that failure again, for `shorter`.
+/// Returns whether it is. `smallest` is what `shorter` runs on.
+pub fn replace(
+    session: &Session<'_>,
+    loaded: &Loaded<'_>,
+    shorter: &Failure,
+    smallest: &Setup,
+) -> Result<bool, Error> {
+    let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
+    let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
+    let found = schedules::load_with(session, &found, Some(loaded.target), loaded.spec.as_ref());
+    // The schedule that was found keeps its own settings.
+    let (settings, found) = match found {
+        Ok(found) => (found.setup.settings, found.file.schedule.choices),
+        Err(_) => (loaded.setup.settings.clone(), shorter.found.clone()),
+    };
+    let failure = Failure {
+        found,
+        shrunk: Shrunk::between(&settings, &smallest.settings),
+        executions_minimize: before.executions_minimize + shorter.executions_minimize,
+        execution_found: before.execution_found,
+        steps_found: before.steps_found,
+        known: before.known,
+        // The log of the execution that found it stays.
+        captured: None,
+        captured_minimized: shorter.capture().cloned(),
+        ..shorter.clone()
+    };
+    let saver = Saver {
+        target: &loaded.attached,
+        spec: loaded.spec.as_ref(),
+        setup: &Setup { settings, ..loaded.setup.clone() },
+        seed: loaded.file.header.seed,
+        corpus: &[],
+        folder: &folder,
+        program: Some(&session.name),
+        style: session.style,
+    };
+    let mut saved =
+        saver.save(&failure, saver.slot(&name), &Brake::for_processes(loaded.target, Duration::MAX))?;
+    saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
+    (saved.record.seconds_found, saved.record.cpu_seconds_found) =
+        (before.seconds_found, before.cpu_seconds_found);
+    saved.finish(&folder, before.count).map(|()| true)
+}
+
+/// Like [`replace`], for a failure that ends its process: that has only a record beside its schedules.
+pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Minimized) -> Result<(), Error> {
+    let Some((folder, name, mut record)) = home(session, loaded) else { return Ok(()) };
+    (record.steps_minimized, record.minimal) = (shorter.choices.len(), shorter.minimal);
+    record.executions_minimize += shorter.executions;
+    record.faults.retain(|fault| shorter.choices.iter().any(|choice| choice.kind().word() == fault));
+    write(&folder.failure(&name.to_string()).join(RECORD), &pretty(&record.json()))
+}
+
+/// The run, the name and the record of the failure whose minimized schedule this is.
+fn home(session: &Session<'_>, loaded: &Loaded<'_>) -> Option<(Folder, Name, Record)> {
+    let given = Path::new(&loaded.path);
+    let path = if given.components().count() > 3 {
+        given.to_owned()
+    } else {
+        session.at(given).canonicalize().ok()?
+    };
+    let directory = path.parent().filter(|_| path.ends_with(MINIMIZED))?;
+    let run = directory.parent().filter(|failures| failures.ends_with(FAILURES))?.parent()?;
+    let record = Record::read(&session.at(directory))
+        .filter(|record| Some(record.fingerprint.as_str()) == loaded.wanted())?;
+    Some((Folder::existing(session, run), Name::parse(directory.file_name()?.to_str()?)?, record))
+}

@@ -1,0 +1,34 @@
+//! What a run directory calls its failures and their files, in this release and in the first.
+
+use std::path::Path;
+
+/// The directory of all failures, in a run directory.
+pub const FAILURES: &str = "failures";
+/// The schedule of a failure as it was found.
+pub const AS_FOUND: &str = "found.schedule";
+/// The smallest schedule that shows a failure.
+pub const MINIMIZED: &str = "minimized.schedule";
+
+/// What a run folder calls its failures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Layout {
+    /// The directory with a directory for each failure.
+    pub failures: &'static str,
+    /// The description of a failure, in its directory.
+    pub json: &'static str,
+    /// The page of a failure, in its directory.
+    pub page: &'static str,
+}
+
+impl Layout {
+    pub(crate) const EARLY: Self = Self { failures: "findings", json: "finding.json", page: "finding.html" };
+    const CURRENT: Self = Self { failures: FAILURES, json: "failure.json", page: "failure.html" };
+
+    /// All layouts, the current one first.
+    pub const ALL: [Self; 2] = [Self::CURRENT, Self::EARLY];
+
+    /// The layout of a run folder; the current one if it has none.
+    pub fn of(run: &Path) -> Self {
+        Self::ALL.into_iter().find(|layout| run.join(layout.failures).is_dir()).unwrap_or(Self::CURRENT)
+    }
+}

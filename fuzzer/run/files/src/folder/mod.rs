@@ -1,0 +1,147 @@
+//! Run directories: every file is written under a temporary name and renamed, so that a run that is killed at any
+//! moment leaves whole files.
+
+mod layout;
+mod name;
+
+pub use layout::{AS_FOUND, FAILURES, Layout, MINIMIZED};
+pub use name::{Name, id, safe};
+
+use misrule_host::clock;
+use misrule_host::exit::Error;
+use misrule_host::files::part;
+pub use misrule_host::files::{check_new, read, write};
+use misrule_host::session::Session;
+use misrule_models::stable_hash;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
+
+/// Shows that a run directory was made here and is no copy.
+const ORIGIN: &str = ".origin";
+
+/// The directory of one run.
+#[derive(Clone, Debug)]
+pub struct Folder {
+    /// As shown to people: relative where it was given so.
+    pub shown: PathBuf,
+    /// Where it is.
+    pub path: PathBuf,
+    /// Whether the user named it.
+    given: bool,
+}
+
+impl Folder {
+    /// Makes `given`, or `runs/<target>/<utc>-<id>`. The directory must be new.
+    pub fn create(session: &Session<'_>, target: &str, given: Option<&Path>) -> Result<Self, Error> {
+        if let Some(shown) = given {
+            return Self::make(session, shown, true);
+        }
+        let parent = Path::new("runs").join(target);
+        let now = clock::since_1970();
+        let base = misrule_world::mix(u64::from(now.subsec_nanos()) << 32 | u64::from(std::process::id()));
+        let mut last = None;
+        // Another run may take the same name in the same second.
+        for attempt in 0..16 {
+            let id = misrule_world::mix(base.wrapping_add(attempt)) >> 48;
+            let name = format!("{}-{id:04x}", clock::utc(now));
+            match Self::make(session, &parent.join(&name), false) {
+                Ok(folder) => return Ok(folder),
+                Err(error) => last = Some(error),
+            }
+        }
+        Err(last.unwrap_or_else(|| Error::Internal("no name for the run's folder".to_owned())))
+    }
+
+    /// The directory of a run that began before.
+    pub fn existing(session: &Session<'_>, shown: &Path) -> Self {
+        Self { shown: shown.to_owned(), path: session.at(shown), given: true }
+    }
+
+    /// Removes a directory that this run has made and did not use.
+    pub fn discard(&self) {
+        let _ = fs::remove_dir_all(&self.path);
+    }
+
+    fn make(session: &Session<'_>, shown: &Path, given: bool) -> Result<Self, Error> {
+        let path = session.at(shown);
+        let problem = |text: String| unusable(shown, &text);
+        if let Some(parent) = path.parent() {
+            fs::create_dir_all(parent).map_err(|error| problem(error.to_string()))?;
+        }
+        fs::create_dir(&path).map_err(|error| match error.kind() {
+            ErrorKind::AlreadyExists => exists(shown),
+            _ => problem(error.to_string()),
+        })?;
+        fs::create_dir(path.join(FAILURES)).map_err(|error| problem(error.to_string()))?;
+        // Without it, only `--trust` is needed more often.
+        let _ = origin(&path).and_then(|origin| fs::write(path.join(ORIGIN), origin));
+        Ok(Self { shown: shown.to_owned(), path, given })
+    }
+
+    /// Lets `latest` beside the directory point to it, where the user gave it no name. A convenience: nothing depends on it.
+    pub fn set_latest(&self) {
+        if let (false, Some(parent), Some(name)) = (self.given, self.path.parent(), self.path.file_name()) {
+            let link = part(&parent.join("latest"));
+            let _ = std::os::unix::fs::symlink(name, &link)
+                .and_then(|()| fs::rename(&link, parent.join("latest")));
+            let _ = fs::remove_file(link);
+        }
+    }
+
+    /// Whether misrule made this run directory on this machine.
+    pub(crate) fn is_made_here(path: &Path) -> bool {
+        origin(path)
+            .is_ok_and(|origin| fs::read(path.join(ORIGIN)).is_ok_and(|found| found == origin.as_bytes()))
+    }
+
+    /// Where the directory of a failure is.
+    pub fn failure(&self, name: &str) -> PathBuf {
+        self.path.join(FAILURES).join(name)
+    }
+
+    /// The names of the failures' directories, sorted.
+    pub fn failures(&self) -> Vec<String> {
+        directories(&self.path.join(FAILURES))
+    }
+
+    /// Keeps the directory, or removes it where nothing was put into it.
+    pub fn kept_if(self, used: bool) -> Option<Self> {
+        if used {
+            self.set_latest();
+            return Some(self);
+        }
+        if fs::remove_dir(self.path.join(FAILURES)).is_ok() {
+            let _ = fs::remove_file(self.path.join(ORIGIN));
+            let _ = fs::remove_dir(&self.path);
+        }
+        None
+    }
+}
+
+/// What tells a directory from a copy of it, and what the author of an archive cannot know.
+fn origin(path: &Path) -> io::Result<String> {
+    let metadata = fs::metadata(path)?;
+    let born = metadata.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    Ok(format!("{:016x}\n", stable_hash(&(metadata.dev(), metadata.ino(), born))))
+}
+
+/// The names of the directories in a directory, sorted. Links such as `latest` are none.
+pub(crate) fn directories(path: &Path) -> Vec<String> {
+    let entries = fs::read_dir(path).into_iter().flatten().flatten();
+    let entries = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
+    let mut names: Vec<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    names.sort();
+    names
+}
+
+/// The error for an output folder that is there already.
+pub fn exists(shown: &Path) -> Error {
+    unusable(shown, "it exists; name one that does not")
+}
+
+fn unusable(shown: &Path, why: &str) -> Error {
+    Error::Usage(format!("output folder {}: {why}", shown.display()))
+}

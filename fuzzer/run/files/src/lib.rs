@@ -1,0 +1,29 @@
+//! The files of a run: schedules, the run directory, and what it holds. This crate starts no campaign and no
+//! worker; `misrule_campaign` does.
+//!
+//! | to | use |
+//! | --- | --- |
+//! | find, read, replay and print a schedule | [`named`], [`listing`], [`schedules`], [`shown`] |
+//! | open a target as a header or a flag says | [`resolve`], [`spec`], [`commands`] |
+//! | make a run directory, and save failures in it | [`folder`], [`failures`] |
+//! | record how a campaign goes | [`status`], [`progress`], [`lenses`] |
+//! | read what earlier releases wrote | [`upgrade`], `early_run` |
+//!
+//! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any
+//! release.
+#![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
+
+pub mod commands;
+mod early_run;
+pub mod failures;
+pub mod folder;
+pub mod lenses;
+pub mod listing;
+pub mod named;
+pub mod progress;
+pub mod resolve;
+pub mod schedules;
+pub mod shown;
+pub mod spec;
+pub mod status;
+pub mod upgrade;

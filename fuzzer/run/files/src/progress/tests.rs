@@ -1,0 +1,151 @@
+//! What is written is read again, whatever happened to the file in between.
+
+use super::{Recorder, STATS, STATUS, read_samples, read_status};
+use crate::status::{FailureStatus, Sample, Status};
+use std::fs;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+/// A directory of its own, removed at the end.
+struct Folder(PathBuf);
+
+impl Folder {
+    fn new() -> Self {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        let number = COUNT.fetch_add(1, Ordering::Relaxed);
+        let path = std::env::temp_dir().join(format!("misrule-records-{}-{number}", std::process::id()));
+        fs::create_dir_all(&path).unwrap();
+        Self(path)
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+fn status(seconds: u32) -> Status {
+    Status { seconds: f64::from(seconds), executions: 100 * u64::from(seconds), ..Status::default() }
+}
+
+/// The whole seconds of all samples in the directory, and the number of damaged lines.
+#[expect(clippy::cast_sign_loss, reason = "time does not go back here")]
+fn read(folder: &Folder) -> (Vec<u32>, usize) {
+    let read = read_samples(&folder.0).unwrap();
+    (read.samples.iter().map(|sample| sample.seconds as u32).collect(), read.damaged)
+}
+
+#[test]
+fn a_week_fits_into_two_megabytes() {
+    let mut recorder = Recorder { folder: PathBuf::new(), last: None, written: None };
+    let mut bytes = 0;
+    let big = u64::MAX;
+    let mut samples = 0;
+    for second in 0..7 * 86_400_u32 {
+        // The longest line that there is, and a failure every minute.
+        let failures = u64::from(second / 60);
+        let seconds = f64::from(second) + 0.1;
+        let sample = Sample {
+            seconds,
+            executions: big,
+            steps: big,
+            cells: big,
+            failures,
+            workers: big,
+            restarts: big,
+            generations: u32::MAX,
+        };
+        if recorder.is_due(&sample) {
+            recorder.last = Some(sample);
+            bytes += serde_json::to_string(&sample).unwrap().len() + 1;
+            samples += 1;
+        }
+    }
+    assert!(bytes < 2_000_000 && (2_000..5_000).contains(&samples), "{bytes} bytes, {samples} samples");
+}
+
+#[test]
+fn a_resumed_campaign_goes_on_with_its_file() {
+    let folder = Folder::new();
+    for seconds in [0..5, 5..9] {
+        let mut recorder = Recorder::open(&folder.0).unwrap();
+        for second in seconds.clone() {
+            recorder.tell(&status(second)).unwrap();
+            recorder.tell(&status(second)).unwrap();
+        }
+        recorder.end(&status(seconds.end - 1)).unwrap();
+    }
+    assert_eq!(read(&folder), ((0..9).collect(), 0));
+    // Killed, and back at an earlier generation: what came after it did not happen.
+    Recorder::open(&folder.0).unwrap().tell(&status(6)).unwrap();
+    assert_eq!(read(&folder), ((0..7).collect(), 0));
+    assert_eq!(read_status(&folder.0).unwrap().0, status(6));
+}
+
+#[test]
+fn each_failure_has_a_sample() {
+    let folder = Folder::new();
+    let mut recorder = Recorder::open(&folder.0).unwrap();
+    let mut status = status(1_000_000);
+    for tenth in 0..5 {
+        status.seconds += 0.1;
+        status.failures.push(FailureStatus { known: tenth >= 3, ..FailureStatus::default() });
+        recorder.tell(&status).unwrap();
+    }
+    let failures: Vec<u64> =
+        read_samples(&folder.0).unwrap().samples.iter().map(|sample| sample.failures).collect();
+    assert_eq!(failures, [1, 2, 3]);
+}
+
+#[test]
+fn damaged_lines_are_skipped_and_counted() {
+    let folder = Folder::new();
+    let mut recorder = Recorder::open(&folder.0).unwrap();
+    for second in 0..3 {
+        recorder.tell(&status(second)).unwrap();
+    }
+    let path = folder.0.join(STATS);
+    let whole = fs::read(&path).unwrap();
+    // A full disk has cut the last line: the next one must not be glued to it.
+    fs::write(&path, &whole[..whole.len() - 9]).unwrap();
+    recorder.tell(&status(3)).unwrap();
+    assert_eq!(read(&folder), (vec![0, 1, 3], 1));
+    let mut bytes = b"\xff\x00\n{}\n[]\n\n{\"seconds\":1e999}\n".to_vec();
+    bytes.extend(&whole);
+    fs::write(&path, &bytes).unwrap();
+    assert_eq!(read(&folder), (vec![0, 1, 2], 4));
+}
+
+#[test]
+fn any_mutation_is_read_without_a_panic() {
+    let folder = Folder::new();
+    let mut recorder = Recorder::open(&folder.0).unwrap();
+    for second in 0..4 {
+        recorder.tell(&status(second)).unwrap();
+    }
+    for name in [STATS, STATUS] {
+        let path = folder.0.join(name);
+        let whole = fs::read(&path).unwrap();
+        for at in 0..whole.len() {
+            let mut bytes = whole.clone();
+            bytes[at] ^= 1 << (at % 8);
+            fs::write(&path, &bytes).unwrap();
+            let read = read_samples(&folder.0).unwrap();
+            assert!(read.samples.len() + read.damaged <= 5, "{read:?}");
+            if let Err(error) = read_status(&folder.0) {
+                assert!(error.to_string().contains(STATUS), "{error}");
+            }
+        }
+        fs::write(&path, whole).unwrap();
+    }
+}
+
+#[test]
+fn a_missing_folder_is_named() {
+    let folder = Folder::new();
+    let gone = folder.0.join("gone");
+    let error = Recorder::open(&gone).unwrap().tell(&status(1)).unwrap_err().to_string();
+    assert!(error.starts_with("cannot write ") && error.contains("gone"), "{error}");
+    assert!(read_status(&gone).unwrap_err().to_string().starts_with("cannot read "));
+}

@@ -1,0 +1,237 @@
+//! Turns what was asked for into what a target is opened with.
+
+use crate::folder;
+use misrule_engine::PROPERTIES;
+use misrule_host::exit::Error;
+use misrule_host::session::Session;
+use misrule_models::predicates::Granularity;
+use misrule_models::presets::Facets;
+use misrule_models::{at_model, model_lens_name};
+use misrule_search::{GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
+use misrule_world::observe::{at_spec, spec_lens_name};
+use misrule_world::text::{parse_faults, parse_profiles, utf8};
+use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target};
+use std::path::Path;
+
+/// The target's settings with `given` over the defaults.
+pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings, Error> {
+    let is_twice =
+        |(at, (name, _)): (usize, &(String, String))| given[..at].iter().any(|(known, _)| known == name);
+    if let Some(at) = given.iter().enumerate().position(is_twice) {
+        return Err(Error::Usage(format!("setting `{}` is given twice", given[at].0)));
+    }
+    Settings::resolve(&target.settings, given).map_err(|error| {
+        let known: Vec<&str> = target.settings.iter().map(|setting| setting.name).collect();
+        let list = match error {
+            misrule_world::SettingError::Unknown { .. } if known.is_empty() => {
+                format!("; target `{}` has no settings", target.name)
+            }
+            misrule_world::SettingError::Unknown { .. } => format!("; known: {}", known.join(", ")),
+            misrule_world::SettingError::Value { .. } => String::new(),
+        };
+        Error::Usage(format!("{error}{list}"))
+    })
+}
+
+/// The settings that the header of a schedule states: those that differ from the defaults, and always [`TOKIO_RULES`].
+pub fn stated(target: &Target, settings: &Settings) -> Vec<(String, String)> {
+    let default =
+        |name: &str| target.settings.iter().find(|known| known.name == name).map(Setting::default_value);
+    settings
+        .iter()
+        .filter(|(name, value)| *name == TOKIO_RULES || default(name).as_deref() != Some(value))
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .collect()
+}
+
+/// Leaves out the settings and values that this build of the target does not have.
+pub fn drop_unknown(target: &Target, given: &mut Vec<(String, String)>) {
+    given.retain(|one| Settings::resolve(&target.settings, std::slice::from_ref(one)).is_ok());
+}
+
+/// A contract with the words of `--contract` over it.
+pub fn contract(base: Contract, given: Option<&str>) -> Result<Contract, Error> {
+    let Some(words) = given else { return Ok(base) };
+    if words.split(',').all(|word| word.trim().is_empty()) {
+        return Err(Error::Usage(
+            "--contract names no guarantee; leave it out for the target's own".to_owned(),
+        ));
+    }
+    base.overridden(words).map_err(|error| Error::Usage(error.to_string()))
+}
+
+/// The fault profile of that name, of these weights, or in that file: `swarm`, `drop=0,crash=80`, `FILE`,
+/// `FILE:NAME`.
+pub fn faults(session: &Session<'_>, text: &str) -> Result<FaultProfile, Error> {
+    if let Some(profile) = FaultProfile::named(text) {
+        return Ok(profile);
+    }
+    let (file, name) = match text.rsplit_once(':') {
+        Some((file, name)) if !session.at(Path::new(text)).exists() => (file, Some(name)),
+        _ => (text, None),
+    };
+    if session.at(Path::new(file)).exists() {
+        return from_file(file, name, &folder::read(session, Path::new(file))?);
+    }
+    if text.contains('=') {
+        return parse_faults(text).map_err(|error| Error::Usage(format!("--faults {text}: {error}")));
+    }
+    if text.contains(['/', '.', ':']) {
+        return folder::read(session, Path::new(file)).and_then(|bytes| from_file(file, name, &bytes));
+    }
+    let known = FaultProfile::ALL.iter().map(|(_, name)| *name);
+    Err(Error::unknown("fault profile", text, known.chain(["FILE", "FILE:NAME"])))
+}
+
+/// The profile of that name in a file, or the only one.
+fn from_file(file: &str, name: Option<&str>, bytes: &[u8]) -> Result<FaultProfile, Error> {
+    let profiles = utf8(bytes).and_then(parse_profiles).map_err(|error| Error::parse(file, &error))?;
+    let known = || profiles.iter().map(|(name, _)| name.as_str());
+    match (name, &profiles[..]) {
+        (None, [(_, only)]) => Ok(*only),
+        (None, _) => {
+            let names: Vec<&str> = known().collect();
+            Err(Error::Usage(format!("which profile of {file}? There are: {}", names.join(", "))))
+        }
+        (Some(name), _) => {
+            let found = profiles.iter().find(|(known, _)| known == name);
+            found.map(|(_, profile)| *profile).ok_or_else(|| Error::unknown("fault profile", name, known()))
+        }
+    }
+}
+
+/// The strategy of that name, or the default.
+pub fn guidance(given: Option<&str>) -> Result<&'static str, Error> {
+    let Some(name) = given else { return Ok(STRATEGIES[0].name) };
+    let known = || STRATEGIES.iter().map(|strategy| strategy.name);
+    let found = StrategyEntry::named(name).map(|strategy| strategy.name);
+    found.ok_or_else(|| Error::unknown("strategy", name, known()))
+}
+
+/// Whether the target has a model that does not follow it with these settings.
+pub fn is_unfollowed(target: &Target, settings: &Settings) -> bool {
+    target.has_model() && !target.is_modelled(settings)
+}
+
+/// Whether a model follows the target with these settings.
+pub fn is_followed(target: &Target, settings: &Settings) -> bool {
+    target.is_modelled(settings)
+}
+
+/// What a failure of the target can be called: its properties, then the checkers and properties of every target.
+pub fn properties(target: &Target) -> Vec<&'static str> {
+    let common = PROPERTIES.iter().flat_map(|(checker, names)| std::iter::once(checker).chain(*names));
+    let mut all: Vec<_> = target.properties.iter().map(|(name, _)| *name).collect();
+    for name in target.model_properties().iter().chain(common.collect::<Vec<_>>()) {
+        if !all.contains(name) {
+            all.push(name);
+        }
+    }
+    all
+}
+
+/// Checks that each name is among [`properties`] or `more`, or is the 16 hex digits of a fingerprint.
+pub fn until(target: &Target, names: &[String], more: &[String]) -> Result<(), Error> {
+    let is_digit = |byte: u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    let is_fingerprint = |name: &str| name.len() == 16 && name.bytes().all(is_digit);
+    let mut known: Vec<&str> = properties(target);
+    known.extend(more.iter().map(String::as_str));
+    let Some(name) = names.iter().find(|name| !is_fingerprint(name) && !known.contains(&name.as_str()))
+    else {
+        return Ok(());
+    };
+    let unknown = Error::unknown("property", name, known);
+    Err(Error::Usage(format!(
+        "{unknown}. Use `model` for any step that the model refuses, or give all 16 lowercase digits of a fingerprint"
+    )))
+}
+
+/// The lenses that the target can have with these settings.
+pub fn usable(target: &Target, settings: &Settings) -> Vec<&'static str> {
+    let unfollowed = is_unfollowed(target, settings);
+    target.lenses.iter().copied().filter(|name| !unfollowed || model_lens_name(name).is_none()).collect()
+}
+
+/// Full names of lenses, signals last. A name without `@` is the model's lens if there is one that follows the target
+/// with these settings, else the implementation's, else a signal.
+///
+/// A lens at the model runs it in every guided execution, and a step that it refuses ends the execution. So unless
+/// `may_model_judge`, the default lenses read the implementation where they can.
+pub fn lenses(
+    target: &Target,
+    settings: &Settings,
+    given: Option<&str>,
+    guidance: &str,
+    may_model_judge: bool,
+) -> Result<Vec<String>, Error> {
+    let listens = StrategyEntry::named(guidance).map_or(Listens::Nothing, |strategy| strategy.listens);
+    let mut chosen: Vec<String> = Vec::new();
+    let (usable, unfollowed) = (usable(target, settings), is_unfollowed(target, settings));
+    match given {
+        None => chosen = default_lenses(target, &usable, listens, may_model_judge),
+        Some("none" | "") => {}
+        Some(names) => {
+            for name in names.split(',').map(str::trim) {
+                let known = || target.lenses.iter().copied().chain(SIGNALS.iter().map(|(name, _)| *name));
+                let full = [name.to_owned(), at_model(name), format!("{name}@impl"), at_spec(name)];
+                let can = |full: &str| full == name || !unfollowed || model_lens_name(full).is_none();
+                let has = |full: &str| {
+                    known().any(|known| known == full)
+                        || has_facets(target, full)
+                        || picks_predicates(target, full)
+                };
+                let Some(full) = full.into_iter().find(|full| can(full) && has(full)) else {
+                    return Err(Error::unknown("lens", name, known()));
+                };
+                if !chosen.contains(&full) {
+                    chosen.push(full);
+                }
+            }
+            chosen.sort_by_key(|name| SIGNALS.iter().any(|(signal, _)| signal == name));
+        }
+    }
+    if chosen.is_empty() && listens != Listens::Nothing {
+        let text =
+            format!("strategy `{guidance}` needs a lens; name one with --lens, or use --strategy random");
+        return Err(Error::Usage(text));
+    }
+    Ok(chosen)
+}
+
+/// Whether the target has the lens of facets that the full name spells: where it has `pairs`, it has parts of it.
+fn has_facets(target: &Target, full: &str) -> bool {
+    let at = |view: &str, pairs: &str| Facets::at(full, view).is_some() && target.lenses.contains(&pairs);
+    at("model", "pairs@model") || at("impl", "pairs@impl")
+}
+
+/// Whether the full name gives parameters to a lens `predicates` that the target has. The target checks them when it opens.
+fn picks_predicates(target: &Target, full: &str) -> bool {
+    let Some((name, view)) = full.split_once('@') else { return false };
+    Granularity::is_named(name) && target.lenses.contains(&format!("{}@{view}", Granularity::LENS).as_str())
+}
+
+/// What a strategy learns from where no lens is named.
+fn default_lenses(target: &Target, usable: &[&str], listens: Listens, may_model_judge: bool) -> Vec<String> {
+    let is_preferred = |full: &&str| model_lens_name(full).is_some() == may_model_judge;
+    // The first of these that the target has, else its first lens; of the preferred view if it has any.
+    let best = |names: &[&str]| {
+        let rank = |full: &str| names.iter().position(|name| full.split('@').next() == Some(name));
+        // A view of a specification makes it follow every execution, which is too slow for a default.
+        let cheap = usable.iter().filter(|full| spec_lens_name(full).is_none());
+        let best = cheap.min_by_key(|full| (!is_preferred(full), rank(full).unwrap_or(names.len())));
+        best.map(|full| (*full).to_owned())
+    };
+    match listens {
+        Listens::Nothing => Vec::new(),
+        Listens::To(name) if SIGNALS.iter().any(|(signal, _)| *signal == name) => vec![name.to_owned()],
+        Listens::To(name) => vec![best(&[name]).unwrap_or_else(|| "happens-before".to_owned())],
+        Listens::Defaults => {
+            let states = best(&[Granularity::LENS, "delivery"]);
+            let mut lenses: Vec<String> = states.into_iter().chain([SHAPE.to_owned()]).collect();
+            if has_goals(target, &lenses) {
+                lenses.push(GOALS.to_owned());
+            }
+            lenses
+        }
+    }
+}

@@ -1,0 +1,392 @@
+//! Schedule files: read with their target, replayed, checked, written.
+
+use crate::folder;
+use crate::named;
+use crate::resolve;
+use crate::spec::{self, Spec};
+use crate::upgrade::{Origin, Upgraded, add_former_settings, former_settings, upgrade};
+use misrule_engine::{Fingerprint, RecoveryEnd, Replay, Source, Step, replay_recorded};
+use misrule_host::exit::{DIVERGED, Error, FOUND, OK, UNKNOWN};
+use misrule_host::files::quoted;
+use misrule_host::session::Session;
+use misrule_world::text::{self, HeaderLines, ParseError, SpecLines};
+use misrule_world::{
+    Contract, Expectation, Header, Run, Schedule, ScheduleFile, SettingError, Settings, Setup, Target,
+    Vocabulary,
+};
+use std::path::Path;
+
+/// A schedule that was read, with its target opened as the header says.
+pub struct Loaded<'a> {
+    /// The path as given.
+    pub path: String,
+    /// Its target.
+    pub target: &'a Target,
+    /// The specification that follows it.
+    pub spec: Option<Spec>,
+    /// What the header records of a specification.
+    pub recorded: Option<SpecLines>,
+    /// The target as it runs: with that specification.
+    pub attached: Target,
+    /// What the header opens it with.
+    pub setup: Setup,
+    /// The opened target.
+    pub run: Box<dyn Run>,
+    /// Header and choices.
+    pub file: ScheduleFile,
+    /// What the file was before it was converted.
+    pub origin: Origin,
+}
+
+/// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is given.
+pub fn load<'a>(session: &Session<'a>, given: &Path, only: Option<&Target>) -> Result<Loaded<'a>, Error> {
+    load_with(session, given, only, None)
+}
+
+/// Like [`load`]. A specification that is given replaces the schedule's own.
+pub fn load_with<'a>(
+    session: &Session<'a>,
+    given: &Path,
+    only: Option<&Target>,
+    spec: Option<&Spec>,
+) -> Result<Loaded<'a>, Error> {
+    let path = &named::schedule(session, given)?;
+    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
+    parse(shown, &bytes, spec, |name| {
+        let target = session.target(name)?;
+        only.map_or(Ok(()), |only| check_target(name, only)).map(|()| target)
+    })
+}
+
+/// Like [`load`] for a file that another build has written. Settings that are gone are left out, and the choices may have
+/// names that only the returned vocabulary has.
+pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a>, Vocabulary), Error> {
+    if let Ok(loaded) = load(session, path, None) {
+        let vocabulary = loaded.run.about().vocabulary.clone();
+        return Ok((loaded, vocabulary));
+    }
+    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let bad = |error| Error::parse(&shown, &error);
+    let (mut header, body) = text::utf8(&bytes).and_then(text::parse_header).map_err(bad)?;
+    let target = session.target(&header.target)?;
+    resolve::drop_unknown(target, &mut header.settings);
+    let bare = ScheduleFile { header, ..ScheduleFile::default() };
+    let bare = text::print_with_spec(&bare, body.spec().map(|(lines, _)| lines), &Vocabulary::default());
+    let mut loaded = parse_of(shown.clone(), bare.as_bytes(), target, spec_of(session, path, &bytes)?)?;
+    let (file, written) =
+        text::parse_foreign(loaded.file.header, body, loaded.run.about().vocabulary).map_err(bad)?;
+    loaded.file = file;
+    Ok((loaded, written))
+}
+
+/// Finds the specification that the schedule at `path` names. None also if its header cannot be read.
+pub fn spec_of(session: &Session<'_>, path: &Path, bytes: &[u8]) -> Result<Option<Spec>, Error> {
+    let Some((lines, line)) = spec_lines(bytes) else { return Ok(None) };
+    Spec::of_schedule(session, &lines, path).map(Some).map_err(|error| match error {
+        Error::Input(text) => Error::Input(format!("{}:{line}:1: {text}", path.display())),
+        other => other,
+    })
+}
+
+/// What a schedule records of a specification, and on which line.
+pub fn spec_lines(bytes: &[u8]) -> Option<(SpecLines, usize)> {
+    let (_, body) = text::utf8(bytes).and_then(text::parse_header).ok()?;
+    body.spec().map(|(lines, line)| (lines.clone(), line))
+}
+
+fn check_target(name: &str, only: &Target) -> Result<(), Error> {
+    let other = || Error::Usage(format!("a schedule of target `{name}`, not of `{}`", only.name));
+    if name == only.name { Ok(()) } else { Err(other()) }
+}
+
+/// Reads a schedule of this target from text that stands in `shown`.
+pub fn parse_of<'a>(
+    shown: String,
+    bytes: &[u8],
+    target: &'a Target,
+    spec: Option<Spec>,
+) -> Result<Loaded<'a>, Error> {
+    parse(shown, bytes, spec, |name| check_target(name, target).map(|()| target))
+}
+
+/// The header of a schedule, if it can be read. No target is opened.
+pub fn header_of(bytes: &[u8]) -> Option<Header> {
+    text::utf8(bytes).and_then(text::parse_header).ok().map(|(header, _)| header)
+}
+
+/// Whether the nodes of a schedule's target are processes; false if the file cannot be read.
+pub fn has_processes(session: &Session<'_>, path: &Path) -> bool {
+    let header = folder::read(session, path).ok().and_then(|bytes| header_of(&bytes));
+    header.is_some_and(|header| session.target(&header.target).is_ok_and(|target| target.processes))
+}
+
+/// Reads a schedule from text that stands in `shown`, whose target `find` finds by its name. `spec` follows it, whatever the header
+/// names.
+pub fn parse<'a>(
+    shown: String,
+    bytes: &[u8],
+    spec: Option<Spec>,
+    find: impl FnOnce(&str) -> Result<&'a Target, Error>,
+) -> Result<Loaded<'a>, Error> {
+    let bad = |error: &ParseError| Error::parse(&shown, error);
+    let text = text::utf8(bytes).map_err(|error| bad(&error))?;
+    let (mut header, body) = text::parse_header(text).map_err(|error| bad(&error))?;
+    let lines = body.header_lines().clone();
+    let at =
+        |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
+    let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    add_former_settings(target, &mut header);
+    let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
+    let recorded = body.spec().map(|(lines, _)| lines.clone());
+    let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    let written = text::parse_written(header, body, run.about().vocabulary).map_err(|error| bad(&error))?;
+    // An old schedule is converted by what the target alone does.
+    let Upgraded { setup, mut run, mut file, origin } = upgrade(target, setup, run, &written);
+    let attached = spec::attached(target, spec.as_ref(), &[])?;
+    if spec.is_some() {
+        run = attached.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    }
+    if spec.as_ref().is_some_and(Spec::is_only) != recorded.as_ref().is_some_and(|lines| lines.only) {
+        // That was recorded with other checkers.
+        file.header.trace_hash = None;
+    }
+    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin })
+}
+
+/// What a header opens its target with, or line, column and text of what is wrong.
+fn setup_of(target: &Target, header: &Header, lines: &HeaderLines) -> Result<Setup, (usize, usize, String)> {
+    let settings = Settings::resolve(&target.settings, &header.settings).map_err(|error| {
+        let (SettingError::Unknown { name: wrong, .. } | SettingError::Value { name: wrong, .. }) = &error;
+        let position = header.settings.iter().position(|(name, _)| name == wrong).unwrap_or(0);
+        (lines.settings.get(position).copied().unwrap_or(lines.target), 5, error.to_string())
+    })?;
+    let contract = Contract::default()
+        .overridden(&header.contract)
+        .map_err(|error| (lines.contract, 10, error.to_string()))?;
+    Ok(Setup { settings, contract, lenses: Vec::new() })
+}
+
+/// What a replay showed, checked by the header.
+pub struct Checked {
+    /// `pass`, `fail`, `other`, `drift`, `diverged` or `unknown`.
+    pub verdict: &'static str,
+    /// The exit code of that verdict.
+    pub code: u8,
+    /// What happened.
+    pub replay: Replay,
+    /// What differs from the header, for people.
+    pub notes: Vec<String>,
+    /// An evaluation error of the specification, or a call that is not simulated. The verdict means nothing then.
+    error: Option<Error>,
+}
+
+impl Checked {
+    /// Itself, unless the replay ended in an error.
+    pub fn evaluated(mut self) -> Result<Self, Error> {
+        self.error.take().map_or(Ok(self), Err)
+    }
+}
+
+impl Loaded<'_> {
+    /// Opens the target again, with settings and contract of the command line over those of the schedule.
+    pub fn reopen(&mut self, set: &[(String, String)], contract: Option<&str>) -> Result<(), Error> {
+        let mut given = self.file.header.settings.clone();
+        for (name, value) in set {
+            given.retain(|(known, _)| known != name);
+            given.push((name.clone(), value.clone()));
+        }
+        let settings = resolve::settings(self.target, &given)?;
+        let contract = resolve::contract(self.setup.contract, contract)?;
+        self.setup = Setup { settings, contract, lenses: Vec::new() };
+        // That was recorded with others.
+        self.file.header.trace_hash = None;
+        self.run = self.attached.open(&self.setup).map_err(|error| Error::Usage(error.to_string()))?;
+        Ok(())
+    }
+
+    /// The text of the file, with the specification that follows it now.
+    pub fn text(&self) -> String {
+        print_file(&*self.run, &self.file, self.spec.as_ref())
+    }
+
+    /// Whether the specification has another content than the header records.
+    pub fn has_spec_changed(&self) -> bool {
+        self.spec.as_ref().zip(self.recorded.as_ref()).is_some_and(|(spec, lines)| spec.hash() != lines.hash)
+    }
+
+    /// How the specification differs from the one that the header records, for people.
+    pub fn spec_note(&self) -> Option<String> {
+        let (spec, lines) = self.spec.as_ref().zip(self.recorded.as_ref())?;
+        if !self.has_spec_changed() {
+            return spec.missing();
+        }
+        let (path, now, then) = (spec.path(), spec.hash(), lines.hash);
+        Some(format!(
+            "the specification has changed: {path} has the hash {now:016x}, the header records {then:016x}"
+        ))
+    }
+
+    /// The fingerprint that the header expects.
+    pub fn wanted(&self) -> Option<&str> {
+        match &self.file.header.expect {
+            Expectation::Fail { fingerprint, .. } => Some(fingerprint),
+            Expectation::None | Expectation::Pass => None,
+        }
+    }
+
+    /// Refuses a schedule whose replay would end this process.
+    pub fn check_survives(&self, program: &str) -> Result<(), Error> {
+        let path = quoted(&self.path);
+        let text = format!(
+            "{path} ends its process, so its steps cannot be shown; `{program} replay {path}` runs it in another process, \
+             and `{program} minimize {path}` makes it smaller"
+        );
+        if self.ends_process() { Err(Error::Usage(text)) } else { Ok(()) }
+    }
+
+    /// Whether its replay ends the process, as the header records.
+    pub fn ends_process(&self) -> bool {
+        let Expectation::Fail { property, .. } = &self.file.header.expect else { return false };
+        Source::named(Source::Process.checker(), property).is_some()
+    }
+
+    /// Replays the schedule and checks what it shows by the header.
+    pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
+        // The failure that is recorded must not hide a refusal of a specification that was asked for.
+        let is_spec_new = self.spec.is_some() && self.recorded.is_none();
+        let (seed, wanted) =
+            (self.file.header.seed, self.wanted().filter(|_| !is_spec_new).map(str::to_owned));
+        let before = self.out_of_bounds();
+        let replay =
+            replay_recorded(&mut *self.run, seed, &self.file.schedule, wanted.as_deref(), keep, each);
+        let gave_up = self.out_of_bounds().into_iter().find(|count| count.1 > 0 && !before.contains(count));
+        self.inspect(replay, gave_up.map(|(why, _)| why))
+    }
+
+    /// Why the specification has stopped following executions, and how often.
+    fn out_of_bounds(&self) -> Vec<(&'static str, u64)> {
+        let counts = self.spec.as_ref().and_then(|_| self.run.about().tally.of_spec());
+        counts.map(|counts| counts.out_of_bounds).unwrap_or_default()
+    }
+
+    fn inspect(&self, replay: Replay, gave_up: Option<&str>) -> Checked {
+        let header = &self.file.header;
+        let mut notes = self.origin.notes(&replay.trace_hash);
+        notes.extend(self.spec_note());
+        let other_version =
+            header.version != self.target.version && former_settings(self.target, header).is_none();
+        if other_version {
+            notes.push(format!(
+                "written for {} {}, replayed on {}",
+                header.target, header.version, self.target.version
+            ));
+        }
+        let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
+        notes.extend(self.first_drift(&replay));
+        let drifts = !replay.drift.is_empty();
+        let (mut verdict, mut code) = match (&header.expect, &shown) {
+            (_, None) if drifts => ("drift", DIVERGED),
+            (_, None) => ("pass", OK),
+            (Expectation::Fail { fingerprint, .. }, Some(shown)) if fingerprint != shown => ("other", FOUND),
+            (_, Some(_)) => ("fail", FOUND),
+        };
+        if let (Expectation::Fail { property, fingerprint }, "pass" | "other") = (&header.expect, verdict) {
+            notes.push(format!("the header expects {property} ({fingerprint})"));
+        }
+        let gave_up = gave_up.map(|why| format!("inconclusive: the specification stopped following: {why}"));
+        if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay).or(gave_up)) {
+            notes.push(why);
+            if code == OK {
+                (verdict, code) = ("unknown", UNKNOWN);
+            }
+        }
+        let as_expected = match &header.expect {
+            Expectation::None => true,
+            Expectation::Pass => shown.is_none(),
+            Expectation::Fail { fingerprint, .. } => shown.as_ref() == Some(fingerprint),
+        };
+        let recorded = header.trace_hash.as_ref().filter(|recorded| **recorded != replay.trace_hash);
+        if let Some(recorded) = recorded {
+            notes.push(format!("the trace hash is {}, the header records {recorded}", replay.trace_hash));
+            if as_expected && !drifts && !other_version {
+                (verdict, code) = ("diverged", DIVERGED);
+                notes.push(format!(
+                    "same version, other trace: the schedule was edited, the target was changed without a new \
+                     version, or it is not deterministic (hash order, a clock, a thread); which step differs \
+                     cannot be told from a hash. Next: misrule check {}",
+                    self.target.name
+                ));
+            }
+        }
+        let error = replay.violation.as_ref().and_then(|it| spec::evaluated(self.spec.as_ref(), it).err());
+        Checked { verdict, code, replay, notes, error }
+    }
+
+    /// Why a replay without a violation is no pass either, if it is none.
+    fn refutes_nothing(&self, replay: &Replay) -> Option<String> {
+        if let Some(why) = replay.inconclusive() {
+            return Some(why);
+        }
+        let recovered = replay.recovery.filter(|recovered| recovered.end == RecoveryEnd::Unknown)?;
+        let promises =
+            self.run.recovery().map(|policy| policy.refusal(recovered.core, self.run.enabled().nodes));
+        let why = promises.flatten().unwrap_or_else(|| format!("{} promises no progress", self.target.name));
+        Some(format!("no progress, but a perpetual partition refutes nothing: {why}"))
+    }
+
+    /// The line of a choice in the file.
+    fn line(&self, at: u32) -> usize {
+        self.file.lines.get(at as usize).copied().unwrap_or(at as usize + 1)
+    }
+
+    /// The first choice that could not apply, and why.
+    pub fn first_drift(&self, replay: &Replay) -> Option<String> {
+        let (at, why) = *replay.drift.first()?;
+        let choice = *self.file.schedule.choices.get(at as usize)?;
+        Some(format!(
+            "{}:{}: drift: `{}`: {why}; from step {} on, {} of {} choices did not fit",
+            self.path,
+            self.line(at),
+            text::choice_line(self.run.about().vocabulary, choice),
+            at + 1,
+            replay.drift.len(),
+            self.file.schedule.choices.len()
+        ))
+    }
+}
+
+/// The text of a schedule with its header.
+pub fn print(run: &dyn Run, header: Header, spec: Option<&Spec>, schedule: Schedule) -> String {
+    print_file(run, &ScheduleFile { header, schedule, ..ScheduleFile::default() }, spec)
+}
+
+/// The text of a file, whose header names `spec`.
+pub fn print_file(run: &dyn Run, file: &ScheduleFile, spec: Option<&Spec>) -> String {
+    text::print_with_spec(file, spec.map(Spec::lines).as_ref(), run.about().vocabulary)
+}
+
+/// The header of a schedule that was made here.
+pub fn header(target: &Target, setup: &Setup, seed: u64, expect: Expectation) -> Header {
+    Header {
+        target: target.name.to_owned(),
+        version: target.version.to_owned(),
+        settings: resolve::stated(target, &setup.settings),
+        contract: setup.contract.to_string(),
+        seed,
+        expect,
+        trace_hash: None,
+    }
+}
+
+/// The words of a comment after `# KEYWORD`; `None` for any other text.
+pub fn noted<'a>(comment: &'a str, keyword: &str) -> Option<impl Iterator<Item = &'a str> + use<'a>> {
+    let words = comment.trim_start().strip_prefix('#')?.split(|c: char| c.is_whitespace() || c.is_control());
+    let mut words = words.filter(|word| !word.is_empty());
+    (words.next()? == keyword).then_some(words)
+}
+
+/// The expectation that a replay shows the failure again.
+pub fn expects(property: &str, fingerprint: Fingerprint) -> Expectation {
+    Expectation::Fail { property: property.to_owned(), fingerprint: fingerprint.to_string() }
+}

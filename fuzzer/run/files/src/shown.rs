@@ -1,0 +1,204 @@
+//! Traces and failures as reports show them.
+
+use crate::schedules::Loaded;
+use misrule_engine::explain::{self, Change as Differs};
+use misrule_engine::{Replay, Source, Trace, classify};
+use misrule_host::brake::{Brake, EXPLAIN_FOR};
+use misrule_host::files::quoted;
+use misrule_report::{self as report, Fate, Field, Message, Step, words};
+use misrule_world::text::choice_line;
+use misrule_world::{Change, Choice, MessageId, Numbering, Run, Setup, Target, Violation, Vocabulary};
+
+/// The steps of a trace, the start first.
+pub fn steps(trace: &Trace, vocabulary: &Vocabulary) -> Vec<Step> {
+    trace.steps.iter().enumerate().map(|(number, step)| one(number, step, vocabulary)).collect()
+}
+
+/// One step.
+pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) -> Step {
+    let (told, numbering) = (&step.told, vocabulary.numbering());
+    let changes = match told.node {
+        Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
+        None => start(&told.changes, numbering),
+    };
+    Step {
+        number,
+        node: told.node.or(step.choice.and_then(|choice| choice.node())),
+        choice: step.choice.map_or_else(|| "start".to_owned(), |made| choice(made, step.sent_at, vocabulary)),
+        typed: step.choice.map(|made| misrule_host::choices::named(made, step.sent_at, vocabulary)),
+        label: None,
+        effects: told.effects.clone(),
+        changes,
+        model: told.model.iter().map(|change| field(None, change)).collect(),
+        log: told.log.clone(),
+        sent: step.sent.iter().copied().map(message).collect(),
+        taken: step.choice.and_then(taken),
+        recovery: step.recovery,
+        from_n0: numbering == Numbering::FromZero,
+    }
+    .labelled(told.effects.first())
+}
+
+fn field(node: Option<String>, change: &Change) -> Field {
+    let name = match node {
+        Some(node) => of_node(&node, &change.field),
+        None => change.field.clone(),
+    };
+    Field::new(name, change.before.clone(), change.after.clone())
+}
+
+/// The start tells the views of all nodes one after another: each begins with the same field.
+fn start(changes: &[Change], numbering: Numbering) -> Vec<Field> {
+    let first = changes.first().map(|change| change.field.as_str());
+    let mut node = 0;
+    let mut fields = Vec::with_capacity(changes.len());
+    for (at, change) in changes.iter().enumerate() {
+        if at > 0 && Some(change.field.as_str()) == first {
+            node += 1;
+        }
+        fields.push(field(Some(numbering.name(node)), change));
+    }
+    fields
+}
+
+/// The choice as a line of a schedule, where a message has the step that sent it in place of its count.
+pub fn choice(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> String {
+    let line = choice_line(vocabulary, choice);
+    match (sent_at, line.rsplit_once(' ')) {
+        (Some(sent_at), Some((message, _))) => format!("{message}@{sent_at}"),
+        _ => line,
+    }
+}
+
+fn message(id: MessageId) -> Message {
+    Message { from: id.from, to: id.to, number: u64::from(id.kind) << 32 | u64::from(id.count()) }
+}
+
+fn taken(choice: Choice) -> Option<(Message, Fate)> {
+    let fate = match choice {
+        Choice::Drop(_) => Fate::Dropped,
+        Choice::Duplicate(_) => Fate::Copied,
+        _ => Fate::Delivered,
+    };
+    choice.message().map(|id| (message(id), fate))
+}
+
+/// Splits a message after its first line: the rest explains a refusal, or is a node's log. That of a panic stays whole.
+pub fn split<'a>(checker: &str, message: &'a str) -> (&'a str, &'a str) {
+    let is_panic = [Source::Panic, Source::CheckerPanic].iter().any(|source| source.checker() == checker);
+    message.split_once('\n').filter(|_| !is_panic).unwrap_or((message, ""))
+}
+
+/// The first line of what a violation says.
+pub fn headline(violation: &Violation) -> &str {
+    split(violation.checker, &violation.message).0
+}
+
+/// The lines after that. Stack traces are often indented with tabs.
+pub fn reasons(violation: &Violation) -> Vec<String> {
+    split(violation.checker, &violation.message).1.lines().map(|line| line.replace('\t', "    ")).collect()
+}
+
+/// A violation as it stands above a table of steps.
+pub fn violation(violation: &Violation) -> String {
+    report::terminal::violation(&violation.property, headline(violation))
+        + &report::terminal::reasons(&reasons(violation))
+}
+
+/// What a replay shows, without why. Where nothing failed, there are only the steps and what they ran on.
+pub fn replayed(
+    target: &Target,
+    setup: &Setup,
+    run: &dyn Run,
+    seed: u64,
+    replay: &Replay,
+) -> report::Failure {
+    let steps = steps(&replay.trace, run.about().vocabulary);
+    let violation = replay.violation.as_ref();
+    let text = |of: fn(&Violation) -> &str| violation.map_or_else(String::new, |found| of(found).to_owned());
+    report::Failure {
+        checker: text(|violation| violation.checker),
+        property: text(|violation| &violation.property),
+        message: text(headline),
+        reasons: violation.map(reasons).unwrap_or_default(),
+        target: format!("{} {}", target.name, target.version),
+        contract: setup.contract.to_string(),
+        settings: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        seed,
+        nodes: run.enabled().nodes,
+        violates: violation.and(steps.last()).map(|step| step.number),
+        steps,
+        ..report::Failure::default()
+    }
+}
+
+/// The failure that the replay of a schedule shows.
+pub fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -> Option<report::Failure> {
+    let violation = replay.violation.as_ref()?;
+    let seed = loaded.file.header.seed;
+    let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
+    let brake = Brake::for_processes(loaded.target, EXPLAIN_FOR);
+    let mut run = brake.hold(&mut *loaded.run, loaded.target.processes);
+    let (class, evidence) = classify(&mut run, seed, violation, &replay.choices);
+    Some(report::Failure {
+        meaning: meaning(&loaded.attached, &violation.property).to_owned(),
+        class: class.name().to_owned(),
+        evidence,
+        explanation: explanation(&mut run, seed, replay, &shown.steps),
+        commands: vec![("all steps".to_owned(), format!("{program} show {}", quoted(&loaded.path)))],
+        ..shown
+    })
+}
+
+/// What a property of the target promises.
+pub fn meaning(target: &Target, property: &str) -> &'static str {
+    target.properties.iter().find(|(name, _)| *name == property).map_or("", |(_, meaning)| meaning)
+}
+
+/// Why the failure that a replay shows happened.
+pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]) -> report::Explanation {
+    let found = explain::explain(run, seed, replay);
+    let late = found.late.map(|late| report::Late {
+        names: [late.taken, late.newer_taken].map(|step| words::message(&shown[step])),
+        sent: late.sent,
+        taken: late.taken,
+        newer_taken: late.newer_taken,
+        differs: late.differs,
+    });
+    let vocabulary = run.about().vocabulary;
+    let passing = found.passing.map(|passing| report::Passing {
+        change: differs(passing.change, shown),
+        steps: steps(&passing.trace, vocabulary).split_off(passing.change.first()),
+    });
+    report::Explanation {
+        steps: found.steps,
+        fields: found
+            .fields
+            .iter()
+            .map(|(node, field)| of_node(&vocabulary.numbering().name(*node), field))
+            .collect(),
+        requests: found.requests,
+        late,
+        passing,
+        needs: found.needs,
+    }
+}
+
+/// What is different in a schedule that passes: `Append@7 arrives before Append@9`.
+fn differs(change: Differs, shown: &[Step]) -> String {
+    match change {
+        Differs::Earlier { step, before } => {
+            let [late, early] = [step, before].map(|at| &shown[at]);
+            if [late, early].iter().all(|step| step.taken.is_some()) {
+                format!("{} arrives before {}", words::message(late), words::message(early))
+            } else {
+                format!("step {step} comes before step {before}")
+            }
+        }
+        Differs::KeepsAll { step } => format!("the crash in step {step} loses nothing that was not synced"),
+    }
+}
+
+fn of_node(node: &str, field: &str) -> String {
+    format!("{node}.{field}")
+}

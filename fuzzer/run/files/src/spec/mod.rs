@@ -1,0 +1,233 @@
+//! The TLA+ specification that a campaign or a schedule follows: how it is named, read, found again and copied.
+
+#[cfg(feature = "tla")]
+mod files;
+mod find;
+#[cfg_attr(not(feature = "tla"), path = "without_tla.rs")]
+mod text;
+
+#[cfg(feature = "tla")]
+pub use files::{Paths, Read, read};
+
+use crate::folder::write;
+use misrule_host::exit::Error;
+use misrule_host::pulse::with_pulse;
+use misrule_host::session::Session;
+use misrule_world::text::SpecLines;
+use misrule_world::{Target, Violation, observe};
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use text::Text;
+
+/// The directory of a run that has a copy of the specification.
+pub const COPY: &str = "spec-copy";
+
+/// What `--spec` and the flags beside it say.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Given {
+    /// The path of the module.
+    pub module: Option<String>,
+    /// The path of its configuration, unless that is the default.
+    pub config: Option<String>,
+    /// Whether the target's own checkers are off.
+    pub only: bool,
+}
+
+impl Given {
+    /// Reads the specification, if one is named.
+    pub fn read(&self, session: &Session<'_>) -> Result<Option<Spec>, Error> {
+        self.names(session)?.map(|names| Spec::read(session, names, self.only)).transpose()
+    }
+
+    /// Like [`read`](Self::read), for the campaign in `folder`, which may have begun in another working directory.
+    pub fn find(&self, session: &Session<'_>, folder: &Path) -> Result<Option<Spec>, Error> {
+        self.names(session)?.map(|names| find::find(session, &names, self.only, None, folder)).transpose()
+    }
+
+    /// The words of a command line that say the same.
+    pub fn words(&self) -> Vec<String> {
+        let module = self.module.iter().map(|path| format!("--spec={path}"));
+        let config = self.config.iter().map(|path| format!("--spec-config={path}"));
+        module.chain(config).chain(self.only.then(|| "--spec-only".to_owned())).collect()
+    }
+
+    /// Whether the module is named and missing.
+    pub fn is_missing(&self, session: &Session<'_>) -> bool {
+        self.module.as_ref().is_some_and(|module| !session.at(Path::new(module)).exists())
+    }
+
+    fn names(&self, session: &Session<'_>) -> Result<Option<Names>, Error> {
+        let Some(module) = &self.module else {
+            let flag = self.config.as_ref().map(|_| "--spec-config").or(self.only.then_some("--spec-only"));
+            return flag.map_or(Ok(None), |flag| Err(Error::Usage(format!("{flag} needs --spec"))));
+        };
+        let recorded = |path: &String| {
+            if path.is_empty() || path.trim() != path || path.contains(char::is_control) {
+                return Err(Error::Usage(format!("a schedule cannot record the path {path:?}")));
+            }
+            Ok(find::relative(session, Path::new(path)))
+        };
+        Ok(Some(Names { module: recorded(module)?, config: self.config.as_ref().map(recorded).transpose()? }))
+    }
+}
+
+/// The paths of a module and of its configuration, unless that is the default.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Names {
+    module: String,
+    config: Option<String>,
+}
+
+/// Where the files were read.
+#[derive(Clone, Debug, Default)]
+enum Home {
+    /// Under their names.
+    #[default]
+    Named,
+    /// Under their names, but from another directory.
+    Elsewhere(Names),
+    /// In a run directory, since the originals are gone.
+    Copy(Names),
+}
+
+/// A specification that was read. Workers get it whole, so the files may change while a campaign runs.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Spec {
+    /// As schedules record them.
+    names: Names,
+    only: bool,
+    text: Text,
+    #[serde(skip)]
+    home: Home,
+}
+
+impl Spec {
+    fn read(session: &Session<'_>, names: Names, only: bool) -> Result<Self, Error> {
+        let text = Text::read(session, Path::new(&names.module), names.config.as_ref().map(Path::new))?;
+        Ok(Self { names, only, text, home: Home::Named })
+    }
+
+    /// Finds the specification that the schedule at `path` records.
+    pub(crate) fn of_schedule(session: &Session<'_>, lines: &SpecLines, path: &Path) -> Result<Self, Error> {
+        let names = Names { module: lines.module.clone(), config: lines.config.clone() };
+        find::find(session, &names, lines.only, Some(lines.hash), path.parent().unwrap_or(Path::new("")))
+    }
+
+    /// The flags that name it.
+    pub fn given(&self) -> Given {
+        Given { module: Some(self.names.module.clone()), config: self.names.config.clone(), only: self.only }
+    }
+
+    /// What a schedule records of it.
+    pub fn lines(&self) -> SpecLines {
+        let Names { module, config } = self.names.clone();
+        SpecLines { hash: self.hash(), module, config, only: self.only }
+    }
+
+    /// A hash of the user's files.
+    pub fn hash(&self) -> u64 {
+        self.text.hash()
+    }
+
+    /// Whether the target's own checkers are off.
+    pub fn is_only(&self) -> bool {
+        self.only
+    }
+
+    /// The path from which the module was read.
+    pub fn path(&self) -> &str {
+        &self.found().module
+    }
+
+    fn found(&self) -> &Names {
+        match &self.home {
+            Home::Named => &self.names,
+            Home::Elsewhere(names) | Home::Copy(names) => names,
+        }
+    }
+
+    /// Says so if only the copy in a run directory was found.
+    pub fn missing(&self) -> Option<String> {
+        let Home::Copy(copy) = &self.home else { return None };
+        Some(format!(
+            "the specification {} is missing; this is the run's copy, {}",
+            self.names.module, copy.module
+        ))
+    }
+
+    /// The same, named by the paths at which it was found: for a schedule that moves to the working directory.
+    #[must_use]
+    pub fn as_found(&self) -> Self {
+        Self { names: self.found().clone(), home: Home::Named, ..self.clone() }
+    }
+
+    /// The target, following this specification. `views` are the operators that it gets as lenses.
+    pub fn attach(&self, target: &Target, views: &[String]) -> Result<Target, Error> {
+        self.text.attach(target, views, self.only).map(with_pulse).map_err(|text| self.located(&text))
+    }
+
+    /// What the specification has and misrule skips.
+    pub fn notes(&self) -> Vec<String> {
+        self.text.notes()
+    }
+
+    /// An error that begins with `FILE:LINE:COLUMN`, with the user's path in place of the file's name.
+    pub(crate) fn located(&self, text: &str) -> Error {
+        let Names { module, config } = self.found();
+        let module = Path::new(module);
+        let config = config.as_ref().map_or_else(|| module.with_extension("cfg"), PathBuf::from);
+        let with_path = self.text.files().find_map(|(name, _)| {
+            let rest = text.strip_prefix(name).filter(|rest| rest.starts_with(':'))?;
+            let path = if config.ends_with(name) { config.clone() } else { module.with_file_name(name) };
+            Some(format!("{}{rest}", path.display()))
+        });
+        Error::Input(with_path.unwrap_or_else(|| text.to_owned()))
+    }
+
+    /// Writes the user's files into one directory, and returns the flags that name the copy.
+    pub fn copy_to(&self, directory: &Path) -> Result<Given, Error> {
+        std::fs::create_dir_all(directory)?;
+        self.text.files().try_for_each(|(name, text)| write(&directory.join(name), text))?;
+        let Names { module, config } = self.names.all_in(directory);
+        Ok(Given { module: Some(module), config, only: self.only })
+    }
+
+    /// The text of its files.
+    #[cfg(feature = "tla")]
+    pub fn sources(&self) -> &misrule_tla::Sources {
+        &self.text.0
+    }
+
+    /// An error in one of its files, with the user's path to it.
+    #[cfg(feature = "tla")]
+    pub fn error(&self, error: &misrule_tla::Error) -> Error {
+        self.located(&error.to_string())
+    }
+}
+
+impl Names {
+    fn map(&self, mut change: impl FnMut(&Path) -> String) -> Self {
+        let mut change = |path: &String| change(Path::new(path));
+        Self { module: change(&self.module), config: self.config.as_ref().map(change) }
+    }
+
+    /// The paths of copies in one directory.
+    fn all_in(&self, directory: &Path) -> Self {
+        self.map(|path| directory.join(path.file_name().unwrap_or_default()).display().to_string())
+    }
+}
+
+/// Refuses a violation that is no failure of the target: `spec` cannot be evaluated, or a node made a call that is not simulated.
+pub fn evaluated(spec: Option<&Spec>, violation: &Violation) -> Result<(), Error> {
+    observe::error_of(violation).map_or(Ok(()), |text| Err(error(spec, text)))
+}
+
+/// The error with the text of such a violation.
+pub fn error(spec: Option<&Spec>, text: &str) -> Error {
+    spec.map_or_else(|| Error::Input(text.to_owned()), |spec| spec.located(text))
+}
+
+/// The target, following `spec` if there is one.
+pub fn attached(target: &Target, spec: Option<&Spec>, views: &[String]) -> Result<Target, Error> {
+    spec.map_or_else(|| Ok(target.clone()), |spec| spec.attach(target, views))
+}

@@ -1,0 +1,242 @@
+//! Converts the early schedules of format 1, which name messages by their position on a link.
+//!
+//! A position means something only during an execution, so the conversion executes the schedule. So does the search for
+//! a failure whose name has changed. Later schedules are not executed here.
+
+mod names;
+
+use crate::resolve;
+use misrule_engine::{Fingerprint, replay};
+use misrule_world::text::{Dialect, Written};
+use misrule_world::{
+    Comment, CommentPlace, Expectation, Header, Run, ScheduleFile, SettingError, SettingKind, Settings,
+    Setup, TOKIO_RULES, Target, Violation, Watch, renamed,
+};
+use std::slice;
+
+/// The checker of the replica kit.
+const KIT: &str = "replication";
+/// The setting of the replica kit that switches properties off.
+const WITHOUT: &str = "without";
+
+/// The first version of the targets whose nodes are processes, and the settings with which later ones behave like it.
+const FIRST_OF_PROCESSES: (&str, [(&str, &str); 2]) = ("0.1.0", [("rules", "1"), ("time", "real")]);
+
+/// The settings with which the target behaves like the earlier version that a header names. `None` if it has none.
+pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static str, &'static str); 2]> {
+    let (version, settings) = FIRST_OF_PROCESSES;
+    let is_known = |(name, _): &(&str, &str)| target.settings.iter().any(|known| known.name == *name);
+    let is_former = target.processes && header.version == version && target.version != version;
+    (is_former && settings.iter().all(is_known)).then_some(settings)
+}
+
+/// Adds the [`former_settings`] that a header does not give itself, and the first [`TOKIO_RULES`] if it names none.
+pub fn add_former_settings(target: &Target, header: &mut Header) {
+    let former = former_settings(target, header).into_iter().flatten();
+    for (name, value) in former.chain([(TOKIO_RULES, "1")]) {
+        let Some(setting) = target.settings.iter().find(|known| known.name == name) else { continue };
+        // A name may be spelled in several ways.
+        let is_other = |given| {
+            let resolved = Settings::resolve(slice::from_ref(setting), slice::from_ref(given));
+            matches!(resolved, Err(SettingError::Unknown { .. }))
+        };
+        if header.settings.iter().all(is_other) {
+            header.settings.push((name.to_owned(), value.to_owned()));
+        }
+    }
+}
+
+/// A schedule in the terms of the newest format, with its target opened.
+pub struct Upgraded {
+    /// What the target is opened with.
+    pub setup: Setup,
+    /// The target.
+    pub run: Box<dyn Run>,
+    /// The schedule. Whatever was changed or dropped is in its comments.
+    pub file: ScheduleFile,
+    /// What the file was.
+    pub origin: Origin,
+}
+
+/// What a schedule was before [`upgrade`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Origin {
+    /// The number on its first line.
+    pub format: u64,
+    /// How it named messages.
+    pub dialect: Dialect,
+    /// Its trace hash, if that may have another definition than today's.
+    pub trace_hash: Option<String>,
+    /// The lines whose position held no such message, or that the execution did not reach.
+    pub unnamed: Vec<usize>,
+    /// What else changed, a sentence each.
+    pub changes: Vec<String>,
+}
+
+impl Origin {
+    /// What a replay with this trace hash should say about the file.
+    pub fn notes(&self, trace_hash: &str) -> Vec<String> {
+        let mut notes = self.changes.clone();
+        if self.trace_hash.as_ref().is_some_and(|recorded| recorded != trace_hash) {
+            notes.push(
+                "the trace hash of this format 1 file cannot be compared; `migrate` records a new one"
+                    .to_owned(),
+            );
+        }
+        notes
+    }
+}
+
+/// Brings a schedule to the newest format. `run` is `target`, opened with `setup`.
+pub fn upgrade(target: &Target, setup: Setup, run: Box<dyn Run>, written: &Written) -> Upgraded {
+    let (format, dialect, recorded) = (written.format, written.dialect, &written.file.header);
+    // Nodes that are processes came after positions. Such a schedule starts programs, so it is never executed here.
+    let dialect = if target.processes && written.positions.is_empty() { Dialect::Counts } else { dialect };
+    let origin = Origin { format, dialect, trace_hash: None, unnamed: Vec::new(), changes: Vec::new() };
+    let mut upgraded = Upgraded { setup, run, file: written.file.clone(), origin };
+    // Callers look settings up by their exact names.
+    if recorded.settings.iter().any(|(name, _)| target.settings.iter().all(|known| known.name != name)) {
+        upgraded.file.header.settings = resolve::stated(target, &upgraded.setup.settings);
+    }
+    if dialect != Dialect::Counts && !target.processes {
+        upgraded.convert(target, written);
+        // The hash covers the text of every step and view, and the early files of format 1 had other texts.
+        upgraded.origin.trace_hash = upgraded.file.header.trace_hash.take();
+    }
+    let mut lines = Vec::new();
+    if let Expectation::Fail { property, fingerprint } = &recorded.expect
+        && recorded.expect != upgraded.file.header.expect
+    {
+        lines.push(format!("expect fail {property} {fingerprint}"));
+    }
+    lines.extend(upgraded.origin.trace_hash.iter().map(|hash| format!("trace {hash}")));
+    let comment =
+        |line| Comment { after: 0, place: CommentPlace::OwnLine, text: format!("# format 1: {line}") };
+    upgraded.file.comments.splice(..0, lines.into_iter().map(comment));
+    upgraded
+}
+
+impl Upgraded {
+    fn convert(&mut self, target: &Target, written: &Written) {
+        let is_early = written.dialect == Dialect::Positions;
+        if is_early {
+            self.name_messages(written);
+            if written.file.schedule.tail.is_some() {
+                self.origin
+                    .changes
+                    .push("its tail draws other choices than in the release that wrote it".to_owned());
+            }
+        }
+        let Expectation::Fail { property, fingerprint } = &written.file.header.expect else { return };
+        let is_declared = target.properties.iter().any(|(name, _)| name == property);
+        let successor = renamed::property(property).filter(|_| !is_declared).unwrap_or(property);
+        // A property of the kit under a fingerprint that the kit does not give is from before the kit.
+        let of_kit = Fingerprint::of(&Violation::new(KIT, successor, "")).to_string();
+        if is_early || is_of_kit(target, successor) && of_kit != *fingerprint {
+            self.find(target, written, &Recorded { property, successor, fingerprint });
+        }
+    }
+
+    /// Looks for the recorded failure, and lets the header expect it under its present name.
+    fn find(&mut self, target: &Target, written: &Written, recorded: &Recorded<'_>) {
+        let first = match self.shows(recorded) {
+            Ok(same) => return self.expect(recorded, &same),
+            Err(first) => first,
+        };
+        // The kit's properties are stricter than those they replace. One of them may fail first and hide the recorded one.
+        let (mut hiding, mut off) = (first.clone(), Vec::new());
+        while let Some(Violation { property, .. }) =
+            hiding.filter(|it| it.checker == KIT && !off.contains(&it.property))
+        {
+            off.push(property);
+            let Some(mut next) = self.without(target, &off) else { break };
+            next.name_messages(written);
+            match next.shows(recorded) {
+                Ok(same) => {
+                    next.expect(recorded, &same);
+                    next.origin
+                        .changes
+                        .push(format!("switched off, because they fail before it: {}", off.join(", ")));
+                    *self = next;
+                    return;
+                }
+                Err(other) => hiding = other,
+            }
+        }
+        // The checker that wrote the header is gone, and another one reports the bug in its place.
+        if let Some(first) =
+            first.filter(|first| first.checker == KIT || recorded.successor != recorded.property)
+        {
+            self.expect(recorded, &first);
+        }
+    }
+
+    fn name_messages(&mut self, written: &Written) {
+        let named = names::name_messages(&mut *self.run, written);
+        (self.file.schedule, self.file.lines, self.file.comments) =
+            (named.schedule, named.lines, named.comments);
+        self.origin.unnamed = named.unnamed;
+    }
+
+    /// The violation that is the recorded failure; or else any other, preferably one that needs no model.
+    fn shows(&mut self, recorded: &Recorded<'_>) -> Result<Violation, Option<Violation>> {
+        let (seed, schedule) = (self.file.header.seed, &self.file.schedule);
+        let mut last = None;
+        // One checker may hide another.
+        for (model, conformance) in [(true, true), (true, false), (false, false)] {
+            let watch = Watch { model, conformance, ..Watch::default() };
+            let shown = replay(&mut *self.run, seed, schedule, watch, false, &mut |_, _| {});
+            let is_at_end = shown.choices.len() + shown.drift.len() >= schedule.choices.len();
+            match shown.violation {
+                Some(violation) if recorded.is(&violation, is_at_end) => return Ok(violation),
+                other => last = other.or(last),
+            }
+        }
+        Err(last)
+    }
+
+    /// Lets the header expect the recorded failure under its present name.
+    fn expect(&mut self, recorded: &Recorded<'_>, violation: &Violation) {
+        let (property, fingerprint) = (violation.property.clone(), Fingerprint::of(violation).to_string());
+        if fingerprint != recorded.fingerprint {
+            let (old, id) = (recorded.property, recorded.fingerprint);
+            self.origin.changes.push(format!(
+                "the recorded failure {old} ({id}) is {property} ({fingerprint}) in this release"
+            ));
+        }
+        self.file.header.expect = Expectation::Fail { property, fingerprint };
+    }
+
+    /// The same schedule with some properties of the kit switched off, if the target can do that.
+    fn without(&self, target: &Target, properties: &[String]) -> Option<Self> {
+        let mut file = self.file.clone();
+        file.header.settings.push((WITHOUT.to_owned(), properties.join("+")));
+        let is_twice = self.file.header.settings.iter().any(|(name, _)| name == WITHOUT);
+        let settings =
+            Settings::resolve(&target.settings, &file.header.settings).ok().filter(|_| !is_twice)?;
+        let setup = Setup { settings, ..self.setup.clone() };
+        Some(Self { run: target.open(&setup).ok()?, setup, file, origin: self.origin.clone() })
+    }
+}
+
+fn is_of_kit(target: &Target, property: &str) -> bool {
+    let setting = target.settings.iter().find(|setting| setting.name == WITHOUT);
+    setting.is_some_and(|it| matches!(&it.kind, SettingKind::SomeOf(words) if words.contains(&property)))
+}
+
+/// The failure in a header.
+struct Recorded<'a> {
+    property: &'a str,
+    /// The property's name in this release.
+    successor: &'a str,
+    fingerprint: &'a str,
+}
+
+impl Recorded<'_> {
+    /// Whether a violation is this failure. Fingerprints change with the name of a checker and with a detail, such as the
+    /// line of a panic. A detail also tells bugs apart, so then the violation must come where the schedule ends.
+    fn is(&self, violation: &Violation, is_at_end: bool) -> bool {
+        Fingerprint::of(violation).to_string() == self.fingerprint
+            || violation.property == self.successor && (violation.detail.is_empty() || is_at_end)
+    }
+}

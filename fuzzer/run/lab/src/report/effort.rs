@@ -1,0 +1,46 @@
+//! What the campaigns of a cell took and saw.
+
+use super::figures::CellFigures;
+use crate::experiment::row::End;
+use std::collections::BTreeMap;
+
+/// What campaigns of a cell took and saw.
+pub(crate) struct Effort {
+    pub(crate) steps: Option<f64>,
+    pub(crate) executions: Option<f64>,
+    pub(crate) cpu_seconds: Option<f64>,
+    pub(crate) steps_per_second: Option<f64>,
+    /// Share of the steps that were spent on returning to cells.
+    pub(crate) returning: Option<f64>,
+    /// The median of each lens; the upper one of two.
+    pub(crate) cells: BTreeMap<String, u64>,
+    /// Campaigns that met something else.
+    pub(crate) others: usize,
+}
+
+impl Effort {
+    #[expect(clippy::cast_precision_loss, reason = "far below 2^52 steps")]
+    pub(crate) fn of(cell: &CellFigures<'_>) -> Self {
+        let told = || cell.rows.iter().filter(|row| row.end != End::Lost);
+        let steps: f64 = told().map(|row| row.steps as f64).sum();
+        let seconds: f64 = told().map(|row| row.seconds).sum();
+        let returning: f64 = told().map(|row| row.steps_returning as f64).sum();
+        let mut lenses: BTreeMap<String, Vec<u64>> = BTreeMap::new();
+        for (lens, count) in told().flat_map(|row| &row.cells) {
+            lenses.entry(lens.clone()).or_default().push(*count);
+        }
+        let middle = |mut counts: Vec<u64>| {
+            counts.sort_unstable();
+            counts.get(counts.len() / 2).copied().unwrap_or_default()
+        };
+        Self {
+            steps: cell.median_of(|row| Some(row.steps as f64)),
+            executions: cell.median_of(|row| Some(row.executions as f64)),
+            cpu_seconds: cell.median_of(|row| row.cpu_seconds),
+            steps_per_second: (seconds > 0.0).then(|| steps / seconds),
+            returning: (steps > 0.0).then(|| (returning / steps).min(1.0)),
+            cells: lenses.into_iter().map(|(lens, counts)| (lens, middle(counts))).collect(),
+            others: told().filter(|row| row.others > 0).count(),
+        }
+    }
+}

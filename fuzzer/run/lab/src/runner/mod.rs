@@ -1,0 +1,245 @@
+//! The command `experiment`: compares search strategies over many campaigns.
+//!
+//! `probe` resolves each cell by asking the program that will run it. `pool` runs campaigns as child
+//! processes, and `child` is one of them. `told` is what the command prints.
+
+mod child;
+mod pool;
+mod probe;
+mod told;
+
+use crate::experiment::Cell;
+use crate::experiment::file::{File, TIERS};
+use crate::experiment::folder::ExperimentFolder;
+use crate::experiment::machine::{self, Record};
+use crate::experiment::row::{End, Row};
+use crate::experiment::spec;
+use clap::Args;
+use misrule_host::clock::Stopwatch;
+use misrule_host::exit::{Error, INTERRUPTED, OK, UNKNOWN};
+use misrule_host::files::{self, quoted};
+use misrule_host::interrupt;
+use misrule_host::numbers;
+use misrule_host::session::Session;
+use misrule_host::session::write_json;
+use pool::Pool;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use told::{Told, counts, shown_time};
+
+/// Between two progress lines on a terminal, where the line is rewritten, and elsewhere.
+const REWRITE_EVERY: Duration = Duration::from_millis(500);
+const LINE_EVERY: Duration = Duration::from_secs(30);
+
+/// Runs the campaigns of an experiment file, and appends one row per campaign to DIR/results.jsonl
+///
+/// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. Cells (one bug and one
+/// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
+/// bugs and arms to the file; any other change needs a new directory. At the end it writes DIR/report.html. Exits with 2 if campaigns were lost.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  misrule experiment benches/experiments/strategies.toml --dry-run\n  \
+                  misrule experiment benches/experiments/strategies.toml --out runs/strategies\n  \
+                  misrule experiment benches/ladder.toml --tier seconds")]
+pub struct Arguments {
+    /// The experiment file
+    file: PathBuf,
+    /// Directory for the results; created if missing [default: runs/experiment/NAME]
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
+    /// Only bugs of this tier
+    #[arg(long, value_name = "TIER", value_parser = TIERS)]
+    tier: Option<String>,
+    /// Campaigns to run in parallel, at most one per core [default: one per core]
+    #[arg(long, value_name = "N", value_parser = numbers::amount::<usize>)]
+    workers: Option<usize>,
+    /// Print the cells, the campaigns and their maximum CPU time, and run nothing
+    #[arg(long)]
+    dry_run: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+    /// Show no progress
+    #[arg(long)]
+    quiet: bool,
+}
+
+/// Runs or continues an experiment. Returns the exit code.
+///
+/// # Errors
+/// Bad arguments or files, or output that cannot be written.
+pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
+    let path = session.at(&arguments.file);
+    let name = arguments.file.display().to_string();
+    let mut file = File::read(&name, files::read_text(session, &arguments.file)?)?;
+    spec::read(session, &mut file.experiment, arguments.file.parent().unwrap_or(Path::new("")))?;
+    let folder = folder(arguments, session)?;
+    let base = path.parent().unwrap_or(Path::new("")).to_owned();
+    let cells = cells(arguments, &file, &base, session)?;
+    let own = session.program.clone();
+    let own = own.ok_or_else(|| Error::Internal("an experiment needs a program to run".to_owned()))?;
+    let workers = workers(arguments)?;
+    if session.program.is_some() {
+        interrupt::install();
+    }
+    let scratch = Scratch::new()?;
+    let resolved = probe::resolve(&file, &cells, &own, &base, &scratch.0)?;
+    let record = Record::now(
+        &file.experiment,
+        &path,
+        command(arguments, session),
+        workers.len(),
+        workers[0].is_some(),
+    );
+    let taken = if arguments.dry_run { None } else { Some(folder.take()?) };
+    let before = folder.rows()?;
+    folder.check(&name, &file.experiment, &before)?;
+    let mut told =
+        Told { arguments, file: &file, cells: &resolved, record: &record, folder: &folder, rows: before };
+    told.warn(session)?;
+    let mut verdict = "planned";
+    if !arguments.dry_run {
+        folder.add_record(&record)?;
+        verdict = if execute(&mut told, session, &workers, &scratch.0)? { "complete" } else { "interrupted" };
+    }
+    if verdict == "complete" {
+        crate::report::write_all(&folder, session)?;
+    }
+    if arguments.json {
+        write_json(session, &told.as_json(verdict))?;
+    } else {
+        told.write(session, verdict)?;
+    }
+    drop(taken);
+    let lost = told.rows.iter().any(|row| row.end == End::Lost);
+    Ok(match verdict {
+        "interrupted" => INTERRUPTED,
+        "complete" if lost => UNKNOWN,
+        _ => OK,
+    })
+}
+
+/// A directory for what children write, removed at the end.
+struct Scratch(PathBuf);
+
+impl Scratch {
+    fn new() -> Result<Self, Error> {
+        let path = std::env::temp_dir().join(format!("misrule-experiment-{}", std::process::id()));
+        fs::create_dir_all(&path)?;
+        Ok(Self(path))
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+fn folder(arguments: &Arguments, session: &Session<'_>) -> Result<ExperimentFolder, Error> {
+    let shown = match (&arguments.out, arguments.file.file_stem()) {
+        (Some(out), _) => out.clone(),
+        (None, Some(stem)) => Path::new("runs").join("experiment").join(stem),
+        (None, None) => return Err(Error::Usage(format!("{} is not a file", arguments.file.display()))),
+    };
+    Ok(ExperimentFolder { path: session.at(&shown), shown })
+}
+
+/// The cells that are asked for. Those whose program has not been built are left out: they are shown as missing.
+fn cells<'a>(
+    arguments: &Arguments,
+    file: &'a File,
+    base: &Path,
+    session: &mut Session<'_>,
+) -> Result<Vec<Cell<'a>>, Error> {
+    let mut cells = file.experiment.cells();
+    if let Some(tier) = &arguments.tier {
+        cells.retain(|cell| cell.bug.tier.as_ref() == Some(tier));
+    }
+    if cells.is_empty() {
+        return Err(Error::Usage("no bug of the file has that tier".to_owned()));
+    }
+    let absent = |cell: &Cell<'a>| cell.program().filter(|program| !base.join(program).exists());
+    let mut missing: Vec<&String> = cells.iter().filter_map(absent).collect();
+    missing.sort();
+    missing.dedup();
+    for program in missing {
+        session.warn(&format!("there is no program {program}: the cells that need it are left out"))?;
+    }
+    cells.retain(|cell| absent(cell).is_none());
+    if cells.is_empty() {
+        return Err(Error::Usage("no program of any cell is there".to_owned()));
+    }
+    Ok(cells)
+}
+
+/// The core of each worker.
+fn workers(arguments: &Arguments) -> Result<Vec<Option<usize>>, Error> {
+    let cores = machine::cores();
+    let count = arguments.workers.unwrap_or(cores.len());
+    if count == 0 || count > cores.len() {
+        return Err(Error::Usage(format!(
+            "--workers {count}: from 1 to {}, the number of cores",
+            cores.len()
+        )));
+    }
+    let pin = machine::can_pin();
+    Ok(cores.into_iter().take(count).map(|core| pin.then_some(core)).collect())
+}
+
+/// The command that resumes it.
+fn command(arguments: &Arguments, session: &Session<'_>) -> String {
+    let mut words = vec![session.name.clone(), "experiment".to_owned()];
+    words.push(arguments.file.display().to_string());
+    let options = [
+        ("--out", arguments.out.as_ref().map(|out| out.display().to_string())),
+        ("--tier", arguments.tier.clone()),
+        ("--workers", arguments.workers.map(|workers| workers.to_string())),
+    ];
+    for (option, value) in options {
+        words.extend(value.into_iter().flat_map(|value| [option.to_owned(), value]));
+    }
+    words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+}
+
+/// Runs what has no row yet; returns whether all of it ran.
+fn execute(
+    told: &mut Told<'_>,
+    session: &mut Session<'_>,
+    cores: &[Option<usize>],
+    scratch: &Path,
+) -> Result<bool, Error> {
+    let experiment = &told.file.experiment;
+    let planned = pool::plan(told.cells, experiment.seed, experiment.campaigns, &told.rows);
+    let total = planned.len();
+    let pool = Pool { cores, scratch, folder: told.folder, registration: &told.record.registration };
+    let (quiet, workers) = (told.arguments.quiet, cores.len() as u32);
+    let every = if session.rewrite { REWRITE_EVERY } else { LINE_EVERY };
+    let (stopwatch, mut next) = (Stopwatch::start(), every);
+    let mut ended: Vec<Row> = Vec::new();
+    let complete = pool.run(planned, &mut |row, left| {
+        ended.extend(row.cloned());
+        if quiet || stopwatch.elapsed() < next {
+            return Ok(());
+        }
+        next = stopwatch.elapsed() + every;
+        let time: Duration = left.iter().filter_map(|planned| planned.cell.cell.bug.budget.time()).sum();
+        let line = format!(
+            "{} of {total} campaigns: {}; at most {} to go",
+            ended.len(),
+            counts(|end| end.count(&ended)),
+            shown_time(time / workers)
+        );
+        if session.rewrite {
+            session.err.rewrite(&line)?;
+        } else {
+            writeln!(session.err, "{line}")?;
+        }
+        Ok(session.err.flush()?)
+    })?;
+    if session.rewrite && !quiet {
+        session.err.rewrite("")?;
+    }
+    told.rows.append(&mut ended);
+    Ok(complete)
+}
