@@ -165,7 +165,6 @@ pub use misrule_world::{
     target,
 };
 
-use clap::Parser;
 use clap::error::ErrorKind;
 use exit::Error;
 use misrule_campaign::{minimizing, pool};
@@ -250,7 +249,7 @@ fn run(session: &mut Session<'_>, arguments: &[OsString]) -> u8 {
 
 /// Parses a command line in which no campaign is named any more, and runs the command.
 fn command(session: &mut Session<'_>, arguments: &[OsString]) -> Result<u8, Error> {
-    match commands::Cli::try_parse_from(arguments) {
+    match commands::Cli::parse_line(arguments) {
         Ok(cli) => cli.run(session),
         Err(error) if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) => {
             write!(session.out, "{}", error.render()).map(|()| exit::OK).map_err(Error::from)

@@ -1,5 +1,6 @@
 //! `audit`: which failures appear under which storage contract.
 
+use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET};
 use super::{word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, INTERRUPTED, OK};
@@ -31,40 +32,44 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
                   misrule audit mine --contract block=page --disks explicit-sync,posix-min")]
 pub(super) struct Arguments {
     /// The target; optional if only one is registered
+    #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// Executions per disk
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "2000")]
+    #[arg(help_heading = BUDGET)]
     executions: u64,
     /// Steps per execution
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "300")]
+    #[arg(help_heading = BUDGET)]
     steps: u32,
     /// Disks to compare; schedules are generated on the last and replayed on the others
     #[arg(
         long,
         value_name = "WORDS",
-        default_value = "immediate,explicit-sync,ordered,torn-prefix,reorder-writes,fsync-keeps,posix-min,fsyncgate"
+        default_value = "immediate,explicit-sync,ordered,torn-prefix,reorder-writes,fsync-keeps,posix-min,fsyncgate",
+        help_heading = TARGET
     )]
     disks: String,
     /// Network guarantees, and details for all disks, e.g. `fifo,block=page`
-    #[arg(long, value_name = "WORDS")]
+    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
     contract: Option<String>,
     /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
-    #[arg(long, value_name = "PROFILE", default_value = "heavy")]
+    #[arg(long, value_name = "PROFILE", default_value = "heavy", help_heading = TARGET)]
     faults: String,
     /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
     /// Random seed: a number or a commit hash
-    #[arg(long, value_parser = numbers::seed, default_value = "1")]
+    #[arg(long, value_parser = numbers::seed, default_value = "1", help_heading = SEARCH)]
     seed: u64,
     /// New directory for the results [default: runs/TARGET/UTC-ID, removed if nothing failed]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
     /// Print one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     quiet: bool,
 }
 

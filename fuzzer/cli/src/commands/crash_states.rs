@@ -1,5 +1,6 @@
 //! `crash-states`: recovers from every state that a crash may leave.
 
+use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET};
 use super::{word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, INTERRUPTED, OK, UNKNOWN};
@@ -32,33 +33,37 @@ const LINE_EVERY: Duration = Duration::from_secs(5);
 )]
 pub(super) struct Arguments {
     /// The target [default: the schedule's]
+    #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// The workload: a schedule that passes
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = SEARCH)]
     schedule: PathBuf,
     /// Network and disk guarantees; overrides the schedule's
-    #[arg(long, value_name = "WORDS")]
+    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
     contract: Option<String>,
     /// Setting of the target; overrides the schedule's; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
     /// Consecutive crashes; with 2, each restart also crashes at every disk operation
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=3))]
+    #[arg(help_heading = SEARCH)]
     crashes: u32,
     /// Try at most N disk states per crash
     #[arg(long, value_name = "N", value_parser = numbers::steps, default_value = "4096")]
+    #[arg(help_heading = BUDGET)]
     sets_max: u32,
     /// Stop after N executions
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "10M")]
+    #[arg(help_heading = BUDGET)]
     executions: u64,
     /// New directory for the results [default: runs/TARGET/UTC-ID, removed if nothing failed]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
     /// Print one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     quiet: bool,
 }
 

@@ -1,21 +1,31 @@
-//! Flags that several commands share.
+//! Flags that several commands share, and the headings that flags stand under.
 
 use crate::exit::Error;
 use crate::session::Session;
 use clap::{Args, ValueHint};
 use misrule_files::spec::{Given, Spec};
 
+pub(super) const TARGET: &str = "Target";
+pub(super) const BUDGET: &str = "Budget";
+pub(super) const SEARCH: &str = "Search";
+pub(super) const SPECIFICATION: &str = "Specification";
+pub(super) const WORKERS: &str = "Workers";
+pub(super) const OUTPUT: &str = "Output";
+
+/// The headings, in the order of the help.
+pub(crate) const HEADINGS: [&str; 6] = [TARGET, BUDGET, SEARCH, SPECIFICATION, WORKERS, OUTPUT];
+
 /// The flags that name a TLA+ specification.
 #[derive(Debug, Args)]
 pub(crate) struct SpecFlags {
     /// Check executions against this TLA+ module, which maps steps to your specification; overrides a schedule's own
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = SPECIFICATION)]
     spec: Option<String>,
     /// TLC configuration for --spec [default: the module with the ending `.cfg`]
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = SPECIFICATION)]
     spec_config: Option<String>,
     /// Check only --spec: turn off the target's own checkers, model and liveness phase
-    #[arg(long)]
+    #[arg(long, help_heading = SPECIFICATION)]
     spec_only: bool,
 }
 

@@ -1,12 +1,16 @@
 //! `generate`: shell completions and man pages.
 
+use super::help::{self, GROUPS};
 use super::{Cli, word, write_json};
-use crate::exit::{Error, OK};
+use crate::exit::{self, Error, OK};
 use crate::session::Session;
-use clap::{Args, CommandFactory, ValueEnum};
+use clap::{Args, Command, CommandFactory, ValueEnum};
 use clap_complete::Shell;
+use clap_mangen::Man;
+use clap_mangen::roff::{Roff, roman};
 use serde_json::json;
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 
 /// Writes shell completions or man pages into a directory
 #[derive(Debug, Args)]
@@ -51,10 +55,10 @@ impl What {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let folder = session.at(&arguments.folder);
-    let mut command = Cli::command().display_name(&session.name);
+    let mut command = help::arranged(Cli::command()).display_name(&session.name);
     let written = std::fs::create_dir_all(&folder).and_then(|()| match arguments.what.shell() {
         Some(shell) => clap_complete::generate_to(shell, &mut command, &session.name, &folder).map(|_| ()),
-        None => clap_mangen::generate_to(command, &folder),
+        None => write_man_pages(command, &folder),
     });
     let shown = arguments.folder.display();
     written.map_err(|error| Error::Write(format!("cannot write to {shown}: {error}")))?;
@@ -64,4 +68,41 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         writeln!(session.out, "folder={}", word(&shown.to_string()))?;
     }
     Ok(OK)
+}
+
+/// Writes a page for the program, and one for each command.
+fn write_man_pages(program: Command, folder: &Path) -> io::Result<()> {
+    // The page lists the commands in a section of their own.
+    let program = program.after_long_help(exit::HELP).disable_help_subcommand(true);
+    clap_mangen::generate_to(program.clone(), folder)?;
+
+    // That has listed them without headings, so the program's page is written again.
+    let commands = commands_section(&program);
+    let man = Man::new(program);
+    let mut page = Vec::new();
+    man.render_title(&mut page)?;
+    man.render_name_section(&mut page)?;
+    man.render_synopsis_section(&mut page)?;
+    man.render_description_section(&mut page)?;
+    man.render_options_section(&mut page)?;
+    commands.to_writer(&mut page)?;
+    man.render_extra_section(&mut page)?;
+    man.render_version_section(&mut page)?;
+    std::fs::write(folder.join(man.get_filename()), page)
+}
+
+/// The commands by task, each with the name of its page.
+fn commands_section(program: &Command) -> Roff {
+    let name = program.get_display_name().unwrap_or(program.get_name());
+    let mut section = Roff::new();
+    section.control("SH", ["SUBCOMMANDS"]);
+    for group in &GROUPS {
+        section.control("SS", [group.heading]);
+        for command in group.commands(program) {
+            section.control("TP", []);
+            section.text([roman(format!("{name}-{}(1)", command.get_name()))]);
+            section.text([roman(command.get_about().unwrap_or_default().to_string())]);
+        }
+    }
+    section
 }

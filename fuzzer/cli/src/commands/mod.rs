@@ -7,9 +7,10 @@ mod corpus;
 mod crash_states;
 mod explore;
 mod export;
-mod flags;
+pub(crate) mod flags;
 pub(crate) mod fuzz;
 mod generate;
+mod help;
 mod history;
 mod keep;
 #[cfg(not(feature = "lab"))]
@@ -31,21 +32,27 @@ mod status;
 
 use crate::exit::Error;
 use crate::session::Session;
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use flags::SpecFlags;
 use misrule_host::session::{word, write_json};
 #[cfg(feature = "lab")]
 use misrule_lab as lab;
+use std::ffi::OsString;
 
-/// Finds bugs in distributed protocols that need one particular order of messages, timers and crashes
+/// Finds bugs that need one particular order of messages, timers and crashes
 #[derive(Debug, Parser)]
-#[command(after_help = crate::exit::HELP, version = crate::build::LONG.as_str(), propagate_version = true)]
+#[command(
+    long_about = "Finds bugs in distributed protocols that need one particular order of messages, timers \
+                        and crashes"
+)]
+#[command(version = crate::build::LONG.as_str(), propagate_version = true)]
 #[command(arg_required_else_help = true)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     command: Command,
 }
 
+// Each command needs a place in `help::GROUPS`.
 #[derive(Debug, Subcommand)]
 enum Command {
     New(new::Arguments),
@@ -79,6 +86,13 @@ enum Command {
 }
 
 impl Cli {
+    /// Parses a command line. Help that it asks for comes as the error.
+    pub(crate) fn parse_line(arguments: &[OsString]) -> Result<Self, clap::Error> {
+        let mut program = help::arranged(Self::command());
+        let mut matches = program.try_get_matches_from_mut(arguments)?;
+        Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
+    }
+
     /// Runs the command and returns its exit code.
     pub(crate) fn run(&self, session: &mut Session<'_>) -> Result<u8, Error> {
         match &self.command {

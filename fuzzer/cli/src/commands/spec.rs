@@ -3,6 +3,7 @@
 #[cfg(feature = "tla")]
 mod check;
 
+use super::flags::{BUDGET, OUTPUT, SEARCH, SPECIFICATION, TARGET};
 use crate::exit::Error;
 use crate::numbers;
 use crate::session::Session;
@@ -32,39 +33,43 @@ enum Command {
 #[derive(Debug, Args)]
 struct Check {
     /// The target; optional if only one is registered
+    #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// The TLA+ module with the mapping
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = SPECIFICATION)]
     spec: PathBuf,
     /// Its TLC configuration [default: the module's name with `.cfg`]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = SPECIFICATION)]
     spec_config: Option<PathBuf>,
     /// Number of executions
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "10")]
+    #[arg(help_heading = BUDGET)]
     executions: u32,
     /// Steps per execution
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "300")]
+    #[arg(help_heading = BUDGET)]
     steps: u32,
     /// False steps of each kind
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "20")]
+    #[arg(help_heading = BUDGET)]
     tries: u32,
     /// Random seed: a number or a commit hash
-    #[arg(long, value_parser = numbers::seed, default_value = "1")]
+    #[arg(long, value_parser = numbers::seed, default_value = "1", help_heading = SEARCH)]
     seed: u64,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
-    #[arg(long, value_name = "WORDS")]
+    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
     contract: Option<String>,
     /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
-    #[arg(long, value_name = "PROFILE", default_value = "default")]
+    #[arg(long, value_name = "PROFILE", default_value = "default", help_heading = TARGET)]
     faults: String,
     /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
     /// Print no sample steps
-    #[arg(long)]
+    #[arg(long, help_heading = SPECIFICATION)]
     no_samples: bool,
     /// Print one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     json: bool,
 }
 

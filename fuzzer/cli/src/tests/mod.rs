@@ -9,6 +9,7 @@ mod export;
 mod fuzz;
 mod generate;
 mod goals;
+mod help;
 mod history;
 mod jepsen;
 mod json;

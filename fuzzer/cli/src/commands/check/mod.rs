@@ -4,6 +4,7 @@ mod fresh;
 mod hangs;
 mod sources;
 
+use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET, WORKERS};
 use super::{SpecFlags, word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{DIVERGED, Error, OK};
@@ -31,32 +32,36 @@ use std::time::Duration;
 )]
 pub(super) struct Arguments {
     /// The target; optional if only one is registered
+    #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// Number of schedules
     #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "100")]
+    #[arg(help_heading = BUDGET)]
     executions: u64,
     /// Steps per schedule
     #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "1000")]
+    #[arg(help_heading = BUDGET)]
     steps: u32,
     /// Random seed: a number or a commit hash
-    #[arg(long, value_parser = numbers::seed, default_value = "1")]
+    #[arg(long, value_parser = numbers::seed, default_value = "1", help_heading = SEARCH)]
     seed: u64,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
-    #[arg(long, value_name = "WORDS")]
+    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
     contract: Option<String>,
     /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
-    #[arg(long, value_name = "PROFILE", default_value = "default")]
+    #[arg(long, value_name = "PROFILE", default_value = "default", help_heading = TARGET)]
     faults: String,
     /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
     /// Report a hang if a step takes longer than TIME
     #[arg(long, value_name = "TIME", default_value = "20s", value_parser = numbers::patience)]
+    #[arg(help_heading = WORKERS)]
     hang_after: Duration,
     #[command(flatten)]
     spec: SpecFlags,
     /// Print one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// For the new process: print the hash of each execution, or the steps of this one
     #[arg(long, hide = true, value_name = "EXECUTION")]

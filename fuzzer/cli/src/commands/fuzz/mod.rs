@@ -2,6 +2,7 @@
 
 mod summary;
 
+use super::flags::{BUDGET, OUTPUT, SEARCH, SPECIFICATION, TARGET, WORKERS};
 use super::{SpecFlags, write_json};
 use crate::exit::Error;
 use crate::numbers;
@@ -21,7 +22,8 @@ use std::time::Duration;
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "switches of the command line, each read alone")]
 #[command(group(ArgGroup::new("served").args(["web", "metrics"]).multiple(true)))]
-#[command(after_help = "Examples:\n  misrule fuzz omnipaxos\n  \
+// Each flag needs a heading. `help::COMMON_OF_FUZZ` names those that `-h` shows.
+#[command(after_long_help = "Examples:\n  misrule fuzz omnipaxos\n  \
                   misrule fuzz omnipaxos --contract fifo --set trim=off --time 10m --stop-after 0\n  \
                   misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
                   misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
@@ -33,97 +35,103 @@ use std::time::Duration;
                   [nightly]\n  target = \"omnipaxos\"\n  time = \"8h\"\n  set = [\"trim=off\", \"nodes=5\"]")]
 pub(super) struct Arguments {
     /// The target, or a campaign of misrule.toml; optional if only one target is registered
+    #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// Search strategy; `misrule list` shows all [default: mixed]
-    #[arg(long, visible_alias = "strategy", value_name = "NAME")]
+    #[arg(long, visible_alias = "strategy", value_name = "NAME", help_heading = SEARCH)]
     guidance: Option<String>,
     /// Coverage signals, e.g. `pairs,trace`; `none` for none [default: depends on the strategy]
-    #[arg(long, value_name = "NAMES")]
+    #[arg(long, value_name = "NAMES", help_heading = SEARCH)]
     lens: Option<String>,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
-    #[arg(long, value_name = "WORDS")]
+    #[arg(long, value_name = "WORDS", help_heading = TARGET)]
     contract: Option<String>,
     /// Faults to inject: none, light, default, heavy, swarm, weights like `drop=0,crash=80`, or a file
-    #[arg(long, value_name = "PROFILE", default_value = "default")]
+    #[arg(long, value_name = "PROFILE", default_value = "default", help_heading = TARGET)]
     faults: String,
     /// Setting of the target, e.g. `nodes=5`; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting)]
+    #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
     /// Random seed: a number or a commit hash [default: random, printed]
-    #[arg(long, value_parser = numbers::seed)]
+    #[arg(long, value_parser = numbers::seed, help_heading = SEARCH)]
     seed: Option<u64>,
     /// Stop after N executions, e.g. 1000000, 1e6 or 1M
-    #[arg(long, value_name = "N", value_parser = numbers::some_count)]
+    #[arg(long, value_name = "N", value_parser = numbers::some_count, help_heading = BUDGET)]
     executions: Option<u64>,
     /// Stop after N steps in total
-    #[arg(long, value_name = "N", value_parser = numbers::some_count)]
+    #[arg(long, value_name = "N", value_parser = numbers::some_count, help_heading = BUDGET)]
     steps: Option<u64>,
     /// Stop after TIME, e.g. 30s, 5m, 1h30m or 7d
-    #[arg(long, value_parser = numbers::some_time)]
+    #[arg(long, value_parser = numbers::some_time, help_heading = BUDGET)]
     time: Option<Duration>,
     /// Longest execution in steps [default: set by the target, mostly 30,000]
-    #[arg(long, value_name = "N", value_parser = numbers::length)]
+    #[arg(long, value_name = "N", value_parser = numbers::length, help_heading = BUDGET)]
     steps_max: Option<u32>,
     /// Stop after N new failures (0: keep going)
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = numbers::amount::<usize>)]
+    #[arg(help_heading = BUDGET)]
     stop_after: usize,
     /// Stop only for this property (see `list TARGET`), fingerprint, or the goal of --goal; can be repeated
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = BUDGET)]
     until: Vec<String>,
     /// Concentrate on this goal, and save a minimized schedule that reaches it. Exits with 2 if none does
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = SEARCH)]
     goal: Option<String>,
     #[command(flatten)]
     spec: SpecFlags,
     /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW; can be repeated
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = SPECIFICATION)]
     view: Vec<String>,
     /// Keep failures as found
-    #[arg(long)]
+    #[arg(long, help_heading = SEARCH)]
     no_minimize: bool,
     /// When to compare the implementation with the model and with --spec
     #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
+    #[arg(help_heading = SPECIFICATION)]
     conformance: Conformance,
     /// When to end an execution without faults and check that the nodes make progress
     #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
+    #[arg(help_heading = SEARCH)]
     recovery: RecoveryWhen,
     /// Exit with 2 instead of 0 if the campaign missed something, e.g. no request ever succeeded
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     strict: bool,
     #[command(flatten)]
     workers: WorkerFlags,
     /// Tasks in a generation, and so the most workers that can help. Changing it changes the results
     #[arg(long, value_name = "N", default_value_t = Options::default().shards, value_parser = clap::value_parser!(u32).range(1..=4096))]
+    #[arg(help_heading = WORKERS)]
     shards: u32,
     /// Coverage corpus: start from the schedules in DIR, and add those that reach new coverage. Any build may have written them
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help_heading = SEARCH)]
     corpus: Option<PathBuf>,
     /// New directory for the results [default: runs/TARGET/UTC-ID]
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
     /// Resume the campaign in DIR. Only budgets, workers and --corpus may change
-    #[arg(long, value_name = "DIR", conflicts_with = "out")]
+    #[arg(long, value_name = "DIR", conflicts_with = "out", help_heading = OUTPUT)]
     resume: Option<PathBuf>,
     /// Join the campaign at a Redis server: `redis://HOST/NAME`
-    #[arg(long, value_name = "URL")]
+    #[arg(long, value_name = "URL", help_heading = WORKERS)]
     join: Option<String>,
     /// Serve the campaign's page while it runs; without an address, at a free port of this machine
     #[arg(long, value_name = "ADDRESS", num_args = 0..=1, require_equals = true, default_missing_value = "127.0.0.1:0")]
+    #[arg(help_heading = OUTPUT)]
     web: Option<String>,
     /// Serve metrics for Prometheus, e.g. at 127.0.0.1:9184
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", help_heading = OUTPUT)]
     metrics: Option<String>,
     /// Let other machines read what --web and --metrics serve
-    #[arg(long, requires = "served")]
+    #[arg(long, requires = "served", help_heading = OUTPUT)]
     public: bool,
     /// Print one JSON object
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     quiet: bool,
     /// Print all options as a campaign for misrule.toml, with the origin of each, and run nothing
-    #[arg(long)]
+    #[arg(long, help_heading = OUTPUT)]
     print_config: bool,
 }
 
@@ -132,12 +140,15 @@ pub(super) struct Arguments {
 pub(crate) struct WorkerFlags {
     /// Worker processes; 0 runs everything in this process, for debuggers [default: one for each core]
     #[arg(long, alias = "test-threads", value_name = "N", value_parser = numbers::amount::<usize>)]
+    #[arg(help_heading = WORKERS)]
     workers: Option<usize>,
     /// Memory limit of a worker, e.g. 512M or 4G; a bare number is MiB
     #[arg(long, value_name = "SIZE", default_value_t = Limits::default().memory, value_parser = numbers::memory)]
+    #[arg(help_heading = WORKERS)]
     memory: u64,
     /// Report a hang if a worker shows no progress for TIME
     #[arg(long, value_name = "TIME", default_value = "20s", value_parser = numbers::patience)]
+    #[arg(help_heading = WORKERS)]
     hang_after: Duration,
 }
 

@@ -1,0 +1,191 @@
+//! Arranges the help: commands by task, flags under headings, and the common ones on one screen for `-h`.
+
+use super::flags::{HEADINGS, OUTPUT};
+use crate::exit;
+use clap::{Arg, ArgAction, Command};
+use std::fmt::Write;
+
+/// The commands for one task.
+pub(super) struct Group {
+    pub(super) heading: &'static str,
+    /// The name of each, and its line in `-h`. If a group has no such lines, `-h` shows only its names.
+    commands: &'static [(&'static str, &'static str)],
+}
+
+/// Every command, the common ones first. clap has no headings for commands, so this module lists them.
+pub(super) const GROUPS: [Group; 7] = [
+    Group {
+        heading: "Start",
+        commands: &[
+            ("new", "Makes a project to start from"),
+            ("list", "Lists the targets, or what one of them offers"),
+            ("check", "Checks that a target is deterministic"),
+        ],
+    },
+    Group {
+        heading: "Run campaigns",
+        commands: &[
+            ("fuzz", "Searches schedules for one that breaks the target"),
+            ("maelstrom", "Does the same from Maelstrom's command line"),
+            ("status", "Shows how a campaign stands"),
+            ("plot", "Writes a campaign's HTML report"),
+            ("pull", "Saves the failures of a campaign on a Redis server"),
+        ],
+    },
+    Group {
+        heading: "Study a failure",
+        commands: &[
+            ("replay", "Replays schedules"),
+            ("show", "Shows a schedule step by step, or why a step happened"),
+            ("compare", "Shows where two traces diverge"),
+            ("explore", "Steps through a target or a model in the browser"),
+            ("minimize", "Makes a failing schedule smaller"),
+            ("export", "Writes a trace for another tool"),
+        ],
+    },
+    Group {
+        heading: "Keep what you found",
+        commands: &[
+            ("keep", "Copies a failure into the corpus"),
+            ("regress", "Replays the corpus, and shows what has changed"),
+            ("corpus", "Measures and minimizes a coverage corpus"),
+            ("migrate", "Rewrites schedules of earlier releases"),
+        ],
+    },
+    Group {
+        heading: "Check storage, models and histories",
+        commands: &[("crash-states", ""), ("audit", ""), ("model", ""), ("spec", ""), ("history", "")],
+    },
+    Group { heading: "Compare searches", commands: &[("lens", ""), ("experiment", ""), ("report", "")] },
+    Group { heading: "Get help", commands: &[("generate", ""), ("help", "")] },
+];
+
+/// The flags that `fuzz -h` shows, by their fields, each with a text that fits its line.
+const COMMON_OF_FUZZ: [(&str, &str); 19] = [
+    ("target", "The target, or a campaign of misrule.toml"),
+    ("contract", "Network and disk guarantees, e.g. `fifo,fsyncgate`"),
+    ("faults", "Faults to inject, e.g. `heavy`"),
+    ("set", "Setting of the target, e.g. `nodes=5`"),
+    ("executions", "Stop after N executions, e.g. 1e6 or 1M"),
+    ("steps", "Stop after N steps in total"),
+    ("time", "Stop after TIME, e.g. 30s, 5m or 1h30m"),
+    ("stop_after", "Stop after N new failures (0: never)"),
+    ("until", "Stop only for this property, fingerprint or goal"),
+    ("guidance", "Search strategy [default: mixed]"),
+    ("seed", "Random seed [default: random, printed]"),
+    ("goal", "Concentrate on this goal"),
+    ("corpus", "Start from this coverage corpus, and add to it"),
+    ("spec", "Check executions against this TLA+ module"),
+    ("workers", "Worker processes [default: one for each core]"),
+    ("out", "New directory for the results"),
+    ("resume", "Resume the campaign in DIR"),
+    ("web", "Serve the campaign's page while it runs"),
+    ("json", "Print one JSON object"),
+];
+
+/// Room for the longest name of a command, in `--help` and in `-h`.
+const NAME_WIDTH: usize = 12;
+
+impl Group {
+    /// Those of its commands that the program has.
+    pub(super) fn commands<'a>(&self, program: &'a Command) -> impl Iterator<Item = &'a Command> {
+        self.commands.iter().filter_map(|(name, _)| program.find_subcommand(name))
+    }
+}
+
+/// The program with its help arranged. It takes the same command lines.
+pub(super) fn arranged(program: Command) -> Command {
+    let program = program.mut_subcommands(with_flags_in_order).mut_subcommand("fuzz", with_short_help);
+    let all = all_commands(&program);
+    program
+        .help_template("{about-with-newline}\n{usage-heading} {usage}{after-help}")
+        .after_help(common_commands())
+        .after_long_help(all)
+}
+
+/// What `-h` says below the usage.
+fn common_commands() -> String {
+    let mut text = String::new();
+    for Group { heading, commands } in &GROUPS {
+        if commands.iter().all(|(_, line)| line.is_empty()) {
+            let names: Vec<&str> = commands.iter().map(|(name, _)| *name).collect();
+            let _ = writeln!(text, "{heading}: {}", names.join(", "));
+            continue;
+        }
+        let _ = writeln!(text, "{heading}:");
+        for (name, line) in *commands {
+            let _ = writeln!(text, "  {name:<NAME_WIDTH$}  {line}");
+        }
+        text.push('\n');
+    }
+    text + "\n`--help` describes all commands and exit codes; `COMMAND -h` shows its flags."
+}
+
+/// What `--help` says below the usage.
+fn all_commands(program: &Command) -> String {
+    // clap adds the command `help` only while it parses.
+    let help = Command::new("help").about("Prints this text, or the help of a command");
+    let mut text = String::new();
+    for Group { heading, commands } in &GROUPS {
+        let _ = writeln!(text, "{heading}:");
+        for (name, _) in *commands {
+            let command = program.find_subcommand(name).unwrap_or(&help);
+            let about = command.get_about().unwrap_or_default();
+            let _ = write!(text, "  {name:<NAME_WIDTH$}  {about}");
+            for alias in command.get_visible_aliases() {
+                let _ = write!(text, " [alias: {alias}]");
+            }
+            text.push('\n');
+        }
+        text.push('\n');
+    }
+    text.push_str("Options:\n");
+    text.push_str("  -h, --help     Print help (see a summary with '-h')\n");
+    text.push_str("  -V, --version  Print version\n\n");
+    text + exit::HELP
+}
+
+/// Puts the headings of a command and its subcommands in the order of [`HEADINGS`].
+///
+/// clap prints headings in the order of their first flags. The fields cannot be sorted for that, because
+/// `--print-config` follows them.
+fn with_flags_in_order(mut command: Command) -> Command {
+    for heading in HEADINGS {
+        // Positional arguments stay where they are: their order is their meaning.
+        let flags = command.get_arguments().filter(|flag| !flag.is_positional());
+        let under_it = flags.filter(|flag| flag.get_help_heading() == Some(heading));
+        let ids: Vec<clap::Id> = under_it.map(|flag| flag.get_id().clone()).collect();
+        for id in ids {
+            // This moves the flag to the end.
+            command = command.mut_arg(id, |flag| flag);
+        }
+    }
+    let positional_first = |flag: Arg| if flag.is_positional() { flag.display_order(0) } else { flag };
+    command.mut_args(positional_first).mut_subcommands(with_flags_in_order)
+}
+
+/// Leaves only the common flags in `fuzz -h`.
+fn with_short_help(fuzz: Command) -> Command {
+    // clap's own two would stand first, under a heading of their own.
+    let help = Arg::new("help").short('h').long("help").action(ArgAction::Help);
+    let version = Arg::new("version").short('V').long("version").action(ArgAction::Version);
+    fuzz.disable_help_flag(true)
+        .disable_version_flag(true)
+        .arg(help.help("Print help (see a summary with '-h')").help_heading(OUTPUT))
+        .arg(version.help("Print version").help_heading(OUTPUT))
+        .mut_args(shortened)
+        .after_help(
+            "Example: misrule fuzz omnipaxos --time 10m\n\n`--help` has all flags, and more examples.",
+        )
+}
+
+/// The flag with its short text if it is a common one, and else hidden from `-h`.
+fn shortened(flag: Arg) -> Arg {
+    // For a flag that `-h` hides, a man page shows only the long text.
+    let long = flag.get_long_help().or(flag.get_help()).cloned().unwrap_or_default();
+    let flag = flag.long_help(long);
+    match COMMON_OF_FUZZ.iter().find(|(id, _)| flag.get_id() == *id) {
+        Some((_, short)) => flag.help(*short),
+        None => flag.hide_short_help(true),
+    }
+}
