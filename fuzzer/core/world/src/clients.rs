@@ -4,8 +4,6 @@
 //! up and goes on with another call; nobody will ever know then what became of the first. What clients saw in a
 //! step is a list of [`ClientEvent`]s: all that a checker of histories needs.
 
-use crate::enabled::Enabled;
-use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -144,122 +142,6 @@ impl CallCounts {
         self.answered += other.answered;
         self.failed += other.failed;
         self.ignored += other.ignored;
-    }
-}
-
-/// A call that waits for its answer.
-#[derive(Clone, Copy)]
-pub(crate) struct Open {
-    pub(crate) call: Call,
-    pub(crate) operation: u8,
-    pub(crate) argument: u32,
-}
-
-/// The clients of a world.
-#[derive(Clone)]
-pub(crate) struct Clients {
-    open: Vec<Option<Open>>,
-    /// Calls made in this execution.
-    number: u32,
-    /// What clients did and saw in this step.
-    pub(crate) events: Vec<ClientEvent>,
-    pub(crate) counts: CallCounts,
-}
-
-impl Clients {
-    pub(crate) fn new(vocabulary: &Vocabulary) -> Self {
-        Self {
-            open: vec![None; usize::from(vocabulary.clients)],
-            number: 0,
-            events: Vec::new(),
-            counts: CallCounts::default(),
-        }
-    }
-
-    /// Goes on from the calls of `other`; what is counted over all executions stays.
-    pub(crate) fn copy_from(&mut self, other: &Self) {
-        self.open.clone_from(&other.open);
-        self.number = other.number;
-        self.events.clear();
-    }
-
-    /// A new execution.
-    pub(crate) fn clear(&mut self) {
-        self.open.fill(None);
-        self.number = 0;
-        self.events.clear();
-    }
-
-    /// Why a client cannot ask now.
-    pub(crate) fn check_free(&self, client: u8) -> Result<(), &'static str> {
-        match self.open.get(usize::from(client)) {
-            Some(None) if self.number == Call::NUMBER_MAX => Err("too many calls"),
-            Some(None) => Ok(()),
-            Some(Some(_)) => Err("the client waits for an answer"),
-            None => Err("no such client"),
-        }
-    }
-
-    /// Why a client cannot retry or abandon now.
-    pub(crate) fn check_waits(&self, client: u8) -> Result<(), &'static str> {
-        match self.open.get(usize::from(client)) {
-            Some(Some(_)) => Ok(()),
-            Some(None) => Err("the client has no call open"),
-            None => Err("no such client"),
-        }
-    }
-
-    /// Opens a call of a client that is free.
-    pub(crate) fn ask(
-        &mut self,
-        enabled: &mut Enabled,
-        client: u8,
-        operation: u8,
-        argument: u32,
-    ) -> Option<Call> {
-        let open = self.open.get_mut(usize::from(client))?;
-        self.number += 1;
-        let call = Call::new(client, self.number)?;
-        *open = Some(Open { call, operation, argument });
-        enabled.asked(client);
-        self.counts.asked += 1;
-        Some(call)
-    }
-
-    /// The call of a client that asks again.
-    pub(crate) fn retry(&mut self, client: u8) -> Option<Open> {
-        let open = (*self.open.get(usize::from(client))?)?;
-        self.counts.retried += 1;
-        Some(open)
-    }
-
-    /// Closes the call of a client that gives up.
-    pub(crate) fn abandon(&mut self, enabled: &mut Enabled, client: u8) -> Option<Call> {
-        let open = self.open.get_mut(usize::from(client))?.take()?;
-        enabled.ended(client, None);
-        self.counts.abandoned += 1;
-        self.events.push(ClientEvent::Abandoned { call: open.call });
-        Some(open.call)
-    }
-
-    /// Takes an answer of a node; returns whether the call was open.
-    pub(crate) fn answer(
-        &mut self,
-        enabled: &mut Enabled,
-        from: NodeId,
-        (call, answer): (Call, Answer),
-    ) -> bool {
-        let waits = self.open.get_mut(usize::from(call.client()));
-        let Some(open) = waits.filter(|open| open.is_some_and(|open| open.call == call)) else {
-            self.counts.ignored += 1;
-            return false;
-        };
-        *open = None;
-        enabled.ended(call.client(), Some(from).filter(|_| answer != Answer::Failed));
-        self.counts.answered += 1;
-        self.counts.failed += u64::from(answer == Answer::Failed);
-        self.events.push(ClientEvent::Answered { call, answer });
-        true
     }
 }
 

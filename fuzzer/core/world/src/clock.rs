@@ -149,13 +149,18 @@ impl Clock {
         self.set[usize::from(node)] = 0;
     }
 
-    /// A timer fires; whether time is told.
-    pub(crate) fn fire(&mut self, node: NodeId, timer: u8) -> bool {
-        self.set[usize::from(node)] &= !(1 << timer);
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.stopped
+    }
+
+    /// Advances time to the start of the timer's window. The earliest moment leaves the most orders open.
+    pub(crate) fn fire(&mut self, node: NodeId, timer: u8) {
+        let at = usize::from(node);
+        debug_assert!(self.set[at] & (1 << timer) != 0, "only a timer that is set is enabled");
+        self.set[at] &= !(1 << timer);
         if !self.stopped {
-            self.now = self.now.max(self.windows[usize::from(node)][usize::from(timer)].earliest);
+            self.now = self.now.max(self.windows[at][usize::from(timer)].earliest);
         }
-        !self.stopped
     }
 
     /// A node's clock jumps: its timers are due so many ticks earlier, but not before now; or later, where it jumps back.

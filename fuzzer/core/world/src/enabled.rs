@@ -314,6 +314,35 @@ impl Enabled {
         replace(&mut self.locals[at], locals, &mut self.locals_enabled);
     }
 
+    /// Counts the messages that a link could deliver, from the link itself.
+    pub(crate) fn count_deliverable(&self, from: NodeId, to: NodeId) -> u16 {
+        let link = self.links.get(from, to);
+        let is_open = self.is_up(to) && !link.cut.on && !link.clog.on;
+        if is_open { link.len() as u16 } else { 0 }
+    }
+
+    /// Checks the counts that steps update against the state that they count. Strategies pick by these
+    /// counts, so a wrong one would make them pick a choice that is not enabled.
+    #[cfg(debug_assertions)]
+    pub(crate) fn assert_counts(&self) {
+        let mut waiting = 0;
+        let mut cuts = 0;
+        let mut clogs = 0;
+        for (at, link) in self.links.all().iter().enumerate() {
+            let (from, to) = self.ends(at);
+            assert_eq!(self.deliverable[at], self.count_deliverable(from, to), "link {from}->{to}");
+            waiting += u32::from(self.deliverable[at]);
+            cuts += u32::from(link.cut.on);
+            clogs += u32::from(link.clog.on);
+        }
+        assert_eq!(self.waiting, waiting);
+        assert_eq!(self.cuts, cuts);
+        assert_eq!(self.clogs, clogs);
+        let members = |sets: &[u32]| sets.iter().map(|set| set.count_ones()).sum::<u32>();
+        assert_eq!(self.timers_set, members(&self.timers));
+        assert_eq!(self.locals_enabled, members(&self.locals));
+    }
+
     /// One message more can be delivered.
     #[inline]
     pub(crate) fn add_deliverable(&mut self, link: usize) {

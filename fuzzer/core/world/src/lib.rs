@@ -11,10 +11,12 @@ mod checker;
 mod choice;
 mod clients;
 mod clock;
+mod context;
 mod contract;
 mod copy;
 mod disk;
 mod enabled;
+mod environment;
 mod follow;
 mod former;
 #[doc(hidden)]
@@ -55,6 +57,7 @@ pub use checker::{Checker, Repeats, Seen, Tally};
 pub use choice::{Choice, ChoiceKind, MessageId, On, Role, Row, When};
 pub use clients::{Answer, CLIENTS_MAX, Call, CallCounts, ClientEvent, NO_CLIENT};
 pub use clock::ClockContract;
+pub use context::{Context, SENDS_MAX};
 pub use contract::{Contract, ContractError, LinkOrder};
 pub use disk::{
     CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome,
@@ -89,7 +92,7 @@ pub use storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,
 };
-pub use system::{BootError, Context, Input, SENDS_MAX, System};
+pub use system::{BootError, Input, System};
 pub use target::{Control, MakeModel, Setup, SetupError, Target, target};
 pub use trace::TraceHash;
 #[doc(hidden)]

@@ -179,8 +179,10 @@ impl Links {
     #[inline]
     pub(crate) fn push(
         &mut self,
-        (from, to): (NodeId, NodeId),
-        (number, kind): (u32, u8),
+        from: NodeId,
+        to: NodeId,
+        number: u32,
+        kind: u8,
         capacity: u16,
     ) -> Option<MessageId> {
         let sent_at = self.step;

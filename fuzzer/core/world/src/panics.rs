@@ -71,13 +71,23 @@ impl Unwound {
 /// prints nothing and is returned, boxed, since results are moved at every step.
 #[inline]
 pub(crate) fn guard<R>(node: NodeId, call: impl FnOnce() -> R) -> Result<R, Box<Unwound>> {
+    enter();
+    let result = inside(node, || catch_unwind(AssertUnwindSafe(call)));
+    leave();
+    result.map_err(unwound)
+}
+
+#[inline]
+fn enter() {
     if !IS_INSTALLED.load(Ordering::Acquire) {
         install();
     }
     INSIDE.set(true);
-    let result = inside(node, || catch_unwind(AssertUnwindSafe(call)));
+}
+
+#[inline]
+fn leave() {
     INSIDE.set(false);
-    result.map_err(unwound)
 }
 
 #[expect(

@@ -10,9 +10,8 @@ use crate::enabled::Enabled;
 use crate::links::Messages;
 use crate::report::Violation;
 use crate::system::System;
-use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
-use std::fmt::{self, Write as _};
+use std::fmt;
 
 /// A core is a set of the first so many nodes: a choice has 32 bits for it.
 pub const CORE_NODES_MAX: NodeId = 32;
@@ -117,7 +116,12 @@ pub struct Core(pub u32);
 impl Core {
     /// The nodes of the set, in order.
     pub fn nodes(self) -> impl Iterator<Item = NodeId> {
-        (0..CORE_NODES_MAX).filter(move |node| self.0 & (1 << node) != 0)
+        (0..CORE_NODES_MAX).filter(move |node| self.contains(*node))
+    }
+
+    #[inline]
+    pub(crate) fn contains(self, node: NodeId) -> bool {
+        node < CORE_NODES_MAX && self.0 & (1 << node) != 0
     }
 }
 
@@ -224,35 +228,6 @@ pub struct Standing {
     pub overflow: u64,
     /// Bytes on the disks of the core.
     pub disk_bytes: u64,
-}
-
-/// The messages on the links of a core, by link and kind, as `1->2: 3 Prepare, 1 Ack`.
-pub(crate) fn waiting_text<M>(links: Messages<'_, M>, vocabulary: &Vocabulary, core: u32) -> String {
-    let mut out = String::new();
-    for from in Core(core).nodes() {
-        for to in Core(core).nodes() {
-            let mut counts: Vec<(u8, usize)> = Vec::new();
-            for (_, kind) in links.waiting(from, to) {
-                match counts.iter_mut().find(|(known, _)| *known == kind) {
-                    Some((_, count)) => *count += 1,
-                    None => counts.push((kind, 1)),
-                }
-            }
-            for (at, (kind, count)) in counts.iter().enumerate() {
-                let name = vocabulary.kind_name(*kind).unwrap_or("message");
-                // Writing to a string cannot fail.
-                let _ = match at {
-                    0 => write!(out, "; {}: {count} {name}", vocabulary.numbering().link(from, to)),
-                    _ => write!(out, ", {count} {name}"),
-                };
-            }
-        }
-    }
-    if out.is_empty() {
-        "no message waits".to_owned()
-    } else {
-        format!("messages wait{}", out.replacen(';', "", 1))
-    }
 }
 
 #[cfg(test)]

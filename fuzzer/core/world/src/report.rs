@@ -27,6 +27,18 @@ pub struct Report {
     pub trace: Option<TraceStep>,
 }
 
+impl Report {
+    /// Changes the lens of each key to `positions[lens]`, and drops keys of other lenses. A checker is opened
+    /// with only its own lenses, so it numbers them differently than the campaign does.
+    pub(crate) fn renumber_lenses(&mut self, positions: &[u8]) {
+        self.keys.retain_mut(|key| {
+            let Some(position) = positions.get(usize::from(key.lens)) else { return false };
+            key.lens = *position;
+            true
+        });
+    }
+}
+
 impl Default for Report {
     fn default() -> Self {
         Self {

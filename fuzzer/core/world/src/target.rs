@@ -2,13 +2,13 @@
 
 mod model;
 mod observer;
+mod open;
 
 use crate::checker::Checker;
 use crate::contract::Contract;
 use crate::run::Run;
 use crate::settings::{Setting, Settings};
 use crate::system::System;
-use crate::world::World;
 use misrule_history::specifications::Named;
 use misrule_models::has_model_lens;
 use misrule_models::predicates::PredicateName;
@@ -27,6 +27,15 @@ pub struct Setup {
     pub contract: Contract,
     /// Lenses to compute, by full name (`pairs@model`); positions here are the `lens` of keys.
     pub lenses: Vec<String>,
+}
+
+impl Setup {
+    /// The same setup with only the lenses that `is_kept` picks, and the position that each had here.
+    pub(crate) fn with_lenses(&self, is_kept: impl Fn(&str) -> bool) -> (Self, Vec<u8>) {
+        let kept = (0..).zip(&self.lenses).filter(|(_, name)| is_kept(name));
+        let (positions, lenses) = kept.map(|(position, name): (u8, _)| (position, name.clone())).unzip();
+        (Self { lenses, ..self.clone() }, positions)
+    }
 }
 
 /// Settings that are valid one by one, but not together.
@@ -100,8 +109,7 @@ pub struct Target {
     pub modelled: fn(&Settings) -> bool,
     /// Whether nodes are processes of their own. Then a worker may start processes, and replays may differ.
     pub processes: bool,
-    /// The type of its system, and the name of that type.
-    system: (TypeId, &'static str),
+    system: SystemType,
     model: Option<Attached>,
     observed: Observed,
     predicates: Arc<Names>,
@@ -122,38 +130,56 @@ where
     S: System,
     C: Checker<S>,
 {
-    Target {
-        name,
-        version: "0.0.0",
-        description: "",
-        settings: Vec::new(),
-        contract: Contract::default(),
-        lenses: Vec::new(),
-        bugs: Vec::new(),
-        properties: Vec::new(),
-        specification: None,
-        controls: vec![Control::Delivery, Control::Drop, Control::Duplicate, Control::Time, Control::Crash],
-        steps_max: 30_000,
-        modelled: |_| true,
-        processes: false,
-        system: (TypeId::of::<S>(), type_name::<S>()),
-        model: None,
-        observed: Observed::default(),
-        predicates: Arc::new(|_| Vec::new()),
-        with_model: Vec::new(),
-        open: Arc::new(move |setup, model, observed| {
-            let (observing, setup) = observed.open(setup)?;
-            let setup = &setup;
-            let world = World::open(setup.contract, || {
-                let (beside, own) = model.map(|model| model.open::<S>(setup)).transpose()?.unzip();
-                Ok((make(own.as_ref().unwrap_or(setup))?, beside))
-            })?;
-            Ok(Box::new(world.with_observing(observing)))
-        }),
+    let open = move |setup: &Setup, model: Option<&Attached>, observed: &Observed| {
+        open::world(&make, setup, model, observed)
+    };
+    Target::new(name, SystemType::of::<S>(), Box::new(open))
+}
+
+/// The type of a target's system. A mapping must be for the same one.
+#[derive(Clone, Copy)]
+struct SystemType {
+    id: TypeId,
+    name: &'static str,
+}
+
+impl SystemType {
+    fn of<S: System>() -> Self {
+        Self { id: TypeId::of::<S>(), name: type_name::<S>() }
     }
 }
 
 impl Target {
+    fn new(name: &'static str, system: SystemType, open: Box<Open>) -> Self {
+        Self {
+            name,
+            version: "0.0.0",
+            description: "",
+            settings: Vec::new(),
+            contract: Contract::default(),
+            lenses: Vec::new(),
+            bugs: Vec::new(),
+            properties: Vec::new(),
+            specification: None,
+            controls: vec![
+                Control::Delivery,
+                Control::Drop,
+                Control::Duplicate,
+                Control::Time,
+                Control::Crash,
+            ],
+            steps_max: 30_000,
+            modelled: |_| true,
+            processes: false,
+            system,
+            model: None,
+            observed: Observed::default(),
+            predicates: Arc::new(|_| Vec::new()),
+            with_model: Vec::new(),
+            open: open.into(),
+        }
+    }
+
     /// Sets the version of the crate under test.
     #[must_use]
     pub fn version(mut self, version: &'static str) -> Self {

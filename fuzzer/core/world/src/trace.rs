@@ -4,7 +4,7 @@ use crate::choice::Choice;
 use crate::report::{Change, TraceStep};
 use crate::text::choice_line;
 use crate::vocabulary::Vocabulary;
-use misrule_models::{Fields, NodeId};
+use misrule_models::NodeId;
 use std::fmt::{Display, Write};
 use xxhash_rust::xxh3::Xxh3;
 
@@ -30,8 +30,8 @@ impl Recorder {
     }
 
     /// Notes what changed in a node's view.
-    pub(crate) fn view(&mut self, node: NodeId, view: &impl Fields) {
-        let changes = self.views[usize::from(node)].changed(|visit| view.fields(visit));
+    pub(crate) fn view(&mut self, node: NodeId, fields: impl FnOnce(&mut dyn FnMut(&str, &dyn Display))) {
+        let changes = self.views[usize::from(node)].changed(fields);
         self.step.changes.extend(changes);
     }
 

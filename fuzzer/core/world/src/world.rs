@@ -1,391 +1,218 @@
-//! The world: the passive step machine over one system and its checker.
+//! The world: one system and its checker, stepped one choice at a time.
+//!
+//! This module is compiled again for every target, so it holds only the code that touches the target's types.
+//! The rules of the simulation are in [`Environment`], which is compiled once.
 
-mod check;
-mod clients;
-mod disks;
-mod finish;
-mod messages;
+mod erased;
 mod model;
-mod observing;
-mod recover;
 mod run;
 mod snapshot;
-mod threads;
-mod time;
-mod violations;
 
-use crate::checker::Checker;
-use crate::choice::{Choice, ChoiceKind};
-use crate::clients::{CLIENTS_MAX, Clients};
-use crate::clock::Clock;
+use crate::checker::{Checker, Seen};
+use crate::context::{Context, Turn};
 use crate::contract::Contract;
-use crate::disk::{self, Disk};
-use crate::enabled::Enabled;
-use crate::last_step::LastStep;
-use crate::log;
-use crate::panics::{self, Unwound, guard};
-use crate::report::{Effect, Report, Watch};
-use crate::run::FaultCount;
+use crate::environment::{self, Environment, Observing, Outgoing, Threads};
+use crate::links::Messages;
+use crate::panics::{Unwound, guard};
+use crate::report::Report;
 use crate::slab::Slab;
-use crate::system::{BootError, Context, Draws, Input, System};
-use crate::trace::Recorder;
-use crate::vocabulary::Vocabulary;
+use crate::system::{Input, System};
+use erased::Finished;
+use misrule_interpose::CHECKER;
 use misrule_models::NodeId;
 pub(crate) use model::Beside;
-pub(crate) use observing::Observing;
-use recover::Ongoing;
-use threads::Threads;
-use violations::violation;
 
-/// One system with its checker, simulated. It does nothing by itself.
-#[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
+/// A system and its checker in a simulation. Nothing happens until you step it through [`Run`](crate::Run).
 pub struct World<S: System, J> {
     system: S,
     checker: J,
     model: Option<Beside<S>>,
-    observing: Option<Box<Observing>>,
-    /// Whether a model or an observer reads `input` and `sends` in this execution.
-    keeps_messages: bool,
-    /// Whether the checker is left out for the rest of this execution.
-    is_silenced: bool,
-    vocabulary: Vocabulary,
+    /// `None` for a node that is down.
     nodes: Vec<Option<S::Node>>,
-    disks: Vec<Option<Box<Disk>>>,
     views: Vec<S::View>,
     cx: Context<S::Message>,
-    clients: Clients,
-    enabled: Enabled,
-    /// Simulated time, where the contract has a clock.
-    clock: Option<Box<Clock>>,
-    watch: Watch,
+    /// Copies of this step's input and of the messages that it sent. Made only if something reads them.
     input: Option<Input<S::Message>>,
     sends: Vec<(NodeId, S::Message)>,
-    touched: u64,
-    /// Whether the step has passed a crash point.
-    died: bool,
-    /// What the step has done so far.
-    doing: LastStep,
-    faults: [FaultCount; ChoiceKind::COUNT],
-    overflow: u64,
-    recorder: Recorder,
-    goals: crate::goals::Counts,
-    /// Whether a full disk has ended this execution, and how many executions ended that way.
-    is_full: bool,
-    ended_full: u64,
-    /// The recovery that ends the execution.
-    recovery: Option<Box<Ongoing>>,
-    /// The last field, so that it is dropped after all values of the target.
-    threads: Threads,
+    /// Must be the last field: it keeps the threads alive that the target's values may point into.
+    env: Environment,
 }
 
 impl<S: System, J: Checker<S>> World<S, J> {
-    /// A world for a system, its checker and a contract; [`Run::reset`](crate::Run::reset) comes first.
+    /// Makes a world. Call [`Run::reset`](crate::Run::reset) before the first step.
     ///
     /// # Panics
-    /// When the vocabulary has no nodes, more than 64, or more than 64 clients: an error of the adapter.
+    /// If the vocabulary has no nodes, more than 64 nodes, or more than 64 clients.
     pub fn new(system: S, checker: J, contract: Contract) -> Self {
-        panics::install();
-        let vocabulary = system.vocabulary().clone();
-        assert!((1..=64).contains(&vocabulary.nodes), "a world has 1 to 64 nodes");
-        assert!(vocabulary.clients <= CLIENTS_MAX, "a world has at most 64 clients");
-        let nodes = usize::from(vocabulary.nodes);
-        let bounds: Vec<u32> = vocabulary.draws.iter().map(|draw| draw.below).collect();
-        let draws = Draws {
-            seed: 0,
-            counts: vec![0; nodes * bounds.len()],
-            fixed: vec![None; nodes * bounds.len()],
-            bounds,
-            made: Vec::new(),
-        };
-        let mut enabled = Enabled::new(&vocabulary, contract);
-        enabled.links.has_long_calls = system.has_long_calls();
-        Self {
-            nodes: (0..nodes).map(|_| None).collect(),
-            disks: (0..nodes).map(|_| Some(Box::new(Disk::new(contract.disk)))).collect(),
-            views: (0..nodes).map(|_| S::View::default()).collect(),
-            cx: Context {
-                me: 0,
-                nodes: vocabulary.nodes,
-                contents: Slab::new(),
-                outbox: Vec::new(),
-                timers: 0,
-                locals: 0,
-                answers: Vec::new(),
-                armed: 0,
-                ticks: contract.clock.within.map(|_| vocabulary.timer_ticks.clone()),
-                timed: Vec::new(),
-                draws,
-                has_crash_point: false,
-                restarts: false,
-            },
-            clients: Clients::new(&vocabulary),
-            enabled,
-            clock: Clock::new(vocabulary.nodes, contract.clock),
-            watch: Watch::default(),
-            input: None,
-            sends: Vec::new(),
-            touched: 0,
-            died: false,
-            doing: LastStep::default(),
-            faults: [FaultCount::default(); ChoiceKind::COUNT],
-            overflow: 0,
-            recorder: Recorder::default(),
-            goals: crate::goals::Counts::new(),
-            is_full: false,
-            ended_full: 0,
-            recovery: None,
-            threads: Threads::default(),
-            system,
-            checker,
-            model: None,
-            observing: None,
-            keeps_messages: false,
-            is_silenced: false,
-            vocabulary,
+        let env = Environment::new(system.vocabulary(), contract, system.has_long_calls());
+        let mut nodes = Vec::new();
+        let mut views = Vec::new();
+        for _ in 0..env.nodes() {
+            nodes.push(None);
+            views.push(S::View::default());
         }
+        let cx = Context { contents: Slab::new(), turn: Turn::new(&env.vocabulary, &contract) };
+        Self { system, checker, model: None, nodes, views, cx, input: None, sends: Vec::new(), env }
     }
 
-    /// Readies a node's context and disk for a call; a start sees what the last crash kept.
+    /// Adds the parts that a [`Target`](crate::Target) has opened beside the system and its checker.
+    pub(crate) fn attach(
+        &mut self,
+        model: Option<Beside<S>>,
+        observing: Option<Box<Observing>>,
+        built: Threads,
+    ) {
+        self.model = model;
+        self.env.attach(observing, built);
+    }
+
+    /// Drops the copies that the last step made.
     #[inline]
-    fn begin_call(&mut self, node: NodeId, start: bool) {
-        let at = usize::from(node);
-        self.cx.me = node;
-        self.cx.timers = self.timers_of(node);
-        self.cx.locals = self.enabled.locals[at];
-        self.begin_disk(node, start);
-    }
-
-    /// Starts a node inside the guard and refreshes its view.
-    fn start(&mut self, node: NodeId, report: &mut Report) {
-        let at = usize::from(node);
-        self.begin_call(node, true);
-        self.listen_for_events();
-        let (system, cx) = (&self.system, &mut self.cx);
-        let (slot, view) = (&mut self.nodes[at], &mut self.views[at]);
-        let result = disk::enter(&mut self.disks[at], || {
-            guard(node, || {
-                let running = slot.insert(system.boot(cx)?);
-                if !cx.has_crashed() {
-                    system.view(running, view);
-                }
-                Ok::<(), BootError>(())
-            })
-        });
-        // A refusal comes out as a thrown value does.
-        let result = result.and_then(|started| started.map_err(Unwound::thrown));
-        self.end_call(node, result, report);
-    }
-
-    /// Hands an input, a message by its number, to a node inside the guard and refreshes its view.
-    #[inline]
-    fn give(&mut self, node: NodeId, input: Input<u32>, report: &mut Report) {
-        if self.keeps_messages || (self.watch.keys && self.checker.reads_input()) {
-            self.input = Some(input.with(|number| self.cx.contents.get(number).clone()));
-            self.listen_for_events();
+    fn forget_copies(&mut self) {
+        // Most steps make none, and this test is cheaper than dropping nothing.
+        if self.input.is_some() || !self.sends.is_empty() {
+            self.drop_copies();
         }
-        let at = usize::from(node);
-        self.begin_call(node, false);
-        // What fires or runs is no longer set; `enabled` learns of it after the call.
-        match input {
-            Input::Timer(timer) => self.cx.timers &= !(1 << timer),
-            Input::Local(step) => self.cx.locals &= !(1 << step),
-            _ => {}
-        }
-        let (system, cx) = (&self.system, &mut self.cx);
-        let (slot, view) = (&mut self.nodes[at], &mut self.views[at]);
-        let result = disk::enter(&mut self.disks[at], || {
-            guard(node, || {
-                let Some(running) = slot else { return };
-                // A message is moved once, from where it waited to the node.
-                let input = input.with(|number| cx.contents.take(number));
-                system.handle(running, input, cx);
-                if !cx.has_crashed() {
-                    system.view(running, view);
-                }
-            })
-        });
-        self.end_call(node, result, report);
-    }
-
-    /// Takes note of what a call has done: to the disk, to timers, and what it sent.
-    #[inline]
-    fn end_call(&mut self, node: NodeId, result: Result<(), Box<Unwound>>, report: &mut Report) {
-        let crash = self.after_disk(node);
-        // What a node does or says beyond its crash point is nothing.
-        if let Err(unwound) = result
-            && crash.is_none()
-        {
-            report.violation = Some(violation(*unwound, &self.vocabulary.numbering().name(node)));
-        }
-        self.take_timers(node);
-        self.enabled.set_timers(node, self.cx.timers, self.cx.locals);
-        self.touched |= 1 << node;
-        if !self.cx.draws.made.is_empty() {
-            self.count_draws();
-        }
-        if !self.cx.outbox.is_empty() {
-            self.flush(node, report);
-        }
-        if !self.cx.answers.is_empty() {
-            self.take_answers();
-        }
-        if let Some(keep) = crash {
-            self.faults[ChoiceKind::Crash as usize].applied += 1;
-            self.died = true;
-            self.stop(node, keep);
-        }
-    }
-
-    fn count_draws(&mut self) {
-        for at in 0..self.cx.draws.made.len() {
-            let (name, value, fixed) = self.cx.draws.made[at];
-            self.faults[ChoiceKind::Draw as usize].applied += u64::from(fixed);
-            if self.watch.trace {
-                let name = self.vocabulary.draws[usize::from(name)].name;
-                self.recorder.effect(format!("draw {name} = {value}"));
-            }
-        }
-        self.cx.draws.made.clear();
-    }
-
-    fn set_up(&mut self, node: NodeId, up: bool) {
-        let bit = 1 << node;
-        self.enabled.up = if up { self.enabled.up | bit } else { self.enabled.up & !bit };
-        for from in 0..self.vocabulary.nodes {
-            self.refresh(from, node);
-        }
-    }
-
-    /// Executes a choice.
-    #[inline]
-    fn act(&mut self, choice: Choice, report: &mut Report) -> Result<Option<NodeId>, Effect> {
-        if self.is_full {
-            return Err(Effect::DISK_FULL);
-        }
-        let (node, input) = match choice {
-            Choice::Deliver(id) => self.deliver(id, report)?,
-            Choice::Timer { node, timer } => {
-                self.check(choice).map_err(Effect::Skipped)?;
-                if self.clock.is_some() {
-                    self.fire(node, timer);
-                }
-                (node, Input::Timer(timer))
-            }
-            Choice::Local { node, step } => {
-                self.check(choice).map_err(Effect::Skipped)?;
-                (node, Input::Local(step))
-            }
-            other => return self.act_beside(other, report),
-        };
-        self.give(node, input, report);
-        Ok(Some(node))
-    }
-
-    /// Executes a choice that is neither a delivery nor a timer nor a local step: those are most.
-    #[inline(never)]
-    fn act_beside(&mut self, choice: Choice, report: &mut Report) -> Result<Option<NodeId>, Effect> {
-        self.check(choice).map_err(Effect::Skipped)?;
-        match choice {
-            Choice::Drop(id) => self.lose(id, report),
-            Choice::Duplicate(id) => self.duplicate(id, report),
-            Choice::Request { .. } | Choice::Retry { .. } | Choice::Abandon { .. } => {
-                Ok(self.client(choice, report))
-            }
-            Choice::Crash { node, keep } => {
-                self.crash(node, keep, report);
-                Ok(Some(node))
-            }
-            Choice::CrashAt { .. } | Choice::Disk { .. } => self.arm(choice),
-            Choice::Restart { node } => {
-                // Who sent to it while it was down had no connection.
-                self.disconnect(node);
-                self.cx.restarts = true;
-                self.start(node, report);
-                self.set_up(node, self.nodes[usize::from(node)].is_some());
-                Ok(Some(node))
-            }
-            Choice::Cut { from, to }
-            | Choice::Heal { from, to }
-            | Choice::Clog { from, to }
-            | Choice::Unclog { from, to } => {
-                self.block(choice.kind(), from, to);
-                Ok(None)
-            }
-            Choice::Jump { node, ticks } => {
-                let clock = self.clock.as_mut().ok_or(Effect::Skipped("timers are free"))?;
-                clock.jump(node, ticks).map_err(Effect::Skipped)?;
-                Ok(None)
-            }
-            Choice::Draw { node, name, value } => {
-                let at = usize::from(node) * self.cx.draws.bounds.len() + usize::from(name);
-                self.cx.draws.fixed[at] = Some(value);
-                Ok(None)
-            }
-            // Given to nodes by others, or refused above.
-            Choice::Deliver(_) | Choice::Timer { .. } | Choice::Local { .. } | Choice::Recover { .. } => {
-                Ok(None)
-            }
-        }
-    }
-
-    /// Ends the execution that ran, if there was one: its nodes are gone.
-    fn end_execution(&mut self, watch: Watch) {
-        (self.watch, self.is_full) = (self.narrowed(watch), false);
-        self.begin_observing();
-        if let Some(recovery) = self.recovery.take() {
-            (self.faults, self.overflow) = (recovery.faults, recovery.overflow);
-        }
-        self.cx.outbox.clear();
-        self.cx.answers.clear();
-        self.cx.draws.made.clear();
-        self.drop_nodes();
-        self.threads.next_execution();
-        panics::begin_execution();
-    }
-
-    #[inline]
-    fn begin_step(&mut self, report: &mut Report) {
-        self.threads.step();
-        crate::goals::step::begin();
-        report.keys.clear();
-        report.sent.clear();
-        report.sent_at = None;
-        report.model_property = None;
-        // Dropping nothing costs as much as the rest of this: it is done where something is left.
-        let left = report.violation.is_some() || report.trace.is_some() || !self.sends.is_empty();
-        if left || self.input.is_some() || self.watch.trace {
-            self.forget_step(report);
-        }
-        self.clients.events.clear();
-        self.touched = 0;
-        self.died = false;
-        self.enabled.links.start_step();
     }
 
     #[inline(never)]
-    fn forget_step(&mut self, report: &mut Report) {
-        report.violation = None;
-        report.trace = None;
+    fn drop_copies(&mut self) {
         self.input = None;
         self.sends.clear();
-        if self.watch.trace {
-            log::start();
+    }
+
+    /// Starts a node. Returns whether it runs afterward.
+    #[inline(never)]
+    fn start(&mut self, node: NodeId, report: &mut Report) -> bool {
+        let at = usize::from(node);
+        self.env.begin_start(node, &mut self.cx.turn);
+        let result = environment::guard_start(node, &mut || {
+            let running = self.nodes[at].insert(self.system.boot(&mut self.cx)?);
+            if !self.cx.turn.has_crashed() {
+                self.system.view(running, &mut self.views[at]);
+            }
+            Ok(())
+        });
+        self.end_call(node, result, report);
+        self.nodes[at].is_some()
+    }
+
+    /// Hands an input to a node. A message comes as the number of its content.
+    #[inline]
+    fn give(&mut self, node: NodeId, input: Input<u32>, report: &mut Report) {
+        if self.env.keeps_messages || (self.env.watch.keys && self.checker.reads_input()) {
+            self.input = Some(input.with(|number| self.cx.contents.get(number).clone()));
+        }
+        let at = usize::from(node);
+        let slot = &mut self.nodes[at];
+        let view = &mut self.views[at];
+        self.env.begin_handling(node, &input, &mut self.cx.turn);
+        let result = guard(node, || {
+            let Some(running) = slot else { return };
+            let input = input.with(|number| self.cx.contents.take(number));
+            self.system.handle(running, input, &mut self.cx);
+            // The state beyond a crash point never existed, so checkers must not see it.
+            if !self.cx.turn.has_crashed() {
+                self.system.view(running, view);
+            }
+        });
+        self.end_call(node, result, report);
+    }
+
+    /// Applies the effects of a call. They stand even if the node panicked or crashed afterward.
+    #[inline]
+    fn end_call(&mut self, node: NodeId, result: Result<(), Box<Unwound>>, report: &mut Report) {
+        let crash = self.env.end_call(node, result, &mut self.cx.turn, report);
+        if !self.cx.turn.outbox.is_empty() {
+            self.flush(node, report);
+        }
+        if !self.cx.turn.answers.is_empty() {
+            self.env.take_answers(&mut self.cx.turn);
+        }
+        if let Some(keep) = crash {
+            self.env.die(node, keep, &mut self.nodes, &mut self.cx.contents);
         }
     }
-}
 
-impl<S: System, J> World<S, J> {
-    fn drop_nodes(&mut self) {
-        for (node, running) in (0..).zip(&mut self.nodes) {
-            let running = running.take();
-            // A node that panicked may panic again when it is dropped; that tells nothing new.
-            let _ = guard(node, || drop(running));
+    /// Moves the messages of a call onto the links.
+    fn flush(&mut self, from: NodeId, report: &mut Report) {
+        for at in 0..self.cx.turn.outbox.len() {
+            let (to, number) = self.cx.turn.outbox[at];
+            let message = self.cx.contents.get(number);
+            let kind = self.system.kind(message);
+            if self.env.keeps_messages {
+                self.sends.push((to, message.clone()));
+            }
+            self.env.send(Outgoing { from, to, kind, number }, &mut self.cx.contents, report);
         }
+        self.cx.turn.outbox.clear();
+    }
+
+    /// Shows the step to the checker, the model, the observer and the trace. `is_first` marks the step in
+    /// which all nodes start.
+    #[inline]
+    fn finish(&mut self, node: Option<NodeId>, is_first: bool, report: &mut Report) {
+        // After a failure of the node itself, its view may be half written.
+        let node_failed = report.violation.is_some();
+        if !node_failed && !self.env.is_silenced {
+            self.check(node, is_first, report);
+        }
+        if self.env.needs_review() {
+            self.review(node, is_first, node_failed, report);
+        }
+        self.env.enabled.links.end_step();
+    }
+
+    #[inline]
+    fn check(&mut self, node: Option<NodeId>, is_first: bool, report: &mut Report) {
+        let env = &self.env;
+        let is_watched = env.watch.model || env.watch.keys;
+        let seen = Seen {
+            system: &self.system,
+            watch: env.watch,
+            choice: report.choice,
+            node,
+            input: if is_watched { self.input.as_ref() } else { None },
+            sends: if env.watch.model { &self.sends } else { &[] },
+            clients: &env.clients.events,
+            operations: if env.watch.model { env.disk_operations(node) } else { &[] },
+            views: &self.views,
+            up: env.enabled.up,
+            died: env.died,
+            touched: env.touched,
+            links: Messages { links: &env.enabled.links, contents: &self.cx.contents },
+        };
+        let result = guard(CHECKER, || {
+            if is_first {
+                self.checker.reset(&seen, report);
+            } else {
+                self.checker.after(&seen, report);
+            }
+            if is_watched && let Some(model) = &mut self.model {
+                model.look(&seen, is_first, report);
+            }
+        });
+        if let Err(unwound) = result {
+            environment::checker_failed(*unwound, report);
+        }
+    }
+
+    #[inline(never)]
+    fn review(&mut self, node: Option<NodeId>, is_first: bool, node_failed: bool, report: &mut Report) {
+        let step = Finished {
+            system: &self.system,
+            checker: &self.checker,
+            model: self.model.as_ref(),
+            views: &self.views,
+            input: self.input.as_ref(),
+            sends: &self.sends,
+        };
+        self.env.review(&step, node, is_first, node_failed, report);
     }
 }
 
 impl<S: System, J> Drop for World<S, J> {
     fn drop(&mut self) {
-        self.drop_nodes();
+        self.env.drop_nodes(&mut self.nodes);
     }
 }

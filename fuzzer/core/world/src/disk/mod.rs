@@ -156,14 +156,6 @@ thread_local! {
     static CURRENT: RefCell<Option<Box<Disk>>> = const { RefCell::new(None) };
 }
 
-/// Runs `call` with `slot` as the current disk.
-pub(crate) fn enter<R>(slot: &mut Option<Box<Disk>>, call: impl FnOnce() -> R) -> R {
-    swap(slot);
-    let result = call();
-    swap(slot);
-    result
-}
-
 /// Exchanges the current disk with another.
 #[inline]
 pub(crate) fn swap(slot: &mut Option<Box<Disk>>) {

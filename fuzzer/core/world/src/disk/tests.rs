@@ -1,10 +1,18 @@
 //! Tests of the disk alone, without a world.
 
-use super::{Disk, DiskError, DiskHandle, DiskOutcome, enter};
+use super::{Disk, DiskError, DiskHandle, DiskOutcome, swap};
 use crate::contract::Contract;
 use crate::keep::Keep;
 
 const DISK: DiskHandle = DiskHandle::CURRENT;
+
+/// Runs `call` with `slot` as the current disk.
+fn enter<R>(slot: &mut Option<Box<Disk>>, call: impl FnOnce() -> R) -> R {
+    swap(slot);
+    let result = call();
+    swap(slot);
+    result
+}
 
 /// A disk in a slot, to be entered.
 struct Node(Option<Box<Disk>>);

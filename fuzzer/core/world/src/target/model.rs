@@ -1,17 +1,17 @@
 //! `Target::model`: a model and its mapping beside any checker.
 
-use super::{Setup, SetupError, Target};
+use super::{Setup, SetupError, SystemType, Target};
 use crate::checker::Checker;
 use crate::follow::{Follower, Mapping};
 use crate::names;
 use crate::settings::Settings;
 use crate::system::System;
 use crate::world::Beside;
-use misrule_models::predicates::Granularity;
+use misrule_models::predicates::{Granularity, PredicateName};
 use misrule_models::{
     AnyModel, LensSet, Model, ModelLens, Predicates, at_model, has_model_lens, model_lens_name,
 };
-use std::any::{Any, TypeId, type_name};
+use std::any::Any;
 use std::sync::Arc;
 
 /// What [`Target::model`] takes as a model: a value that is `Clone`, a function `Fn(&Setup) -> M`, or a function
@@ -49,24 +49,37 @@ where
     }
 }
 
-type Make<T> = Arc<dyn Fn(&Setup) -> Result<T, SetupError> + Send + Sync>;
+type Make<T> = dyn Fn(&Setup) -> Result<T, SetupError> + Send + Sync;
 
 /// A target's model and mapping, without their types.
 #[derive(Clone)]
 pub(super) struct Attached {
-    model: Make<Box<dyn AnyModel>>,
+    model: Arc<Make<Box<dyn AnyModel>>>,
     /// Makes a `Box<dyn Checker<S>>` for the target's system `S`.
-    follower: Make<Box<dyn Any>>,
+    follower: Arc<Make<Box<dyn Any>>>,
+}
+
+/// A [`Beside`] without the type of its system.
+pub(super) struct Opened {
+    follower: Box<dyn Any>,
+    positions: Vec<u8>,
 }
 
 impl Attached {
-    /// The follower, and the setup for the target's own checker: that one never sees the model's lenses.
-    pub(super) fn open<S: System>(&self, setup: &Setup) -> Result<(Beside<S>, Setup), SetupError> {
-        let follower = (self.follower)(setup)?.downcast::<Box<dyn Checker<S>>>();
-        let follower = *follower.expect("`Target::model` has checked the type of the system");
-        let own = (0..).zip(&setup.lenses).filter(|(_, name)| model_lens_name(name).is_none());
-        let (positions, lenses) = own.map(|(position, name): (u8, _)| (position, name.clone())).unzip();
-        Ok((Beside { follower, positions }, Setup { lenses, ..setup.clone() }))
+    /// Returns the follower, and the setup for the target's checker, which leaves out the model's lenses.
+    pub(super) fn open(&self, setup: &Setup) -> Result<(Opened, Setup), SetupError> {
+        let follower = (self.follower)(setup)?;
+        let (own, positions) = setup.with_lenses(|name| model_lens_name(name).is_none());
+        Ok((Opened { follower, positions }, own))
+    }
+}
+
+impl Opened {
+    pub(super) fn into_typed<S: System>(self) -> Beside<S> {
+        let Ok(follower) = self.follower.downcast::<Box<dyn Checker<S>>>() else {
+            unreachable!("`Target::model` has checked the type of the system")
+        };
+        Beside { follower: *follower, positions: self.positions }
     }
 }
 
@@ -88,30 +101,52 @@ impl Target {
         S: System,
         M: Mapping<S> + Clone + Send + Sync,
     {
-        let (name, (system, system_name)) = (self.name, self.system);
-        assert!(
-            system == TypeId::of::<S>(),
-            "target {name} runs {system_name}, but its mapping is for {}",
-            type_name::<S>()
-        );
-        assert!(self.model.is_none(), "target {name} already has a model");
         let model = Arc::new(model);
         let alone = Arc::clone(&model);
-        self.model = Some(Attached {
-            model: Arc::new(move |setup| Ok(Box::new(alone.make(setup)?))),
-            follower: Arc::new(move |setup| {
+        self.attach(
+            SystemType::of::<S>(),
+            Box::new(move |setup| Ok(Box::new(alone.make(setup)?))),
+            Box::new(move |setup| {
                 let follower = Follower::new(model.make(setup)?, mapping.clone(), lenses::<M::Model>(setup)?);
-                let follower = follower.with_predicates(setup)?;
-                Ok(Box::new(Box::new(follower.cloning()) as Box<dyn Checker<S>>))
+                let follower = follower.with_predicates(setup)?.cloning();
+                Ok(Box::new(Box::new(follower) as Box<dyn Checker<S>>))
             }),
-        });
+        );
         let table = Predicates::<M::Model>::declared();
-        if table.has_lens(Granularity::LENS) {
-            let names = table.names(false);
+        let predicates = if table.has_lens(Granularity::LENS) { Some(table.names(false)) } else { None };
+        let mut lenses = Vec::new();
+        for lens in M::Model::lenses() {
+            lenses.push(lens.name());
+        }
+        lenses.extend(table.lenses());
+        self.offering(predicates, &lenses)
+    }
+
+    fn attach(
+        &mut self,
+        system: SystemType,
+        model: Box<Make<Box<dyn AnyModel>>>,
+        follower: Box<Make<Box<dyn Any>>>,
+    ) {
+        let name = self.name;
+        let own = self.system;
+        assert!(
+            own.id == system.id,
+            "target {name} runs {}, but its mapping is for {}",
+            own.name,
+            system.name
+        );
+        assert!(self.model.is_none(), "target {name} already has a model");
+        self.model = Some(Attached { model: model.into(), follower: follower.into() });
+    }
+
+    /// Adds the predicates and lenses of the model.
+    fn offering(mut self, predicates: Option<Vec<PredicateName>>, lenses: &[&str]) -> Self {
+        if let Some(names) = predicates {
             self = self.predicates(move |_| names.clone());
         }
-        let declared = M::Model::lenses().into_iter().map(|lens| lens.name()).chain(table.lenses());
-        self.lenses(&declared.map(|name| names::kept(&at_model(name))).collect::<Vec<_>>())
+        let full_names: Vec<_> = lenses.iter().map(|name| names::kept(&at_model(name))).collect();
+        self.lenses(&full_names)
     }
 
     /// Whether the target has a model: one given to [`model`](Self::model), or one inside its checker that it names a lens
@@ -165,7 +200,8 @@ impl Target {
 
 /// The model's lenses that the setup asks for, each with its position there. The follower adds those of predicates.
 fn lenses<M: Model>(setup: &Setup) -> Result<LensSet<M::State>, SetupError> {
-    let (mut lenses, table) = (LensSet::default(), Predicates::<M>::declared());
+    let table = Predicates::<M>::declared();
+    let mut lenses = LensSet::default();
     for (position, full) in (0..).zip(&setup.lenses) {
         let Some(name) = model_lens_name(full) else { continue };
         if table.has_lens(name) {

@@ -1,8 +1,8 @@
 //! `Target::observed`: a specification beside any checker and model.
 
 use super::{Setup, SetupError, Target};
+use crate::environment::Observing;
 use crate::observe::{Observer, has_spec_lens, spec_lens_name};
-use crate::world::Observing;
 use misrule_models::model_lens_name;
 use std::sync::Arc;
 
@@ -22,10 +22,9 @@ impl Observed {
         if observer.is_none() {
             return Ok((self.is_alone.then(|| Observing::new(None, true, None)), setup.clone()));
         }
-        let others = (0..).zip(&setup.lenses).filter(|(_, name)| spec_lens_name(name).is_none());
-        let (positions, lenses) = others.map(|(position, name): (u8, _)| (position, name.clone())).unzip();
+        let (rest, positions) = setup.with_lenses(|name| spec_lens_name(name).is_none());
         let positions = has_spec_lens(&setup.lenses).then_some(positions);
-        Ok((Some(Observing::new(observer, self.is_alone, positions)), Setup { lenses, ..setup.clone() }))
+        Ok((Some(Observing::new(observer, self.is_alone, positions)), rest))
     }
 }
 

@@ -1,82 +1,89 @@
 //! The world as a [`Run`].
 
 use super::World;
+use super::erased::Asked;
 use crate::checker::Checker;
-use crate::choice::{Choice, When};
+use crate::choice::Choice;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
-use crate::recovery::{Direction, Recovers, Recovery, Standing};
+use crate::environment::Next;
+use crate::links::Messages;
+use crate::recovery::{Direction, Recovering, Recovery, Standing};
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::run::{About, Run, Snapshot};
 use crate::system::System;
 use misrule_models::NodeId;
 
+impl<S: System, J: Checker<S>> World<S, J> {
+    /// `None` outside a recovery, or if the checker promises none.
+    fn asked(&self) -> Option<Asked<'_, S>> {
+        let ongoing = self.env.recovery.as_deref()?;
+        let now = Recovering {
+            system: &self.system,
+            core: ongoing.core,
+            fresh: ongoing.fresh,
+            views: &self.views,
+            links: Messages { links: &self.env.enabled.links, contents: &self.cx.contents },
+        };
+        Some(Asked { recovers: self.checker.recovers()?, now })
+    }
+}
+
 impl<S: System, J: Checker<S>> Run for World<S, J> {
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        self.end_execution(watch);
-        misrule_interpose::seed(seed);
-        self.begin_step(report);
+        self.env.end_execution(watch, &mut self.cx.turn, &mut self.nodes);
+        self.env.begin_execution(seed, &mut self.cx.turn, report);
+        self.drop_copies();
         self.cx.contents.clear();
-        self.enabled.clear();
-        if let Some(clock) = &mut self.clock {
-            clock.clear();
-            self.cx.timed.clear();
-        }
-        self.clients.clear();
-        self.cx.draws.seed = seed;
-        self.cx.restarts = false;
-        self.cx.draws.counts.fill(0);
-        self.cx.draws.fixed.fill(None);
-        if watch.trace {
-            self.recorder.reset(self.vocabulary.nodes);
-        }
-        for node in 0..self.vocabulary.nodes {
-            if let Some(disk) = self.disks[usize::from(node)].as_mut() {
-                disk.clear();
+        for node in 0..self.env.nodes() {
+            // Every node starts even if one fails. The first failure is the one to report.
+            let earlier = report.violation.take();
+            let is_up = self.start(node, report);
+            self.env.after_first_start(node, is_up, self.sends.len());
+            if earlier.is_some() {
+                report.violation = earlier;
             }
         }
-        for node in 0..self.vocabulary.nodes {
-            let before = report.violation.take();
-            self.start(node, report);
-            self.note_start();
-            report.violation = before.or(report.violation.take());
-            self.set_up(node, self.nodes[usize::from(node)].is_some());
-        }
-        self.offer_timers();
-        self.touched = self.enabled.all_nodes();
+        self.env.after_first_starts();
         self.finish(None, true, report);
     }
 
     fn enabled(&self) -> &Enabled {
-        &self.enabled
+        &self.env.enabled
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
-        self.begin_step(report);
-        report.choice = choice;
-        match self.act(choice, report) {
-            Ok(node) => {
-                report.effect = Effect::Applied;
-                if self.clock.is_some() {
-                    self.offer_timers();
-                }
-                let kind = choice.kind();
-                let count = &mut self.faults[kind as usize];
-                count.drawn += 1;
-                let later = matches!(choice, Choice::CrashAt { .. }) || kind.row().when == When::Met;
-                count.applied += u64::from(!later);
-                self.finish(node, false, report);
+        self.forget_copies();
+        let node = match self.env.begin_choice(choice, &mut self.cx.turn, &mut self.cx.contents, report) {
+            Next::Give(node, input) => {
+                self.give(node, input, report);
+                Some(node)
             }
-            Err(effect) => report.effect = effect,
-        }
+            Next::Restart(node) => {
+                let is_up = self.start(node, report);
+                self.env.set_up(node, is_up);
+                Some(node)
+            }
+            Next::Crash(node, keep) => {
+                self.env.crash(node, keep, &mut self.nodes, &mut self.cx.contents, report);
+                Some(node)
+            }
+            Next::Done => None,
+            Next::Skipped => {
+                debug_assert!(matches!(report.effect, Effect::Skipped(_)), "the report says why");
+                return;
+            }
+        };
+        self.env.end_choice(choice, node, report);
+        self.finish(node, false, report);
     }
 
     fn conclude(&mut self, report: &mut Report) {
-        self.conclude_observing(report);
+        self.env.conclude_observing(report);
     }
 
     fn end(&mut self) {
-        self.drop_nodes();
+        self.env.drop_nodes(&mut self.nodes);
     }
 
     fn save(&self) -> Option<Snapshot> {
@@ -84,57 +91,64 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
     }
 
     fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool {
-        self.take_up(snapshot, watch)
+        self.restore_state(snapshot, watch)
     }
 
     fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
-        let disk = self.disks.get(usize::from(node)).and_then(Option::as_ref);
-        disk.map(|disk| disk.crash_states(limit)).unwrap_or_default()
+        self.env.crash_states(node, limit)
     }
 
     fn recovery(&self) -> Option<Recovery> {
-        self.checker.recovers().filter(|_| !self.is_alone()).map(Recovers::policy)
+        if self.env.is_alone() {
+            return None;
+        }
+        Some(self.checker.recovers()?.policy())
     }
 
     fn recover(&mut self, core: u32, report: &mut Report) {
-        self.begin_recovery(core, report);
+        self.drop_copies();
+        self.env.begin_recovery(core, report);
+        self.finish(None, false, report);
     }
 
     fn standing(&self) -> Result<Standing, Violation> {
-        self.recovery_standing()
+        match self.asked() {
+            Some(asked) => self.env.standing(&asked),
+            None => Ok(Standing::default()),
+        }
     }
 
     fn remaining(&self) -> Option<u64> {
-        self.recovery_remaining()
+        crate::environment::remaining(&self.asked()?)
     }
 
     fn direct(&self) -> Option<Direction> {
-        self.recovery_direction()
+        self.env.direction(&self.asked()?)
     }
 
     fn waits(&self) -> Vec<String> {
-        self.recovery_waits()
+        match self.asked() {
+            Some(asked) => self.env.waits(&asked),
+            None => Vec::new(),
+        }
     }
 
     fn stall(&self) -> String {
-        self.stall_text()
+        match self.asked() {
+            Some(asked) => self.env.stall_text(&asked),
+            None => String::new(),
+        }
     }
 
     fn take_armed(&mut self) -> u32 {
-        std::mem::take(&mut self.cx.armed)
+        std::mem::take(&mut self.cx.turn.armed)
     }
 
     fn about(&self) -> About<'_> {
-        let (faults, overflow) = self
-            .recovery
-            .as_ref()
-            .map_or((self.faults, self.overflow), |begun| (begun.faults, begun.overflow));
-        About {
-            vocabulary: &self.vocabulary,
-            tally: self.tally(),
-            faults,
-            overflow,
-            calls: self.clients.counts,
+        let mut tally = self.checker.tally();
+        if let Some(model) = &self.model {
+            tally = model.follower.tally().joined(tally);
         }
+        self.env.about(tally)
     }
 }

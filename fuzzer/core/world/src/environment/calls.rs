@@ -1,0 +1,108 @@
+//! Before and after a call into a node.
+
+use super::Environment;
+use super::violations::node_violation;
+use crate::choice::ChoiceKind;
+use crate::context::{Drawn, Turn};
+use crate::disk;
+use crate::keep::Keep;
+use crate::panics::{Unwound, guard};
+use crate::report::Report;
+use crate::system::{BootError, Input};
+use misrule_models::NodeId;
+
+/// Runs a node's start inside [`guard`]. An error comes back as if the node had thrown it.
+pub(crate) fn guard_start(
+    node: NodeId,
+    start: &mut dyn FnMut() -> Result<(), BootError>,
+) -> Result<(), Box<Unwound>> {
+    guard(node, start)?.map_err(Unwound::thrown)
+}
+
+impl Environment {
+    /// Prepares a node's start. [`end_call`](Self::end_call) must follow.
+    pub(crate) fn begin_start(&mut self, node: NodeId, turn: &mut Turn) {
+        // Until here the disk stayed as it was at the crash, so that `crash_states` could list alternatives.
+        if let Some(disk) = self.disk_mut(node) {
+            disk.recover();
+        }
+        self.begin_call(node, turn);
+    }
+
+    /// Prepares a node to handle an input. [`end_call`](Self::end_call) must follow.
+    pub(crate) fn begin_handling(&mut self, node: NodeId, input: &Input<u32>, turn: &mut Turn) {
+        debug_assert!(self.enabled.is_up(node), "only a running node gets an input");
+        self.begin_call(node, turn);
+        // Timers and local steps happen once. The node may ask for them again during the call.
+        match *input {
+            Input::Timer(timer) => turn.timers &= !(1 << timer),
+            Input::Local(step) => turn.locals &= !(1 << step),
+            Input::Message { .. } | Input::Request { .. } => {}
+        }
+    }
+
+    #[inline]
+    fn begin_call(&mut self, node: NodeId, turn: &mut Turn) {
+        let at = usize::from(node);
+        turn.me = node;
+        turn.timers = self.timers_of(node);
+        turn.locals = self.enabled.locals[at];
+        self.begin_disk(node, turn);
+        self.listen_for_events();
+        // The node's handles find the disk in a thread-local. `end_call` takes it back.
+        disk::swap(&mut self.disks[at]);
+    }
+
+    /// Applies what a call did to the disk, timers and draws. If the node passed a crash point, returns what
+    /// the crash keeps.
+    pub(crate) fn end_call(
+        &mut self,
+        node: NodeId,
+        result: Result<(), Box<Unwound>>,
+        turn: &mut Turn,
+        report: &mut Report,
+    ) -> Option<Keep> {
+        debug_assert_eq!(turn.me, node, "the call that ends is the one that began");
+        disk::swap(&mut self.disks[usize::from(node)]);
+        let crash = self.after_disk(node);
+        // A real process would be dead after its crash point, so a panic there is no failure.
+        if let Err(unwound) = result
+            && crash.is_none()
+        {
+            report.violation = Some(node_violation(*unwound, node, &self.vocabulary));
+        }
+        if let Some(clock) = &mut self.clock {
+            clock.take(node, turn.timers, &mut turn.timed);
+        }
+        self.enabled.set_timers(node, turn.timers, turn.locals);
+        self.touched |= 1 << node;
+        if !turn.draws.made.is_empty() {
+            self.count_draws(turn);
+        }
+        crash
+    }
+
+    #[inline(never)]
+    fn count_draws(&mut self, turn: &mut Turn) {
+        for Drawn { name, value, is_fixed } in turn.draws.made.drain(..) {
+            self.faults[ChoiceKind::Draw as usize].applied += u64::from(is_fixed);
+            if self.watch.trace {
+                let name = self.vocabulary.draws[usize::from(name)].name;
+                self.tell(format!("draw {name} = {value}"));
+            }
+        }
+    }
+
+    /// Marks a node as running or down.
+    pub(crate) fn set_up(&mut self, node: NodeId, is_up: bool) {
+        if is_up {
+            self.enabled.up |= 1 << node;
+        } else {
+            self.enabled.up &= !(1 << node);
+        }
+        // Messages for a node that is down stay on their links, but cannot be delivered.
+        for from in 0..self.nodes() {
+            self.refresh(from, node);
+        }
+    }
+}

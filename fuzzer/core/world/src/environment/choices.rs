@@ -1,0 +1,135 @@
+//! Executes a choice, as far as that needs no code of a node.
+
+use super::{Contents, Environment};
+use crate::choice::{Choice, When};
+use crate::context::Turn;
+use crate::keep::Keep;
+use crate::last_step::LastStep;
+use crate::report::{Effect, Report};
+use crate::system::Input;
+use misrule_models::NodeId;
+
+/// What the world must do to complete a choice.
+pub(crate) enum Next {
+    /// Hand the input to the node. A message comes as the number of its content.
+    Give(NodeId, Input<u32>),
+    Restart(NodeId),
+    Crash(NodeId, Keep),
+    /// Nothing: no node runs.
+    Done,
+    /// Nothing: the choice does not apply, and the report says why.
+    Skipped,
+}
+
+impl Environment {
+    /// Begins a step.
+    pub(crate) fn begin_choice(
+        &mut self,
+        choice: Choice,
+        turn: &mut Turn,
+        contents: &mut dyn Contents,
+        report: &mut Report,
+    ) -> Next {
+        self.begin_step(report);
+        report.choice = choice;
+        // Any schedule may be replayed, so a choice that does not apply is no error.
+        self.act(choice, turn, contents, report).unwrap_or_else(|effect| {
+            report.effect = effect;
+            Next::Skipped
+        })
+    }
+
+    #[inline]
+    fn act(
+        &mut self,
+        choice: Choice,
+        turn: &mut Turn,
+        contents: &mut dyn Contents,
+        report: &mut Report,
+    ) -> Result<Next, Effect> {
+        if self.is_full {
+            return Err(Effect::DISK_FULL);
+        }
+        match choice {
+            Choice::Deliver(id) => {
+                let number = self.deliver(id, contents, report)?;
+                Ok(Next::Give(id.to, Input::Message { from: id.from, message: number }))
+            }
+            Choice::Timer { node, timer } => {
+                self.check_timer(node, timer).map_err(Effect::Skipped)?;
+                if self.clock.is_some() {
+                    self.fire(node, timer);
+                }
+                Ok(Next::Give(node, Input::Timer(timer)))
+            }
+            Choice::Local { node, step } => {
+                self.check_local(node, step).map_err(Effect::Skipped)?;
+                Ok(Next::Give(node, Input::Local(step)))
+            }
+            other => self.act_rarely(other, turn, contents, report),
+        }
+    }
+
+    /// Most choices are deliveries, timers and local steps. The others stay out of their code.
+    #[inline(never)]
+    fn act_rarely(
+        &mut self,
+        choice: Choice,
+        turn: &mut Turn,
+        contents: &mut dyn Contents,
+        report: &mut Report,
+    ) -> Result<Next, Effect> {
+        self.check(choice).map_err(Effect::Skipped)?;
+        match choice {
+            Choice::Request { node, operation, argument, client } => {
+                return Ok(Next::Give(node, self.request(node, operation, argument, client)));
+            }
+            Choice::Retry { node, client } => return Ok(Next::Give(node, self.retry(node, client))),
+            Choice::Crash { node, keep } => return Ok(Next::Crash(node, keep)),
+            Choice::Restart { node } => {
+                // Nodes that sent to it while it was down had no connection.
+                self.disconnect(node, contents);
+                turn.restarts = true;
+                return Ok(Next::Restart(node));
+            }
+            Choice::Abandon { client } => self.abandon(client),
+            Choice::Drop(id) => self.lose(id, contents, report)?,
+            Choice::Duplicate(id) => self.duplicate(id, contents, report)?,
+            Choice::CrashAt { node, at, keep } => self.arm_crash(node, at, keep),
+            Choice::Disk { node, outcome, at } => self.arm_outcome(node, outcome, at)?,
+            Choice::Cut { from, to }
+            | Choice::Heal { from, to }
+            | Choice::Clog { from, to }
+            | Choice::Unclog { from, to } => self.block(choice.kind(), from, to),
+            Choice::Jump { node, ticks } => self.jump(node, ticks)?,
+            Choice::Draw { node, name, value } => turn.draws.fix(node, name, value),
+            Choice::Deliver(_) | Choice::Timer { .. } | Choice::Local { .. } | Choice::Recover { .. } => {
+                unreachable!("`act` takes the first three, and `check` refuses a recovery")
+            }
+        }
+        Ok(Next::Done)
+    }
+
+    /// Counts a choice that was executed. `node` is the node that it ran or stopped.
+    #[inline]
+    pub(crate) fn end_choice(&mut self, choice: Choice, node: Option<NodeId>, report: &mut Report) {
+        report.effect = Effect::Applied;
+        if self.clock.is_some() {
+            self.offer_timers();
+        }
+        // A fault that waits for a message or a disk operation counts as applied only when it meets one.
+        let kind = choice.kind();
+        let waits = matches!(choice, Choice::CrashAt { .. }) || kind.row().when == When::Met;
+        let count = &mut self.faults[kind as usize];
+        count.drawn += 1;
+        count.applied += u64::from(!waits);
+        self.note_last_step(report.choice, node);
+    }
+
+    #[inline]
+    pub(super) fn note_last_step(&mut self, choice: Choice, node: Option<NodeId>) {
+        let done = std::mem::take(&mut self.doing);
+        let number = self.enabled.last().number + 1;
+        self.enabled.links.last = LastStep { number, choice: Some(choice), node, died: self.died, ..done };
+    }
+}

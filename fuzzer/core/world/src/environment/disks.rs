@@ -1,0 +1,191 @@
+//! Crashes, crash points and disk faults.
+
+use super::violations::panic_violation;
+use super::{Contents, Environment, Nodes};
+use crate::choice::{Choice, ChoiceKind};
+use crate::context::Turn;
+use crate::disk::{CrashStates, Disk, DiskOperation, DiskOutcome, DiskWatch};
+use crate::goals::step::muted;
+use crate::keep::Keep;
+use crate::panics::{Unwound, guard};
+use crate::report::{Effect, Report};
+use misrule_models::NodeId;
+
+impl Environment {
+    fn disk(&self, node: NodeId) -> Option<&Disk> {
+        self.disks.get(usize::from(node))?.as_deref()
+    }
+
+    pub(super) fn disk_mut(&mut self, node: NodeId) -> Option<&mut Disk> {
+        self.disks[usize::from(node)].as_deref_mut()
+    }
+
+    pub(super) fn disk_bytes(&self, node: NodeId) -> u64 {
+        self.disk(node).map_or(0, |disk| disk.bytes() as u64)
+    }
+
+    /// The disk operations of the node that this step ran.
+    pub(crate) fn disk_operations(&self, node: Option<NodeId>) -> &[DiskOperation] {
+        node.and_then(|node| self.disk(node)).map_or(&[], Disk::operations)
+    }
+
+    pub(crate) fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
+        self.disk(node).map(|disk| disk.crash_states(limit)).unwrap_or_default()
+    }
+
+    /// Sets a crash point in the node's next call.
+    pub(super) fn arm_crash(&mut self, node: NodeId, at: u16, keep: Keep) {
+        if let Some(disk) = self.disk_mut(node) {
+            disk.faults().arm_crash(at, keep);
+        }
+    }
+
+    /// Decides how a disk operation of the node's next call ends.
+    pub(super) fn arm_outcome(&mut self, node: NodeId, outcome: DiskOutcome, at: u16) -> Result<(), Effect> {
+        let Some(disk) = self.disk_mut(node) else { return Ok(()) };
+        disk.faults().arm(outcome, at).map_err(Effect::Skipped)
+    }
+
+    /// Prepares a node's disk for a call.
+    #[inline]
+    pub(super) fn begin_disk(&mut self, node: NodeId, turn: &mut Turn) {
+        let watch = if self.watch.trace {
+            DiskWatch::Lines
+        } else if self.watch.model {
+            DiskWatch::Operations
+        } else {
+            DiskWatch::Nothing
+        };
+        let Some(disk) = self.disk_mut(node) else { return };
+        disk.start_step(watch);
+        turn.has_crash_point = disk.faults().begin();
+        // Other nodes may have gone down since the crash point was chosen. The contract's limit still holds.
+        if turn.has_crash_point && !self.may_stop(node) {
+            turn.has_crash_point = false;
+            self.spare(node);
+        }
+    }
+
+    /// Whether the contract lets the node stop during a call.
+    pub(super) fn may_stop(&self, node: NodeId) -> bool {
+        // A node that starts still counts as down, so stopping it takes no further node down.
+        let is_starting = !self.enabled.is_up(node);
+        let allows_crashes = self.enabled.contract.down > 0;
+        (is_starting && allows_crashes) || self.enabled.has_crashes()
+    }
+
+    /// Removes the crash point of the call that begins.
+    #[cold]
+    fn spare(&mut self, node: NodeId) {
+        if let Some(disk) = self.disk_mut(node) {
+            disk.faults().spare();
+        }
+        if self.watch.trace {
+            self.tell(format!("no crash: {}", self.why_no_crash()));
+        }
+    }
+
+    pub(super) fn why_no_crash(&self) -> &'static str {
+        match self.enabled.contract.down {
+            0 => "the contract excludes crashes",
+            _ => "the contract does not let more nodes be down",
+        }
+    }
+
+    /// Notes what a call did to its disk. If the node passed a crash point, returns what the crash keeps.
+    #[inline]
+    pub(super) fn after_disk(&mut self, node: NodeId) -> Option<Keep> {
+        if self.disk(node)?.is_idle() { None } else { self.after_operations(node) }
+    }
+
+    #[inline(never)]
+    fn after_operations(&mut self, node: NodeId) -> Option<Keep> {
+        let at = usize::from(node);
+        let disk = self.disks[at].as_mut()?;
+        let changes = disk.changes();
+        self.enabled.unsynced[at] = u16::try_from(disk.pending()).unwrap_or(u16::MAX);
+        self.doing.writes = changes;
+        self.doing.disk = disk.shape();
+        // Strategies place crash points by the last call that wrote, so a call that only read leaves the count.
+        if changes > 0 {
+            self.enabled.totals.writes += u64::from(changes);
+            self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);
+        }
+        if disk.has_files() {
+            self.enabled.files |= 1 << node;
+            // Correct code can fill the simulated disk, so this ends the execution without a failure.
+            if disk.is_full() && !self.is_full {
+                self.is_full = true;
+                self.ended_full += 1;
+            }
+        }
+        for line in disk.lines() {
+            self.recorder.effect(format!("disk {line}"));
+        }
+        let struck = disk.faults().end()?;
+        self.faults[ChoiceKind::Disk as usize].applied += u64::from(struck.outcomes);
+        self.enabled.media_faults += struck.media;
+        struck.crash
+    }
+
+    /// Stops a node between two calls.
+    pub(crate) fn crash(
+        &mut self,
+        node: NodeId,
+        keep: Keep,
+        nodes: &mut dyn Nodes,
+        contents: &mut dyn Contents,
+        report: &mut Report,
+    ) {
+        // A node may tell the observer from its destructor that the trace is incomplete.
+        self.listen_for_events();
+        if let Err(unwound) = muted(|| guard(node, || nodes.drop_node(node)))
+            && let Unwound::Panicked(place) = *unwound
+        {
+            report.violation = Some(panic_violation(place));
+        }
+        // The checker must not see the operations of the node's last call again.
+        if let Some(disk) = self.disk_mut(node) {
+            disk.start_step(DiskWatch::Nothing);
+        }
+        // Many values of `keep` leave the same disk. Reporting one form makes equal crashes compare equal.
+        let keep = self.stop(node, keep, contents);
+        report.choice = Choice::Crash { node, keep };
+    }
+
+    /// Stops a node that has passed its crash point.
+    pub(crate) fn die(
+        &mut self,
+        node: NodeId,
+        keep: Keep,
+        nodes: &mut dyn Nodes,
+        contents: &mut dyn Contents,
+    ) {
+        self.faults[ChoiceKind::Crash as usize].applied += 1;
+        self.died = true;
+        // A node that is dropped in the middle of a call may panic. A dead process would not.
+        let _ = muted(|| guard(node, || nodes.drop_node(node)));
+        self.stop(node, keep, contents);
+    }
+
+    /// Takes everything from a node but its disk. Returns the canonical form of what the crash keeps.
+    fn stop(&mut self, node: NodeId, keep: Keep, contents: &mut dyn Contents) -> Keep {
+        let at = usize::from(node);
+        let mut kept = keep;
+        if let Some(disk) = self.disks[at].as_mut() {
+            kept = disk.crash(keep);
+            if self.watch.trace {
+                disk.tell_crash(|line| self.recorder.effect(line));
+            }
+        }
+        self.enabled.unsynced[at] = 0;
+        if let Some(clock) = &mut self.clock {
+            clock.stop(node);
+        }
+        self.enabled.set_timers(node, 0, 0);
+        self.disconnect(node, contents);
+        self.set_up(node, false);
+        self.touched |= 1 << node;
+        kept
+    }
+}

@@ -1,0 +1,300 @@
+//! Decides when an [`Observer`] follows, and shows it each step.
+
+use super::violations::checker_failed;
+use super::{Environment, StepData, Which};
+use crate::choice::Choice;
+use crate::clients::{Answer, Call, ClientEvent};
+use crate::observe::{Datum, Event, Observer, Step, StepKind, Values, error, error_of, events, kept};
+use crate::panics::guard;
+use crate::report::{Report, Watch};
+use crate::system::Input;
+use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
+use misrule_interpose::CHECKER;
+use misrule_models::NodeId;
+use std::any::Any;
+use std::ops::Range;
+
+/// The state of a world that has an observer, or that ignores the target's checkers.
+pub(crate) struct Observing {
+    pub(super) observer: Option<Box<dyn Observer>>,
+    /// Whether the checker's violations are dropped, and the target's model does not run.
+    is_alone: bool,
+    /// For each lens of the checker and the model, its position among the campaign's lenses. `None` if the
+    /// observer has no lens.
+    positions: Option<Vec<u8>>,
+    /// Whether the observer follows this execution.
+    follows: bool,
+    events: Vec<Event>,
+    /// Step 0 starts all nodes, but the observer sees a step for each. These marks divide it.
+    starts: Vec<Mark>,
+}
+
+/// The numbers of messages and events at the end of a node's first start.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Mark {
+    sent: usize,
+    events: usize,
+}
+
+impl Observing {
+    pub(crate) fn new(
+        observer: Option<Box<dyn Observer>>,
+        is_alone: bool,
+        positions: Option<Vec<u8>>,
+    ) -> Self {
+        Self { observer, is_alone, positions, follows: false, events: Vec::new(), starts: Vec::new() }
+    }
+
+    pub(super) fn follows_under(&self, watch: Watch) -> bool {
+        let makes_keys = watch.keys && self.positions.is_some();
+        self.observer.is_some() && (watch.conformance || makes_keys)
+    }
+
+    /// The observer's state, if it follows.
+    pub(super) fn save(&self) -> Option<Box<dyn Any>> {
+        self.observer.as_ref().filter(|_| self.follows).map(|observer| observer.save())
+    }
+
+    pub(super) fn load(&mut self, saved: &dyn Any) {
+        if let Some(observer) = self.following() {
+            observer.load(saved);
+        }
+    }
+
+    fn following(&mut self) -> Option<&mut dyn Observer> {
+        self.observer.as_deref_mut().filter(|_| self.follows)
+    }
+}
+
+impl Environment {
+    pub(crate) fn is_alone(&self) -> bool {
+        self.observing.as_ref().is_some_and(|observing| observing.is_alone)
+    }
+
+    /// The watch without the model, if this world never runs one.
+    pub(super) fn narrowed(&self, watch: Watch) -> Watch {
+        Watch { model: watch.model && !self.is_alone(), ..watch }
+    }
+
+    /// Decides whether the observer follows the execution that begins.
+    pub(super) fn begin_observing(&mut self) {
+        self.keeps_messages = self.watch.model;
+        self.is_silenced = false;
+        if let Some(observing) = &mut self.observing {
+            observing.follows = observing.follows_under(self.watch);
+            observing.starts.clear();
+            self.keeps_messages |= observing.follows;
+        }
+    }
+
+    /// Call this before a node's code runs.
+    #[inline]
+    pub(super) fn listen_for_events(&self) {
+        if self.observing.as_ref().is_some_and(|observing| observing.follows) {
+            events::listen();
+        }
+    }
+
+    /// Marks the end of a node's first start.
+    pub(super) fn note_start(&mut self, sent: usize) {
+        if let Some(observing) = self.observing.as_mut().filter(|observing| observing.follows) {
+            events::take(&mut observing.events);
+            observing.starts.push(Mark { sent, events: observing.events.len() });
+        }
+    }
+
+    /// Lets the observer follow a step, unless the node failed. It follows even if the checker failed,
+    /// because its verdict decides the failure's cause.
+    #[inline(never)]
+    pub(super) fn observe(
+        &mut self,
+        data: &dyn StepData,
+        node: Option<NodeId>,
+        is_first: bool,
+        node_failed: bool,
+        report: &mut Report,
+    ) {
+        let Some(mut observing) = self.observing.take() else { return };
+        let is_failure = report.violation.as_ref().is_some_and(|violation| error_of(violation).is_none());
+        if observing.is_alone && is_failure && !node_failed {
+            report.violation = None;
+            // A checker that has failed once may be in any state.
+            self.is_silenced = true;
+        }
+        if let Some(positions) = &observing.positions {
+            report.renumber_lenses(positions);
+        }
+        if observing.follows {
+            events::take(&mut observing.events);
+            let lost = events::take_lost();
+            if let Some(text) = events::take_malformed() {
+                report.violation = Some(error(text));
+            } else if !node_failed {
+                let shown = guard(CHECKER, || self.show(&mut observing, data, node, is_first, lost, report));
+                if let Err(unwound) = shown {
+                    checker_failed(*unwound, report);
+                }
+            }
+            observing.events.clear();
+        }
+        self.observing = Some(observing);
+    }
+
+    fn show(
+        &self,
+        observing: &mut Observing,
+        data: &dyn StepData,
+        node: Option<NodeId>,
+        is_first: bool,
+        lost: Option<&'static str>,
+        report: &mut Report,
+    ) {
+        let Observing { observer: Some(observer), events, starts, .. } = observing else { return };
+        let (kind, name) =
+            if is_first { (StepKind::Start, "") } else { self.kind_and_name(data, report.choice) };
+        if is_first {
+            observer.reset();
+        }
+        if let Some(reason) = lost {
+            observer.lose_track(reason);
+        }
+        // Returns whether the observer accepts the step.
+        let mut follow = |node, sent: Range<usize>, events: &[Event]| {
+            let step = Step {
+                number: self.enabled.last().number,
+                kind: if self.died { StepKind::Died } else { kind },
+                during: kind,
+                node,
+                name,
+                nodes: self.vocabulary.nodes,
+                numbering: self.vocabulary.numbering(),
+                up: self.enabled.up,
+                events,
+                values: &Shown { env: self, data, node, sent },
+            };
+            let keys = self.watch.keys.then_some(&mut report.keys);
+            let Err(violation) = observer.step(&step, keys) else { return true };
+            report.violation.get_or_insert(violation);
+            false
+        };
+        if let Some(node) = node {
+            follow(node, 0..data.sent(), events);
+        }
+        let mut before = Mark::default();
+        for (node, after) in (0..).zip(starts.drain(..)) {
+            // A start that sent and emitted nothing is already part of the specification's initial state.
+            if after != before && !follow(node, before.sent..after.sent, &events[before.events..after.events])
+            {
+                break;
+            }
+            before = after;
+        }
+    }
+
+    fn kind_and_name(&self, data: &dyn StepData, choice: Choice) -> (StepKind, &'static str) {
+        let Vocabulary { timers, locals, operations, .. } = &self.vocabulary;
+        let (kind, name) = match data.input() {
+            // Two open kinds may share a number, and their name then depends on what this process has seen.
+            Some(Input::Message { .. }) if self.vocabulary.open_kinds => {
+                (StepKind::Deliver, data.message_datum(Which::Got).tag().map(kept))
+            }
+            Some(Input::Message { .. }) => {
+                (StepKind::Deliver, self.vocabulary.kind_name(data.kind(Which::Got)))
+            }
+            Some(Input::Timer(timer)) => (StepKind::Timer, timers.get(usize::from(timer)).copied()),
+            Some(Input::Local(step)) => (StepKind::Local, locals.get(usize::from(step)).copied()),
+            Some(Input::Request { operation, .. }) => {
+                (StepKind::Request, operations.get(usize::from(operation)).map(|operation| operation.name))
+            }
+            None if matches!(choice, Choice::Restart { .. }) => (StepKind::Restart, None),
+            None => (StepKind::Crash, None),
+        };
+        (kind, name.unwrap_or_default())
+    }
+
+    /// Lets the observer make the checks that it has put off.
+    pub(crate) fn conclude_observing(&mut self, report: &mut Report) {
+        let Some(observer) = self.observing.as_mut().and_then(|observing| observing.following()) else {
+            return;
+        };
+        match guard(CHECKER, || observer.conclude()) {
+            Ok(Ok(())) => {}
+            Ok(Err(violation)) => {
+                report.violation.get_or_insert(violation);
+            }
+            Err(unwound) => checker_failed(*unwound, report),
+        }
+    }
+}
+
+/// The values of one node's step.
+struct Shown<'a> {
+    env: &'a Environment,
+    data: &'a dyn StepData,
+    node: NodeId,
+    /// The indices of the messages that this node sent.
+    sent: Range<usize>,
+}
+
+impl Shown<'_> {
+    fn message(&self, which: Which, from: NodeId, to: NodeId) -> Datum {
+        let kind = self.env.vocabulary.kind_name(self.data.kind(which)).unwrap_or_default();
+        self.data.message_datum(which).into_message(kind, from, to)
+    }
+}
+
+impl Values for Shown<'_> {
+    fn got(&self) -> Datum {
+        match self.data.input() {
+            Some(Input::Message { from, .. }) => self.message(Which::Got, from, self.node),
+            Some(Input::Request { operation, argument, call, retry }) => {
+                let operation = self.env.vocabulary.operations[usize::from(operation)];
+                let fields = of_call(operation.name, arguments(operation.argument, argument), call);
+                Datum::record(fields.into_iter().chain([("retry", retry.into())]))
+            }
+            _ => Datum::record([("tag", "".into())]),
+        }
+    }
+
+    fn sent(&self) -> Datum {
+        let message = |at| self.message(Which::Sent(at), self.node, self.data.receiver(at));
+        Datum::sequence(self.sent.clone().map(message))
+    }
+
+    fn answers(&self) -> Datum {
+        Datum::sequence(self.env.clients.events.iter().filter_map(|event| {
+            let ClientEvent::Answered { call, answer } = *event else { return None };
+            let (tag, args) = match answer {
+                Answer::Nothing => ("Nothing", Vec::new()),
+                Answer::Bool(value) => ("Bool", vec![value.into()]),
+                Answer::Number(value) => ("Number", vec![value.into()]),
+                Answer::Failed => ("Failed", Vec::new()),
+            };
+            Some(Datum::record(of_call(tag, args, Some(call))))
+        }))
+    }
+
+    fn view(&self, node: NodeId) -> Datum {
+        self.data.view_datum(node)
+    }
+}
+
+/// The fields of a request or an answer. Client and call are 0 if no client waits.
+fn of_call(tag: &'static str, args: Vec<Datum>, call: Option<Call>) -> [(&'static str, Datum); 4] {
+    let client = call.map_or(0, |call| u32::from(call.client()) + 1);
+    let number = call.map_or(0, Call::number);
+    [("tag", tag.into()), ("args", Datum::Sequence(args)), ("client", client.into()), ("call", number.into())]
+}
+
+/// The numbers that a schedule shows after the operation.
+fn arguments(kind: Argument, argument: u32) -> Vec<Datum> {
+    let Keyed { key, from, value } = Keyed::of(argument);
+    match kind {
+        Argument::None => Vec::new(),
+        Argument::Fresh | Argument::Below(_) => vec![argument.into()],
+        Argument::Peer => vec![(argument + 1).into()],
+        Argument::Keyed { values: KeyedValues::None, .. } => vec![key.into()],
+        Argument::Keyed { values: KeyedValues::Fresh, .. } => vec![key.into(), value.into()],
+        Argument::Keyed { values: KeyedValues::FromTo, .. } => vec![key.into(), from.into(), value.into()],
+    }
+}

@@ -1,0 +1,75 @@
+//! The environment's part of a snapshot.
+
+use super::Environment;
+use super::clients::Clients;
+use crate::clock::Clock;
+use crate::context::{Draws, Turn};
+use crate::disk::Disk;
+use crate::enabled::Enabled;
+use crate::report::Watch;
+use std::any::Any;
+
+/// The environment between two steps of one execution.
+pub(crate) struct SavedEnvironment {
+    watch: Watch,
+    disks: Vec<Option<Box<Disk>>>,
+    draws: Draws,
+    clients: Clients,
+    enabled: Enabled,
+    clock: Option<Box<Clock>>,
+    /// The goals that the execution has reached.
+    goals: Vec<u64>,
+    /// `None` unless an observer followed the execution.
+    observer: Option<Box<dyn Any>>,
+    is_silenced: bool,
+}
+
+impl Environment {
+    pub(crate) fn can_save(&self) -> bool {
+        let is_ending = self.recovery.is_some() || self.is_full;
+        // A snapshot holds neither the recorder nor the target's thread-locals. A target that asked for
+        // entropy or the time may have filled those.
+        !is_ending && !self.watch.trace && !misrule_interpose::has_answered()
+    }
+
+    pub(crate) fn save(&self, turn: &Turn) -> SavedEnvironment {
+        SavedEnvironment {
+            observer: self.observing.as_ref().and_then(|observing| observing.save()),
+            is_silenced: self.is_silenced,
+            watch: self.watch,
+            disks: self.disks.clone(),
+            draws: turn.draws.clone(),
+            clients: self.clients.clone(),
+            enabled: self.enabled.clone(),
+            clock: self.clock.clone(),
+            goals: self.goals.reached.clone(),
+        }
+    }
+
+    /// Whether the snapshot has all that `watch` needs. A model, lens, observer or trace cannot join in the
+    /// middle of an execution.
+    pub(crate) fn can_load(&self, saved: &SavedEnvironment, watch: Watch) -> bool {
+        let watch = self.narrowed(watch);
+        let follows = self.observing.as_ref().is_some_and(|observing| observing.follows_under(watch));
+        let lacks_model = watch.model && !saved.watch.model;
+        let lacks_keys = watch.keys && !saved.watch.keys;
+        let lacks_observer = follows && saved.observer.is_none();
+        !(watch.trace || lacks_model || lacks_keys || lacks_observer)
+    }
+
+    /// Copies into the existing buffers. Call [`end_execution`](Self::end_execution) first.
+    pub(crate) fn load(&mut self, saved: &SavedEnvironment, turn: &mut Turn) {
+        debug_assert!(self.recovery.is_none() && !self.is_full, "the last execution has ended");
+        self.disks.clone_from(&saved.disks);
+        turn.draws.clone_from(&saved.draws);
+        misrule_interpose::seed(saved.draws.seed);
+        self.clients.copy_from(&saved.clients);
+        self.enabled.clone_from(&saved.enabled);
+        self.clock.clone_from(&saved.clock);
+        self.goals.reached.clone_from(&saved.goals);
+        self.is_silenced = saved.is_silenced;
+        if let (Some(observing), Some(saved)) = (&mut self.observing, &saved.observer) {
+            observing.load(&**saved);
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Hides the target's types behind the traits that the environment calls.
+
+use super::Beside;
+use crate::checker::Checker;
+use crate::enabled::Enabled;
+use crate::environment::{Progress, StepData, Which};
+use crate::observe::Datum;
+use crate::recovery::{Direction, Recovering, Recovers};
+use crate::system::{Input, System};
+use misrule_models::{Fields, NodeId};
+use std::fmt::Display;
+
+/// The target's values at the end of a step.
+pub(super) struct Finished<'a, S: System, J> {
+    pub(super) system: &'a S,
+    pub(super) checker: &'a J,
+    pub(super) model: Option<&'a Beside<S>>,
+    pub(super) views: &'a [S::View],
+    pub(super) input: Option<&'a Input<S::Message>>,
+    pub(super) sends: &'a [(NodeId, S::Message)],
+}
+
+impl<S: System, J> Finished<'_, S, J> {
+    fn message(&self, which: Which) -> &S::Message {
+        match (which, self.input) {
+            (Which::Sent(at), _) => &self.sends[at].1,
+            (Which::Got, Some(Input::Message { message, .. })) => message,
+            (Which::Got, _) => unreachable!("the environment looks at the input first"),
+        }
+    }
+}
+
+impl<S: System, J: Checker<S>> StepData for Finished<'_, S, J> {
+    fn input(&self) -> Option<Input<()>> {
+        Some(match *self.input? {
+            Input::Message { from, .. } => Input::Message { from, message: () },
+            Input::Timer(timer) => Input::Timer(timer),
+            Input::Local(step) => Input::Local(step),
+            Input::Request { operation, argument, call, retry } => {
+                Input::Request { operation, argument, call, retry }
+            }
+        })
+    }
+
+    fn sent(&self) -> usize {
+        self.sends.len()
+    }
+
+    fn receiver(&self, at: usize) -> NodeId {
+        self.sends[at].0
+    }
+
+    fn kind(&self, which: Which) -> u8 {
+        self.system.kind(self.message(which))
+    }
+
+    fn message_datum(&self, which: Which) -> Datum {
+        self.system.message_datum(self.message(which))
+    }
+
+    fn view_datum(&self, node: NodeId) -> Datum {
+        self.system.view_datum(&self.views[usize::from(node)])
+    }
+
+    fn view_fields(&self, node: NodeId, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        self.views[usize::from(node)].fields(visit);
+    }
+
+    fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        match self.model {
+            Some(model) => model.follower.model_fields(visit),
+            None => self.checker.model_fields(visit),
+        }
+    }
+}
+
+/// A checker's recovery rules, and the state that they apply to.
+pub(super) struct Asked<'a, S: System> {
+    pub(super) recovers: &'a dyn Recovers<S>,
+    pub(super) now: Recovering<'a, S>,
+}
+
+impl<S: System> Progress for Asked<'_, S> {
+    fn progressed(&self) -> bool {
+        self.recovers.progressed(&self.now)
+    }
+
+    fn waits_for(&self, node: NodeId) -> String {
+        self.recovers.waits_for(&self.now, node)
+    }
+
+    fn remaining(&self) -> Option<u64> {
+        self.recovers.remaining(&self.now)
+    }
+
+    fn stopped(&self, node: NodeId) -> bool {
+        self.recovers.stopped(&self.now, node)
+    }
+
+    fn direct(&self, enabled: &Enabled) -> Option<Direction> {
+        self.recovers.direct(&self.now, enabled)
+    }
+}
