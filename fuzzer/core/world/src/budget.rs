@@ -1,15 +1,10 @@
-//! Step budgets: a target that loops over messages or disk operations inside one step is unwound and
-//! becomes a failure. A loop that calls nothing of ours cannot be stopped from inside the process.
+//! The limits of one step.
+//!
+//! A target that sends messages or uses its disk in an endless loop is unwound, and that is a failure. A loop
+//! that calls nothing of ours cannot be stopped from inside the process.
 
-use crate::panics;
-use crate::report::Effect;
-use std::panic::resume_unwind;
-
-impl Effect {
-    /// The effect of every choice once a disk has outgrown the simulator. The execution is over, and undecided.
-    pub const DISK_FULL: Self =
-        Self::Skipped("a node's files have grown beyond the 128 MiB that misrule simulates");
-}
+/// The most messages that a node may send in one call. More is a failure.
+pub const SENDS_MAX: usize = 10_000;
 
 /// Which budget a step exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,11 +22,4 @@ impl Budget {
             Self::DiskBytes => "disk-bytes-per-node",
         }
     }
-}
-
-/// Unwinds out of the target without running the panic hook; the world turns it into a violation. If the target
-/// catches the unwinding, as tokio does, [`panics::caught_panic`] still reports it.
-pub(crate) fn exceed(budget: Budget) -> ! {
-    panics::record("misrule's limit per step", budget.property());
-    resume_unwind(Box::new(budget))
 }

@@ -1,7 +1,7 @@
 //! Choices: the atomic decisions of an execution.
 
-use crate::disk::DiskOutcome;
 use crate::keep::Keep;
+use crate::outcome::DiskOutcome;
 use Role::{Environment, Fault, Protocol, Undoes};
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};

@@ -5,71 +5,13 @@
 //! happened: it moves when a timer fires, to the beginning of the timer's window. A timer must not fire where another
 //! one, or a message with a bounded delay, would come too late then.
 
+use crate::bit_set::bits;
 use crate::choice::MessageId;
-use crate::enabled::{Enabled, bits};
+use crate::contract::ClockContract;
+use crate::enabled::Enabled;
 use crate::vocabulary::TIMERS_MAX;
 use misrule_models::NodeId;
 use std::fmt;
-
-/// What the environment promises about time. Text form: `clock=within-10%,delay=5,jumps=50`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ClockContract {
-    /// By how many percent a node's clock may run too fast or too slow, 0 to 90. `None` where timers are free: they
-    /// fire at any time and in any order.
-    pub within: Option<u8>,
-    /// Ticks within which a message is delivered that can be, 1 to 1,000,000; `None` for any time.
-    pub delay: Option<u32>,
-    /// By how many ticks a node's clock may jump at once, forward or back, 0 to 1,000,000.
-    pub jumps: u32,
-}
-
-/// Words of contracts.
-pub(crate) const WORDS: [(&str, &str); 4] = [
-    ("clock=free", "timers fire at any time and in any order (the default)"),
-    ("clock=within-0..90%", "timers fire in the order of time; clocks run at most N % too fast or too slow"),
-    ("delay=1..1000000", "with such a clock: messages arrive within N ticks"),
-    ("jumps=0..1000000", "with such a clock: it may jump by at most N ticks at once, forward or back"),
-];
-
-impl ClockContract {
-    /// Puts a word over the contract; `None` when it is not one of these. Naming the clock also resets delay and jumps.
-    pub(crate) fn put(&mut self, word: &str) -> Option<()> {
-        if word == "clock=free" {
-            *self = Self::default();
-        } else if let Some(percent) = word.strip_prefix("clock=within-") {
-            let within = Some(number(percent.strip_suffix('%')?, 0, 90)? as u8);
-            *self = Self { within, ..Self::default() };
-        } else if let Some(ticks) = word.strip_prefix("jumps=") {
-            self.jumps = number(ticks, 0, 1_000_000)?;
-        } else {
-            self.delay = Some(number(word.strip_prefix("delay=")?, 1, 1_000_000)?);
-        }
-        Some(())
-    }
-
-    /// Why the fields cannot hold together.
-    pub(crate) fn contradiction(&self) -> Option<&'static str> {
-        let lacks = (self.delay.is_some() || self.jumps > 0) && self.within.is_none();
-        lacks.then_some("`delay` and `jumps` count ticks, and with `clock=free` there are none")
-    }
-}
-
-impl fmt::Display for ClockContract {
-    /// The words with a comma in front of each; nothing where timers are free.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(percent) = self.within {
-            write!(f, ",clock=within-{percent}%")?;
-        }
-        if let Some(delay) = self.delay {
-            write!(f, ",delay={delay}")?;
-        }
-        if self.jumps > 0 { write!(f, ",jumps={}", self.jumps) } else { Ok(()) }
-    }
-}
-
-fn number(text: &str, min: u32, max: u32) -> Option<u32> {
-    text.parse().ok().filter(|number| (min..=max).contains(number))
-}
 
 /// Units of time in a tick: integers fine enough for parts of ticks.
 const TICK: u64 = 1_000_000;

@@ -1,16 +1,14 @@
 //! What a node can do during one call: send, answer, set timers and draw.
 
-use crate::budget::{self, Budget};
+use crate::budget::{Budget, SENDS_MAX};
 use crate::clients::{Answer, Call};
 use crate::contract::Contract;
 use crate::disk::{self, DiskHandle};
+use crate::panics;
 use crate::rng::mix;
 use crate::slab::Slab;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
-
-/// The most messages that a node may send in one call. More is a failure.
-pub const SENDS_MAX: usize = 10_000;
 
 /// A node's access to the world during one call.
 #[derive(Debug)]
@@ -81,7 +79,7 @@ impl<M> Context<M> {
             return;
         }
         if self.turn.outbox.len() >= SENDS_MAX {
-            budget::exceed(Budget::Sends);
+            panics::exceed(Budget::Sends);
         }
         let number = self.contents.insert(message);
         self.turn.outbox.push((to, number));
@@ -161,7 +159,7 @@ impl Turn {
             return;
         }
         if self.answers.len() >= SENDS_MAX {
-            budget::exceed(Budget::Sends);
+            panics::exceed(Budget::Sends);
         }
         self.answers.push((call, answer));
     }

@@ -1,11 +1,13 @@
 //! Contracts: what the environment promises to a target.
 
+mod clock;
+
 use crate::choice::ChoiceKind;
-use crate::clock::{self, ClockContract};
 use crate::renamed;
 use crate::spelling::plain;
 use crate::storage::{self, DiskPreset, StorageContract};
 use crate::vocabulary::nearest;
+pub use clock::ClockContract;
 use std::fmt;
 
 /// What the environment promises: links, disk and time. Text form: `fifo+loss,explicit-sync,capacity=48`.

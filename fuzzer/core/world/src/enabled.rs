@@ -1,11 +1,12 @@
 //! The enabled choices: what can be chosen now, as counts and bit sets kept up to date.
 
+use crate::bit_set::nth_bit;
 use crate::choice::Choice;
 use crate::clients::NO_CLIENT;
 use crate::contract::Contract;
-use crate::disk::DiskOutcome;
 use crate::last_step::LastStep;
 use crate::links::Links;
+use crate::outcome::DiskOutcome;
 use crate::vocabulary::{Argument, Keyed, Vocabulary};
 use misrule_models::NodeId;
 
@@ -371,22 +372,4 @@ fn replace(set: &mut u32, with: u32, sum: &mut u32) {
         differ ^= bit;
     }
     *set = with;
-}
-
-/// The positions of the bits of a set, in order.
-pub fn bits(set: impl Into<u64>) -> impl Iterator<Item = u8> {
-    let mut set = set.into();
-    std::iter::from_fn(move || {
-        let bit = (set != 0).then(|| set.trailing_zeros() as u8)?;
-        set &= set - 1;
-        Some(bit)
-    })
-}
-
-/// The position of the `number`-th set bit, counted from 0.
-pub fn nth_bit(mut bits: u64, number: u32) -> Option<u8> {
-    for _ in 0..number {
-        bits &= bits.wrapping_sub(1);
-    }
-    if bits == 0 { None } else { Some(bits.trailing_zeros() as u8) }
 }

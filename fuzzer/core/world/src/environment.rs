@@ -16,6 +16,7 @@ mod check;
 mod choices;
 mod clients;
 mod disks;
+mod goals;
 mod messages;
 mod observing;
 mod recover;
@@ -26,7 +27,6 @@ mod time;
 mod violations;
 
 use crate::budget::Budget;
-use crate::checker::Tally;
 use crate::choice::ChoiceKind;
 use crate::clients::CLIENTS_MAX;
 use crate::clock::Clock;
@@ -41,9 +41,10 @@ use crate::report::{Report, Watch};
 use crate::run::{About, FaultCount};
 use crate::slab::Slab;
 use crate::system::Input;
+use crate::tally::Tally;
 use crate::trace::Recorder;
 use crate::vocabulary::Vocabulary;
-use crate::{goals, log};
+use crate::{log, step_goals};
 pub(crate) use calls::guard_start;
 pub(crate) use choices::Next;
 use clients::Clients;
@@ -273,7 +274,7 @@ impl Environment {
     #[inline]
     fn begin_step(&mut self, report: &mut Report) {
         self.threads.step();
-        goals::step::begin();
+        step_goals::begin();
         report.keys.clear();
         report.sent.clear();
         report.sent_at = None;

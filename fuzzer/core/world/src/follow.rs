@@ -1,11 +1,12 @@
 //! Joins a model to a world: a mapping turns steps into actions, and the model follows.
 
-use crate::checker::{Checker, Seen, Tally};
+use crate::checker::{Checker, Seen};
 use crate::choice::Choice;
 use crate::predicates::ModelCells;
 use crate::report::{Report, Violation};
+use crate::setup::{Setup, SetupError};
 use crate::system::System;
-use crate::target::{Setup, SetupError};
+use crate::tally::Tally;
 use misrule_models::predicates::{PredicateName, StepFacts, Tracker};
 use misrule_models::{Event, Fields, Key, Kind, LensSet, Model, NodeId, Position, Replicas, Walk, Walked};
 use std::any::Any;
@@ -396,7 +397,7 @@ impl<S: System, M: Mapping<S>> Follower<S, M> {
                 Kind::Sometimes => {
                     if !self.seen_now[sometimes] && (property.holds)(self.walk.model(), state) {
                         self.seen_now[sometimes] = true;
-                        crate::goals::model_reaches(property.name);
+                        crate::step_goals::model_reaches(property.name);
                         self.tally.sometimes[sometimes].1 += 1;
                     }
                     sometimes += 1;

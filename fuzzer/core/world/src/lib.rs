@@ -4,6 +4,7 @@
 //! An adapter implements [`System`] (the implementation under test) and [`Checker`] (checkers, model, lenses),
 //! and packs both with [`target`]. The engine drives the result through the erased trait [`Run`].
 
+mod bit_set;
 mod budget;
 #[doc(hidden)]
 pub mod cancel;
@@ -31,6 +32,7 @@ pub mod log;
 mod names;
 mod numbering;
 pub mod observe;
+mod outcome;
 mod panics;
 mod predicates;
 mod profile;
@@ -42,10 +44,13 @@ mod rng;
 mod run;
 mod schedule;
 mod settings;
+mod setup;
 mod slab;
 mod spelling;
+mod step_goals;
 mod storage;
 mod system;
+mod tally;
 mod target;
 pub mod text;
 mod trace;
@@ -53,17 +58,17 @@ mod traffic;
 mod vocabulary;
 mod world;
 
-pub use checker::{Checker, Repeats, Seen, Tally};
+pub use bit_set::{bits, nth_bit};
+pub use budget::SENDS_MAX;
+pub use checker::{Checker, Seen};
 pub use choice::{Choice, ChoiceKind, MessageId, On, Role, Row, When};
 pub use clients::{Answer, CLIENTS_MAX, Call, CallCounts, ClientEvent, NO_CLIENT};
-pub use clock::ClockContract;
-pub use context::{Context, SENDS_MAX};
-pub use contract::{Contract, ContractError, LinkOrder};
+pub use context::Context;
+pub use contract::{ClockContract, Contract, ContractError, LinkOrder};
 pub use disk::{
-    CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome,
-    OPERATIONS_MAX,
+    CrashState, CrashStates, DISK_BYTES_MAX, DiskError, DiskFile, DiskHandle, DiskOperation, OPERATIONS_MAX,
 };
-pub use enabled::{Enabled, Totals, bits, nth_bit};
+pub use enabled::{Enabled, Totals};
 pub use follow::{CRASH_POINT, Followed, Follower, Mapping, differ};
 #[doc(hidden)]
 pub use former::*;
@@ -78,6 +83,7 @@ pub use misrule_models::{FacetId, Fields, Key, NodeId};
 pub use numbering::Numbering;
 #[doc(hidden)]
 pub use observe::unsupported;
+pub use outcome::DiskOutcome;
 pub use panics::caught_panic;
 pub use profile::{FaultKind, FaultProfile, FaultWeights};
 pub use recovery::{CORE_NODES_MAX, Core, Direction, Recovering, Recovers, Recovery, Standing, whole_core};
@@ -88,12 +94,14 @@ pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedu
 #[doc(hidden)]
 pub use settings::TOKIO_RULES;
 pub use settings::{Setting, SettingError, SettingKind, Settings};
+pub use setup::{Setup, SetupError};
 pub use storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,
 };
 pub use system::{BootError, Input, System};
-pub use target::{Control, MakeModel, Setup, SetupError, Target, target};
+pub use tally::{Repeats, Tally};
+pub use target::{Control, MakeModel, Target, target};
 pub use trace::TraceHash;
 #[doc(hidden)]
 pub use traffic::{Requests, Traffic};

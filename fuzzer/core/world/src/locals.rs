@@ -1,7 +1,7 @@
 //! Moves a step to another thread of the same node.
 
 use crate::disk::{self, Disk};
-use crate::{goals, log, observe, panics};
+use crate::{log, observe, panics, step_goals};
 
 /// What a step keeps in thread-locals: the disk, log lines, panics, goals and events.
 #[derive(Default)]
@@ -9,7 +9,7 @@ pub struct Locals {
     disk: Option<Box<Disk>>,
     log: Option<Vec<String>>,
     panics: panics::Locals,
-    goals: goals::step::Locals,
+    goals: step_goals::Locals,
     events: observe::events::Locals,
 }
 

@@ -1,6 +1,6 @@
 //! The numbers that nodes have in text.
 
-use crate::enabled::bits;
+use crate::bit_set::bits;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 

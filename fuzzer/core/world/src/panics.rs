@@ -5,7 +5,7 @@ use misrule_interpose::{inside, normalized};
 use misrule_models::NodeId;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
@@ -105,7 +105,15 @@ pub(crate) fn is_inside() -> bool {
     INSIDE.get()
 }
 
-pub(crate) fn record(place: &str, message: &str) {
+/// Unwinds out of the target without running the panic hook. The world turns that into a violation. If the
+/// target catches it, as tokio does, [`caught_panic`] still reports it.
+#[cold]
+pub(crate) fn exceed(budget: Budget) -> ! {
+    record("misrule's limit per step", budget.property());
+    resume_unwind(Box::new(budget))
+}
+
+fn record(place: &str, message: &str) {
     LAST.set(Some(Place { place: place.to_owned(), message: message.to_owned() }));
 }
 

@@ -4,8 +4,8 @@ use crate::checker::Seen;
 use crate::choice::Choice;
 use crate::clients::{Answer, ClientEvent};
 use crate::report::Report;
+use crate::setup::SetupError;
 use crate::system::System;
-use crate::target::SetupError;
 use misrule_models::predicates::{BRANCHES, Granularity, PredicateName, StepFacts, Tracker};
 use misrule_models::{Key, Model, NodeId, Predicates, Replicas, model_lens_name};
 

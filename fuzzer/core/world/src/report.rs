@@ -63,6 +63,12 @@ pub enum Effect {
     Skipped(&'static str),
 }
 
+impl Effect {
+    /// The effect of every choice once a disk has outgrown the simulator. The execution ends undecided.
+    pub const DISK_FULL: Self =
+        Self::Skipped("a node's files have grown beyond the 128 MiB that misrule simulates");
+}
+
 /// A failed checker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {

@@ -1,6 +1,6 @@
 //! The generator of everything random: seeded, integers only.
 
-use crate::enabled::nth_bit;
+use crate::bit_set::nth_bit;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use rand_xoshiro::rand_core::{Rng as _, SeedableRng};
 use serde::{Deserialize, Serialize};

@@ -1,12 +1,12 @@
 //! The erased boundary: what the engine knows of a target.
 
-use crate::checker::Tally;
 use crate::choice::{Choice, ChoiceKind};
 use crate::clients::CallCounts;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
 use crate::recovery::{Direction, Recovery, Standing};
 use crate::report::{Report, Violation, Watch};
+use crate::tally::Tally;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};

@@ -4,7 +4,7 @@
 //! what a crash may leave; Rebello et al., "Can Applications Recover from fsync Violations?" (2020), for failed
 //! syncs; `SQLite`'s documentation for powersafe overwrite.
 
-use crate::disk::DiskOutcome;
+use crate::outcome::DiskOutcome;
 use std::fmt;
 
 /// What a disk promises. The preset is where the fields come from; words put over it change single fields.

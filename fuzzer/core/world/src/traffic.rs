@@ -1,7 +1,7 @@
 //! What nodes that are processes count of their protocol. It travels in a [`Tally`], under names that end in `@traffic`.
 
-use crate::checker::Tally;
 use crate::names::kept;
+use crate::tally::Tally;
 
 const MARK: &str = "@traffic";
 

@@ -1,7 +1,8 @@
 //! What choices have decided about a node's next call: outcomes of its disk operations, and a crash point.
 
-use super::outcome::{Class, DiskOutcome};
+use super::class::Class;
 use crate::keep::Keep;
+use crate::outcome::DiskOutcome;
 
 /// Outcomes that may wait for one call.
 pub(crate) const OUTCOMES_MAX: usize = 16;

@@ -1,10 +1,14 @@
 //! Byte files as a target uses them.
 
-use super::files::{Files, Landing, Op, OpKind, Place, block_off};
-use super::outcome::{Class, DiskError, DiskOutcome};
+use super::class::Class;
+use super::error::DiskError;
+use super::files::{Files, Landing, Place, block_off};
+use super::op::{Op, OpKind};
 use super::units::{Group, Unit, What};
 use super::{Disk, DiskHandle, DiskOperation, operate};
-use crate::budget::{self, Budget};
+use crate::budget::Budget;
+use crate::outcome::DiskOutcome;
+use crate::panics;
 
 /// A file on a node's disk: a `Copy` value without content, good until the file is gone or the node starts again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -318,7 +322,7 @@ fn copy(content: &[u8], offset: usize, out: &mut [u8]) -> usize {
 /// Unwinds a node whose files would grow by more than one step allows.
 fn within_quota(disk: &Disk, more: usize) {
     if disk.files.bytes().saturating_add(more) > disk.quota {
-        budget::exceed(Budget::DiskBytes);
+        panics::exceed(Budget::DiskBytes);
     }
 }
 

@@ -4,7 +4,8 @@
 //! what the node sees at once and waits in `ops` until a sync applies it to what is durable. There is one
 //! directory. A file without a name, whose removal is durable, is gone, unless it is held.
 
-use super::outcome::DiskError;
+use super::error::DiskError;
+use super::op::{Op, OpKind};
 use super::units::{Unit, What};
 use crate::rng::mix;
 use crate::storage::{Completion, Namespace, StorageContract, TearMode};
@@ -66,37 +67,6 @@ struct Inode {
 }
 
 crate::clone_in_place!(Inode { cached, durable, generation, is_held });
-
-/// An operation that is not durable.
-#[derive(Clone, Debug)]
-pub(super) struct Op {
-    /// Its number among the operations of the disk.
-    pub(super) number: u64,
-    pub(super) units: usize,
-    pub(super) inode: u32,
-    pub(super) kind: OpKind,
-}
-
-/// What a pending operation does.
-#[derive(Clone, Debug)]
-pub(super) enum OpKind {
-    /// Writes at a place so many bytes, which stand in the buffer of pending bytes.
-    Write { offset: usize, from: usize, len: usize },
-    /// Cuts or extends with zeros.
-    SetLen(usize),
-    /// Enters a name.
-    Create(String),
-    /// Takes a name away and enters another in one.
-    Rename(String, String),
-    /// Takes a name away.
-    Remove(String),
-}
-
-impl Op {
-    pub(super) fn is_name(&self) -> bool {
-        matches!(self.kind, OpKind::Create(_) | OpKind::Rename(..) | OpKind::Remove(_))
-    }
-}
 
 /// Where a write goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

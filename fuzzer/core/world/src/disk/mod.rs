@@ -5,11 +5,13 @@
 //! `Send + Sync + 'static`. What an operation has completed is visible at once and durable only once it was
 //! synced; [`files`] and [`log`] keep what is pending, [`units`] says what a crash may do with it.
 
+mod class;
+mod error;
 mod faults;
 mod file;
 mod files;
 mod log;
-mod outcome;
+mod op;
 mod states;
 mod tree;
 mod units;
@@ -17,20 +19,22 @@ mod units;
 #[cfg(test)]
 mod tests;
 
-use crate::budget::{self, Budget};
+use crate::budget::Budget;
 use crate::keep::Keep;
+use crate::outcome::DiskOutcome;
+use crate::panics;
 use crate::storage::{Completion, StorageContract, Survive};
+use class::Class;
 use faults::Faults;
 use files::Files;
 use log::Log;
-use outcome::Class;
 use std::cell::RefCell;
 use std::panic::resume_unwind;
 use units::{Group, Unit, What, survivors};
 
+pub use error::DiskError;
 pub use file::DiskFile;
 pub use files::DISK_BYTES_MAX;
-pub use outcome::{DiskError, DiskOutcome};
 pub use states::{CrashState, CrashStates};
 
 /// Disk operations that one call into a node may do before the step budget is exceeded.
@@ -251,7 +255,7 @@ fn operate<R>(
         let spent = disk.count > OPERATIONS_MAX;
         if spent || disk.files.bytes() > disk.quota {
             drop(current);
-            budget::exceed(if spent { Budget::DiskOperations } else { Budget::DiskBytes });
+            panics::exceed(if spent { Budget::DiskOperations } else { Budget::DiskBytes });
         }
         if !disk.faults.is_armed() {
             return act(disk, None);
@@ -305,6 +309,13 @@ impl Disk {
 
     fn keeps_all(&self) -> bool {
         self.contract.completion == Completion::Sync
+    }
+
+    /// The units that a crash now may lose, in the order of their operations.
+    fn units(&self) -> Vec<Unit> {
+        let units = Unit::list(&self.log, self.files.ops(), &self.contract);
+        debug_assert_eq!(units.len(), self.pending(), "schedules name units by this count");
+        units
     }
 
     /// Records an operation without files.
@@ -424,7 +435,7 @@ impl Disk {
             self.kept.clear();
             return if kept > usize::from(u16::MAX) { keep } else { Keep::prefix(kept as u16) };
         }
-        let units = Unit::list(&self.log, &self.files, &self.contract);
+        let units = self.units();
         survivors(&units, keep, &self.contract, &mut self.kept);
         let records = units.iter().zip(&self.kept).filter(|(unit, kept)| unit.group == Group::Log && **kept);
         self.crashed = Some(records.count());
@@ -436,7 +447,7 @@ impl Disk {
     pub(crate) fn recover(&mut self) {
         let Some(records) = self.crashed.take() else { return };
         if self.files.is_used() {
-            let units = Unit::list(&self.log, &self.files, &self.contract);
+            let units = self.units();
             self.files.recover(&units, &self.kept, &self.contract);
         }
         self.log.recover(records);
@@ -452,7 +463,7 @@ impl Disk {
             }
             return;
         }
-        let units = Unit::list(&self.log, &self.files, &self.contract);
+        let units = self.units();
         let blocks = |(unit, _): &(&Unit, &bool)| !matches!(unit.what, What::Garbage { .. });
         let (all, kept) = (units.iter().zip(&self.kept), |(_, kept): &(&Unit, &bool)| **kept);
         let count = all.clone().filter(blocks).count();

@@ -43,7 +43,7 @@ impl Disk {
     /// The states that a crash may leave now, or, on a crashed disk, could have left. At most `limit` sets of
     /// units are gone through.
     pub(crate) fn crash_states(&self, limit: usize) -> CrashStates {
-        let units = Unit::list(&self.log, &self.files, &self.contract);
+        let units = self.units();
         let found = CrashStates { units: units.len(), complete: true, ..CrashStates::default() };
         let mut search =
             Search { disk: self, units: &units, limit, found, kept: Vec::new(), images: BTreeSet::new() };

@@ -1,7 +1,8 @@
 //! What a file system with directories needs of the disk, whose own names are flat. For misrule's other crates.
 
-use super::files::{Op, OpKind};
-use super::outcome::{Class, DiskError};
+use super::class::Class;
+use super::error::DiskError;
+use super::op::{Op, OpKind};
 use super::{CURRENT, DiskFile, DiskHandle, DiskOperation, operate};
 use crate::storage::Namespace;
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! Units: what a crash keeps or loses one by one, in issue order, and which sets of them the contract permits.
 
-use super::files::{Files, Op, OpKind};
 use super::log::Log;
+use super::op::{Op, OpKind};
 use crate::keep::Keep;
 use crate::storage::{
     Collateral, Completion, Grid, Namespace, StorageContract, Survive, Tear, TearMode, WriteOrder,
@@ -76,11 +76,12 @@ impl Unit {
     }
 
     /// The pending units of a disk.
-    pub(super) fn list(log: &Log, files: &Files, contract: &StorageContract) -> Vec<Self> {
-        let mut units = Vec::with_capacity(log.pending() + files.units);
+    pub(super) fn list(log: &Log, ops: &[Op], contract: &StorageContract) -> Vec<Self> {
+        let in_files: usize = ops.iter().map(|op| op.units).sum();
+        let mut units = Vec::with_capacity(log.pending() + in_files);
         let mut records = log.numbers().peekable();
         let record = |number| Self { number, index: None, group: Group::Log, what: What::Whole };
-        for (index, op) in files.ops().iter().enumerate() {
+        for (index, op) in ops.iter().enumerate() {
             while let Some(number) = records.next_if(|number| *number < op.number) {
                 units.push(record(number));
             }

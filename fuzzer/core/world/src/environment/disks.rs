@@ -4,11 +4,12 @@ use super::violations::panic_violation;
 use super::{Contents, Environment, Nodes};
 use crate::choice::{Choice, ChoiceKind};
 use crate::context::Turn;
-use crate::disk::{CrashStates, Disk, DiskOperation, DiskOutcome, DiskWatch};
-use crate::goals::step::muted;
+use crate::disk::{CrashStates, Disk, DiskOperation, DiskWatch};
 use crate::keep::Keep;
+use crate::outcome::DiskOutcome;
 use crate::panics::{Unwound, guard};
 use crate::report::{Effect, Report};
+use crate::step_goals::muted;
 use misrule_models::NodeId;
 
 impl Environment {

@@ -2,8 +2,9 @@
 
 use super::Environment;
 use super::violations::checker_violation;
+use crate::bit_set::bits;
 use crate::choice::{Choice, ChoiceKind};
-use crate::enabled::{Enabled, bits};
+use crate::enabled::Enabled;
 use crate::panics::guard;
 use crate::recovery::{Core, Direction, Standing, whole_core};
 use crate::report::{Effect, Report, Violation};

@@ -3,14 +3,14 @@
 use super::{Environment, StepData};
 use crate::observe::error_of;
 use crate::report::Report;
-use crate::{goals, log};
+use crate::{log, step_goals};
 use misrule_models::NodeId;
 
 impl Environment {
     /// Whether [`review`](Self::review) has anything to do. In most steps of a search it does not.
     #[inline]
     pub(crate) fn needs_review(&self) -> bool {
-        goals::step::any() || self.observing.is_some() || self.watch.trace
+        step_goals::any() || self.observing.is_some() || self.watch.trace
     }
 
     /// `is_first` marks the step in which all nodes start. `node_failed` tells whether the step had a
@@ -23,7 +23,7 @@ impl Environment {
         node_failed: bool,
         report: &mut Report,
     ) {
-        if goals::step::any() {
+        if step_goals::any() {
             self.take_goals(report);
         }
         if self.observing.is_some() {
@@ -38,7 +38,7 @@ impl Environment {
         self.goals.count();
         // A false `always!` replaces other failures of the step, since a panic may only follow from it. It
         // does not replace an error, because then the node did not run as it would outside misrule.
-        if let Some(broken) = goals::step::take_broken()
+        if let Some(broken) = step_goals::take_broken()
             && report.violation.as_ref().and_then(error_of).is_none()
         {
             report.violation = Some(broken);

@@ -1,9 +1,9 @@
 //! The line that a process writes to standard error in place of a macro: `misrule: sometimes NAME true`.
 
-use super::step::{self, Hit, Origin};
 use super::{Kind, id};
 use crate::names;
 use crate::numbering::Numbering;
+use crate::step_goals::{self, Hit, Origin};
 use misrule_goals::internal::is_name;
 use misrule_models::NodeId;
 
@@ -54,9 +54,9 @@ impl<'a> Line<'a> {
         match (self.kind, self.holds) {
             (Kind::Sometimes, holds) => {
                 let origin = if holds { Origin::Code } else { Origin::Declaration };
-                step::note(Hit { name: names::kept(self.name), id: id(self.name), origin });
+                step_goals::note(Hit { name: names::kept(self.name), id: id(self.name), origin });
             }
-            (Kind::Always, false) => step::fail(self.name, &format!("at {node}")),
+            (Kind::Always, false) => step_goals::fail(self.name, &format!("at {node}")),
             (Kind::Always, true) => {}
         }
     }

@@ -2,11 +2,12 @@
 
 use super::Linearizable;
 use super::linearizable::Forked;
-use crate::checker::{Checker, Seen, Tally};
+use crate::checker::{Checker, Seen};
 use crate::choice::Choice;
 use crate::clients::ClientEvent;
 use crate::report::Report;
 use crate::system::System;
+use crate::tally::Tally;
 use misrule_history::Specification;
 use std::any::Any;
 

@@ -1,7 +1,7 @@
 //! What an observer counts. It travels in the lists of a [`Tally`], under names that end in `@spec`.
 
 use super::{at_spec, kept, spec_lens_name};
-use crate::checker::Tally;
+use crate::tally::Tally;
 
 type Counts = Vec<(&'static str, u64)>;
 

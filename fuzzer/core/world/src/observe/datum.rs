@@ -1,6 +1,7 @@
 //! Values without Rust types: messages, views and arguments as a specification reads them.
 
-use super::debug_text;
+mod debug_text;
+
 use misrule_models::{Fields, NodeId};
 use std::borrow::Cow;
 use std::fmt::{Debug, Write};

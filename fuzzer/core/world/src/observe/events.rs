@@ -1,7 +1,9 @@
 //! What a node says that it has done.
 
 use super::Datum;
-use crate::goals::step::is_listening;
+use crate::budget::{Budget, SENDS_MAX};
+use crate::panics;
+use crate::step_goals::is_listening;
 use std::cell::{Cell, RefCell};
 
 /// An action of the specification that a node says it has taken.
@@ -54,8 +56,8 @@ pub fn is_followed() -> bool {
 pub fn event(name: &str, args: impl FnOnce() -> Vec<Datum>) {
     if is_followed() && is_listening() {
         let event = Event { name: name.to_owned(), args: args() };
-        if EVENTS.with_borrow(Vec::len) >= crate::SENDS_MAX {
-            crate::budget::exceed(crate::budget::Budget::Sends);
+        if EVENTS.with_borrow(Vec::len) >= SENDS_MAX {
+            panics::exceed(Budget::Sends);
         }
         EVENTS.with_borrow_mut(|events| events.push(event));
     }

@@ -5,7 +5,6 @@
 
 mod counts;
 mod datum;
-mod debug_text;
 pub(crate) mod events;
 #[cfg(test)]
 mod tests;

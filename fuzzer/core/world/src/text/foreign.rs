@@ -1,14 +1,10 @@
 //! Reads schedules that were written for another build, whose names and ranges may differ.
 
 use super::choices::Reader;
-use super::error::ParseError;
 use super::format_1::Dialect;
-use super::header::Body;
-use super::parse::read;
 use super::scan::Words;
 use crate::choice::{Choice, ChoiceKind, MessageId};
 use crate::names::kept;
-use crate::schedule::{Header, ScheduleFile};
 use crate::vocabulary::{Argument, DrawName, KeyedValues, Operation, Vocabulary};
 
 /// The most nodes and clients of any target.
@@ -22,21 +18,6 @@ const FORMS: [Argument; 5] = [
     Argument::Fresh,
     Argument::None,
 ];
-
-/// Like [`parse_body`](super::parse_body), but also reads names, nodes and arguments that `vocabulary` lacks. Returns the
-/// vocabulary with those names added at the end of its lists. A world skips choices that have them.
-///
-/// # Errors
-/// A line that is a choice of no target, or text after the tail.
-pub fn parse_foreign(
-    header: Header,
-    body: Body<'_>,
-    vocabulary: &Vocabulary,
-) -> Result<(ScheduleFile, Vocabulary), ParseError> {
-    let mut wider = vocabulary.clone();
-    let written = read(header, body, vocabulary, Dialect::Counts, Some(&mut wider))?;
-    Ok((written.file, wider))
-}
 
 /// Reads the arguments of a choice with a vocabulary made for its line, and enters its name in `wider`.
 pub(super) fn choice(kind: ChoiceKind, words: &mut Words<'_>, wider: &mut Vocabulary) -> Option<Choice> {

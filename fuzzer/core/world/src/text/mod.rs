@@ -24,10 +24,9 @@ use crate::schedule::STEPS_MAX;
 
 pub use choices::choice_line;
 pub use error::{Found, ParseError, ParseErrorKind};
-pub use foreign::parse_foreign;
 pub use format_1::{Dialect, Position, Written};
 pub use header::{Body, HeaderLines, SpecLines, parse_header};
-pub use parse::{parse, parse_body, parse_written};
+pub use parse::{parse, parse_body, parse_foreign, parse_written};
 pub use print::{print, print_with_spec};
 pub use profile::{parse_faults, parse_profiles};
 pub use scan::utf8;

@@ -42,8 +42,8 @@ pub fn parse_written(header: Header, body: Body<'_>, vocabulary: &Vocabulary) ->
     read(header, body, vocabulary, if is_open { Dialect::Either } else { Dialect::Counts }, None)
 }
 
-/// With `wider`, it also reads [foreign choices](super::parse_foreign).
-pub(super) fn read(
+/// With `wider`, it also reads [foreign choices](parse_foreign).
+fn read(
     header: Header,
     body: Body<'_>,
     vocabulary: &Vocabulary,
@@ -151,4 +151,19 @@ fn tail(words: &mut Words<'_>) -> Result<Tail, ParseError> {
     let steps = value(words, "steps=")?.number(0, u64::from(STEPS_MAX), "a number of steps")? as u32;
     let faults = profile::faults(value(words, "faults=")?)?;
     Ok(Tail { seed, steps, faults })
+}
+
+/// Like [`parse_body`], but also reads names, nodes and arguments that `vocabulary` lacks. Returns the
+/// vocabulary with those names added at the end of its lists. A world skips choices that have them.
+///
+/// # Errors
+/// A line that is a choice of no target, or text after the tail.
+pub fn parse_foreign(
+    header: Header,
+    body: Body<'_>,
+    vocabulary: &Vocabulary,
+) -> Result<(ScheduleFile, Vocabulary), ParseError> {
+    let mut wider = vocabulary.clone();
+    let written = read(header, body, vocabulary, Dialect::Counts, Some(&mut wider))?;
+    Ok((written.file, wider))
 }

@@ -3,8 +3,8 @@
 use super::{HEADER, SAMPLE, vocabulary};
 use crate::choice::{Choice, ChoiceKind, MessageId};
 use crate::clients::{CLIENTS_MAX, NO_CLIENT};
-use crate::disk::DiskOutcome;
 use crate::keep::Keep;
+use crate::outcome::DiskOutcome;
 use crate::profile::FaultProfile;
 use crate::recovery::whole_core;
 use crate::rng::Rng;

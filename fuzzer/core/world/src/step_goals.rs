@@ -1,11 +1,13 @@
-//! What the code under test has said in this step.
+//! Collects the goals that a step reaches and the invariants that it breaks.
 
-use super::{ALWAYS, Kind, id, property};
 use crate::report::Violation;
 use crate::{disk, log, panics};
-use misrule_goals::internal::{Listener, Site};
+use misrule_goals::internal::{Kind, Listener, Site, id};
 use misrule_interpose::normalized;
 use std::cell::{Cell, RefCell};
+
+/// The checker of a false `always!`.
+pub const ALWAYS: &str = "always";
 
 /// A goal that came up in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +60,7 @@ impl Locals {
     }
 }
 
-pub(super) fn listen() {
+pub(crate) fn listen() {
     misrule_goals::internal::listen(Listener { is_listening, hear });
 }
 
@@ -74,7 +76,7 @@ fn hear(site: &'static Site) {
     }
 }
 
-pub(super) fn note(hit: Hit) {
+pub(crate) fn note(hit: Hit) {
     ANY.set(true);
     HITS.with_borrow_mut(|hits| {
         if hits.iter().any(|known| (known.id, known.origin) == (hit.id, hit.origin)) {
@@ -88,7 +90,7 @@ pub(super) fn note(hit: Hit) {
 }
 
 /// Fails the step. The place stays out of the fingerprint, which must survive edits of the file.
-pub(super) fn fail(name: &str, place: &str) {
+pub(crate) fn fail(name: &str, place: &str) {
     ANY.set(true);
     BROKEN.with_borrow_mut(|broken| {
         broken.get_or_insert_with(|| {
@@ -131,7 +133,7 @@ pub(crate) fn take_broken() -> Option<Violation> {
 }
 
 #[inline]
-pub(super) fn each(visit: impl FnMut(Hit)) {
+pub(crate) fn each(visit: impl FnMut(Hit)) {
     if any() {
         HITS.with_borrow(|hits| hits.iter().copied().for_each(visit));
     }
@@ -145,4 +147,9 @@ pub fn each_reached(mut visit: impl FnMut(Hit)) {
             visit(hit);
         }
     });
+}
+
+/// The property of an invariant: its name as one word, which the header of a schedule needs.
+pub fn property(name: &str) -> String {
+    name.replace(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '.'), "-")
 }

@@ -1,0 +1,49 @@
+//! The classes of disk operations, and the faults that can strike each.
+
+use crate::outcome::DiskOutcome;
+
+/// What a disk operation is, for outcomes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Class {
+    /// Reads of the log.
+    ReadLog,
+    /// Reads of a file.
+    Read,
+    /// Appends to the log.
+    WriteLog,
+    /// Writes to a file.
+    Write,
+    /// Changes of length and creations.
+    Grow,
+    /// Other changes of names.
+    Names,
+    /// Syncs.
+    Sync,
+    /// What no outcome can befall: the length of a file, the list of names.
+    Look,
+}
+
+impl Class {
+    /// Whether the disk stays as it is.
+    pub(crate) fn is_read(self) -> bool {
+        matches!(self, Self::Read | Self::ReadLog | Self::Look)
+    }
+}
+
+impl DiskOutcome {
+    /// Whether it can befall such an operation.
+    pub(crate) fn befalls(self, class: Class) -> bool {
+        match self {
+            Self::SyncFails | Self::SyncLies => class == Class::Sync,
+            Self::WriteError => {
+                matches!(class, Class::WriteLog | Class::Write | Class::Grow | Class::Names)
+            }
+            Self::NoSpace => matches!(class, Class::WriteLog | Class::Write | Class::Grow),
+            Self::ShortWrite | Self::PhantomWrite | Self::MisdirectedWrite => class == Class::Write,
+            Self::ReadError => matches!(class, Class::ReadLog | Class::Read),
+            Self::ReadCorrupt | Self::MisdirectedRead | Self::StaleRead | Self::ShortRead => {
+                class == Class::Read
+            }
+        }
+    }
+}

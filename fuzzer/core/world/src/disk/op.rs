@@ -1,0 +1,32 @@
+//! Operations on files that are not yet durable.
+
+/// An operation that is not durable.
+#[derive(Clone, Debug)]
+pub(super) struct Op {
+    /// Its number among the operations of the disk.
+    pub(super) number: u64,
+    pub(super) units: usize,
+    pub(super) inode: u32,
+    pub(super) kind: OpKind,
+}
+
+/// What a pending operation does.
+#[derive(Clone, Debug)]
+pub(super) enum OpKind {
+    /// Writes at a place so many bytes, which stand in the buffer of pending bytes.
+    Write { offset: usize, from: usize, len: usize },
+    /// Cuts or extends with zeros.
+    SetLen(usize),
+    /// Enters a name.
+    Create(String),
+    /// Takes a name away and enters another in one.
+    Rename(String, String),
+    /// Takes a name away.
+    Remove(String),
+}
+
+impl Op {
+    pub(super) fn is_name(&self) -> bool {
+        matches!(self.kind, OpKind::Create(_) | OpKind::Rename(..) | OpKind::Remove(_))
+    }
+}
