@@ -1,5 +1,5 @@
-//! Lets the caller of a step call it off while it waits for the real world. For misrule's other crates; it may change in any
-//! release.
+//! Lets the caller of a step call it off while it waits for the real world. For misrule's other crates; it
+//! may change in any release.
 
 use std::cell::RefCell;
 use std::rc::Rc;

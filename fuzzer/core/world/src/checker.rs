@@ -1,4 +1,4 @@
-//! What checks the steps of a system: checkers, mapping, model and lenses of a target.
+//! The trait for code that checks each step, and the data that it sees.
 
 use crate::choice::Choice;
 use crate::clients::ClientEvent;
@@ -22,22 +22,22 @@ pub struct Seen<'a, S: System> {
     pub choice: Choice,
     /// The node that ran, stopped or started.
     pub node: Option<NodeId>,
-    /// What the node was given; only where the watch asks for the model, or for keys and the checker
-    /// [reads inputs](Checker::reads_input).
+    /// The node's input. Filled in only if [`Watch::model`] is on, or if [`Watch::keys`] is on and the
+    /// checker [reads inputs](Checker::reads_input).
     pub input: Option<&'a Input<S::Message>>,
-    /// What the node sent, in order, messages lost on the way included; only where the watch asks for keys or
-    /// the model.
+    /// The messages that the node sent, in order, lost ones included. Filled in only if [`Watch::model`] is
+    /// on.
     pub sends: &'a [(NodeId, S::Message)],
     /// What clients did and saw, in order.
     pub clients: &'a [ClientEvent],
-    /// The node's disk operations in order; only where the watch asks for the model.
+    /// The node's disk operations in order. Filled in only if [`Watch::model`] is on.
     pub operations: &'a [DiskOperation],
-    /// The views of all nodes after the step; the view of a stopped node is the last one it had.
+    /// The views of all nodes after the step. A node that is down keeps its last view.
     pub views: &'a [S::View],
     /// Bit set of nodes that run.
     pub up: u64,
-    /// Whether the node stopped at a crash point in the middle of the step. Its view is the one it had before; what
-    /// it sent and did to its disk before the point stands.
+    /// Whether the node stopped at a crash point in the middle of the step. It keeps its view from before the
+    /// step. Its messages and disk operations before the crash point take effect.
     pub died: bool,
     /// Bit set of nodes whose state or waiting messages the step changed.
     pub touched: u64,
@@ -47,25 +47,26 @@ pub struct Seen<'a, S: System> {
 
 /// Checks the steps of a system.
 pub trait Checker<S: System>: 'static {
-    /// A new execution: all nodes have started. `seen` tells of no input and touches every node.
+    /// Begins an execution, after all nodes have started. `seen` has no input, and marks every node as
+    /// touched.
     fn reset(&mut self, seen: &Seen<'_, S>, report: &mut Report);
 
-    /// After each step: puts keys and the first violation into `report`.
+    /// Checks a step. Put the first violation, and any coverage keys, into `report`.
     fn after(&mut self, seen: &Seen<'_, S>, report: &mut Report);
 
-    /// What is promised once faults have stopped; `None` where nothing is, and then no execution ends in a recovery.
+    /// The progress that the system promises once faults stop. With `None`, no execution ends in a recovery.
     fn recovers(&self) -> Option<&dyn Recovers<S>> {
         None
     }
 
-    /// Whether keys are made of [`Seen::input`]; the world then keeps a copy of each input where keys are
-    /// watched. The model's input is always kept.
+    /// Whether the checker makes keys from [`Seen::input`]. If so, the world clones each input in executions
+    /// that make keys. In executions with the model, it always does.
     fn reads_input(&self) -> bool {
         true
     }
 
-    /// A copy of what the checker remembers of the execution, for snapshots. `None` turns snapshots off. That is the default,
-    /// unless the checker has no fields and therefore nothing to copy.
+    /// A copy of what the checker remembers of the execution, for snapshots. `None` turns snapshots off. That
+    /// is the default, unless the checker has no fields and therefore nothing to copy.
     fn save(&self) -> Option<Box<dyn Any>> {
         (size_of_val(self) == 0).then(|| Box::new(()) as Box<dyn Any>)
     }
@@ -73,7 +74,7 @@ pub trait Checker<S: System>: 'static {
     /// Restores what [`save`](Self::save) returned.
     fn load(&mut self, _saved: &dyn Any) {}
 
-    /// What was counted since the checker was made.
+    /// The checker's counts over all executions.
     fn tally(&self) -> Tally {
         Tally::default()
     }

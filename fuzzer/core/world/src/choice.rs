@@ -6,21 +6,23 @@ use Role::{Environment, Fault, Protocol, Undoes};
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The name of a message: link, kind and count. No two messages of an execution share one.
+/// The name of a message: its link, kind and count. No two messages of an execution share one.
+///
+/// Unlike a position in a queue, it stays the same when a schedule gains or loses other kinds of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct MessageId {
     /// Sender.
     pub from: NodeId,
     /// Receiver.
     pub to: NodeId,
-    /// Position in the vocabulary's kinds.
+    /// An index into the vocabulary's kinds.
     pub kind: u8,
     /// The count, as bytes so that a choice stays small.
     count: [u8; 4],
 }
 
 impl MessageId {
-    /// Counts beyond this one are of copies that `duplicate` made, so that these do not change other names.
+    /// The counts of duplicates start here, so that a duplicate does not rename later messages.
     pub const COPY: u32 = 1 << 31;
 
     /// The `count`-th message of its kind on the link, counted from 1.
@@ -43,39 +45,39 @@ pub enum Choice {
     Deliver(MessageId),
     /// Lose a waiting message.
     Drop(MessageId),
-    /// Put a second copy of a waiting message at the end of its link, or as far behind it as the contract says.
+    /// Put a second copy of a waiting message at the end of its link, or as far behind the original as the
+    /// contract says.
     Duplicate(MessageId),
     /// Fire a timer that is set.
     Timer {
         /// The node whose timer fires.
         node: NodeId,
-        /// Position in the vocabulary's timers.
+        /// An index into the vocabulary's timers.
         timer: u8,
     },
     /// Run an enabled local step.
     Local {
         /// The node that runs it.
         node: NodeId,
-        /// Position in the vocabulary's local steps.
+        /// An index into the vocabulary's local steps.
         step: u8,
     },
     /// Hand a client's operation to a node.
     Request {
         /// The node asked.
         node: NodeId,
-        /// Position in the vocabulary's operations.
+        /// An index into the vocabulary's operations.
         operation: u8,
         /// The client that asks, counted from 0, or [`NO_CLIENT`](crate::NO_CLIENT). It must be free.
         client: u8,
-        /// The operation's argument; 0 where it has none.
+        /// The operation's argument, or 0 if it takes none.
         argument: u32,
     },
     /// Stop a node; only its disk survives.
     Crash {
         /// The node that stops.
         node: NodeId,
-        /// Which units of its disk survive that were not durable; what the contract does not leave open is
-        /// ignored.
+        /// Which unsynced units of its disk survive, as far as the contract permits.
         keep: Keep,
     },
     /// Start a stopped node from its disk.
@@ -83,7 +85,8 @@ pub enum Choice {
         /// The node that starts.
         node: NodeId,
     },
-    /// Cut one direction of a link: what waits stays, what is sent meanwhile is lost.
+    /// Cut one direction of a link. Waiting messages stay on it. New ones are lost, unless links are
+    /// connections.
     Cut {
         /// Sender.
         from: NodeId,
@@ -101,20 +104,20 @@ pub enum Choice {
     Draw {
         /// The node that draws.
         node: NodeId,
-        /// Position in the vocabulary's draws.
+        /// An index into the vocabulary's draws.
         name: u8,
         /// The value, below the draw's bound.
         value: u32,
     },
-    /// Stop a node in the middle of its next call, handler or start. From the crash point on every disk operation
-    /// fails without effect and nothing is sent; what the node did before stands.
+    /// Stop a node in the middle of its next call or start. After the crash point, disk operations fail and
+    /// nothing is sent. Everything before it takes effect.
     CrashAt {
         /// The node that will stop.
         node: NodeId,
-        /// The crash point: after so many of the call's disk operations (reads do not count). It has no effect
-        /// when the call does fewer.
+        /// The number of disk operations before the crash point, not counting reads. If the call does fewer,
+        /// the node does not crash.
         at: u16,
-        /// Which units of its disk survive that are not durable then.
+        /// Which unsynced units of its disk survive.
         keep: Keep,
     },
     /// Decide how a disk operation of a node's next call ends.
@@ -123,8 +126,8 @@ pub enum Choice {
         node: NodeId,
         /// How it ends.
         outcome: DiskOutcome,
-        /// Which operation, counted from 1 among those that the outcome can befall. It has no effect when the
-        /// call does fewer.
+        /// Which operation, counted from 1 among those that the outcome can strike. If the call does fewer,
+        /// nothing happens.
         at: u16,
     },
     /// Hand the open call of a client to a node again.
@@ -139,14 +142,14 @@ pub enum Choice {
         /// The client, counted from 0. It must wait.
         client: u8,
     },
-    /// Comes last: faults stop, and a core of nodes has to make progress. Links inside it heal, nodes of it that are
-    /// down restart, all others are frozen. What follows is computed, by fair delivery, and so is not in the
-    /// schedule. A world does not step it: see [`Run::recover`](crate::Run::recover).
+    /// Stop all faults, and require a core of nodes to make progress. Its links heal and its nodes restart,
+    /// and all other nodes are frozen. This is the last choice of a schedule: the engine computes the steps
+    /// after it. Pass it to [`Run::recover`](crate::Run::recover), not to `step`.
     Recover {
         /// Bit set of the nodes that come back; bit 0 is the first node.
         core: u32,
     },
-    /// Clog one direction of a link: what waits and what is sent meanwhile stays on it, and nothing is delivered.
+    /// Clog one direction of a link. It keeps all messages, and delivers none.
     Clog {
         /// Sender.
         from: NodeId,
@@ -160,18 +163,18 @@ pub enum Choice {
         /// Receiver.
         to: NodeId,
     },
-    /// Let a node's clock jump: all timers that are set there are due earlier, or later.
+    /// Let a node's clock jump, so that its timers are due earlier or later.
     Jump {
         /// The node.
         node: NodeId,
-        /// By how many ticks; forward where positive.
+        /// The distance in ticks. Positive is forward.
         ticks: i32,
     },
 }
 
 const _: () = assert!(size_of::<Choice>() == 8, "a choice stays small");
 
-/// What a choice is, without its arguments. [`ChoiceKind::row`] has what is known of each.
+/// A choice without its arguments. [`ChoiceKind::row`] describes each kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[repr(u8)]
 #[allow(missing_docs, reason = "the variants of `Choice`")]
@@ -232,11 +235,11 @@ pub enum When {
     Call,
     /// At once.
     Now,
-    /// When something meets it: a message a cut, an operation a disk outcome. Until then it is drawn, but not applied.
+    /// Later, as when a message meets a cut. Until then it counts as drawn, but not as applied.
     Met,
 }
 
-/// What is known of a kind of choice. Text, drawing, minimizing, causality and summaries read it here.
+/// The facts about a kind of choice. Schedule text, strategies, the minimizer and reports all read them here.
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
     /// The kind.
@@ -249,8 +252,9 @@ pub struct Row {
     pub role: Role,
     /// When it takes effect.
     pub when: When,
-    /// How often it is drawn in the default profile, in parts of 10,000 or so: about 70 % message choices, 20 %
-    /// timers, 5 % requests; a stopped node restarts, and a cut or clogged link comes back, after some dozen steps.
+    /// How often it is drawn in the default profile, in parts of 10,000 or so: about 70 % message choices, 20
+    /// % timers, 5 % requests; a stopped node restarts, and a cut or clogged link comes back, after some
+    /// dozen steps.
     pub weight: u16,
 }
 
@@ -273,7 +277,7 @@ const ROWS: [Row; ChoiceKind::COUNT] = [
     row(ChoiceKind::Heal,      "heal",      On::Link,    Undoes(ChoiceKind::Cut),   When::Met,   150),
     row(ChoiceKind::Disk,      "disk",      On::Node,    Fault,                     When::Met,   100),
     row(ChoiceKind::Retry,     "retry",     On::Node,    Environment,               When::Call,  150),
-    row(ChoiceKind::Abandon,   "abandon",   On::Client, Environment,               When::Now,    30),
+    row(ChoiceKind::Abandon,   "abandon",   On::Client,  Environment,               When::Now,    30),
     row(ChoiceKind::Clog,      "clog",      On::Link,    Fault,                     When::Met,    10),
     row(ChoiceKind::Unclog,    "unclog",    On::Link,    Undoes(ChoiceKind::Clog),  When::Met,   150),
     row(ChoiceKind::Jump,      "jump",      On::Node,    Fault,                     When::Now,    50),
@@ -289,7 +293,7 @@ impl ChoiceKind {
         ROWS.iter().map(|row| row.kind)
     }
 
-    /// What is known of the kind.
+    /// The facts about the kind.
     #[inline]
     pub fn row(self) -> &'static Row {
         &ROWS[self as usize]
@@ -300,7 +304,7 @@ impl ChoiceKind {
         self.row().word
     }
 
-    /// Whether this is something that goes wrong, or that ends it, rather than something that must happen anyway.
+    /// Whether it is a fault, or ends one.
     pub fn is_fault(self) -> bool {
         matches!(self.row().role, Fault | Undoes(_))
     }
@@ -332,8 +336,8 @@ impl Choice {
         }
     }
 
-    /// What tells choices of a kind apart, beside values: the ends of a link, or a node and the number of its timer,
-    /// operation or the like.
+    /// Two numbers that tell choices of one kind apart: the ends of a link, or a node and the index of its
+    /// timer, operation or the like.
     pub fn about(&self) -> (NodeId, u8) {
         match *self {
             Self::Deliver(id) | Self::Drop(id) | Self::Duplicate(id) => (id.from, id.to),

@@ -1,30 +1,30 @@
 //! Clients as the world simulates them, their calls, and what they see.
 //!
-//! A client has at most one call open. It waits until a node answers, hands the call to some node again, or gives
-//! up and goes on with another call; nobody will ever know then what became of the first. What clients saw in a
-//! step is a list of [`ClientEvent`]s: all that a checker of histories needs.
+//! A client has at most one call open. It waits for an answer, retries the call at some node, or abandons it.
+//! After abandoning a call, it never learns whether that took effect. A checker of histories needs only the
+//! [`ClientEvent`]s of each step.
 
 use misrule_models::NodeId;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::num::NonZeroU32;
 
-/// The client of a request that nobody waits for: the target gets no call and nothing is told of an answer.
+/// Stands for the client of a request that needs no answer. The node gets no [`Call`].
 pub const NO_CLIENT: u8 = u8::MAX;
 
 /// How many clients a vocabulary may have.
 pub const CLIENTS_MAX: u8 = 64;
 
-/// One call of a client; a retry has the number of the call. Of one client a later call has a greater number.
+/// One call of a client. A retry is the same call. A client's later calls have higher numbers.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Call(NonZeroU32);
 
 impl Call {
-    /// Calls of one execution, all clients together.
+    /// The most calls in one execution, by all clients together.
     pub const NUMBER_MAX: u32 = (1 << 24) - 1;
 
-    /// The call of a client, counted from 0, with a number from 1 to [`Call::NUMBER_MAX`]; `None` beyond. Targets
-    /// that write calls to their disk read them back with this.
+    /// Makes a call from its client, counted from 0, and its number. `None` unless the number is from 1 to
+    /// [`Call::NUMBER_MAX`]. Use it to read back a call that a node wrote to its disk.
     pub fn new(client: u8, number: u32) -> Option<Self> {
         if !(1..=Self::NUMBER_MAX).contains(&number) {
             return None;
@@ -56,17 +56,17 @@ impl fmt::Debug for Call {
     }
 }
 
-/// What a node answers a call.
+/// A node's answer to a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Answer {
-    /// Done, or: there is no such value.
+    /// The operation is done, or the value does not exist.
     Nothing,
-    /// Whether it was done, such as a comparison that failed; or a truth that was asked for.
+    /// Whether a conditional operation took effect, or a boolean that the client asked for.
     Bool(bool),
     /// The value that was asked for.
     Number(u32),
-    /// It did not happen, and never will: a node that does not lead refuses. Never for a call that may still take
-    /// effect; such a call is not answered.
+    /// The operation did not take effect and never will, as when a follower refuses it. If it may still take
+    /// effect, do not answer.
     Failed,
 }
 
@@ -90,9 +90,9 @@ pub enum ClientEvent {
         call: Call,
         /// The node asked.
         node: NodeId,
-        /// Position in the vocabulary's operations.
+        /// An index into the vocabulary's operations.
         operation: u8,
-        /// Its argument; 0 where it has none.
+        /// Its argument, or 0 if it takes none.
         argument: u32,
     },
     /// It asked again.
@@ -102,7 +102,7 @@ pub enum ClientEvent {
         /// The node asked.
         node: NodeId,
     },
-    /// It was answered; the call is open no more.
+    /// It got an answer, which closes the call.
     Answered {
         /// The call.
         call: Call,
@@ -125,7 +125,7 @@ pub struct CallCounts {
     pub retried: u64,
     /// Calls given up.
     pub abandoned: u64,
-    /// Answers to open calls; [`Answer::Failed`] among them.
+    /// Answers to open calls, including [`Answer::Failed`].
     pub answered: u64,
     /// Those that were [`Answer::Failed`].
     pub failed: u64,
@@ -134,7 +134,7 @@ pub struct CallCounts {
 }
 
 impl CallCounts {
-    /// Adds what was counted elsewhere.
+    /// Adds other counts to these.
     pub fn add(&mut self, other: Self) {
         self.asked += other.asked;
         self.retried += other.retried;

@@ -1,9 +1,10 @@
-//! Simulated time: what the contract promises about it, and which timers may fire now.
+//! Simulated time, and the timers that may fire now.
 //!
-//! Each node has a clock that runs too fast or too slow by a bounded part, so a timer that is set at time s for d ticks
-//! fires between s + d / (1 + part) and s + d / (1 - part). Time is the earliest at which what happened can have
-//! happened: it moves when a timer fires, to the beginning of the timer's window. A timer must not fire where another
-//! one, or a message with a bounded delay, would come too late then.
+//! A node's clock may run too fast or too slow by a bounded fraction `f`. So a timer that is set at time `s`
+//! for `d` ticks fires in a window from `s + d / (1 + f)` to `s + d / (1 - f)`.
+//!
+//! Only a timer advances time, to the start of its window. A timer may not fire if that would make another
+//! timer late, or a message whose delay is bounded.
 
 use crate::bit_set::bits;
 use crate::choice::MessageId;
@@ -13,7 +14,7 @@ use crate::vocabulary::TIMERS_MAX;
 use misrule_models::NodeId;
 use std::fmt;
 
-/// Units of time in a tick: integers fine enough for parts of ticks.
+/// Units of time per tick. Windows need fractions of ticks, and floats could differ between machines.
 const TICK: u64 = 1_000_000;
 
 /// When a timer may fire, in units.
@@ -38,12 +39,12 @@ pub(crate) struct Clock {
     set: Vec<u32>,
     /// For each node, the windows of its timers.
     windows: Vec<[Window; TIMERS_MAX]>,
-    /// The latest moments of the messages that wait, in no order; empty without `delay`.
+    /// The deadline of each waiting message, in no order. Empty without `delay`.
     latest: Vec<(MessageId, u64)>,
 }
 
 impl Clock {
-    /// The clock of a contract that has one.
+    /// `None` if the contract has no clock.
     pub(crate) fn new(nodes: NodeId, contract: ClockContract) -> Option<Box<Self>> {
         let nodes = usize::from(nodes);
         Some(Box::new(Self {
@@ -59,12 +60,13 @@ impl Clock {
     }
 
     pub(crate) fn clear(&mut self) {
-        (self.now, self.stopped) = (0, false);
+        self.now = 0;
+        self.stopped = false;
         self.set.fill(0);
         self.latest.clear();
     }
 
-    /// Time stands still from now on, and orders nothing any more: a recovery has rounds instead.
+    /// Stops time for a recovery, which counts rounds instead. Any timer that is set may then fire.
     pub(crate) fn stop_time(&mut self) {
         self.stopped = true;
     }
@@ -74,14 +76,19 @@ impl Clock {
         self.set[usize::from(node)]
     }
 
-    /// Takes over what a call did: the timers that are set after it, and the ticks of those that it set.
+    /// Applies a call. `timers` are set after it, and `timed` lists those that it set, with their ticks.
     pub(crate) fn take(&mut self, node: NodeId, timers: u32, timed: &mut Vec<(u8, u32)>) {
-        for (timer, ticks) in timed.drain(..).filter(|(timer, _)| timers & (1 << timer) != 0) {
+        for (timer, ticks) in timed.drain(..) {
+            // The call may have set a timer and then canceled it.
+            if timers & (1 << timer) == 0 {
+                continue;
+            }
+            // Both ends round outward, so the window holds every moment that a real clock could show.
             let units = u64::from(ticks) * TICK * 100;
-            self.windows[usize::from(node)][usize::from(timer)] = Window {
-                earliest: self.now.saturating_add(units / (100 + self.within)),
-                latest: self.now.saturating_add(units.div_ceil(100 - self.within)),
-            };
+            let earliest = self.now.saturating_add(units / (100 + self.within));
+            let latest = self.now.saturating_add(units.div_ceil(100 - self.within));
+            debug_assert!(earliest <= latest, "a timer with an empty window could never fire");
+            self.windows[usize::from(node)][usize::from(timer)] = Window { earliest, latest };
         }
         self.set[usize::from(node)] = timers;
     }
@@ -105,7 +112,7 @@ impl Clock {
         }
     }
 
-    /// A node's clock jumps: its timers are due so many ticks earlier, but not before now; or later, where it jumps back.
+    /// Lets a node's clock jump. A jump forward makes its timers due earlier, and a jump back later.
     pub(crate) fn jump(&mut self, node: NodeId, ticks: i32) -> Result<(), &'static str> {
         if ticks.unsigned_abs() > self.jumps {
             return Err("the contract does not let a clock jump so far");
@@ -118,6 +125,7 @@ impl Clock {
             let Window { earliest, latest } = &mut self.windows[usize::from(node)][usize::from(timer)];
             for moment in [earliest, latest] {
                 let moved = if ticks > 0 { moment.saturating_sub(by) } else { moment.saturating_add(by) };
+                // A timer that the jump makes overdue fires now, not in the past.
                 *moment = moved.max(self.now);
             }
         }
@@ -138,19 +146,24 @@ impl Clock {
         }
     }
 
-    /// The moment beyond which time cannot move before something else has happened: the latest of a timer that is set, or
-    /// of a message that can be delivered.
+    /// The first deadline of a timer or a message. Time cannot pass it until that one has happened.
     pub(crate) fn limit(&self, enabled: &Enabled) -> u64 {
         if self.stopped {
             return u64::MAX;
         }
-        let windows = self
-            .set
-            .iter()
-            .zip(&self.windows)
-            .flat_map(|(set, windows)| bits(*set).map(|timer| windows[usize::from(timer)].latest));
-        let open = self.latest.iter().filter(|(id, _)| enabled.reach(id.from, id.to) > 0);
-        windows.chain(open.map(|(_, latest)| *latest)).min().unwrap_or(u64::MAX)
+        let mut limit = u64::MAX;
+        for (set, windows) in self.set.iter().zip(&self.windows) {
+            for timer in bits(*set) {
+                limit = limit.min(windows[usize::from(timer)].latest);
+            }
+        }
+        for (id, latest) in &self.latest {
+            // A message that cannot be delivered must not stop time, or no timeout could detect the fault.
+            if enabled.reach(id.from, id.to) > 0 {
+                limit = limit.min(*latest);
+            }
+        }
+        limit
     }
 
     /// Bit set of the timers of a node that may fire now.

@@ -15,7 +15,7 @@ use std::fmt;
 pub struct Contract {
     /// Whether a link keeps the order of its messages.
     pub order: LinkOrder,
-    /// Where links reorder, how many messages from the front may be the next one: 2 to 4,096, or
+    /// If links reorder, how many messages from the front may be the next one: 2 to 4,096, or
     /// [`Contract::ANY_DISTANCE`].
     pub order_within: u16,
     /// Whether a link may lose single messages.
@@ -25,9 +25,11 @@ pub struct Contract {
     /// How many places behind the message a duplicate goes, if the link is that long: 1 to 4,096, or
     /// [`Contract::ANY_DISTANCE`] for the end of the link.
     pub duplicate_within: u16,
-    /// Messages that wait on one link at most, 1 to 4,096; further ones are lost and counted as overflow.
+    /// The most messages that may wait on one link, 1 to 4,096. Further ones are lost and counted as
+    /// overflow.
     pub capacity: u16,
-    /// Whether links are connections: they lose nothing while both ends run, and a crash of either end resets them.
+    /// Whether links are connections: they lose nothing while both ends run, and a crash of either end resets
+    /// them.
     pub connections: bool,
     /// How many nodes may be down at the same time, or [`Contract::ANY_NUMBER`].
     pub down: u8,
@@ -73,12 +75,12 @@ pub enum ContractError {
         /// The word.
         word: String,
     },
-    /// Words that cannot hold together.
+    /// Words that contradict each other.
     #[error("contract `{contract}` contradicts itself: {why}")]
     Contradiction {
-        /// What was asked for.
+        /// The contract as it was given.
         contract: String,
-        /// Why it cannot be.
+        /// The contradiction.
         why: String,
     },
 }
@@ -120,7 +122,7 @@ impl Contract {
         LINK_WORDS.into_iter().chain(NODE_WORDS).chain(more)
     }
 
-    /// Messages that wait on one link at most, unless a contract says otherwise.
+    /// The default for [`capacity`](Self::capacity).
     pub const CAPACITY: u16 = 48;
 
     /// A distance without bound.
@@ -154,12 +156,13 @@ impl Contract {
         }
     }
 
-    /// This contract with what `text` names put over it. Naming the order of links also resets loss and
-    /// duplication to what the text says: `fifo` promises neither. Naming a disk preset also resets the fields
-    /// behind it, so their words come after it. Case and spaces do not matter.
+    /// This contract with the words of `text` applied. Case and spaces do not matter.
+    ///
+    /// Naming the order of links also resets loss and duplication, so `fifo` alone allows neither. Naming a
+    /// disk preset resets all fields of the disk, so put words for single fields after it.
     ///
     /// # Errors
-    /// A word that is not known, a value out of range, or words that cannot hold together.
+    /// A word is unknown, a value is out of range, or words contradict each other.
     pub fn overridden(mut self, text: &str) -> Result<Self, ContractError> {
         let mut named: Vec<(&str, &str)> = Vec::new();
         let words: Vec<String> = text.split(',').map(Self::word).collect();
@@ -182,8 +185,8 @@ impl Contract {
         }
     }
 
-    /// The words about the disk that `text` resets without naming them, because it names a preset: `block=64` if
-    /// `posix-min,block=64` is overridden by `fsyncgate`.
+    /// The words about the disk that `text` resets without naming them, because it names a preset: `block=64`
+    /// if `posix-min,block=64` is overridden by `fsyncgate`.
     pub fn reset_by(&self, text: &str) -> Vec<String> {
         let Ok(after) = self.overridden(text).map(|after| after.disk.to_string()) else { return Vec::new() };
         let named: Vec<String> = text.split(',').map(Self::word).collect();
@@ -201,7 +204,7 @@ impl Contract {
         renamed::contract_word(&word).unwrap_or(word)
     }
 
-    /// Puts one word over the contract; `None` when it is not known.
+    /// Applies one word. `None` if it is unknown.
     pub(crate) fn put(&mut self, part: &str) -> Option<()> {
         if let Some(number) = part.strip_prefix("capacity=") {
             self.capacity = number.parse().ok().filter(|capacity| (1..=4096).contains(capacity))?;
@@ -222,22 +225,34 @@ impl Contract {
     fn links(&mut self, part: &str) -> Option<()> {
         let mut words = part.split('+');
         match words.next()? {
-            "fifo" | "tcp" => (self.order, self.order_within) = (LinkOrder::Fifo, Self::ANY_DISTANCE),
-            "reorder" => (self.order, self.order_within) = (LinkOrder::Reorder, Self::ANY_DISTANCE),
+            "fifo" | "tcp" => {
+                self.order = LinkOrder::Fifo;
+                self.order_within = Self::ANY_DISTANCE;
+            }
+            "reorder" => {
+                self.order = LinkOrder::Reorder;
+                self.order_within = Self::ANY_DISTANCE;
+            }
             "" => {}
             word => {
                 self.order_within = distance(word.strip_prefix("reorder=")?, 2)?;
                 self.order = LinkOrder::Reorder;
             }
         }
+        // `+loss` alone adds to the links as they are. A word with an order describes them completely.
         if !part.starts_with('+') {
-            (self.loss, self.duplication, self.duplicate_within) = (false, false, Self::ANY_DISTANCE);
+            self.loss = false;
+            self.duplication = false;
+            self.duplicate_within = Self::ANY_DISTANCE;
             self.connections = part.starts_with("tcp");
         }
         for word in words {
             match word {
                 "loss" => self.loss = true,
-                "dup" => (self.duplication, self.duplicate_within) = (true, Self::ANY_DISTANCE),
+                "dup" => {
+                    self.duplicate_within = Self::ANY_DISTANCE;
+                    self.duplication = true;
+                }
                 word => {
                     self.duplicate_within = distance(word.strip_prefix("dup=")?, 1)?;
                     self.duplication = true;
@@ -250,7 +265,7 @@ impl Contract {
 
 const THE_DISK: &str = "the disk";
 
-/// What a word is about. Of each subject a text has one word.
+/// What a word is about. A text may have only one word per subject.
 fn subject(part: &str) -> &str {
     let name = part.split('=').next().unwrap_or(part);
     if DiskPreset::ALL.iter().any(|(_, word)| *word == part) {

@@ -1,7 +1,7 @@
 //! Copies that reuse memory.
 
-/// Implements `Clone` for a struct such that `clone_from` copies field by field into the memory that is there, which a
-/// derived `Clone` does not: snapshots are taken up hundreds of thousands of times in a campaign.
+/// Implements `Clone` for a struct so that `clone_from` reuses the memory of each field. A derived `Clone`
+/// does not, and a campaign restores snapshots hundreds of thousands of times.
 #[macro_export]
 macro_rules! clone_in_place {
     ($name:ident $(<$parameter:ident>)? { $($field:ident),* $(,)? }) => {

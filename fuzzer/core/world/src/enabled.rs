@@ -1,4 +1,4 @@
-//! The enabled choices: what can be chosen now, as counts and bit sets kept up to date.
+//! The enabled choices, as counts and bit sets. Each step updates them, because listing them would be slow.
 
 use crate::bit_set::nth_bit;
 use crate::choice::Choice;
@@ -10,7 +10,8 @@ use crate::outcome::DiskOutcome;
 use crate::vocabulary::{Argument, Keyed, Vocabulary};
 use misrule_models::NodeId;
 
-/// Counts over all nodes since the start of an execution.
+/// Counts over all nodes since the start of an execution. Strategies learn from them which steps write or
+/// send, so an adapter has nothing to declare.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
     /// Requests and retries.
@@ -21,16 +22,16 @@ pub struct Totals {
     pub writes: u64,
 }
 
-/// What a world can do next. Kept up to date step by step; nothing is listed unless a person asks.
+/// The choices that a world can execute next.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Enabled {
-    /// How many nodes.
+    /// The number of nodes.
     pub nodes: NodeId,
     /// The contract of the run.
     pub contract: Contract,
     /// Bit set of nodes that run.
     pub up: u64,
-    /// What waits on links, and which of them are cut or clogged.
+    /// The messages on each link, and whether it is cut or clogged.
     pub links: Links,
     /// For each link (`from * nodes + to`), how many messages could be delivered now.
     pub deliverable: Vec<u16>,
@@ -40,8 +41,8 @@ pub struct Enabled {
     pub cuts: u32,
     /// How many links are clogged.
     pub clogs: u32,
-    /// For each node, bit set of timers that may fire now: those that are set, and where the contract has a clock, those
-    /// whose turn it is.
+    /// For each node, bit set of timers that may fire now. Without a clock in the contract, that is all that
+    /// are set.
     pub timers: Vec<u32>,
     /// How many timers may fire now, all nodes together.
     pub timers_set: u32,
@@ -49,19 +50,19 @@ pub struct Enabled {
     pub locals: Vec<u32>,
     /// Sum of enabled local steps of all nodes.
     pub locals_enabled: u32,
-    /// For each node, units of its disk that a crash now may lose: records of the log, blocks of writes, changes
-    /// of length and of names.
+    /// For each node, the number of units that a crash now may lose. A unit is a record of the log, a block
+    /// of a write, a change of length, or a change of a name.
     pub unsynced: Vec<u16>,
-    /// For each node, disk operations of its last call that did any; reads do not count. As many crash points that
-    /// call had.
+    /// For each node, the number of disk operations in its last call that had any, not counting reads. That
+    /// call had as many crash points.
     pub changes: Vec<u16>,
     /// Bit set of nodes that keep files. Nodes that never have any get no crash points or disk outcomes.
     pub files: u64,
-    /// Media faults of disks that operations have met, all nodes together.
+    /// The number of media faults that have struck, on all nodes together.
     pub media_faults: u32,
     /// For each operation of the workload, its weight and argument.
     pub operations: Vec<(u16, Argument)>,
-    /// Bit set of the operations that an operator asks for: no client does.
+    /// Bit set of the operations that only an operator asks for.
     pub operators: u64,
     /// For each draw, the bound of its values.
     pub draws: Vec<u32>,
@@ -73,11 +74,11 @@ pub struct Enabled {
     pub asks_once: bool,
     /// Bit set of clients that have a call open.
     pub clients_waiting: u64,
-    /// For each client the node that answered it last; none after a refusal or a call that was given up.
+    /// For each client, the node that answered it last. `None` after a refusal or an abandoned call.
     pub served: Vec<Option<NodeId>>,
-    /// For each key of [`Argument::Keyed`], the value that was last asked to be put there; 0 where none was.
+    /// For each key of [`Argument::Keyed`], the value in the last request to write it, or 0.
     pub recent: Vec<u16>,
-    /// What has happened so far.
+    /// Counts since the start of the execution.
     pub totals: Totals,
 }
 crate::clone_in_place!(Enabled {
@@ -192,14 +193,17 @@ impl Enabled {
         self.contract.down == Contract::ANY_NUMBER || down() < u32::from(self.contract.down)
     }
 
-    /// Whether the contract lets a disk operation end like that now.
+    /// Whether the contract allows this disk fault now.
     pub fn may_strike(&self, outcome: DiskOutcome) -> bool {
         let disk = &self.contract.disk;
         disk.allows(outcome) && (!outcome.is_media() || self.media_faults < u32::from(disk.media.budget))
     }
 
-    /// What a changed schedule may still mean by a choice: in place of a message that cannot be next, the first of
-    /// its kind on that link; without the units that a crash keeps and that are not there; from a client that is free.
+    /// Repairs a choice of a schedule that was changed. A message that cannot go next becomes the first of
+    /// its kind on that link. A crash forgets units that do not exist. A request moves to a client that is
+    /// free.
+    ///
+    /// Mutation and minimization use this. A replay never does.
     #[must_use]
     pub fn fitted(&self, choice: Choice) -> Choice {
         match choice {
@@ -227,13 +231,14 @@ impl Enabled {
         }
     }
 
-    /// Whether an operator asks for the operation, and no client.
+    /// Whether only an operator asks for the operation.
     pub fn is_of_operator(&self, operation: u8) -> bool {
         self.operators.checked_shr(operation.into()).is_some_and(|operators| operators & 1 != 0)
     }
 
-    /// The client that can ask for the operation now, the `number`-th of the free ones; [`NO_CLIENT`] where an
-    /// operator asks or the target has no clients. `None` where all clients wait.
+    /// Picks a client to ask for the operation. `number` gets the count of free clients, and returns the
+    /// index of one. The result is [`NO_CLIENT`] if an operator asks or the target has no clients, and `None`
+    /// if all clients wait.
     pub fn asks(&self, operation: u8, number: impl FnOnce(u32) -> u32) -> Option<u8> {
         if self.clients == 0 || self.is_of_operator(operation) {
             return Some(NO_CLIENT);
@@ -242,7 +247,7 @@ impl Enabled {
         nth_bit(free, number(free.count_ones()))
     }
 
-    /// Whether somebody can ask: some node runs, and a client is free, or an operator asks for something.
+    /// Whether a request is possible. That takes a running node, and a free client unless none is needed.
     pub fn can_ask(&self) -> bool {
         self.up != 0 && (self.clients == 0 || self.operators != 0 || self.clients_free() != 0)
     }
@@ -260,11 +265,13 @@ impl Enabled {
 
     /// The client has made a call.
     pub(crate) fn asked(&mut self, client: u8) {
+        debug_assert!(!self.is_waiting(client), "a client has at most one call open");
         self.clients_waiting |= 1 << client;
     }
 
-    /// The call of the client has ended: this node has answered it, or nobody has.
+    /// The call of the client has ended. `served` is the node that gave it a result, if any did.
     pub(crate) fn ended(&mut self, client: u8, served: Option<NodeId>) {
+        debug_assert!(self.is_waiting(client), "only an open call can end");
         self.clients_waiting &= !(1 << client);
         self.served[usize::from(client)] = served;
         self.totals.outputs += u64::from(served.is_some());
@@ -280,6 +287,8 @@ impl Enabled {
                 *recent = keyed.value;
             }
         }
+        // A schedule may use any value. Fresh ones must lie above them all, so that checkers can tell writes
+        // apart.
         self.fresh = self.fresh.max(value.saturating_add(1));
     }
 
@@ -288,7 +297,7 @@ impl Enabled {
         usize::from(from) * usize::from(self.nodes) + usize::from(to)
     }
 
-    /// From how many positions at the front of a link a message may be delivered now.
+    /// How many messages at the front of a link may be delivered next.
     pub fn reach(&self, from: NodeId, to: NodeId) -> u16 {
         self.deliverable[self.link(from, to)].min(self.contract.reach())
     }
@@ -298,7 +307,7 @@ impl Enabled {
         u64::MAX >> (64 - u32::from(self.nodes))
     }
 
-    /// Sender and receiver of the link at a position, as [`Enabled::link`] counts.
+    /// The sender and receiver of a link. This is the inverse of [`Enabled::link`].
     pub fn ends(&self, link: usize) -> (NodeId, NodeId) {
         let nodes = usize::from(self.nodes);
         ((link / nodes) as NodeId, (link % nodes) as NodeId)
@@ -307,7 +316,7 @@ impl Enabled {
     #[inline]
     pub(crate) fn set_timers(&mut self, node: NodeId, timers: u32, locals: u32) {
         let at = usize::from(node);
-        // What most steps find: a replica that sets its timer again, or none.
+        // Most calls set no timer, or set the same one again.
         if self.timers[at] == timers && self.locals[at] == locals {
             return;
         }
@@ -344,7 +353,7 @@ impl Enabled {
         assert_eq!(self.locals_enabled, members(&self.locals));
     }
 
-    /// One message more can be delivered.
+    /// Counts one more deliverable message.
     #[inline]
     pub(crate) fn add_deliverable(&mut self, link: usize) {
         self.deliverable[link] += 1;
@@ -358,7 +367,7 @@ impl Enabled {
     }
 }
 
-/// Replaces a bit set and keeps the sum over all sets up to date. Few bits differ, so that looking at each is
+/// Replaces a bit set and keeps the sum over all sets up to date. Few bits differ, so looking at each is
 /// cheaper than counting all.
 fn replace(set: &mut u32, with: u32, sum: &mut u32) {
     let mut differ = *set ^ with;

@@ -1,16 +1,16 @@
-//! What a crash keeps: which of the units that are not durable survive it.
+//! Names the unsynced units that survive a crash.
 //!
-//! Units are numbered from 0 in the order in which they were issued: records of the log, blocks of writes,
-//! changes of length, changes of names. The form is one 32-bit number, so that choices stay small: a prefix, a
-//! set over the first 31 units, or, for longer lists, a set by its shape.
+//! A unit is a record of the log, a block of a write, a change of length, or a change of a name. Units count
+//! from 0 in the order of their operations. A set of them must fit into 32 bits, so that a choice stays
+//! small. It is a prefix, any set of the first 31 units, or one of a few shapes.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
 
 /// Which units survive a crash. Text form: `3` (the first three), `all`, `none`, `[0,2-4,7]`, `all-but-2`,
-/// `torn-last`, `all-but-last-[0,3]` (counted from the end). Units that are not there survive nothing; what the contract
-/// does not leave open is cut.
+/// `torn-last`, `all-but-last-[0,3]` (counted from the end). A unit survives only if it exists and the
+/// contract permits it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "u32", into = "u32")]
 pub struct Keep(u32);
@@ -18,7 +18,7 @@ pub struct Keep(u32);
 /// The shapes behind [`Keep`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeepShape {
-    /// The first so many units; 0 keeps nothing.
+    /// This many units from the start. 0 keeps nothing.
     Prefix(u16),
     /// Every unit.
     All,
@@ -28,7 +28,8 @@ pub enum KeepShape {
     Only(u16),
     /// Every unit, but of the last write only the first half of its units, rounded down.
     TornLast,
-    /// Every unit but those whose bits are set, counted from the end: bit 0 is the last unit. At least one bit is.
+    /// Every unit but those whose bits are set, counted from the end: bit 0 is the last unit. At least one
+    /// bit is.
     AllButLast(u16),
     /// The units whose bits are set, at most the first [`Keep::BITS`].
     Bits(u32),
@@ -64,8 +65,8 @@ impl Keep {
         Self(ALL_BUT | number as u32)
     }
 
-    /// Every unit but those whose bits are set, counted from the end: where it is not known how many there will be,
-    /// this names parts of the last write. Without a bit it is every unit.
+    /// Every unit but those whose bits are set, counted from the end. This can name parts of the last write
+    /// when the number of units is unknown. With no bit set, every unit survives.
     pub const fn all_but_last(lost: u16) -> Self {
         if lost == 0 { Self::ALL } else { Self(ALL_BUT_LAST | lost as u32) }
     }
@@ -81,7 +82,7 @@ impl Keep {
         if bits & (bits + 1) == 0 { Self(bits.count_ones()) } else { Self(BITS | bits) }
     }
 
-    /// What it is.
+    /// Its shape.
     pub fn shape(self) -> KeepShape {
         let number = self.0 as u16;
         match self.0 {
@@ -108,22 +109,23 @@ impl Keep {
     /// Whether unit `number` survives. `last` is where the last write's units begin, and how many units there
     /// are in all.
     pub(crate) fn has(self, number: usize, last: (usize, usize)) -> bool {
+        let (last_start, units) = last;
         match self.shape() {
             KeepShape::Prefix(count) => number < usize::from(count),
             KeepShape::All => true,
             KeepShape::AllBut(other) => number != usize::from(other),
             KeepShape::Only(other) => number == usize::from(other),
-            KeepShape::TornLast => number < last.0 + (last.1 - last.0) / 2,
+            KeepShape::TornLast => number < last_start + (units - last_start) / 2,
             KeepShape::AllButLast(lost) => {
-                let from_end = last.1.saturating_sub(number + 1);
+                let from_end = units.saturating_sub(number + 1);
                 from_end >= u16::BITS as usize || lost & (1 << from_end) == 0
             }
             KeepShape::Bits(bits) => number < usize::from(Self::BITS) && bits & (1 << number) != 0,
         }
     }
 
-    /// Whether it names a unit that is not among the first `count`. Prefixes and shapes that mean whatever is
-    /// there name none.
+    /// Whether it names a unit that is not among the first `count`. Prefixes, and shapes that adapt to the
+    /// number of units, never do.
     pub fn names_beyond(self, count: u16) -> bool {
         match self.shape() {
             KeepShape::Prefix(_) | KeepShape::All | KeepShape::TornLast | KeepShape::AllButLast(_) => false,
@@ -143,7 +145,7 @@ impl Keep {
         }
     }
 
-    /// The one form of the set of those of `kept` that are true; `given` where no shape fits.
+    /// The canonical form of the set of units for which `kept` is true. `given` if no shape fits.
     pub(crate) fn canonical(kept: &[bool], given: Self) -> Self {
         let count = kept.iter().filter(|kept| **kept).count();
         let leading = kept.iter().take_while(|kept| **kept).count();
@@ -208,7 +210,8 @@ impl fmt::Display for Keep {
             }
             KeepShape::Bits(bits) => bits,
         };
-        let (mut at, mut separator) = (0, "[");
+        let mut at = 0;
+        let mut separator = "[";
         while bits >> at != 0 {
             let start = at + (bits >> at).trailing_zeros();
             let end = start + (bits >> start).trailing_ones() - 1;
@@ -216,7 +219,8 @@ impl fmt::Display for Keep {
             if end > start {
                 write!(f, "-{end}")?;
             }
-            (at, separator) = (end + 1, ",");
+            at = end + 1;
+            separator = ",";
         }
         f.write_str("]")
     }
@@ -239,7 +243,7 @@ impl FromStr for Keep {
             return number(other).map(Self::all_but);
         }
         let Some(list) = in_brackets(text) else { return number(text).map(Self::prefix) };
-        // One number alone may be any; in a list they are few.
+        // A single number may be any unit. A list is a bit set, so its numbers must be small.
         number(list).map(Self::only).or_else(|_| listed(text).map(Self::bits))
     }
 }
@@ -258,7 +262,8 @@ fn listed(text: &str) -> Result<u32, KeepError> {
     let mut bits = 0;
     for part in in_brackets(text).ok_or(KeepError)?.split(',') {
         let (start, end) = part.split_once('-').unwrap_or((part, part));
-        let (start, end) = (number(start)?, number(end)?);
+        let start = number(start)?;
+        let end = number(end)?;
         if start > end || end >= Keep::BITS {
             return Err(KeepError);
         }

@@ -1,7 +1,8 @@
-//! Kinds of messages that no vocabulary lists: misrule meets them when a program in another language sends them.
+//! Kinds of messages that no vocabulary lists: misrule meets them when a program in another language sends
+//! them.
 //!
-//! Their number is a hash of their name, so that processes and machines agree on it without a word. There are 256: two
-//! names may share a number. Then they count as one kind, whose name is both.
+//! A kind's number is a hash of its name, so workers agree on it without talking to each other. There are 256
+//! numbers. Two names that share one count as one kind, which carries both names.
 
 use crate::names::{Name, kept};
 use std::sync::{Mutex, PoisonError};
@@ -19,7 +20,7 @@ const OR: char = '|';
 /// The names that this process has met, by number.
 static MET: Mutex<[Option<Name>; COUNT]> = Mutex::new([None; COUNT]);
 
-/// The number of the kind of that name. From now on this process knows the name.
+/// The number of the kind with this name. Remembers the name for [`name`].
 pub(crate) fn number(name: &str) -> u8 {
     let mut number = 0;
     for name in name.split(OR) {
@@ -41,7 +42,7 @@ pub(crate) fn number(name: &str) -> u8 {
     number
 }
 
-/// The name of a kind; none where this process has not met it.
+/// The name of a kind. `None` if this process has not met it.
 pub(crate) fn name(number: u8) -> Option<Name> {
     MET.lock().unwrap_or_else(PoisonError::into_inner)[usize::from(number)]
 }

@@ -1,15 +1,16 @@
-//! What a step did, as far as every target shows it.
+//! The facts about a step that the world knows for every target.
 
 use crate::choice::Choice;
 use misrule_models::NodeId;
 
-/// The last executed step. It needs no code in an adapter, so a search can tell rare steps from common ones in any target.
+/// The last executed step. It needs no code in an adapter, so a search can tell rare steps from common ones
+/// in any target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LastStep {
     /// Its number, counted from 1; 0 at the start.
     pub number: u32,
-    /// Its choice; none at the start.
+    /// Its choice. `None` at the start.
     pub choice: Option<Choice>,
     /// The node that it ran or stopped.
     pub node: Option<NodeId>,

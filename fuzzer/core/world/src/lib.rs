@@ -1,8 +1,8 @@
-//! The simulated world: nodes, links, disks and timers of one execution, where nothing happens unless a
-//! choice says so. All that an adapter needs. No fuzzing, no files, no wall clock, no threads.
+//! The simulated world: the nodes, links, disks and timers of one execution. Nothing happens in it unless a
+//! choice says so. This crate has all that an adapter needs, and it does no fuzzing and no I/O.
 //!
-//! An adapter implements [`System`] (the implementation under test) and [`Checker`] (checkers, model, lenses),
-//! and packs both with [`target`]. The engine drives the result through the erased trait [`Run`].
+//! An adapter implements [`System`] for the code under test and [`Checker`] for its properties, and combines
+//! them with [`target`]. The engine steps the result through the trait [`Run`], which hides their types.
 
 mod bit_set;
 mod budget;

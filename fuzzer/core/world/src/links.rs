@@ -1,4 +1,4 @@
-//! Links: what waits between nodes, and which links are cut or clogged.
+//! The queues of messages between nodes.
 
 use crate::choice::MessageId;
 use crate::last_step::LastStep;
@@ -9,8 +9,9 @@ use std::collections::VecDeque;
 /// A message on its link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Waiting {
-    /// Where its content is kept.
+    /// The number of its content.
     number: u32,
+    /// See [`MessageId::count`].
     count: u32,
     /// The step that sent it.
     sent_at: u32,
@@ -20,9 +21,9 @@ struct Waiting {
 /// Whether a link is cut, or clogged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Blocked {
-    /// Whether it is now.
+    /// Whether the link is blocked now.
     pub on: bool,
-    /// Whether that has lost or held a message.
+    /// Whether the block has lost or held a message.
     pub(crate) met: bool,
 }
 
@@ -30,9 +31,10 @@ pub struct Blocked {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Link {
     waiting: VecDeque<Waiting>,
-    /// For each kind, how many messages were put here, and how many copies.
+    /// For each kind, how many messages the link has taken, and how many copies. Counting each separately
+    /// keeps a message's name stable when the minimizer removes others.
     counts: Vec<[u32; 2]>,
-    /// A cut link loses what is sent.
+    /// A cut link delivers nothing, and loses new messages unless it is a connection.
     pub cut: Blocked,
     /// A clogged link holds its messages. It may be cut too.
     pub clog: Blocked,
@@ -52,7 +54,7 @@ impl Link {
         self.waiting.is_empty()
     }
 
-    /// The count of the next message of that kind, or of the next copy of one; none after two billion of them.
+    /// The count of the next message of that kind, or of the next copy. `None` after two billion of them.
     #[inline]
     fn count(&mut self, kind: u8, copy: bool) -> Option<u32> {
         // Kinds without a name share a place.
@@ -70,13 +72,13 @@ impl Link {
 #[derive(Debug, PartialEq, Eq)]
 pub struct Links {
     nodes: NodeId,
-    /// For each link (`from * nodes + to`) what waits there.
+    /// Indexed by `from * nodes + to`.
     all: Vec<Link>,
     /// The number of the step that runs or comes next; 0 is the start.
     step: u32,
     /// For each receiver, bit set of the kinds that this step added or took away.
     changed: Vec<u64>,
-    /// Bit set of receivers whose entry in `changed` is not 0: most steps touch none or one.
+    /// Bit set of receivers whose entry in `changed` is not 0. Most steps have at most one to clear.
     receivers: u64,
     /// For `Enabled::last`. It is here because all fields of `Enabled` are public, so it cannot gain one.
     pub(crate) last: LastStep,
@@ -86,7 +88,6 @@ pub struct Links {
 crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last, has_long_calls });
 
 impl Links {
-    /// Links between so many nodes that send so many kinds of messages.
     pub(crate) fn new(nodes: NodeId, kinds: usize) -> Self {
         let link = Link { counts: vec![[0; 2]; kinds + 1], ..Link::default() };
         let all = vec![link; usize::from(nodes) * usize::from(nodes)];
@@ -102,11 +103,13 @@ impl Links {
     }
 
     pub(crate) fn clear(&mut self) {
-        (self.step, self.last) = (0, LastStep::default());
+        self.step = 0;
+        self.last = LastStep::default();
         for link in &mut self.all {
             link.waiting.clear();
             link.counts.fill([0; 2]);
-            (link.cut, link.clog) = Default::default();
+            link.cut = Blocked::default();
+            link.clog = Blocked::default();
         }
     }
 
@@ -163,7 +166,7 @@ impl Links {
         self.step
     }
 
-    /// The step has taken place.
+    /// A skipped choice does not call this, so it takes no step number.
     #[inline]
     pub(crate) fn end_step(&mut self) {
         self.step += 1;
@@ -175,7 +178,7 @@ impl Links {
         self.receivers |= 1 << to;
     }
 
-    /// Puts a message, by its number, at the end of the link and names it; none where `capacity` wait already.
+    /// Appends the message with this content number, and names it. `None` if the link is full.
     #[inline]
     pub(crate) fn push(
         &mut self,
@@ -196,7 +199,7 @@ impl Links {
         Some(MessageId::new(from, to, kind, count))
     }
 
-    /// Puts a copy, by its number, so many places behind the message at a position, or at the end of a shorter link.
+    /// Inserts a copy `within` places behind the message at position `at`, or at the end of a shorter link.
     pub(crate) fn push_copy(
         &mut self,
         id: MessageId,
@@ -218,6 +221,10 @@ impl Links {
     pub(crate) fn take(&mut self, id: MessageId, at: usize) -> Option<(u32, u32)> {
         let waiting = &mut self.get_mut(id.from, id.to).waiting;
         let taken = if at == 0 { waiting.pop_front() } else { take_within(waiting, at) }?;
+        debug_assert!(
+            taken.kind == id.kind && taken.count == id.count(),
+            "never another message than the named one"
+        );
         self.change(id.to, id.kind);
         Some((taken.number, taken.sent_at))
     }
@@ -234,7 +241,7 @@ fn take_within(waiting: &mut VecDeque<Waiting>, at: usize) -> Option<Waiting> {
     waiting.remove(at)
 }
 
-/// What waits on links, with its content: for checkers.
+/// The waiting messages with their contents, as checkers see them.
 #[derive(Debug)]
 pub struct Messages<'a, M> {
     pub(crate) links: &'a Links,
@@ -256,15 +263,15 @@ impl<'a, M> Messages<'a, M> {
         self.links.get(from, to).waiting.iter().map(|message| (contents.get(message.number), message.kind))
     }
 
-    /// A message that waits. Those that were sent last are found soonest.
+    /// The content of a waiting message. The search starts at the newest message on the link.
     pub fn get(&self, id: MessageId) -> Option<&'a M> {
         let mut waiting = self.links.get(id.from, id.to).waiting.iter().rev();
         let message = waiting.find(|it| it.count == id.count() && it.kind == id.kind)?;
         Some(self.contents.get(message.number))
     }
 
-    /// Which kinds of messages this step added to those that wait for `to`, or took away: bit set of the
-    /// vocabulary's kinds, where 63 stands for all kinds from there on.
+    /// Bit set of the message kinds that this step added to the links to `to`, or took from them. Bit 63
+    /// stands for all kinds from 63 on.
     pub fn changed_kinds(&self, to: NodeId) -> u64 {
         self.links.changed[usize::from(to)]
     }

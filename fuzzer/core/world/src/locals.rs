@@ -14,7 +14,8 @@ pub struct Locals {
 }
 
 impl Locals {
-    /// Exchanges these with the current thread's. The thread that stops calls it, and then the one that continues.
+    /// Exchanges these with the current thread's. The thread that stops calls it, and then the one that
+    /// continues.
     pub fn swap(&mut self) {
         disk::swap(&mut self.disk);
         log::swap(&mut self.log);

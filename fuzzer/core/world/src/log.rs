@@ -7,12 +7,12 @@ thread_local! {
     static LINES: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
 }
 
-/// Whether log lines are wanted now; adapters that format expensively ask first.
+/// Whether a trace is being recorded. Ask first if a line is expensive to prepare.
 pub fn wanted() -> bool {
     LINES.with(|lines| lines.borrow().is_some())
 }
 
-/// Records one line of the target's log, if a trace is being recorded; otherwise formats nothing.
+/// Adds a line of the target's log to the trace. Formats nothing unless a trace is being recorded.
 pub fn line(text: fmt::Arguments<'_>) {
     LINES.with(|lines| {
         if let Some(lines) = lines.borrow_mut().as_mut() {

@@ -1,4 +1,4 @@
-//! Names that were `'static` where they were written: those of checkers and properties, read back in another process.
+//! Makes `&'static str` names at run time, such as those of checkers that another process has serialized.
 
 use serde::{Deserialize, Deserializer};
 use std::collections::BTreeSet;
@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 /// A name in the program's text. The alias keeps serde from wanting to borrow it from what is read.
 pub(crate) type Name = &'static str;
 
-/// The name as long as the program lives. Each is kept once, and a target has few.
+/// Leaks each distinct name once. A target has few.
 pub(crate) fn kept(name: &str) -> Name {
     static NAMES: Mutex<BTreeSet<Name>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

@@ -4,7 +4,8 @@ use crate::bit_set::bits;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 
-/// Marks a vocabulary whose nodes count from 0. It stands among the kinds, which are otherwise empty if they are open.
+/// Marks a vocabulary whose nodes count from 0. `Vocabulary` is released and cannot gain a field, so the mark
+/// goes into `kinds`, which is unused if kinds are open.
 const FROM_ZERO: &str = "nodes from n0";
 
 /// How schedules, reports and pages number nodes. It follows the names that the nodes use themselves.
@@ -51,7 +52,7 @@ impl Vocabulary {
         if self.open_kinds && self.kinds == [FROM_ZERO] { Numbering::FromZero } else { Numbering::FromOne }
     }
 
-    /// The same vocabulary with [open kinds](Self::open_kinds), and nodes that are numbered so.
+    /// The same vocabulary with [open kinds](Self::open_kinds), and this numbering of nodes.
     #[doc(hidden)]
     #[must_use]
     pub fn open_with(self, numbering: Numbering) -> Self {

@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// How a disk operation ends when a choice decides it.
+/// A fault of one disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum DiskOutcome {
-    /// A sync reports an error. What it was to make durable is not; the contract says whether a retry can.
+    /// A sync reports an error. Nothing becomes durable. The contract says whether a retry can succeed.
     SyncFails,
     /// A sync reports success and does nothing.
     SyncLies,
@@ -16,18 +16,19 @@ pub enum DiskOutcome {
     NoSpace,
     /// A write to a file stores the first half and reports how much.
     ShortWrite,
-    /// A write to a file reports success and never reaches the disk, whatever is synced; until the next start
-    /// the cache shows it.
+    /// A write to a file reports success but never reaches the disk, even after a sync. Reads see it until
+    /// the node restarts.
     PhantomWrite,
-    /// A write to a file reaches the disk a block off; until the next start the cache shows it in its place.
+    /// A write to a file lands one block away on the disk. Reads see it in the right place until the node
+    /// restarts.
     MisdirectedWrite,
     /// A read reports an error.
     ReadError,
     /// A read of a file returns a wrong byte.
     ReadCorrupt,
-    /// A read of a file returns what stands a block off.
+    /// A read of a file returns the bytes one block away.
     MisdirectedRead,
-    /// A read of a file returns what is durable instead of what was written last.
+    /// A read of a file returns the durable bytes instead of the last ones written.
     StaleRead,
     /// A read of a file returns the first half.
     ShortRead,
@@ -60,7 +61,7 @@ impl DiskOutcome {
         Self::ALL[self as usize].1
     }
 
-    /// Whether a contract names it among its media faults; what syncs do is a field of its own.
+    /// Whether it is a media fault. The faults of syncs are not: a contract has separate fields for them.
     pub fn is_media(self) -> bool {
         !matches!(self, Self::SyncFails | Self::SyncLies)
     }

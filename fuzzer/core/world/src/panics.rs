@@ -1,4 +1,4 @@
-//! Panics inside a target: caught, kept silent, and told by their place.
+//! Catches panics of a target, keeps them off the terminal, and records where they happened.
 
 use crate::budget::Budget;
 use misrule_interpose::{inside, normalized};
@@ -23,7 +23,8 @@ pub(crate) struct Locals {
 
 impl Locals {
     pub(crate) fn swap(&mut self) {
-        *self = Self { inside: INSIDE.replace(self.inside), last: LAST.replace(self.last.take()) };
+        self.inside = INSIDE.replace(self.inside);
+        self.last = LAST.replace(self.last.take());
     }
 }
 
@@ -57,18 +58,15 @@ pub(crate) enum Unwound {
 }
 
 impl Unwound {
-    #[expect(
-        clippy::unnecessary_box_returns,
-        reason = "a result is moved at every step, and is this hardly ever"
-    )]
+    #[expect(clippy::unnecessary_box_returns, reason = "keeps the result of every step small")]
     #[cold]
     pub(crate) fn thrown(payload: impl Any + Send) -> Box<Self> {
         Box::new(Self::Thrown(Box::new(payload)))
     }
 }
 
-/// Runs `call`, code of a node or of a [checker](misrule_interpose::CHECKER), which gets fixed entropy and time. A panic in it
-/// prints nothing and is returned, boxed, since results are moved at every step.
+/// Runs code of a node or of a [checker](misrule_interpose::CHECKER), with fixed entropy and time. A panic in
+/// it prints nothing and comes back as an error.
 #[inline]
 pub(crate) fn guard<R>(node: NodeId, call: impl FnOnce() -> R) -> Result<R, Box<Unwound>> {
     enter();
@@ -90,12 +88,10 @@ fn leave() {
     INSIDE.set(false);
 }
 
-#[expect(
-    clippy::unnecessary_box_returns,
-    reason = "a result is moved at every step, and is this hardly ever"
-)]
+#[expect(clippy::unnecessary_box_returns, reason = "keeps the result of every step small")]
 #[cold]
 fn unwound(payload: Box<dyn Any + Send>) -> Box<Unwound> {
+    // `exceed` records a place too, but only for targets that catch the unwinding.
     let last = LAST.take().filter(|_| !payload.is::<Budget>());
     Box::new(last.map_or(Unwound::Thrown(payload), Unwound::Panicked))
 }
@@ -117,8 +113,8 @@ fn record(place: &str, message: &str) {
     LAST.set(Some(Place { place: place.to_owned(), message: message.to_owned() }));
 }
 
-/// Where the target has panicked in this step, and with which message, if something in it has caught the panic, as tokio does
-/// for its tasks. The next call returns `None`.
+/// The place and message of a panic that the target has caught itself in this step, as tokio does for its
+/// tasks. Each panic is returned once.
 pub fn caught_panic() -> Option<(String, String)> {
     LAST.take().map(|Place { place, message }| (place, message))
 }
@@ -140,8 +136,10 @@ pub(crate) fn install() {
     if IS_INSTALLED.load(Ordering::Acquire) {
         return;
     }
-    let (previous, installed) = (std::panic::take_hook(), Installed);
+    let previous = std::panic::take_hook();
+    let installed = Installed;
     std::panic::set_hook(Box::new(move |info| {
+        // Makes the closure own the marker, so that replacing the hook drops it.
         let _owned = &installed;
         if !INSIDE.get() {
             return previous(info);

@@ -10,31 +10,66 @@ use misrule_models::predicates::{BRANCHES, Granularity, PredicateName, StepFacts
 use misrule_models::{Key, Model, NodeId, Predicates, Replicas, model_lens_name};
 
 impl<S: System> Seen<'_, S> {
-    /// What predicates read of this step, if a node ran. The caller fills in `moved` and `got_stale`.
+    /// The facts about this step that predicates read. `None` if no node ran. The caller fills in `moved` and
+    /// `got_stale`.
     #[inline]
     pub fn step_facts(&self, report: &Report) -> Option<StepFacts> {
         let mut step = StepFacts::default();
-        (step.node, step.up, step.number) = (self.node?, self.up, self.links.links.step());
+        step.node = self.node?;
+        step.up = self.up;
+        step.number = self.links.links.step();
         step.sent_at = report.sent_at;
         step.sent_to = report.sent.last().map(|id| id.to);
         step.restarted = matches!(self.choice, Choice::Restart { .. });
         step.retried = matches!(self.choice, Choice::Retry { .. });
-        step.answered = self
-            .clients
-            .iter()
-            .any(|event| matches!(event, ClientEvent::Answered { answer, .. } if *answer != Answer::Failed));
+        step.answered = !self.clients.is_empty() && has_result(self.clients);
         Some(step)
     }
+}
+
+/// Whether a client got an answer other than a refusal.
+fn has_result(events: &[ClientEvent]) -> bool {
+    events
+        .iter()
+        .any(|event| matches!(event, ClientEvent::Answered { answer, .. } if *answer != Answer::Failed))
+}
+
+/// Adds those of the campaign's lenses to the tracker that it computes. `has_lens` and `names` describe the
+/// model's predicates.
+fn add_lenses(
+    tracker: &mut Tracker,
+    lenses: &[String],
+    is_lent: bool,
+    has_lens: &dyn Fn(&str) -> bool,
+    names: &dyn Fn() -> Vec<PredicateName>,
+) -> Result<(), SetupError> {
+    for (position, full) in (0..).zip(lenses) {
+        let Some(name) = model_lens_name(full) else { continue };
+        // A checker's replicas bring the predicates of a log, even if the model declares none.
+        let comes_with_replicas = is_lent && (Granularity::is_named(name) || name == BRANCHES);
+        if !comes_with_replicas && !has_lens(name) {
+            continue;
+        }
+        if name == BRANCHES {
+            tracker.push_branches(position);
+        } else {
+            let error = |why| SetupError(format!("lens `{full}`: {why}"));
+            tracker.push(position, Granularity::parse(name, &names()).map_err(error)?);
+        }
+    }
+    Ok(())
 }
 
 /// The lenses that a follower makes of its model's predicates.
 pub(crate) struct ModelCells<M: Model> {
     table: Predicates<M>,
     pub(crate) tracker: Tracker,
-    /// Whether a checker ends each step with the implementation's replicas, which then stand in for the model's.
+    /// Whether a checker ends each step with the implementation's replicas, which then stand in for the
+    /// model's.
     is_lent: bool,
-    /// Of the step that runs: the action predicates that held, and whether a message of an older term arrived.
+    /// Bit set of the action predicates that held in this step.
     taken: u64,
+    /// Whether a message of an older term arrived in this step.
     got_stale: bool,
 }
 
@@ -52,23 +87,9 @@ impl<M: Model> ModelCells<M> {
     /// Adds the lenses of predicates and branches among the campaign's.
     pub(crate) fn open(&mut self, lenses: &[String], is_lent: bool) -> Result<(), SetupError> {
         self.is_lent = is_lent;
-        for (position, full) in (0..).zip(lenses) {
-            match model_lens_name(full) {
-                Some(BRANCHES) if self.computes(BRANCHES) => self.tracker.push_branches(position),
-                Some(name) if self.computes(name) => {
-                    let granularity = Granularity::parse(name, &self.names());
-                    let error = |why| SetupError(format!("lens `{full}`: {why}"));
-                    self.tracker.push(position, granularity.map_err(error)?);
-                }
-                _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether it computes the lens with this name, which has no `@model`.
-    fn computes(&self, name: &str) -> bool {
-        self.is_lent && (Granularity::is_named(name) || name == BRANCHES) || self.table.has_lens(name)
+        let has_lens = |name: &str| self.table.has_lens(name);
+        let names = || self.table.names(is_lent);
+        add_lenses(&mut self.tracker, lenses, is_lent, &has_lens, &names)
     }
 
     pub(crate) fn names(&self) -> Vec<PredicateName> {
@@ -77,14 +98,16 @@ impl<M: Model> ModelCells<M> {
 
     #[inline]
     pub(crate) fn begin_step(&mut self) {
-        (self.taken, self.got_stale) = (0, false);
+        self.taken = 0;
+        self.got_stale = false;
     }
 
     /// Looks at an action of `node` that the model is about to take.
     #[inline]
     pub(crate) fn before(
         &mut self,
-        (model, state): (&M, &M::State),
+        model: &M,
+        state: &M::State,
         node: NodeId,
         action: &M::Action,
         keys: &mut Vec<Key>,
@@ -123,7 +146,9 @@ impl<M: Model> ModelCells<M> {
             return;
         }
         let Some(mut step) = seen.step_facts(report) else { return };
-        (step.moved, step.got_stale) = (moved, self.got_stale && step.sent_at.is_some());
+        step.moved = moved;
+        // Only a step about a message can have got a stale one.
+        step.got_stale = self.got_stale && step.sent_at.is_some();
         let own = self.table.with(state, self.taken);
         match self.table.replicas(state) {
             Some(log) => self.tracker.step_of_log(&step, log, &own, &mut report.keys),
@@ -140,8 +165,10 @@ impl<M: Model> ModelCells<M> {
         state: Option<&M::State>,
         keys: &mut Vec<Key>,
     ) {
+        if !self.tracker.has_predicates() {
+            return;
+        }
         match state {
-            _ if !self.tracker.has_predicates() => {}
             Some(state) => self.tracker.step_of_log(step, log, &self.table.with(state, self.taken), keys),
             None => self.tracker.step_of_log(step, log, &(), keys),
         }

@@ -5,7 +5,7 @@ use crate::rng::Rng;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// What a profile weighs.
+/// A kind of fault that has a weight in a profile.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultKind {
     /// A kind of choice that is a fault or ends one.
@@ -14,8 +14,8 @@ pub enum FaultKind {
     Isolate,
     /// A set of links is clogged one by one and restored in another order.
     Swizzle,
-    /// A link is slow for the whole execution: its messages are drawn 16 times less often. The weight is the part in
-    /// 10,000 of links that are slow.
+    /// A link is slow for the whole execution: its messages are drawn 16 times less often. The weight says
+    /// how many links in 10,000 are slow.
     Slow,
 }
 
@@ -26,7 +26,7 @@ impl FaultKind {
     /// Those that are not a single choice.
     const COMPOUND: [Self; 3] = [Self::Isolate, Self::Swizzle, Self::Slow];
 
-    /// All that a profile weighs.
+    /// All kinds of faults.
     pub fn all() -> impl Iterator<Item = Self> + Clone {
         let one = ChoiceKind::all().filter(|kind| kind.is_fault()).map(Self::One);
         one.chain(Self::COMPOUND)
@@ -52,7 +52,8 @@ impl FaultKind {
         }
     }
 
-    /// The choice that it is drawn as; none for slow links, which are a property of the drawing.
+    /// The kind of choice that it is drawn as. `None` for slow links, which only change how messages are
+    /// drawn.
     pub fn choice(self) -> Option<ChoiceKind> {
         match self {
             Self::One(kind) => Some(kind),
@@ -62,7 +63,7 @@ impl FaultKind {
         }
     }
 
-    /// Whether it ends a fault, so that no built-in profile changes its weight.
+    /// Whether it ends a fault. No built-in profile changes the weight of these.
     fn is_repair(self) -> bool {
         matches!(self, Self::One(kind) if matches!(kind.row().role, Role::Undoes(_)))
     }
@@ -81,7 +82,7 @@ impl FaultKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FaultWeights([u16; FaultKind::COUNT]);
 
-/// What the weight of slow links varies around in a swarm.
+/// The base weight of slow links in a swarm. Their default of 0 could not be scaled.
 const SLOW_IN_SWARM: u16 = 1_000;
 
 impl FaultWeights {
@@ -120,13 +121,15 @@ impl FaultWeights {
             .fold(Self::default(), |weights, kind| weights.with(kind, kind.weight() * part / whole))
     }
 
-    /// Weights of one execution of a swarm: each fault is off with probability 1/2, the others have an eighth to
-    /// eight times their weight of the default. After Groce et al., "Swarm Testing" (2012), section 2.
+    /// Weights of one execution of a swarm: each fault is off with probability 1/2, the others have an eighth
+    /// to eight times their weight of the default. After Groce et al., "Swarm Testing" (2012), section 2.
     fn swarm(rng: &mut Rng) -> Self {
         let mut weights = Self::default();
         for kind in FaultKind::all().filter(|kind| !kind.is_repair()) {
             let weight = if kind == FaultKind::Slow { SLOW_IN_SWARM } else { kind.weight() };
-            let (off, shift) = (rng.chance(1, 2), rng.below(7));
+            // Both are always drawn, so that one kind being off does not shift the draws of the next.
+            let off = rng.chance(1, 2);
+            let shift = rng.below(7);
             let drawn = if off { 0 } else { ((u32::from(weight) << shift) >> 3).max(1) };
             weights = weights.with(kind, drawn as u16);
         }
@@ -141,7 +144,8 @@ impl Default for FaultWeights {
     }
 }
 
-/// Which faults are drawn, and how often. Text form: a name, or what differs from the default: `drop=0,crash=80`.
+/// Which faults are drawn, and how often. Text form: a name, or what differs from the default:
+/// `drop=0,crash=80`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum FaultProfile {
     /// No faults: messages, timers, local steps and requests only.
@@ -155,7 +159,7 @@ pub enum FaultProfile {
     Heavy,
     /// In each execution some kinds of faults are off, and the others have very different weights.
     Swarm,
-    /// Weights of one's own, other than the default's.
+    /// Weights that differ from the default.
     Custom(FaultWeights),
 }
 
@@ -185,7 +189,7 @@ impl FaultProfile {
         self == Self::Swarm || self.weights(&mut Rng::new(0)).draws(kind)
     }
 
-    /// The weights of an execution; `rng` is its own, and only a swarm draws from it.
+    /// The weights for one execution. Only a swarm draws from `rng`.
     pub fn weights(self, rng: &mut Rng) -> FaultWeights {
         match self {
             Self::None => FaultWeights::scaled(0, 1),

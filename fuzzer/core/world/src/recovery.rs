@@ -1,9 +1,8 @@
 //! Recovery: what a target promises once faults have stopped.
 //!
-//! A schedule may end in [`Choice::Recover`]: a set of nodes, the *core*, comes back and
-//! can talk again, all others are frozen, and nothing goes wrong any more. The engine then drives the core fairly
-//! until it has made progress. After the liveness mode of `TigerBeetle`'s simulator (`src/vopr.zig`: heal a core,
-//! freeze the rest, everything in the core must converge).
+//! A schedule may end in [`Choice::Recover`]. A set of nodes, the *core*, then restarts and reconnects. All
+//! other nodes are frozen, and no more faults happen. The engine steps the core fairly until it has made
+//! progress. This follows the liveness mode of `TigerBeetle`'s simulator (`src/vopr.zig`).
 
 use crate::choice::Choice;
 use crate::enabled::Enabled;
@@ -13,50 +12,53 @@ use crate::system::System;
 use misrule_models::NodeId;
 use std::fmt;
 
-/// A core is a set of the first so many nodes: a choice has 32 bits for it.
+/// Only this many nodes can be in a core, because a choice has 32 bits for it.
 pub const CORE_NODES_MAX: NodeId = 32;
 
-/// Rounds from setting a timer to firing it, where a policy does not say.
+/// Rounds from setting a timer to firing it, unless a policy says otherwise.
 const TIMER_ROUNDS: u32 = 8;
 
-/// What a target promises once faults have stopped, and within which bounds: its recovery policy.
+/// A recovery policy: the progress that a target promises once faults have stopped, and its limits.
 ///
-/// Simulated time counts in rounds of fair delivery: in one round every message that waits at its start arrives, so
-/// that a round is the longest delay of a message.
+/// A recovery counts time in rounds. A round delivers every message that waits at its start, so it is the
+/// longest delay of a message. Timers count rounds too: if a timeout fired as often as a heartbeat, no node
+/// could stay leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovery {
-    /// How many nodes may stay away for ever while the others still have to make progress.
+    /// How many nodes may stay down forever while the others still have to make progress.
     pub may_stay_down: u8,
     /// Bit set of nodes without which nothing is promised, such as the one coordinator of a protocol.
     pub needed: u32,
-    /// The operation that clients go on asking for meanwhile: a position in the vocabulary's operations.
+    /// The operation that clients keep asking for, as an index into the vocabulary's operations.
     pub operation: Option<u8>,
-    /// For each timer of the vocabulary, the fewest rounds from setting it to firing it; it takes up to twice as
-    /// long, so that nodes do not tie for ever. 0, or no entry, stands for 8. A timer that stands for a timeout
-    /// must be longer than what it waits for: there and back are two rounds.
+    /// For each timer of the vocabulary, the fewest rounds from setting it to firing it. It may take up to
+    /// twice as long, so that nodes do not tie forever. 0 or a missing entry means 8. A timeout must be
+    /// longer than what it waits for, and a round trip takes two rounds.
     pub timers: Vec<u32>,
-    /// Bit set of the timers whose time begins anew when they are set again while they are set, such as an election
-    /// timeout that each heartbeat puts off. To the others nothing happens then.
+    /// Bit set of the timers that start over when a node sets them again, such as an election timeout that
+    /// each heartbeat puts off. Setting another timer again has no effect.
     pub restarting: u32,
-    /// There must be progress within so many rounds. After more than 100 requests, each further one adds four rounds for catching up.
+    /// The core must make progress within this many rounds. After more than 100 requests, each further one
+    /// adds four rounds for catching up.
     pub rounds_max: u32,
-    /// The step limit of the check; it grows in proportion to the rounds. Reaching it is a stall only if the core is not
-    /// [advancing](Recovers::remaining) and makes no progress in eight times as many steps either.
+    /// The step limit of the check; it grows in proportion to the rounds. Reaching it is a stall only if the
+    /// core is not [advancing](Recovers::remaining) and makes no progress in eight times as many steps
+    /// either.
     pub steps_max: u32,
-    /// Once the backlog is delivered, at most so many messages wait at the end of a round.
+    /// Once the backlog is delivered, at most this many messages may wait at the end of a round.
     pub waiting_max: u32,
-    /// Rounds after the progress in which nobody asks for anything.
+    /// The number of rounds without requests that follow the progress.
     pub quiet_rounds: u32,
-    /// In the quiet rounds all disks of the core together grow by at most so many bytes.
+    /// In the quiet rounds all disks of the core together may grow by at most this many bytes.
     pub disk_bytes_max: u64,
-    /// A campaign that samples recoveries spends a step on them for so many others; with 0 each execution ends in one. That
-    /// suits systems that promise nothing but progress.
+    /// Ordinary steps per recovery step, in a campaign that samples recoveries. With 0, each execution ends
+    /// in one. That suits systems that promise nothing but progress.
     pub sampled: u32,
 }
 
 impl Default for Recovery {
-    /// Every node must come back; progress within 400 rounds and 40,000 steps; at most 1,000 messages wait; 16
-    /// quiet rounds with 64 KiB; a step for 16 others.
+    /// Every node must come back; progress within 400 rounds and 40,000 steps; at most 1,000 messages wait;
+    /// 16 quiet rounds with 64 KiB; 16 ordinary steps per recovery step.
     fn default() -> Self {
         Self {
             may_stay_down: 0,
@@ -75,21 +77,21 @@ impl Default for Recovery {
 }
 
 impl Recovery {
-    /// A majority of so many nodes makes progress, while clients ask for the first operation of the vocabulary.
+    /// Any majority of `nodes` makes progress, while clients ask for the first operation of the vocabulary.
     ///
-    /// It has 2,000 rounds: where others stay away, only one node may be able to win an election, and it loses whenever
-    /// another's timeout runs out first.
+    /// It gets 2,000 rounds. With some nodes down, only one may be able to win an election, and it loses
+    /// whenever another node times out first.
     pub fn of_majority(nodes: NodeId) -> Self {
         let may_stay_down = nodes.saturating_sub(1) / 2;
         Self { may_stay_down, operation: Some(0), rounds_max: 2_000, ..Self::default() }
     }
 
-    /// Rounds from setting a timer to firing it, at the least.
+    /// The fewest rounds from setting a timer to firing it.
     pub fn timer_rounds(&self, timer: u8) -> u32 {
         self.timers.get(usize::from(timer)).copied().filter(|rounds| *rounds > 0).unwrap_or(TIMER_ROUNDS)
     }
 
-    /// Why nothing is promised to a core of `nodes` nodes; `None` where progress is.
+    /// Why this core need not make progress in a world of `nodes` nodes. `None` if it must.
     pub fn refusal(&self, core: u32, nodes: NodeId) -> Option<String> {
         let missing = self.needed & !core;
         let away = u32::from(nodes).saturating_sub(core.count_ones());
@@ -97,14 +99,15 @@ impl Recovery {
             return Some(format!("the core {} lacks n{}", Core(core), Core(missing)));
         }
         if core == 0 || away > u32::from(self.may_stay_down) {
-            let (may, core) = (self.may_stay_down, Core(core));
+            let may = self.may_stay_down;
+            let core = Core(core);
             return Some(format!("the core {core} leaves out {away} nodes, and at most {may} may stay away"));
         }
         None
     }
 }
 
-/// Every node of a world that a core can name.
+/// The largest core in a world of `nodes` nodes.
 pub fn whole_core(nodes: NodeId) -> u32 {
     u32::MAX >> (32 - u32::from(nodes.clamp(1, CORE_NODES_MAX)))
 }
@@ -134,13 +137,13 @@ impl fmt::Display for Core {
     }
 }
 
-/// A recovery that goes on, as a checker sees it between two rounds.
+/// A recovery as a checker sees it between two rounds.
 pub struct Recovering<'a, S: System> {
     /// The system.
     pub system: &'a S,
     /// Bit set of the nodes that must make progress.
     pub core: u32,
-    /// Requests with an argument that no other one uses: those from this number on were asked since the recovery
+    /// The first fresh argument of the recovery. Requests with this one or a higher one were made after it
     /// began.
     pub fresh: u32,
     /// The views of all nodes.
@@ -156,11 +159,10 @@ impl<'a, S: System> Recovering<'a, S> {
     }
 }
 
-/// What a checker says of recoveries: the promises of the protocol. The step with
-/// [`Choice::Recover`] goes through [`Checker::after`](crate::Checker::after) like any other, for
-/// checks that take note of where it began.
+/// The progress that a protocol promises once faults stop. [`Checker::after`](crate::Checker::after) sees the
+/// step with [`Choice::Recover`] like any other, so a checker can note the state at that point.
 pub trait Recovers<S: System> {
-    /// What is promised, and within which bounds.
+    /// Which cores must make progress, and within which limits.
     fn policy(&self) -> Recovery;
 
     /// Whether the core has made progress since the recovery began.
@@ -169,24 +171,25 @@ pub trait Recovers<S: System> {
     /// What `node` waits for, in a few words, for the report of a stall.
     fn waits_for(&self, now: &Recovering<'_, S>, node: NodeId) -> String;
 
-    /// How much work is left until [`progressed`](Self::progressed), such as the entries that nodes have yet to commit.
-    /// A check that reaches a limit while this number still falls is inconclusive. Count down to a fixed goal, so that
-    /// a livelock cannot lower it forever.
+    /// How much work is left until [`progressed`](Self::progressed), such as the entries that nodes have yet
+    /// to commit. A check that reaches a limit while this number still falls is inconclusive. Count down to a
+    /// fixed goal, so that a livelock cannot lower it forever.
     ///
-    /// With `None`, misrule tells a slow core from a stalled one by running it longer, and by whether the text of
-    /// [`waits_for`](Self::waits_for) still changes.
+    /// With `None`, misrule tells a slow core from a stalled one by running it longer, and by whether the
+    /// text of [`waits_for`](Self::waits_for) still changes.
     fn remaining(&self, _now: &Recovering<'_, S>) -> Option<u64> {
         None
     }
 
-    /// Whether `node` has given up by itself, as after an error of its disk, and wants to be started again. The
-    /// recovery does that, as an operator would.
+    /// Whether `node` has given up by itself, as after an error of its disk, and wants to be started again.
+    /// The recovery does that, as an operator would.
     fn stopped(&self, _now: &Recovering<'_, S>, _node: NodeId) -> bool {
         false
     }
 
-    /// The next step, for a system that keeps its own time and so does not recover in rounds. It is asked after each step,
-    /// and decides by itself when the recovery is over. With `None`, misrule runs rounds.
+    /// The next step, for a system that keeps its own time such as a process: rounds say nothing about nodes
+    /// that count seconds. misrule calls it after each step, and it decides when the recovery is over. With
+    /// `None`, misrule runs rounds.
     fn direct(&self, _now: &Recovering<'_, S>, _enabled: &Enabled) -> Option<Direction> {
         None
     }
@@ -202,12 +205,12 @@ pub enum Direction {
     Request {
         /// The node to ask.
         node: NodeId,
-        /// Position in the vocabulary's operations.
+        /// An index into the vocabulary's operations.
         operation: u8,
         /// The client.
         client: u8,
     },
-    /// The end: the core has done what is promised.
+    /// The end: the core has made progress.
     Progressed,
     /// The end: the core has stalled. The text says for how long, as in `12 s`.
     Stalled(String),

@@ -31,7 +31,8 @@ pub(crate) fn setting(old: &str) -> Option<&'static str> {
     find(&SETTINGS, old)
 }
 
-/// The property of the replica kit that replaces `old`. Ask only if the target has no property of the old name.
+/// The property of the replica kit that replaces `old`. Ask only if the target has no property of the old
+/// name.
 pub fn property(old: &str) -> Option<&'static str> {
     find(&PROPERTIES, old)
 }

@@ -1,4 +1,4 @@
-//! Step reports: what the execution of one choice did.
+//! The report of one step.
 
 use crate::choice::{Choice, MessageId};
 use crate::clients::ClientEvent;
@@ -6,24 +6,25 @@ use crate::names::{self, Name};
 use misrule_models::{Key, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// What one step did, in buffers that are reused.
+/// What one step did. Pass the same report to each step, so that its buffers are reused.
 #[derive(Clone, Debug)]
 pub struct Report {
     /// The choice.
     pub choice: Choice,
     /// Whether it was executed.
     pub effect: Effect,
-    /// The keys that the lenses made of the state after the step.
+    /// The coverage keys that the lenses made from the state after the step.
     pub keys: Vec<Key>,
     /// The messages that the step put onto links, in order.
     pub sent: Vec<MessageId>,
     /// The step that sent the message that the choice is about; 0 is the start.
     pub sent_at: Option<u32>,
-    /// The first checker that failed.
+    /// The step's first failure.
     pub violation: Option<Violation>,
-    /// The `always` property that the model's own state breaks, whatever other checker failed first.
+    /// The `always` property that the model's own state breaks. It is set even if another checker failed
+    /// first.
     pub model_property: Option<&'static str>,
-    /// What to tell people and to hash; only where the watch asks for it.
+    /// The step's record for traces. Filled in only if [`Watch::trace`] is on.
     pub trace: Option<TraceStep>,
 }
 
@@ -59,7 +60,7 @@ impl Default for Report {
 pub enum Effect {
     /// It was.
     Applied,
-    /// It cannot apply now; the world is unchanged. The text says why.
+    /// It does not apply now, and the world is unchanged. The text says why.
     Skipped(&'static str),
 }
 
@@ -69,43 +70,43 @@ impl Effect {
         Self::Skipped("a node's files have grown beyond the 128 MiB that misrule simulates");
 }
 
-/// A failed checker.
+/// A failure: a step has violated a property.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
-    /// Which checker: `panic`, `unknown-receiver`, `step-budget`, `boot`, `model`, `conformance`, or an
+    /// Which checker: `panic`, `unknown-receiver`, `step-budget`, `boot`, `model`, `conformance`, or a
     /// checker of the target.
     #[serde(deserialize_with = "names::name")]
     pub checker: Name,
-    /// What it found violated, in kebab case.
+    /// The name of the property, in kebab case.
     pub property: String,
-    /// Normalized detail that tells two failures of one property apart, such as a panic's place; part of the
-    /// fingerprint, so never a value of the run.
+    /// Tells two failures of one property apart, as a panic's place does. It enters the fingerprint, so keep
+    /// values of the execution out of it.
     pub detail: String,
-    /// For people; may hold values.
+    /// The explanation for people. It may hold values.
     pub message: String,
 }
 
 impl Violation {
-    /// A violation without normalized detail.
+    /// A violation with an empty `detail`.
     pub fn new(checker: &'static str, property: impl Into<String>, message: impl Into<String>) -> Self {
         Self { checker, property: property.into(), detail: String::new(), message: message.into() }
     }
 
-    /// Whether its checker, its property or its fingerprint is among `names`; true where there are none.
+    /// Whether its checker, its property or its fingerprint is among `names`. True if `names` is empty.
     pub fn is_one_of(&self, fingerprint: &str, names: &[String]) -> bool {
         let own = [self.checker, &self.property, fingerprint];
         names.is_empty() || names.iter().any(|name| own.contains(&name.as_str()))
     }
 }
 
-/// What is recorded of a step for people, pages and the trace hash.
+/// The record of a step, for reports and the trace hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TraceStep {
     /// The node that the step was about.
     pub node: Option<NodeId>,
     /// Input, sends, disk operations, draws and what clients see, a line each.
     pub effects: Vec<String>,
-    /// What clients did and saw; the effects tell it too, and only those are hashed.
+    /// What clients did and saw. `effects` has the same as text, and only that is hashed.
     pub clients: Vec<ClientEvent>,
     /// Fields of the node's view that changed.
     pub changes: Vec<Change>,
@@ -120,9 +121,9 @@ pub struct TraceStep {
 pub struct Change {
     /// The field.
     pub field: String,
-    /// Before; empty when it was not there.
+    /// Its old value. Empty if the field is new.
     pub before: String,
-    /// After.
+    /// Its new value.
     pub after: String,
 }
 
@@ -134,9 +135,9 @@ pub struct Watch {
     pub keys: bool,
     /// The model follows. Lenses at `@model` need it.
     pub model: bool,
-    /// The model's state is compared with the implementation's after each step, where `model` is on; and a specification
-    /// follows, where the target has [one](crate::observe::Observer).
+    /// If `model` is on, its state is compared with the implementation's after each step. If the target has a
+    /// [specification](crate::observe::Observer), that follows.
     pub conformance: bool,
-    /// Steps are told in [`Report::trace`].
+    /// Steps are recorded in [`Report::trace`].
     pub trace: bool,
 }

@@ -1,12 +1,13 @@
-//! The generator of everything random: seeded, integers only.
+//! The seeded random generator.
 
 use crate::bit_set::nth_bit;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use rand_xoshiro::rand_core::{Rng as _, SeedableRng};
 use serde::{Deserialize, Serialize};
 
-/// A seeded generator (xoshiro256++, seeded through splitmix64). No floats, so that draws are the same on
-/// every machine. It is never used inside an execution: there, draws are choices.
+/// A seeded generator (xoshiro256++, seeded through splitmix64). It draws only integers, so its results are
+/// the same on every machine. Nodes never use it: their draws come from
+/// [`Context::draw`](crate::Context::draw).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rng(Xoshiro256PlusPlus);
 
@@ -42,9 +43,9 @@ impl Rng {
     }
 
     /// A number of steps drawn from a geometric distribution with the given mean, at least 1.
-    ///
-    /// Drawn bit by bit with integers: each of `mean / 16 + 1` wide units goes on with the same chance.
     pub fn geometric(&mut self, mean: u32) -> u32 {
+        // A logarithm would need floats, and one trial per step would be slow. Each trial adds a unit of
+        // steps.
         let unit = mean / 16 + 1;
         let units = mean.div_ceil(unit).max(1);
         let mut steps = 1 + self.below(unit);

@@ -1,4 +1,4 @@
-//! The erased boundary: what the engine knows of a target.
+//! The trait through which the engine steps a target. It hides the target's types.
 
 use crate::choice::{Choice, ChoiceKind};
 use crate::clients::CallCounts;
@@ -13,51 +13,52 @@ use serde::{Deserialize, Serialize};
 use std::any::Any;
 use std::rc::Rc;
 
-/// A target in its world: a passive step machine. All generic code ends here. A run that wraps another one must
-/// forward every method, also those with a default body.
+/// A target in its world, stepped one choice at a time. A run that wraps another must forward every method,
+/// including those with a default body.
 pub trait Run {
-    /// Back to the start: empty disks and links, every node booted. `seed` gives the values of draws that no
-    /// choice fixes. A violation to start is in `report`.
+    /// Begins an execution: empties disks and links, and starts every node. `seed` decides the draws that no
+    /// choice fixes. If a start fails, `report` has the violation.
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report);
 
-    /// What can be chosen now.
+    /// The enabled choices.
     fn enabled(&self) -> &Enabled;
 
     /// Executes one choice. After a report with a violation, only `reset` is meaningful.
     fn step(&mut self, choice: Choice, report: &mut Report);
 
-    /// No more steps may come: a specification makes the checks that it has put off, and leaves a violation in `report`. If
+    /// Lets a specification make the checks that it has put off, and puts any violation into `report`. If
     /// there is none, the execution can go on as if this had not been called.
     fn conclude(&mut self, _report: &mut Report) {}
 
-    /// Ends the execution: its nodes are gone. Then only [`enabled`](Self::enabled), [`about`](Self::about),
+    /// Ends the execution and drops its nodes. Then only [`enabled`](Self::enabled), [`about`](Self::about),
     /// [`crash_states`](Self::crash_states) and `reset` are meaningful.
     fn end(&mut self);
 
-    /// A copy of the state that the execution has come to, where the target offers [`System::fork`](crate::System::fork)
-    /// and its checker [`Checker::save`](crate::Checker::save); none during a recovery or while steps are told.
+    /// Copies the state of the execution. This needs [`System::fork`](crate::System::fork) and
+    /// [`Checker::save`](crate::Checker::save). Returns `None` during a recovery or a traced execution.
     fn save(&self) -> Option<Snapshot>;
 
-    /// Takes up a snapshot of this run in place of `reset`: what the same choices do from here is what they did there.
-    /// Returns false, with nothing changed, where `watch` asks for what the snapshot lacks: keys, the model, steps told.
+    /// Continues from a snapshot of this run, in place of `reset`. The same choices then have the same
+    /// effects. Returns false, with nothing changed, if `watch` asks for a trace, or for keys or a model that
+    /// the snapshot lacks.
     fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool;
 
-    /// The states that a crash of the node may leave now, as the contract permits, or, when the node is down, that
-    /// its last crash could have left. At most `limit` sets of units are gone through.
+    /// The disk states that the contract lets a crash of the node leave now. For a node that is down, the
+    /// states that its last crash could have left. Tries at most `limit` sets of units.
     fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates;
 
-    /// What the target promises once faults have stopped, if it promises anything.
+    /// The target's recovery policy, if it has one.
     fn recovery(&self) -> Option<Recovery>;
 
-    /// Begins a recovery: links inside `core`, a bit set of nodes, heal, all others are cut, and what choices have
-    /// decided about next calls of nodes is forgotten. Until `reset`, choices are for the core only, and what is
-    /// counted of faults stays as it is.
+    /// Begins a recovery of `core`, a bit set of nodes. Links inside it heal, all others are cut, and pending
+    /// crash points and disk faults are canceled. Until `reset`, pass only choices for the core. The counts
+    /// of faults do not change meanwhile.
     fn recover(&mut self, core: u32, report: &mut Report);
 
     /// How the recovery stands.
     ///
     /// # Errors
-    /// The violation that stands for a panic of the checker.
+    /// The checker panicked.
     fn standing(&self) -> Result<Standing, Violation>;
 
     /// The checker's [measure](crate::Recovers::remaining) of the work left in the recovery, if it has one.
@@ -78,16 +79,15 @@ pub trait Run {
     /// What a stalled recovery waits for, on one line for people.
     fn stall(&self) -> String;
 
-    /// Bit set of the timers that nodes have set since the last call of this, those that were set already
-    /// included.
+    /// Bit set of the timers that nodes have set, or set again, since the last call of this method.
     fn take_armed(&mut self) -> u32;
 
-    /// Names and counts; for text and summaries.
+    /// The target's names and counts.
     fn about(&self) -> About<'_>;
 }
 
-/// Implements the methods of [`Run`] that no wrapper changes, by calling the run in `$field`. For misrule's other crates; it may
-/// change in any release.
+/// Implements the methods of [`Run`] that no wrapper changes, by calling the run in `$field`. For misrule's
+/// other crates; it may change in any release.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! forward_run {
@@ -147,18 +147,18 @@ macro_rules! forward_run {
 pub struct Snapshot(Rc<dyn Any>);
 
 impl Snapshot {
-    /// A snapshot of what a run keeps.
+    /// Wraps a run's saved state.
     pub fn new(state: impl Any) -> Self {
         Self(Rc::new(state))
     }
 
-    /// What it holds, where that is of type `T`.
+    /// The saved state, if it has type `T`.
     pub fn get<T: Any>(&self) -> Option<&T> {
         self.0.downcast_ref()
     }
 }
 
-/// What a run can tell of itself outside the loop.
+/// A run's names, and its counts over all executions.
 pub struct About<'a> {
     /// The target's names.
     pub vocabulary: &'a Vocabulary,
@@ -177,7 +177,7 @@ pub struct About<'a> {
 pub struct FaultCount {
     /// Executed choices of the kind.
     pub drawn: u64,
-    /// Those that changed something: a cut that blocked or lost a message, a heal of such a cut, a crash point that
-    /// was reached, a disk outcome that an operation met.
+    /// Those that changed something: a cut that blocked or lost a message, a heal of such a cut, a crash
+    /// point that was reached, a disk outcome that an operation met.
     pub applied: u64,
 }

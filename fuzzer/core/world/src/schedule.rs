@@ -4,7 +4,7 @@ use crate::choice::Choice;
 use crate::profile::FaultProfile;
 use serde::{Deserialize, Serialize};
 
-/// The longest execution that anybody may ask for, in steps: a file with a larger number would take hours and all memory.
+/// The most steps of an execution. A file that asked for more could take hours and all memory.
 pub const STEPS_MAX: u32 = 1_000_000;
 
 /// A list of choices, perhaps ending in a tail.
@@ -12,27 +12,27 @@ pub const STEPS_MAX: u32 = 1_000_000;
 pub struct Schedule {
     /// The choices, executed in order.
     pub choices: Vec<Choice>,
-    /// What follows them.
+    /// Random choices that follow them.
     pub tail: Option<Tail>,
 }
 
-/// Choices that are drawn from the world's enabled choices as it goes. What is kept of a run is always explicit.
+/// Choices that are drawn at random during the execution. A schedule that misrule saves lists them instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Tail {
     /// Seed of the draws.
     pub seed: u64,
     /// How many steps.
     pub steps: u32,
-    /// Which weights.
+    /// Which faults are drawn, and how often.
     pub faults: FaultProfile,
 }
 
-/// What stands above the choices in a file. Each text is one word: it holds no white space.
+/// The lines above the choices in a file. Each text is one word, without white space.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     /// The target's name.
     pub target: String,
-    /// The version of the crate under test that wrote the file; another one replays with a warning.
+    /// The version of the crate under test that wrote the file. Another version replays it with a warning.
     pub version: String,
     /// Settings that differ from the target's defaults, as written.
     pub settings: Vec<(String, String)>,
@@ -66,21 +66,21 @@ pub enum Expectation {
 /// A schedule as it stands in a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleFile {
-    /// What stands above the choices.
+    /// The header.
     pub header: Header,
     /// The choices and the tail.
     pub schedule: Schedule,
-    /// Comments and blank lines, in the order of the file. Who removes choices also moves these.
+    /// Comments and blank lines, in the order of the file. If you remove choices, adjust these too.
     pub comments: Vec<Comment>,
-    /// For each choice the line it stands on, counted from 1; empty for a schedule that was not read from text.
+    /// The line of each choice, counted from 1. Empty if the schedule was not read from text.
     pub lines: Vec<usize>,
 }
 
 /// A comment or a blank line of a schedule's text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Comment {
-    /// How many choices stand before it, the tail counted as one. Comments inside the header come with 0: they
-    /// stand below the header when written again.
+    /// The number of choices before it. The tail counts as one. A comment inside the header has 0, so
+    /// printing moves it below the header.
     pub after: usize,
     /// Whether it has a line of its own.
     pub place: CommentPlace,

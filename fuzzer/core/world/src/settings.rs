@@ -8,8 +8,9 @@ use std::fmt;
 /// The value of a setting that takes several words and has none.
 const NONE: &str = "none";
 
-/// The setting that numbers the rules by which a tokio service is simulated. Every schedule states it, even at its default:
-/// one that does not is from before the setting, and replays with 1.
+/// The setting that numbers the rules by which a tokio service is simulated. Every schedule states it, even
+/// at its default. A schedule without it replays with 1, which keeps flat directories, unbounded buffers and
+/// tokio's task order, because stored schedules must give the same trace.
 pub const TOKIO_RULES: &str = "tokio-rules";
 
 /// One setting of a target.
@@ -99,16 +100,17 @@ impl Setting {
         }
     }
 
-    /// The setting that `name` spells, in any case or by its earlier name. A text setting needs its exact name: it may
-    /// hold a command, which callers look up by that name to ask before they run it.
+    /// The setting that `name` spells, in any case or by its earlier name. A text setting needs its exact
+    /// name: it may hold a command, which callers look up by that name to ask before they run it.
     fn find<'a>(known: &'a [Self], name: &str) -> Option<&'a Self> {
         let find = |name: &str| spelling::position(name, known.iter().map(|setting| setting.name));
-        let setting = known.get(find(name).or_else(|| find(renamed::setting(&spelling::plain(name))?))?)?;
+        let by_earlier_name = || find(renamed::setting(&spelling::plain(name))?);
+        let setting = &known[find(name).or_else(by_earlier_name)?];
         (setting.kind != SettingKind::Text || setting.name == name).then_some(setting)
     }
 
-    /// The value that `typed` spells, if the setting takes it. Case, spaces and a comment after the value do not
-    /// matter, except in text.
+    /// The value that `typed` spells, if the setting takes it. Case, spaces and a comment after the value do
+    /// not matter, except in text.
     fn value(&self, typed: &str) -> Option<String> {
         if self.accepts(typed) {
             return Some(typed.to_owned());
@@ -187,7 +189,7 @@ impl std::error::Error for SettingError {}
 pub struct Settings(BTreeMap<&'static str, String>);
 
 impl Settings {
-    /// The defaults of `known`, with `given` put over them. Case and spaces do not matter, except in text.
+    /// The defaults of `known`, overridden by `given`. Case and spaces do not matter, except in text.
     ///
     /// # Errors
     /// A name that is not known, or a value out of range.
@@ -205,7 +207,8 @@ impl Settings {
                     }
                     SettingKind::Integer { .. } | SettingKind::Text => None,
                 };
-                let (name, value) = (name.clone(), value.clone());
+                let name = name.clone();
+                let value = value.clone();
                 return Err(SettingError::Value { name, value, values: setting.values(), near });
             };
             values.insert(setting.name, value);
@@ -216,7 +219,7 @@ impl Settings {
     /// The value of a whole-number setting.
     ///
     /// # Panics
-    /// When the target has no such setting: an error of the adapter.
+    /// If the target has no such setting.
     pub fn integer(&self, name: &str) -> u64 {
         self.word(name).parse().unwrap_or_else(|_| panic!("setting `{name}` is not a whole number"))
     }
@@ -224,7 +227,7 @@ impl Settings {
     /// The value of a setting as text.
     ///
     /// # Panics
-    /// When the target has no such setting: an error of the adapter.
+    /// If the target has no such setting.
     pub fn word(&self, name: &str) -> &str {
         self.0.get(name).unwrap_or_else(|| panic!("the target declares no setting `{name}`"))
     }
@@ -232,12 +235,12 @@ impl Settings {
     /// Whether a switch is on.
     ///
     /// # Panics
-    /// When the target has no such setting: an error of the adapter.
+    /// If the target has no such setting.
     pub fn is_on(&self, name: &str) -> bool {
         self.word(name) == "on"
     }
 
-    /// Whether one of the words of a setting that takes several is among them; never where the target has no such setting.
+    /// Whether a setting that takes several words includes `word`. False if the target has no such setting.
     pub fn has(&self, name: &str, word: &str) -> bool {
         self.0.get(name).is_some_and(|value| value.split('+').any(|known| known == word))
     }

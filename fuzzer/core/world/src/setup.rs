@@ -3,14 +3,14 @@
 use crate::contract::Contract;
 use crate::settings::Settings;
 
-/// What a target is opened with. Values are checked against the target before it is opened.
+/// The options that a target is opened with. misrule checks them against the target first.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// Every setting of the target, defaults filled in.
+    /// Every setting of the target, with defaults filled in.
     pub settings: Settings,
-    /// The contract of the run, complete.
+    /// The complete contract.
     pub contract: Contract,
-    /// Lenses to compute, by full name (`pairs@model`); positions here are the `lens` of keys.
+    /// The lenses to compute, by full name, such as `pairs@model`. A key's `lens` is an index into this list.
     pub lenses: Vec<String>,
 }
 

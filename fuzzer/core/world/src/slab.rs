@@ -1,6 +1,6 @@
-//! A store for messages on their path: each is moved in once and out once, and links move numbers.
+//! Stores the contents of messages in flight. Links hold only their numbers, so they need no type parameter.
 
-/// Values by number; numbers of values that were taken are given again.
+/// Values by number. A number is reused once its value is taken, so a steady state allocates nothing.
 #[derive(Debug)]
 pub(crate) struct Slab<M> {
     all: Vec<Option<M>>,
@@ -24,6 +24,7 @@ impl<M> Slab<M> {
     #[inline]
     pub(crate) fn insert(&mut self, value: M) -> u32 {
         if let Some(at) = self.free.pop() {
+            debug_assert!(self.all[at as usize].is_none(), "a free number has no value");
             self.all[at as usize] = Some(value);
             return at;
         }
@@ -34,7 +35,7 @@ impl<M> Slab<M> {
     /// The value with that number.
     ///
     /// # Panics
-    /// When there is none.
+    /// If there is none.
     #[inline]
     pub(crate) fn get(&self, at: u32) -> &M {
         self.all[at as usize].as_ref().expect(TAKEN)
@@ -43,7 +44,7 @@ impl<M> Slab<M> {
     /// Takes the value with that number out.
     ///
     /// # Panics
-    /// When there is none.
+    /// If there is none.
     #[inline]
     pub(crate) fn take(&mut self, at: u32) -> M {
         self.free.push(at);

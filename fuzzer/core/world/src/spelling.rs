@@ -4,13 +4,14 @@
 pub(crate) const ARROWS: [&str; 9] =
     ["->", "→", "⟶", "➔", "\u{2010}>", "\u{2011}>", "\u{2013}>", "\u{2014}>", "\u{2212}>"];
 
-/// Whether a character takes no room: zero-width spaces and joiners, direction marks, soft hyphens, byte order marks.
+/// Whether a character takes no room: zero-width spaces and joiners, direction marks, soft hyphens, byte
+/// order marks.
 pub(crate) fn is_invisible(c: char) -> bool {
     matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}' | '\u{feff}')
 }
 
-/// The plain form of a word: lower case, ASCII dashes, nothing invisible, and no white space at its ends or around a
-/// sign such as `=`. White space between two letters or digits stays, so `1 2` never becomes `12`.
+/// The plain form of a word: lower case, ASCII dashes, nothing invisible, and no white space at its ends or
+/// around a sign such as `=`. White space between two letters or digits stays, so `1 2` never becomes `12`.
 pub(crate) fn plain(text: &str) -> String {
     const SIGNS: [char; 6] = ['=', '+', ',', '%', '[', ']'];
     let mut out = String::with_capacity(text.len());
@@ -31,7 +32,9 @@ pub(crate) fn position<'a>(text: &str, names: impl Iterator<Item = &'a str> + Cl
     names.clone().position(|name| name == text).or_else(|| {
         let text = plain(text);
         let mut alike = names.enumerate().filter(|(_, name)| plain(name) == text);
-        alike.next().filter(|_| alike.next().is_none()).map(|(at, _)| at)
+        let (at, _) = alike.next()?;
+        let is_ambiguous = alike.next().is_some();
+        (!is_ambiguous).then_some(at)
     })
 }
 

@@ -16,11 +16,11 @@ pub struct Hit {
     pub name: &'static str,
     /// The [`id`] of the name.
     pub id: u64,
-    /// Who said so.
+    /// Its source.
     pub origin: Origin,
 }
 
-/// Who names a goal.
+/// The source of a [`Hit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
     /// The code under test has reached it.
@@ -51,12 +51,10 @@ pub(crate) struct Locals {
 
 impl Locals {
     pub(crate) fn swap(&mut self) {
-        *self = Self {
-            any: ANY.replace(self.any),
-            hits: HITS.replace(std::mem::take(&mut self.hits)),
-            broken: BROKEN.replace(self.broken.take()),
-            is_muted: IS_MUTED.replace(self.is_muted),
-        };
+        self.any = ANY.replace(self.any);
+        self.hits = HITS.replace(std::mem::take(&mut self.hits));
+        self.broken = BROKEN.replace(self.broken.take());
+        self.is_muted = IS_MUTED.replace(self.is_muted);
     }
 }
 
@@ -79,7 +77,7 @@ fn hear(site: &'static Site) {
 pub(crate) fn note(hit: Hit) {
     ANY.set(true);
     HITS.with_borrow_mut(|hits| {
-        if hits.iter().any(|known| (known.id, known.origin) == (hit.id, hit.origin)) {
+        if hits.iter().any(|known| known.id == hit.id && known.origin == hit.origin) {
             return;
         }
         hits.push(hit);
@@ -104,8 +102,8 @@ pub fn model_reaches(name: &'static str) {
     note(Hit { name, id: id(name), origin: Origin::Model });
 }
 
-/// Drops a node that has crashed. A real crash runs no destructor, so goals and invariants in them do not count.
-/// `drop` must not unwind.
+/// Drops a node that has crashed. A real crash runs no destructor, so goals and invariants in them do not
+/// count. `drop` must not unwind.
 pub(crate) fn muted<R>(drop: impl FnOnce() -> R) -> R {
     IS_MUTED.set(true);
     let result = drop();
@@ -149,7 +147,7 @@ pub fn each_reached(mut visit: impl FnMut(Hit)) {
     });
 }
 
-/// The property of an invariant: its name as one word, which the header of a schedule needs.
+/// The property of an invariant. It is the name as one word, because a schedule's header needs that.
 pub fn property(name: &str) -> String {
     name.replace(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '.'), "-")
 }

@@ -1,22 +1,22 @@
-//! Storage contracts: what a disk promises, as seven orthogonal fields, and the presets that have a name.
+//! Storage contracts: the guarantees of a disk, as independent fields, and their named presets.
 //!
-//! After Pillai et al., "All File Systems Are Not Created Equal" (2014), for
-//! what a crash may leave; Rebello et al., "Can Applications Recover from fsync Violations?" (2020), for failed
-//! syncs; `SQLite`'s documentation for powersafe overwrite.
+//! Crashes follow Pillai et al., "All File Systems Are Not Created Equal" (2014). Failed syncs follow Rebello
+//! et al., "Can Applications Recover from fsync Failures?" (2020). Powersafe overwrite is from `SQLite`'s
+//! documentation.
 
 use crate::outcome::DiskOutcome;
 use std::fmt;
 
-/// What a disk promises. The preset is where the fields come from; words put over it change single fields.
+/// The guarantees of a disk. A preset fills in all fields, and further words change single ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StorageContract {
     /// The preset that the fields started from, for the text form.
     pub preset: DiskPreset,
     /// Whether completed operations are durable.
     pub completion: Completion,
-    /// Whether anything survives a crash that was not synced.
+    /// Whether unsynced operations may survive a crash.
     pub survive: Survive,
-    /// What the survival of one operation says about earlier ones.
+    /// Which earlier operations must survive if a later one does.
     pub order: WriteOrder,
     /// How a single write may survive in part.
     pub tear: Tear,
@@ -33,13 +33,13 @@ pub struct StorageContract {
 /// Whether completed operations are durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Completion {
-    /// What has returned is durable.
+    /// An operation is durable when it returns.
     Sync,
-    /// What has returned is in a cache until it is synced.
+    /// An operation stays in a cache until it is synced.
     Async,
 }
 
-/// Whether anything survives a crash that was not synced.
+/// Whether unsynced operations may survive a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Survive {
     /// Nothing.
@@ -48,14 +48,14 @@ pub enum Survive {
     Subset,
 }
 
-/// Which operations must have survived where a later one did. Operations already synced are out of the question.
+/// Which earlier operations must survive if a later one does. Synced operations always survive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteOrder {
     /// All earlier ones.
     Total,
     /// The earlier ones on the same file; names count as one file.
     PerFile,
-    /// None: only a sync orders, by making durable what it covers.
+    /// None. Only a sync orders operations.
     EpochAny,
 }
 
@@ -119,9 +119,9 @@ pub enum Namespace {
 pub enum SyncFail {
     /// Syncs do not fail.
     Never,
-    /// What was to be synced stays so: a later sync may succeed.
+    /// The data stays dirty, so a later sync can write it.
     KeepsDirty,
-    /// What was to be synced counts as clean: later syncs succeed, and a crash loses it.
+    /// The data is marked clean. Later syncs succeed without writing it, and a crash loses it.
     DropsDirty,
 }
 
@@ -129,7 +129,7 @@ pub enum SyncFail {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Media {
     outcomes: u16,
-    /// At most so many in one execution, all nodes together.
+    /// The most media faults in one execution, on all nodes together.
     pub budget: u8,
 }
 
@@ -177,7 +177,7 @@ pub const SECTOR: u32 = 512;
 pub const PAGE: u32 = 4096;
 /// The largest block, in bytes.
 pub(crate) const BLOCK_MAX: u32 = 65_536;
-/// Media faults in one execution, where the contract has some and does not say how many.
+/// The default budget of a contract that has media faults.
 const BUDGET: u8 = 4;
 
 impl DiskPreset {
@@ -306,7 +306,7 @@ pub(crate) const WORDS: [(&str, &str); 12] = [
 ];
 
 impl StorageContract {
-    /// Puts one word over the fields; `None` when it is not a word of storage contracts.
+    /// Applies one word. `None` if it is not about the disk.
     pub(crate) fn put(&mut self, part: &str) -> Option<()> {
         if let Some((preset, _)) = DiskPreset::ALL.iter().find(|(_, known)| *known == part) {
             *self = preset.fields();
@@ -333,7 +333,7 @@ impl StorageContract {
         Some(())
     }
 
-    /// Why the fields cannot hold together, if they cannot.
+    /// Why the fields contradict each other, if they do.
     pub(crate) fn contradiction(&self) -> Option<&'static str> {
         let tears = self.tear.mode != TearMode::Never;
         if self.completion == Completion::Sync {

@@ -4,33 +4,36 @@ use crate::names;
 use misrule_models::Outcomes;
 use serde::{Deserialize, Serialize};
 
-/// What a checker counts over all executions.
+/// A checker's counts over all executions.
+// This struct is released and all its fields are public, so it cannot gain one. Further counts travel in its
+// lists, under names that end in `@spec` or `@traffic`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// Outcomes of events.
+    /// How the model responded to the mapping's events.
     pub events: Outcomes,
     /// Steps that the model was asked to follow.
     pub steps_followed: u64,
-    /// Steps of those after which the model was in step with the implementation.
+    /// Those steps that the model followed by its own actions, without a projection.
     pub steps_walked: u64,
     /// Declared deviations and how often each was used.
     #[serde(deserialize_with = "names::counts")]
     pub deviations: Vec<(&'static str, u64)>,
-    /// Goals, and how many executions reached each: `sometimes` properties, and the `sometimes!` calls that some execution reached.
+    /// Goals, and how many executions reached each: `sometimes` properties, and the `sometimes!` calls that
+    /// some execution reached.
     #[serde(deserialize_with = "names::counts")]
     pub sometimes: Vec<(&'static str, u64)>,
-    /// Transitions of the model by name, and how often each was taken; empty where the model does not name them.
+    /// Transitions of the model by name, and how often each was taken. Empty if the model does not name them.
     #[serde(deserialize_with = "names::counts")]
     pub transitions: Vec<(&'static str, u64)>,
-    /// Properties that could not decide, and in how many executions: neither pass nor fail.
+    /// Properties that could not decide, and in how many executions. Those neither pass nor fail.
     #[serde(deserialize_with = "names::counts")]
     pub undecided: Vec<(&'static str, u64)>,
-    /// Whether nodes that are processes do the same again.
+    /// How deterministic the nodes were, if they are processes.
     pub repeats: Repeats,
 }
 
-/// How often a node was given an input that another had been given in the same situation, and how often both did the same. It
-/// tells how far programs that misrule does not control are deterministic.
+/// How often a node got the same input in the same situation again, and how often it then did the same. This
+/// measures the determinism of programs that misrule does not control.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Repeats {
     /// Steps that were repeated.
@@ -47,12 +50,14 @@ impl Repeats {
 }
 
 impl Tally {
-    /// What two checkers have counted, of which one at most follows a model.
+    /// Combines the counts of two checkers. At most one of them may follow a model.
     #[must_use]
     pub fn joined(mut self, other: Self) -> Self {
         if other.steps_followed > 0 {
-            (self.events, self.transitions) = (other.events, other.transitions);
-            (self.steps_followed, self.steps_walked) = (other.steps_followed, other.steps_walked);
+            self.events = other.events;
+            self.transitions = other.transitions;
+            self.steps_followed = other.steps_followed;
+            self.steps_walked = other.steps_walked;
         }
         self.deviations.extend(other.deviations);
         self.sometimes.extend(other.sometimes);
@@ -61,7 +66,7 @@ impl Tally {
         self
     }
 
-    /// Adds what a checker of the same target has counted in other executions.
+    /// Adds the counts from other executions of the same target.
     pub fn add(&mut self, other: &Self) {
         self.events.join(other.events);
         self.steps_followed += other.steps_followed;

@@ -1,4 +1,4 @@
-//! Targets: systems packed with checker, settings, contract and lenses, registered under a name.
+//! A target is a system with its checker, settings, contract and lenses, under a name.
 
 mod model;
 mod observer;
@@ -19,7 +19,7 @@ use observer::Observed;
 use std::any::{TypeId, type_name};
 use std::sync::Arc;
 
-/// What a target can be made to do by choices: the capability card.
+/// Something in a target that choices control.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Control {
     /// Each message is delivered by a choice.
@@ -62,7 +62,7 @@ pub struct Target {
     pub name: &'static str,
     /// Version of the crate under test.
     pub version: &'static str,
-    /// One sentence.
+    /// A description in one sentence.
     pub description: &'static str,
     /// Settings with type, range and default.
     pub settings: Vec<Setting>,
@@ -70,18 +70,18 @@ pub struct Target {
     pub contract: Contract,
     /// Lenses that the checker can compute, by full name.
     pub lenses: Vec<&'static str>,
-    /// Planted bugs, by name, with what they are: values of the setting `bug`.
+    /// The name and description of each planted bug. The names are the values of the setting `bug`.
     pub bugs: Vec<(&'static str, &'static str)>,
-    /// Properties that its checkers check, by the names that failures have, each with what it promises.
+    /// The name and description of each property that its checkers check. Failures carry these names.
     pub properties: Vec<(&'static str, &'static str)>,
-    /// What histories of its clients are checked against; for commands to paste.
+    /// The specification of its clients' histories. Reports name it in the commands that they suggest.
     pub specification: Option<Named>,
-    /// The capability card.
+    /// What choices control in this target.
     pub controls: Vec<Control>,
-    /// Longest execution of a campaign that asks for no other, in steps.
+    /// The default limit on the steps of one execution.
     pub steps_max: u32,
-    /// Whether the model follows the target with these settings; where it does not, lenses at the implementation are the
-    /// default.
+    /// Whether the model follows the target with these settings. If not, the default lenses read the
+    /// implementation.
     pub modelled: fn(&Settings) -> bool,
     /// Whether nodes are processes of their own. Then a worker may start processes, and replays may differ.
     pub processes: bool,
@@ -94,10 +94,10 @@ pub struct Target {
     open: Arc<Open>,
 }
 
-/// A target from a function that makes its system and its checker.
+/// Makes a target from a function that builds its system and its checker.
 ///
-/// The function is called once for each campaign, replay or minimization; it returns an error for settings
-/// that do not go together.
+/// misrule calls `make` for each campaign, replay or minimization. Return an error from it if the settings do
+/// not go together.
 pub fn target<S, C>(
     name: &'static str,
     make: impl Fn(&Setup) -> Result<(S, C), SetupError> + Send + Sync + 'static,
@@ -180,7 +180,7 @@ impl Target {
     /// Sets the default contract, in the words of [`Contract`].
     ///
     /// # Panics
-    /// When the words are not known: an error of the adapter.
+    /// If the text is not a valid contract.
     #[must_use]
     pub fn contract(mut self, text: &str) -> Self {
         match Contract::default().overridden(text) {
@@ -193,6 +193,7 @@ impl Target {
     /// Names more lenses that the checker can compute.
     #[must_use]
     pub fn lenses(mut self, lenses: &[&'static str]) -> Self {
+        // Without an attached model, a lens at the model shows that the checker holds one itself.
         let holds_model = self.model.is_none() && has_model_lens(lenses);
         let implied = if holds_model { std::mem::take(&mut self.with_model) } else { Vec::new() };
         for lens in lenses.iter().chain(&implied) {
@@ -203,15 +204,16 @@ impl Target {
         self
     }
 
-    /// Names lenses that the checker computes if it holds a model. The target offers them once [`lenses`](Self::lenses) names
-    /// any lens at that model.
+    /// Names lenses that the checker computes if it holds a model. The target offers them once
+    /// [`lenses`](Self::lenses) names any lens at that model.
     #[must_use]
     pub fn lenses_with_model(mut self, lenses: &[&'static str]) -> Self {
         self.with_model.extend_from_slice(lenses);
         self
     }
 
-    /// Says what the checker's lens `predicates` picks from, for `list`. [`model`](Self::model) and the replica kit call it.
+    /// Names the predicates that the lens `predicates` picks from, for `list`. [`model`](Self::model) and the
+    /// replica kit call it.
     #[must_use]
     pub fn predicates(
         mut self,
@@ -221,7 +223,7 @@ impl Target {
         self
     }
 
-    /// What the lens `predicates` picks from, with the default settings.
+    /// The predicates that the lens `predicates` picks from, with the default settings.
     pub fn predicate_names(&self) -> Vec<PredicateName> {
         self.setup(&[], "", &[]).map(|setup| (self.predicates)(&setup)).unwrap_or_default()
     }
@@ -234,53 +236,54 @@ impl Target {
         self.setting(Setting::words("bug", words, "none", "plants a bug"))
     }
 
-    /// Names properties that its checkers check, each with one sentence that says what it promises: reports print it, and a
-    /// campaign can be told to stop for one (`--until`).
+    /// Names the properties that its checkers check, each with one sentence that describes it. Reports print
+    /// the sentence, and `--until` takes the name.
     #[must_use]
     pub fn properties(mut self, properties: &[(&'static str, &'static str)]) -> Self {
         self.properties.extend_from_slice(properties);
         self
     }
 
-    /// Names what histories of its clients are checked against, with `misrule history`.
+    /// Names the specification that `misrule history` checks its clients' histories against.
     #[must_use]
     pub fn specification(mut self, specification: Named) -> Self {
         self.specification = Some(specification);
         self
     }
 
-    /// Sets how long executions of a campaign may become, in steps: 30,000 unless the target says otherwise. A target
-    /// whose steps are slow wants short ones, since the minimizer executes what was found some hundred times.
+    /// Sets the most steps of an execution in a campaign. The default is 30,000. Lower it if steps are slow,
+    /// because the minimizer replays each failure hundreds of times.
     #[must_use]
     pub fn steps_max(mut self, steps: u32) -> Self {
         self.steps_max = steps;
         self
     }
 
-    /// Says with which settings the model follows the target: with all unless the target says otherwise. Settings that do not
-    /// go together count as followed.
+    /// Says with which settings the model follows the target. By default it always does. Return true for
+    /// settings that do not go together.
     #[must_use]
     pub fn modelled(mut self, modelled: fn(&Settings) -> bool) -> Self {
         self.modelled = modelled;
         self
     }
 
-    /// Says that nodes are processes of their own, which misrule does not control as it does code in its own process.
+    /// Says that nodes are separate processes. misrule controls those less, so replays may differ.
     #[must_use]
     pub fn processes(mut self) -> Self {
         self.processes = true;
         self
     }
 
-    /// The trace hash that a schedule's header records; none where replays may differ.
+    /// The trace hash for a schedule's header. `None` if replays may differ.
     pub fn recorded(&self, trace_hash: &str) -> Option<String> {
         (!self.processes).then(|| trace_hash.to_owned())
     }
 
-    /// A setup with settings by name and value, words of the contract over the target's own, and lenses by full name.
+    /// Makes a setup. `settings` are names with values, `contract` overrides the target's default, and
+    /// `lenses` are full names.
     ///
     /// # Errors
-    /// A setting that the target does not have, a value that it does not take, or words of no contract.
+    /// A setting is unknown or out of range, or the contract is invalid.
     pub fn setup(
         &self,
         settings: &[(&str, &str)],
@@ -297,14 +300,14 @@ impl Target {
         })
     }
 
-    /// Adds what else the target lets choices control: the disk, draws.
+    /// Adds controls beyond the default ones, such as the disk or draws.
     #[must_use]
     pub fn controls(mut self, more: &[Control]) -> Self {
         self.controls.extend_from_slice(more);
         self
     }
 
-    /// The same target, each of its runs inside another one, such as one that writes down what it executes.
+    /// The same target, with `wrap` applied to each run that it opens. A wrapper can log steps, for example.
     #[must_use]
     pub fn wrapped(
         &self,
@@ -317,10 +320,10 @@ impl Target {
         }
     }
 
-    /// The target in its world.
+    /// Builds the target's world.
     ///
     /// # Errors
-    /// Settings that do not go together.
+    /// The settings do not go together.
     pub fn open(&self, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
         (self.open)(setup, self.attached(setup)?, &self.observed)
     }

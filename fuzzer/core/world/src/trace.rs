@@ -46,11 +46,11 @@ impl Recorder {
     }
 }
 
-/// What was shown last, in the order of showing: most fields stay as they were, and where they were.
+/// The fields as they were last shown, in that order. Most keep their value and their position.
 #[derive(Default)]
 struct Shown {
     fields: Vec<Field>,
-    /// How often something was shown.
+    /// How often the fields were shown.
     round: u64,
     /// Memory for the text of a field.
     text: String,
@@ -65,11 +65,11 @@ struct Field {
 }
 
 impl Shown {
-    /// The fields that are new or differ from what is known of them, in the order in which they are shown. A field
-    /// that is not shown any more is forgotten.
+    /// The fields that are new or have changed, in the order shown. Forgets fields that are not shown.
     fn changed(&mut self, fields: impl FnOnce(&mut dyn FnMut(&str, &dyn Display))) -> Vec<Change> {
         self.round += 1;
-        let (mut changes, mut next) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut next = 0;
         fields(&mut |name, value| {
             self.text.clear();
             // Writing to a string does not fail.
@@ -88,7 +88,7 @@ impl Shown {
         changes
     }
 
-    /// Where the field stands, most likely at `next`; there it is put where it is new.
+    /// The field's position, which is most likely `next`. A new field is inserted there.
     fn place(&mut self, name: &str, next: usize) -> usize {
         if self.fields.get(next).is_some_and(|field| field.name == name) {
             return next;
@@ -103,12 +103,12 @@ impl Shown {
 
 /// The trace hash: xxh3 over the canonical lines of choice, effects and views of every step.
 ///
-/// Log lines and the model's state are left out: a trace has one hash whatever was watched.
+/// Log lines and the model's state are left out, so the hash does not depend on whether the model ran.
 #[derive(Default)]
 pub struct TraceHash(Xxh3);
 
 impl TraceHash {
-    /// Takes in the executed choice and what was recorded of it.
+    /// Adds an executed choice and its record.
     pub fn update(&mut self, vocabulary: &Vocabulary, choice: Choice, step: &TraceStep) {
         self.line(&choice_line(vocabulary, choice));
         for effect in &step.effects {
@@ -121,7 +121,7 @@ impl TraceHash {
         }
     }
 
-    /// Takes in one line, such as the violation that ended the trace.
+    /// Adds one line, such as the violation that ended the trace.
     pub fn line(&mut self, line: &str) {
         self.0.update(line.as_bytes());
         self.0.update(b"\n");

@@ -1,4 +1,5 @@
-//! What nodes that are processes count of their protocol. It travels in a [`Tally`], under names that end in `@traffic`.
+//! Counts of the messages of nodes that are processes. [`Tally`] is released and cannot gain fields, so they
+//! travel in its lists, under names that end in `@traffic`.
 
 use crate::names::kept;
 use crate::tally::Tally;
@@ -27,7 +28,7 @@ pub struct Requests {
     pub name: &'static str,
     /// How many were sent.
     pub asked: u64,
-    /// How many got a reply that is no error.
+    /// How many got a reply other than an error.
     pub succeeded: u64,
 }
 

@@ -3,53 +3,53 @@
 use crate::kinds;
 use misrule_models::NodeId;
 
-/// Timers that a node can have, and local steps: sets of them are 32 bits.
+/// The most timers, and the most local steps, that a node can have.
 pub const TIMERS_MAX: usize = 32;
 
-/// Names of everything that a choice can refer to. Positions in these lists are the numbers in choices, so
-/// new names go to the end. A name is one word of schedule text: no white space, and no `#` in front.
+/// The names of everything that a choice can refer to. Choices hold indices into these lists, so add new
+/// names at the end. A name is one word in a schedule: it has no white space and does not start with `#`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Vocabulary {
-    /// How many nodes, 1 to 64.
+    /// The number of nodes, 1 to 64.
     pub nodes: NodeId,
     /// Message kinds.
     pub kinds: Vec<&'static str>,
-    /// Whether kinds are only known once they are sent, as with a program in another language. `kinds` is empty then, and
-    /// [`Vocabulary::kind`] gives each its number.
+    /// Whether kinds are only known once they are sent, as with a program in another language. `kinds` is
+    /// empty then, and [`Vocabulary::kind`] gives each its number.
     pub open_kinds: bool,
     /// Timers, at most [`TIMERS_MAX`].
     pub timers: Vec<&'static str>,
-    /// How many ticks each timer takes where a system sets it without saying so; 1 where there is no entry. Only
-    /// contracts with a clock look at it.
+    /// The ticks of each timer under [`Context::set_timer`](crate::Context::set_timer). A missing entry means
+    /// 1. They matter only if the contract has a clock.
     pub timer_ticks: Vec<u32>,
     /// Local steps (apply lag, snapshot, flush completion), at most [`TIMERS_MAX`].
     pub locals: Vec<&'static str>,
     /// Operations of clients: the workload.
     pub operations: Vec<Operation>,
-    /// Bit set of the operations that an operator asks for, such as removing a node: no client waits for an answer, and
-    /// nobody asks twice.
+    /// Bit set of the operations that an operator asks for, such as removing a node. No client waits for an
+    /// answer to these, or retries them.
     pub operators: u64,
     /// Random draws inside the target.
     pub draws: Vec<DrawName>,
-    /// Clients, at most 64. With 0, the default, nobody waits for answers.
+    /// The number of clients, at most 64. With 0, the default, requests need no answer.
     pub clients: u8,
-    /// Whether clients never hand a call to a node again, since the system would take it for another one. They give up
-    /// instead.
+    /// Whether clients abandon calls and never retry them. Set it if the system would take a retry for a new
+    /// call.
     pub asks_once: bool,
 }
 
 impl Vocabulary {
-    /// The number of the message kind of that name; none where there is no such kind.
+    /// The number of the message kind with this name, if there is one.
     pub fn kind(&self, name: &str) -> Option<u8> {
         if self.open_kinds {
-            // What text says of a kind whose name was not known.
+            // A schedule has `?7` for a kind whose name its writer did not know.
             let unnamed = name.strip_prefix('?').and_then(|number| number.parse().ok());
             return unnamed.or_else(|| Some(kinds::number(name)));
         }
         self.kinds.iter().position(|known| *known == name).and_then(|at| u8::try_from(at).ok())
     }
 
-    /// The name of a message kind; none where it has none, or this process has not met it.
+    /// The name of a message kind. `None` if it has none, or if this process has not met it.
     pub fn kind_name(&self, kind: u8) -> Option<&'static str> {
         if self.open_kinds { kinds::name(kind) } else { self.kinds.get(usize::from(kind)).copied() }
     }
@@ -78,10 +78,10 @@ impl Operation {
     }
 }
 
-/// What an operation's argument is, so that generators can draw it.
+/// The type of an operation's argument. Strategies draw values by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Argument {
-    /// None; written as nothing.
+    /// No argument.
     None,
     /// A value that no other request of the execution uses.
     Fresh,
@@ -109,16 +109,16 @@ pub enum KeyedValues {
     FromTo,
 }
 
-/// The parts of an [`Argument::Keyed`]: the key in the upper 8 bits, then two values of 12 bits, of which the second
-/// is fresh.
+/// The parts of an [`Argument::Keyed`]: the key in the upper 8 bits, then two values of 12 bits, of which the
+/// second is fresh.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Keyed {
     /// The key, counted from 0.
     pub key: u8,
     /// The value to compare with, at most [`Keyed::VALUE_MAX`]; 0 stands for none, or for what was never put.
     pub from: u16,
-    /// The value to put, at most [`Keyed::VALUE_MAX`]; 0 where the operation has none. Once an execution has used up
-    /// all, the last is put again and again.
+    /// The value to put, at most [`Keyed::VALUE_MAX`]; 0 where the operation has none. Once an execution has
+    /// used all values, it repeats the last one.
     pub value: u16,
 }
 
@@ -149,9 +149,10 @@ impl Argument {
             Self::Peer => argument < u32::from(nodes) && argument != u32::from(node),
             Self::Keyed { keys, values } => {
                 let keyed = Keyed::of(argument);
-                keyed.key < keys
-                    && (keyed.from == 0 || values == KeyedValues::FromTo)
-                    && (keyed.value == 0) == (values == KeyedValues::None)
+                let from_fits = keyed.from == 0 || values == KeyedValues::FromTo;
+                let has_value = keyed.value != 0;
+                let needs_value = values != KeyedValues::None;
+                keyed.key < keys && from_fits && has_value == needs_value
             }
         }
     }
@@ -173,14 +174,10 @@ pub struct DrawName {
 
 /// The word nearest to `word` among `words`, if one is near enough to be what was meant.
 pub fn nearest<'a>(word: &str, words: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    words
-        .into_iter()
-        .map(|candidate| (distance(word, candidate), candidate))
-        .min_by_key(|(distance, _)| *distance)
-        .filter(|(distance, candidate)| {
-            *distance <= 1 + candidate.chars().count().max(word.chars().count()) / 3
-        })
-        .map(|(_, candidate)| candidate)
+    let scored = words.into_iter().map(|candidate| (distance(word, candidate), candidate));
+    let (edits, candidate) = scored.min_by_key(|(edits, _)| *edits)?;
+    let longer = candidate.chars().count().max(word.chars().count());
+    (edits <= 1 + longer / 3).then_some(candidate)
 }
 
 /// Levenshtein distance of the lower-case forms, over characters.

@@ -5,10 +5,10 @@ use std::fmt;
 /// What the environment promises about time. Text form: `clock=within-10%,delay=5,jumps=50`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ClockContract {
-    /// By how many percent a node's clock may run too fast or too slow, 0 to 90. `None` where timers are free: they
-    /// fire at any time and in any order.
+    /// By how many percent a node's clock may run too fast or too slow, 0 to 90. With `None`, timers are
+    /// free: they fire at any time and in any order.
     pub within: Option<u8>,
-    /// Ticks within which a message is delivered that can be, 1 to 1,000,000; `None` for any time.
+    /// The longest delay of a deliverable message in ticks, 1 to 1,000,000. `None` for no limit.
     pub delay: Option<u32>,
     /// By how many ticks a node's clock may jump at once, forward or back, 0 to 1,000,000.
     pub jumps: u32,
@@ -23,7 +23,7 @@ pub(crate) const WORDS: [(&str, &str); 4] = [
 ];
 
 impl ClockContract {
-    /// Puts a word over the contract; `None` when it is not one of these. Naming the clock also resets delay and jumps.
+    /// Applies one word. `None` if it is not about time. Naming the clock also resets delay and jumps.
     pub(crate) fn put(&mut self, word: &str) -> Option<()> {
         if word == "clock=free" {
             *self = Self::default();
@@ -38,7 +38,7 @@ impl ClockContract {
         Some(())
     }
 
-    /// Why the fields cannot hold together.
+    /// Why the fields contradict each other, if they do.
     pub(crate) fn contradiction(&self) -> Option<&'static str> {
         let lacks = (self.delay.is_some() || self.jumps > 0) && self.within.is_none();
         lacks.then_some("`delay` and `jumps` count ticks, and with `clock=free` there are none")
@@ -46,7 +46,7 @@ impl ClockContract {
 }
 
 impl fmt::Display for ClockContract {
-    /// The words with a comma in front of each; nothing where timers are free.
+    /// Writes a comma before each word, and nothing if timers are free.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(percent) = self.within {
             write!(f, ",clock=within-{percent}%")?;

@@ -2,7 +2,7 @@
 
 use crate::outcome::DiskOutcome;
 
-/// What a disk operation is, for outcomes.
+/// The class of a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
     /// Reads of the log.
@@ -19,7 +19,7 @@ pub(crate) enum Class {
     Names,
     /// Syncs.
     Sync,
-    /// What no outcome can befall: the length of a file, the list of names.
+    /// Lookups of a name or a length. No fault strikes these.
     Look,
 }
 
@@ -31,7 +31,7 @@ impl Class {
 }
 
 impl DiskOutcome {
-    /// Whether it can befall such an operation.
+    /// Whether it can strike an operation of this class.
     pub(crate) fn befalls(self, class: Class) -> bool {
         match self {
             Self::SyncFails | Self::SyncLies => class == Class::Sync,

@@ -5,11 +5,11 @@ use std::io;
 /// Why a disk operation was not done. Except for [`DiskError::Short`] the disk is as it was.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DiskError {
-    /// The disk was used outside a call from the world. From another thread, the name says which: a thread
-    /// that the world does not control.
+    /// The disk was used outside a call from the world. The text names the thread, which may be one
+    /// that the target started itself.
     #[error("disk used outside a step, on thread `{0}`: threads of the target are not controlled")]
     OutsideStep(String),
-    /// The node has passed its crash point; nothing that it does matters any more.
+    /// The node has passed its crash point, so nothing that it does has an effect.
     #[error("the node has crashed")]
     Crashed,
     /// There is no file of that name, or the file is gone: removed, or from before the node's last start.

@@ -1,4 +1,4 @@
-//! What choices have decided about a node's next call: outcomes of its disk operations, and a crash point.
+//! The faults that wait for a node's next call: outcomes of its disk operations, and a crash point.
 
 use super::class::Class;
 use crate::keep::Keep;
@@ -10,17 +10,20 @@ pub(crate) const OUTCOMES_MAX: usize = 16;
 /// Operations that a node may try after its crash point before it is unwound.
 const REFUSALS_MAX: u32 = 1_000;
 
-/// Decisions that wait for the next call, and what became of them.
+/// The faults for one call, and their progress during it.
 #[derive(Debug, Default)]
 pub(crate) struct Faults {
-    /// Outcomes, each with how many operations that it can befall come before.
+    /// Each outcome, with the number of matching operations that it lets pass first.
     outcomes: Vec<(DiskOutcome, u16)>,
     /// Operations before the crash point, and what the crash keeps.
     point: Option<(u16, Keep)>,
-    /// Whether the call that runs has decisions waiting.
+    /// Whether the running call has any faults.
     armed: bool,
+    /// Whether it has passed its crash point.
     crashed: bool,
+    /// Its operations so far, without reads.
     done: u32,
+    /// Its operations after the crash point.
     refused: u32,
     struck: u32,
     struck_media: u32,
@@ -28,14 +31,14 @@ pub(crate) struct Faults {
 
 crate::clone_in_place!(Faults { outcomes, point, armed, crashed, done, refused, struck, struck_media });
 
-/// What became of the decisions about a call.
+/// The faults that struck during a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Struck {
     /// Outcomes that operations met.
     pub(crate) outcomes: u32,
     /// Those of them that are media faults.
     pub(crate) media: u32,
-    /// What the crash keeps, where the node has passed its crash point.
+    /// What the crash keeps, if the node has passed its crash point.
     pub(crate) crash: Option<Keep>,
 }
 
@@ -44,10 +47,11 @@ impl Faults {
     pub(crate) fn clear(&mut self) {
         self.outcomes.clear();
         self.point = None;
-        (self.armed, self.crashed) = (false, false);
+        self.armed = false;
+        self.crashed = false;
     }
 
-    /// Decides how the `at`-th operation that the outcome can befall ends, counted from 1.
+    /// Injects the outcome into the `at`-th operation that it can strike, counted from 1.
     pub(crate) fn arm(&mut self, outcome: DiskOutcome, at: u16) -> Result<(), &'static str> {
         if self.outcomes.len() >= OUTCOMES_MAX {
             return Err("too many outcomes wait for the node's next call");
@@ -57,14 +61,15 @@ impl Faults {
         Ok(())
     }
 
-    /// Sets the crash point after `at` operations; a former one is forgotten.
+    /// Sets the crash point after `at` operations. It replaces an earlier one.
     pub(crate) fn arm_crash(&mut self, at: u16, keep: Keep) {
         self.point = Some((at, keep));
     }
 
     /// The call that begins has no crash point after all.
     pub(crate) fn spare(&mut self) {
-        (self.point, self.crashed) = (None, false);
+        self.point = None;
+        self.crashed = false;
     }
 
     /// A call begins. Returns whether it has a crash point.
@@ -73,18 +78,22 @@ impl Faults {
             return false;
         }
         self.armed = true;
-        (self.crashed, self.done, self.refused) = (false, 0, 0);
-        (self.struck, self.struck_media) = (0, 0);
+        self.done = 0;
+        self.refused = 0;
+        self.struck = 0;
+        self.struck_media = 0;
+        // A crash point at 0 is passed before the first operation.
         self.reach();
         self.point.is_some()
     }
 
-    /// The call has ended; what it did not meet is forgotten. `None` where nothing was decided about it.
+    /// Ends the call. `None` if it had no faults.
     pub(crate) fn end(&mut self) -> Option<Struck> {
         if !self.armed {
             return None;
         }
         let crash = self.point.filter(|_| self.crashed).map(|(_, keep)| keep);
+        // A fault names an operation of one call. In a later call it would strike something else.
         self.clear();
         Some(Struck { outcomes: self.struck, media: self.struck_media, crash })
     }
@@ -97,7 +106,7 @@ impl Faults {
         self.crashed
     }
 
-    /// Counts an operation after the crash point; false when the node is to be unwound.
+    /// Counts an operation after the crash point. Returns false once the node must be unwound.
     pub(super) fn refuse_again(&mut self) -> bool {
         self.refused += 1;
         self.refused <= REFUSALS_MAX
@@ -122,15 +131,17 @@ impl Faults {
         found
     }
 
-    /// The media fault that struck last had nothing to spoil after all.
+    /// Takes back the last media fault, which changed nothing. It must not use up the contract's budget.
     pub(super) fn missed(&mut self) {
         self.struck = self.struck.saturating_sub(1);
         self.struck_media = self.struck_media.saturating_sub(1);
     }
 
-    /// An operation was done, or failed.
+    /// Counts an operation toward the crash point, even if it failed.
+    #[inline]
     pub(super) fn did(&mut self, class: Class) {
-        if !class.is_read() {
+        // A crash after a read leaves the same disk as one before it.
+        if self.armed && !class.is_read() {
             self.done += 1;
             self.reach();
         }

@@ -3,14 +3,13 @@
 use super::class::Class;
 use super::error::DiskError;
 use super::files::{Files, Landing, Place, block_off};
-use super::op::{Op, OpKind};
-use super::units::{Group, Unit, What};
+use super::op::Op;
 use super::{Disk, DiskHandle, DiskOperation, operate};
 use crate::budget::Budget;
 use crate::outcome::DiskOutcome;
 use crate::panics;
 
-/// A file on a node's disk: a `Copy` value without content, good until the file is gone or the node starts again.
+/// A handle to a file on a node's disk. It is valid until the file is gone or the node restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskFile {
     pub(super) place: Place,
@@ -34,17 +33,16 @@ impl DiskHandle {
     /// Opens the file of that name.
     ///
     /// # Errors
-    /// There is none; the name is bad; outside a step or after a crash point.
+    /// The file does not exist, the name is invalid, or the node is not running.
     pub fn open(self, name: &str) -> Result<DiskFile, DiskError> {
         self.check(name)?;
         operate(Class::Look, |disk, _| disk.files.open(name)).map(|place| DiskFile { place })
     }
 
-    /// Creates an empty file. Its name survives a crash for sure once [`sync_dir`](Self::sync_dir) returned.
+    /// Creates an empty file. Its name is sure to survive a crash only after [`sync_dir`](Self::sync_dir).
     ///
     /// # Errors
-    /// There is one of that name; the name is bad; outside a step, after a crash point, or where a choice says
-    /// so.
+    /// The file exists, the name is invalid, a disk fault strikes, or the node is not running.
     pub fn create(self, name: &str) -> Result<DiskFile, DiskError> {
         self.check(name)?;
         let place = operate(Class::Grow, |disk, outcome| {
@@ -62,7 +60,7 @@ impl DiskHandle {
     /// Opens the file of that name, or creates it.
     ///
     /// # Errors
-    /// As for [`open`](Self::open) and [`create`](Self::create), apart from whether there is one.
+    /// As for [`open`](Self::open) and [`create`](Self::create), except that the file may or may not exist.
     pub fn open_or_create(self, name: &str) -> Result<DiskFile, DiskError> {
         match self.open(name) {
             Err(DiskError::NotFound) => self.create(name),
@@ -70,11 +68,11 @@ impl DiskHandle {
         }
     }
 
-    /// Gives a file another name, in one; a file that had that name loses it. It survives a crash for sure once
-    /// [`sync_dir`](Self::sync_dir) returned.
+    /// Renames a file atomically, and replaces any file named `to`. The change is sure to survive a crash
+    /// only after [`sync_dir`](Self::sync_dir).
     ///
     /// # Errors
-    /// There is no file `from`; a name is bad; outside a step, after a crash point, or where a choice says so.
+    /// `from` does not exist, a name is invalid, a disk fault strikes, or the node is not running.
     pub fn rename(self, from: &str, to: &str) -> Result<(), DiskError> {
         self.check(from)?;
         self.check(to)?;
@@ -89,7 +87,7 @@ impl DiskHandle {
         })
     }
 
-    /// Removes a name. The file is gone, also for who has it open, once the removal is durable.
+    /// Removes a name. Once the removal is durable, the file is gone, and handles to it stop working.
     ///
     /// # Errors
     /// As for [`rename`](Self::rename).
@@ -109,7 +107,7 @@ impl DiskHandle {
     /// Calls `each` with every name, in order. `each` must not use the disk.
     ///
     /// # Errors
-    /// Outside a step or after a crash point.
+    /// The node is not running.
     pub fn list(self, mut each: impl FnMut(&str)) -> Result<(), DiskError> {
         operate(Class::Look, |disk, _| {
             for (name, _) in disk.files.names() {
@@ -122,7 +120,7 @@ impl DiskHandle {
     /// Makes all names durable.
     ///
     /// # Errors
-    /// Outside a step, after a crash point, or where a choice says so.
+    /// A disk fault strikes, or the node is not running.
     pub fn sync_dir(self) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             let durable = disk.settle(outcome, |files, durable| files.settle(durable, Op::is_name))?;
@@ -135,15 +133,15 @@ impl DiskHandle {
 }
 
 impl DiskFile {
-    /// Writes at a place; a gap before it is filled with zeros.
+    /// Writes at `offset`. A gap after the end of the file is filled with zeros.
     ///
     /// # Errors
-    /// The file is gone; outside a step, after a crash point, or where a choice says so.
+    /// The file is gone, a disk fault strikes, or the node is not running.
     pub fn write_at(self, offset: u64, bytes: &[u8]) -> Result<(), DiskError> {
         self.write(Some(offset), bytes).map(|_| ())
     }
 
-    /// Writes at the end, and returns where that was.
+    /// Writes at the end of the file, and returns the offset of the write.
     ///
     /// # Errors
     /// As for [`write_at`](Self::write_at).
@@ -158,17 +156,16 @@ impl DiskFile {
                 None => len,
                 Some(offset) => usize::try_from(offset).unwrap_or(usize::MAX),
             };
+            // This comes before the write, because a wild offset could exhaust real memory.
             within_quota(disk, offset.saturating_add(bytes.len()).saturating_sub(len));
-            let (landing, bytes, result) = match outcome {
-                None => (Landing::InPlace, bytes, Ok(offset as u64)),
-                Some(DiskOutcome::PhantomWrite) => (Landing::Nowhere, bytes, Ok(offset as u64)),
-                Some(DiskOutcome::MisdirectedWrite) => (Landing::BlockOff, bytes, Ok(offset as u64)),
-                Some(DiskOutcome::ShortWrite) => {
-                    let done = bytes.len() / 2;
-                    (Landing::InPlace, &bytes[..done], Err(DiskError::Short { done }))
-                }
+            let landing = match outcome {
+                None | Some(DiskOutcome::ShortWrite) => Landing::InPlace,
+                Some(DiskOutcome::PhantomWrite) => Landing::Nowhere,
+                Some(DiskOutcome::MisdirectedWrite) => Landing::BlockOff,
                 Some(other) => return Err(failed(other)),
             };
+            let is_short = outcome == Some(DiskOutcome::ShortWrite);
+            let bytes = if is_short { &bytes[..bytes.len() / 2] } else { bytes };
             let number = disk.next_number();
             disk.files.write(self.place, offset, bytes, number, landing, &disk.contract);
             let operation =
@@ -176,11 +173,12 @@ impl DiskFile {
             disk.note_with(operation, |files| {
                 format!("write {} {offset}+{}", files.name(self.place.0), bytes.len())
             });
-            result
+            if is_short { Err(DiskError::Short { done: bytes.len() }) } else { Ok(offset as u64) }
         })
     }
 
-    /// Reads from a place on into `out`, and returns how many bytes there were: fewer at the end of the file.
+    /// Reads from `offset` into `out`. Returns the number of bytes read, which is smaller at the end of the
+    /// file.
     ///
     /// # Errors
     /// As for [`write_at`](Self::write_at).
@@ -203,7 +201,8 @@ impl DiskFile {
                     copy(content, block_off(offset, &disk.contract), &mut out[..read]);
                     read
                 }
-                _ => {
+                other => {
+                    debug_assert_eq!(other, DiskOutcome::ReadCorrupt, "no other fault strikes a read");
                     if let Some(byte) = out[..read].get_mut(read / 2) {
                         *byte ^= 1 << (offset % 8);
                     }
@@ -220,7 +219,7 @@ impl DiskFile {
     /// How many bytes the file has.
     ///
     /// # Errors
-    /// The file is gone; outside a step or after a crash point.
+    /// The file is gone, or the node is not running.
     pub fn len(self) -> Result<u64, DiskError> {
         operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.len() as u64))
     }
@@ -254,7 +253,7 @@ impl DiskFile {
         })
     }
 
-    /// Makes the content durable, and the length.
+    /// Makes the file's content and length durable.
     ///
     /// # Errors
     /// As for [`write_at`](Self::write_at).
@@ -262,8 +261,8 @@ impl DiskFile {
         self.sync(Metadata::Leave)
     }
 
-    /// Makes the content durable, and what the contract takes along: with `names=with-file` the file's name, with
-    /// `names=journalled` all names.
+    /// Like [`sync_data`](Self::sync_data). Under the contract `names=with-file`, it also makes the file's
+    /// name durable, and under `names=journalled` all names.
     ///
     /// # Errors
     /// As for [`write_at`](Self::write_at).
@@ -274,9 +273,11 @@ impl DiskFile {
     fn sync(self, metadata: Metadata) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             disk.files.content(self.place)?;
-            let (inode, all, contract) = (self.place.0, metadata == Metadata::Include, disk.contract);
+            let inode = self.place.0;
+            let with_metadata = metadata == Metadata::Include;
+            let contract = disk.contract;
             let durable =
-                disk.settle(outcome, |files, durable| files.sync(inode, durable, all, &contract))?;
+                disk.settle(outcome, |files, durable| files.sync(inode, durable, with_metadata, &contract))?;
             disk.note_with(DiskOperation::SyncFile { file: inode, durable }, |files| {
                 format!("sync {}: {durable} durable", files.name(inode))
             });
@@ -285,7 +286,7 @@ impl DiskFile {
     }
 }
 
-/// What a sync of a file takes along.
+/// Whether a sync of a file covers its metadata.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Metadata {
     Leave,
@@ -293,7 +294,8 @@ enum Metadata {
 }
 
 impl Disk {
-    /// Makes durable what `settle` selects, as the outcome has it; returns how many units it were.
+    /// Syncs under a fault, if any, and returns the number of units that became durable. `settle` makes its
+    /// operations durable if it gets true, and forgets them otherwise.
     pub(super) fn settle(
         &mut self,
         outcome: Option<DiskOutcome>,
@@ -302,11 +304,13 @@ impl Disk {
         match outcome {
             None => Ok(settle(&mut self.files, true) as u32),
             Some(DiskOutcome::SyncFails) => {
+                // Linux marks the pages clean after a failed write, so a retry succeeds without them.
                 if self.drops_dirty() {
                     settle(&mut self.files, false);
                 }
                 Err(DiskError::Other)
             }
+            // The only other fault of a sync is that it lies.
             Some(_) => Ok(0),
         }
     }
@@ -323,25 +327,5 @@ fn copy(content: &[u8], offset: usize, out: &mut [u8]) -> usize {
 fn within_quota(disk: &Disk, more: usize) {
     if disk.files.bytes().saturating_add(more) > disk.quota {
         panics::exceed(Budget::DiskBytes);
-    }
-}
-
-impl Files {
-    /// A unit, for people.
-    pub(super) fn tell(&self, unit: &Unit) -> String {
-        let Some(op) = unit.index.and_then(|index| self.ops().get(index)) else { return "record".to_owned() };
-        let bytes = |from: usize, to: usize| format!("{} {from}+{}", self.name(op.inode), to - from);
-        match (unit.what, &op.kind) {
-            (What::Block { from, to }, _) => format!("write {}", bytes(from, to)),
-            (What::Garbage { from, to }, _) => format!("garbage {}", bytes(from, to)),
-            (What::Whole, OpKind::SetLen(len)) => format!("set-len {} {len}", self.name(op.inode)),
-            (What::Whole, OpKind::Create(name)) => format!("create {name}"),
-            (What::Whole, OpKind::Rename(from, to)) => format!("rename {from} to {to}"),
-            (What::Whole, OpKind::Remove(name)) => format!("remove {name}"),
-            (What::Whole, OpKind::Write { .. }) => {
-                debug_assert_ne!(unit.group, Group::Names);
-                "write".to_owned()
-            }
-        }
     }
 }

@@ -1,8 +1,8 @@
-//! Byte files: contents keyed by inode, names apart from them, and the operations that are not durable yet.
+//! Byte files: contents by inode, names apart from them, and the operations that are not yet durable.
 //!
-//! Each inode has two contents, as the node sees it and as it is durable; so have the names. An operation changes
-//! what the node sees at once and waits in `ops` until a sync applies it to what is durable. There is one
-//! directory. A file without a name, whose removal is durable, is gone, unless it is held.
+//! Contents and names exist twice: as the node sees them, and as they are durable. An operation changes the
+//! first at once, and waits in `ops` until a sync applies it to the second. There is one directory. A file is
+//! gone once the removal of its last name is durable, unless it is held.
 
 use super::error::DiskError;
 use super::op::{Op, OpKind};
@@ -10,11 +10,11 @@ use super::units::{Unit, What};
 use crate::rng::mix;
 use crate::storage::{Completion, Namespace, StorageContract, TearMode};
 
-/// Bytes of files and of pending writes that a node may add in one step: 64 MiB. More is a failure.
+/// The most bytes of files and pending writes that a node may add in one step: 64 MiB. More is a failure.
 pub const DISK_BYTES_MAX: usize = 64 << 20;
 
-/// Bytes of files and of pending writes that misrule simulates for a node. Sound code can reach this in a long execution,
-/// so more ends the execution without a verdict.
+/// Bytes of files and of pending writes that misrule simulates for a node. Sound code can reach this in a
+/// long execution, so more ends the execution without a verdict.
 pub(super) const CAPACITY: usize = 128 << 20;
 
 /// The buffer of pending bytes is packed when it is larger than this and more than half of it is not needed.
@@ -60,7 +60,7 @@ struct Inode {
     /// As the node sees it.
     cached: Vec<u8>,
     durable: Vec<u8>,
-    /// Which file this is: handles of former ones do not fit.
+    /// Tells apart the files that have used this inode, so that an old handle fails. 0 if the inode is free.
     generation: u32,
     /// Whether it outlives its names.
     is_held: bool,
@@ -76,7 +76,7 @@ pub(super) enum Landing {
     Nowhere,
 }
 
-/// A handle's content.
+/// An inode and its generation.
 pub(super) type Place = (u32, u32);
 
 fn find(names: &Names, name: &str) -> Result<usize, usize> {
@@ -107,7 +107,7 @@ fn write(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     content[offset..end].copy_from_slice(bytes);
 }
 
-/// The place a block away.
+/// The offset one block away, where a misdirected operation lands.
 pub(super) fn block_off(offset: usize, contract: &StorageContract) -> usize {
     let unit = contract.tear.unit as usize;
     if offset >= unit { offset - unit } else { offset + unit }
@@ -119,9 +119,11 @@ impl Files {
         self.durable_names.clear();
         self.ops.clear();
         self.data.clear();
-        (self.data_needed, self.units) = (0, 0);
+        self.data_needed = 0;
+        self.units = 0;
         self.release_all();
-        // Every execution numbers files alike.
+        debug_assert_eq!(self.bytes, 0, "without names, no file is left");
+        // Inode numbers show in reports, so they must not depend on earlier executions.
         self.free.clear();
         self.free.extend((0..self.inodes.len() as u32).rev());
         self.generation = 0;
@@ -240,13 +242,16 @@ impl Files {
         let before = file.cached.len();
         write(&mut file.cached, offset, bytes);
         self.bytes += file.cached.len() - before;
+        // The cache has the write in the right place. A fault shows only after a restart.
         let offset = match landing {
             Landing::InPlace => offset,
             Landing::BlockOff => block_off(offset, contract),
             Landing::Nowhere => return,
         };
         if bytes.is_empty() {
-        } else if contract.completion == Completion::Sync {
+            return;
+        }
+        if contract.completion == Completion::Sync {
             write(&mut file.durable, offset, bytes);
         } else {
             let kind = OpKind::Write { offset, from: self.data.len(), len: bytes.len() };
@@ -270,10 +275,11 @@ impl Files {
         }
     }
 
-    /// Makes durable what `concerns` selects, or forgets it, in order; returns how many units it were.
+    /// Applies the operations that `concerns` selects, in order, or forgets them if `durable` is false.
+    /// Returns the number of their units.
     pub(super) fn settle(&mut self, durable: bool, concerns: impl Fn(&Op) -> bool) -> usize {
         let before = self.units;
-        let mut names = false;
+        let mut changed_names = false;
         let mut ops = std::mem::take(&mut self.ops);
         ops.retain(|op| {
             if !concerns(op) {
@@ -282,19 +288,19 @@ impl Files {
             if durable {
                 self.make_durable(op);
             }
-            names |= op.is_name();
+            changed_names |= op.is_name();
             self.forget(op);
             false
         });
         self.ops = ops;
-        if names {
+        if changed_names {
             self.reclaim();
         }
         self.pack();
         before - self.units
     }
 
-    /// Makes the file durable, and what the contract takes along.
+    /// Settles a file's operations, and the names that the contract ties to a sync with metadata.
     pub(super) fn sync(
         &mut self,
         inode: u32,
@@ -352,6 +358,7 @@ impl Files {
     fn reclaim(&mut self) {
         for inode in 0..self.inodes.len() as u32 {
             let named = |names: &Names| names.iter().any(|(_, known)| *known == inode);
+            // A crash may still bring back a name that is durable or pending, so that keeps the file too.
             let pending = || self.ops.iter().any(|op| op.is_name() && op.inode == inode);
             let Inode { generation, is_held, .. } = self.inodes[inode as usize];
             if generation == 0 || is_held || named(&self.names) || named(&self.durable_names) || pending() {
@@ -388,11 +395,12 @@ impl Files {
                     *from = start;
                 }
             }
+            debug_assert_eq!(packed.len(), self.data_needed, "the count matches the pending writes");
             self.data = packed;
         }
     }
 
-    /// Leaves what a crash leaves when those of `units` survive that `kept` says, and starts anew from it.
+    /// Applies a crash. `kept` says for each unit whether it survives.
     pub(super) fn recover(&mut self, units: &[Unit], kept: &[bool], contract: &StorageContract) {
         let ops = std::mem::take(&mut self.ops);
         for (at, unit) in units.iter().enumerate() {
@@ -411,11 +419,13 @@ impl Files {
             }
         }
         self.data.clear();
-        (self.data_needed, self.units) = (0, 0);
+        self.data_needed = 0;
+        self.units = 0;
         self.names.clone_from(&self.durable_names);
         self.release_all();
         self.bytes = 0;
         for file in self.inodes.iter_mut().filter(|file| file.generation != 0) {
+            // Open files do not survive a process, so handles from before the crash must fail.
             self.generation += 1;
             file.generation = self.generation;
             file.cached.clone_from(&file.durable);
@@ -423,7 +433,7 @@ impl Files {
         }
     }
 
-    /// Puts garbage where a block was being written: other bytes than before, the same in every run.
+    /// Fills a torn block with garbage. Every byte changes, and in the same way in every execution.
     fn spoil(&mut self, inode: u32, from: usize, to: usize, contract: &StorageContract) {
         debug_assert_eq!(contract.tear.mode, TearMode::AnySubsetGarbage);
         let content = &mut self.inodes[inode as usize].durable;

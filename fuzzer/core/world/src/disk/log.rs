@@ -1,8 +1,7 @@
 //! The record log: appends, one sync for all, reads from the oldest on.
 //!
-//! It stands for a log that checks its records: a record is there whole or not at all, and after a crash the log
-//! ends at the first one that is not there. It keeps no second copy and allocates nothing once its buffers have
-//! grown.
+//! It models a log with checksums. A record survives whole or not at all, and after a crash the log ends at
+//! the first lost record. It keeps no second copy, and allocates nothing once its buffers have grown.
 
 /// A log of records.
 #[derive(Debug, Default)]
@@ -10,9 +9,9 @@ pub(super) struct Log {
     bytes: Vec<u8>,
     /// For each record its end in `bytes` and its number among the operations of the disk.
     ends: Vec<(usize, u64)>,
+    /// The number of records that are durable.
     durable: usize,
-    /// From this record on a failed sync has dropped what was to be synced: a crash loses it and all that
-    /// follows.
+    /// The first record that a failed sync has dropped. A crash loses it and all later ones.
     dropped: Option<usize>,
 }
 
@@ -37,10 +36,13 @@ impl Log {
     }
 
     pub(super) fn sync(&mut self) {
-        self.durable = self.dropped.unwrap_or(self.ends.len());
+        // Records after a dropped one reach the disk, but the log ends at the gap.
+        let end = self.dropped.unwrap_or(self.ends.len());
+        debug_assert!(end >= self.durable, "a durable record stays durable");
+        self.durable = end;
     }
 
-    /// What could have become durable now never does.
+    /// Makes sure that the pending records never become durable.
     pub(super) fn drop_unsynced(&mut self) {
         if self.durable < self.ends.len() {
             self.dropped.get_or_insert(self.durable);
@@ -67,6 +69,7 @@ impl Log {
 
     /// Ends the log `kept` records after the durable ones.
     pub(super) fn recover(&mut self, kept: usize) {
+        debug_assert!(kept <= self.pending(), "a crash cannot keep a dropped record");
         self.ends.truncate(self.durable + kept);
         self.bytes.truncate(self.ends.last().map_or(0, |(end, _)| *end));
         self.durable = self.ends.len();

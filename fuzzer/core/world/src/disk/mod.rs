@@ -1,11 +1,14 @@
-//! The simulated disk: byte files and a log of records, of which a crash keeps what the contract says.
+//! The simulated disk: byte files and a log of records. The contract says what a crash keeps of them.
 //!
-//! A node holds a [`DiskHandle`]: a `Copy` value without content. The world puts the node's disk into a
-//! thread-local slot around each call, so that systems may keep the handle anywhere, even where they want
-//! `Send + Sync + 'static`. What an operation has completed is visible at once and durable only once it was
-//! synced; [`files`] and [`log`] keep what is pending, [`units`] says what a crash may do with it.
+//! A node holds a [`DiskHandle`], which is `Copy` and points to nothing. The world puts the node's disk into
+//! a thread-local around each call. So a system can keep the handle anywhere, even in a type that must be
+//! `Send + Sync + 'static`.
+//!
+//! An operation is visible at once, but durable only after a sync. [`files`] and [`log`] keep the pending
+//! operations, and [`units`] says which of them a crash may keep.
 
 mod class;
+mod crash;
 mod error;
 mod faults;
 mod file;
@@ -20,24 +23,23 @@ mod units;
 mod tests;
 
 use crate::budget::Budget;
-use crate::keep::Keep;
 use crate::outcome::DiskOutcome;
 use crate::panics;
-use crate::storage::{Completion, StorageContract, Survive};
+use crate::storage::{Completion, StorageContract, SyncFail};
 use class::Class;
 use faults::Faults;
 use files::Files;
 use log::Log;
 use std::cell::RefCell;
 use std::panic::resume_unwind;
-use units::{Group, Unit, What, survivors};
+use units::Unit;
 
 pub use error::DiskError;
 pub use file::DiskFile;
 pub use files::DISK_BYTES_MAX;
 pub use states::{CrashState, CrashStates};
 
-/// Disk operations that one call into a node may do before the step budget is exceeded.
+/// The most disk operations that a node may do in one call. More is a failure.
 pub const OPERATIONS_MAX: u32 = 100_000;
 
 /// One node's disk.
@@ -49,14 +51,16 @@ pub(crate) struct Disk {
     /// Number of the last operation.
     number: u64,
     faults: Faults,
-    /// What the last crash keeps: records, and for each unit whether it survives where files are in use. The
-    /// next start brings it about.
+    /// Between a crash and the next start: how many pending records the crash keeps.
     crashed: Option<usize>,
+    /// For each unit, whether the last crash keeps it. Empty if only records were pending.
     kept: Vec<bool>,
+    /// The operations of this step, as far as `watch` asks for them.
     operations: Vec<DiskOperation>,
     lines: Vec<String>,
+    /// The number of operations in this step.
     count: u32,
-    /// Operations since the step began that are no reads.
+    /// The same without reads.
     changes: u32,
     /// A hash of their kinds in order; the lowest four bits are the last kind.
     shape: u32,
@@ -93,10 +97,10 @@ pub(crate) enum DiskWatch {
     Lines,
 }
 
-/// A disk operation of a step, as step reports show it. Files go by number; a file keeps it until it is gone.
+/// A disk operation of a step, as step reports show it. A file keeps its number for as long as it exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskOperation {
-    /// A record of so many bytes was appended to the log.
+    /// A record of this many bytes was appended to the log.
     Append(u32),
     /// All appended records were made durable.
     Sync,
@@ -106,7 +110,7 @@ pub enum DiskOperation {
     Write {
         /// The file.
         file: u32,
-        /// Where.
+        /// The position of the first byte.
         offset: u64,
         /// How many bytes.
         bytes: u32,
@@ -173,7 +177,9 @@ pub(crate) fn has_crashed() -> bool {
     CURRENT.with(|current| current.try_borrow().is_ok_and(|disk| has_crashed(&disk)))
 }
 
-/// A node's way to its disk.
+/// A handle to the disk of the node that runs. You may copy it and keep it anywhere.
+///
+/// Every operation fails outside a call from the world, and after the node has passed a crash point.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskHandle {
     takes_any_name: bool,
@@ -182,11 +188,11 @@ pub struct DiskHandle {
 impl DiskHandle {
     pub(crate) const CURRENT: Self = Self { takes_any_name: false };
 
-    /// Appends a record to the log. It survives a crash once [`sync`](Self::sync) returned, or earlier where the
-    /// contract says so.
+    /// Appends a record to the log. It survives a crash once [`sync`](Self::sync) has returned. The contract
+    /// may let it survive without that.
     ///
     /// # Errors
-    /// Outside a step, after a crash point, or where a choice says so.
+    /// A disk fault strikes, or the node is not running.
     pub fn append(self, record: &[u8]) -> Result<(), DiskError> {
         operate(Class::WriteLog, |disk, outcome| {
             match outcome {
@@ -204,7 +210,7 @@ impl DiskHandle {
     /// Makes every appended record durable. Files have syncs of their own.
     ///
     /// # Errors
-    /// Outside a step, after a crash point, or where a choice says so.
+    /// A disk fault strikes, or the node is not running.
     pub fn sync(self) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             match outcome {
@@ -214,6 +220,7 @@ impl DiskHandle {
                     }
                     return Err(DiskError::Other);
                 }
+                // The only other fault of a sync is that it lies.
                 Some(_) => return Ok(()),
                 None => {}
             }
@@ -223,11 +230,11 @@ impl DiskHandle {
         })
     }
 
-    /// Calls `each` with every record, oldest first; records not yet synced included. `each` must not use the
+    /// Calls `each` with every record, oldest first, including those not yet synced. `each` must not use the
     /// disk.
     ///
     /// # Errors
-    /// Outside a step, after a crash point, or where a choice says so.
+    /// A disk fault strikes, or the node is not running.
     pub fn read(self, each: impl FnMut(&[u8])) -> Result<(), DiskError> {
         operate(Class::ReadLog, |disk, outcome| {
             if outcome.is_some() {
@@ -239,45 +246,56 @@ impl DiskHandle {
     }
 }
 
-/// Does one operation on the current disk.
+/// Does one operation on the current disk. `act` gets the fault that strikes it, if any.
 fn operate<R>(
     class: Class,
     act: impl FnOnce(&mut Disk, Option<DiskOutcome>) -> Result<R, DiskError>,
 ) -> Result<R, DiskError> {
-    CURRENT.with(|current| {
-        let mut current = current.borrow_mut();
-        let Some(disk) = current.as_mut() else {
-            let thread = std::thread::current().name().unwrap_or("unnamed").to_owned();
-            return Err(DiskError::OutsideStep(thread));
-        };
-        disk.count += 1;
-        disk.changes += u32::from(!class.is_read());
-        let spent = disk.count > OPERATIONS_MAX;
-        if spent || disk.files.bytes() > disk.quota {
-            drop(current);
-            panics::exceed(if spent { Budget::DiskOperations } else { Budget::DiskBytes });
-        }
-        if !disk.faults.is_armed() {
-            return act(disk, None);
-        }
-        if disk.faults.has_crashed() {
-            if disk.faults.refuse_again() {
-                return Err(DiskError::Crashed);
-            }
-            drop(current);
-            resume_unwind(Box::new(DiskError::Crashed));
-        }
-        let outcome = disk.faults.strike(class);
-        if let Some(outcome) = outcome {
-            disk.note(DiskOperation::Fault(outcome));
-        }
+    CURRENT.with_borrow_mut(|current| {
+        let Some(disk) = current else { return Err(outside_step()) };
+        let outcome = disk.begin_operation(class)?;
         let result = act(disk, outcome);
         disk.faults.did(class);
         result
     })
 }
 
+#[cold]
+fn outside_step() -> DiskError {
+    DiskError::OutsideStep(std::thread::current().name().unwrap_or("unnamed").to_owned())
+}
+
 impl Disk {
+    /// Counts an operation, and returns the fault that strikes it. Unwinds a node that exceeds its budget.
+    #[inline]
+    fn begin_operation(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
+        self.count += 1;
+        self.changes += u32::from(!class.is_read());
+        if self.count > OPERATIONS_MAX {
+            panics::exceed(Budget::DiskOperations);
+        }
+        if self.files.bytes() > self.quota {
+            panics::exceed(Budget::DiskBytes);
+        }
+        if self.faults.is_armed() { self.strike(class) } else { Ok(None) }
+    }
+
+    #[cold]
+    fn strike(&mut self, class: Class) -> Result<Option<DiskOutcome>, DiskError> {
+        if self.faults.has_crashed() {
+            // An error lets most code return by itself. Code that retries forever must be unwound.
+            if self.faults.refuse_again() {
+                return Err(DiskError::Crashed);
+            }
+            resume_unwind(Box::new(DiskError::Crashed));
+        }
+        let outcome = self.faults.strike(class);
+        if let Some(outcome) = outcome {
+            self.note(DiskOperation::Fault(outcome));
+        }
+        Ok(outcome)
+    }
+
     /// An empty disk under a contract.
     pub(crate) fn new(contract: StorageContract) -> Self {
         Self {
@@ -304,7 +322,7 @@ impl Disk {
     }
 
     fn drops_dirty(&self) -> bool {
-        self.contract.sync_fail == crate::storage::SyncFail::DropsDirty
+        self.contract.sync_fail == SyncFail::DropsDirty
     }
 
     fn keeps_all(&self) -> bool {
@@ -318,7 +336,7 @@ impl Disk {
         units
     }
 
-    /// Records an operation without files.
+    /// Records an operation whose line needs no file name.
     fn note(&mut self, operation: DiskOperation) {
         self.note_with(operation, |_| match operation {
             DiskOperation::Fault(outcome) => format!("fault {}", outcome.word()),
@@ -326,9 +344,10 @@ impl Disk {
         });
     }
 
-    /// Records an operation; `line` tells it to people, who want names.
+    /// Records an operation. `line` describes it, and is called only for a trace.
     fn note_with(&mut self, operation: DiskOperation, line: impl FnOnce(&Files) -> String) {
         let kind = operation.kind();
+        // Repeats count once, so that writing three records has the same shape as writing two.
         if self.shape & 15 != kind {
             self.shape = (self.shape >> 4).wrapping_mul(31).wrapping_add(kind) << 4 | kind;
         }
@@ -341,7 +360,7 @@ impl Disk {
         }
     }
 
-    /// An empty disk, buffers kept.
+    /// Empties the disk, and keeps its buffers.
     pub(crate) fn clear(&mut self) {
         self.log.clear();
         self.files.clear();
@@ -356,7 +375,7 @@ impl Disk {
     pub(crate) fn start_step(&mut self, watch: DiskWatch) {
         self.watch = watch;
         self.quota = self.files.bytes() + DISK_BYTES_MAX;
-        // Nothing is recorded but of operations, and those are counted.
+        // Only operations record anything, and most steps have none.
         if self.count > 0 {
             self.forget_operations();
         }
@@ -366,7 +385,9 @@ impl Disk {
     fn forget_operations(&mut self) {
         self.operations.clear();
         self.lines.clear();
-        (self.count, self.changes, self.shape) = (0, 0, 0);
+        self.count = 0;
+        self.changes = 0;
+        self.shape = 0;
     }
 
     /// A hash of the kinds of operations since the step began.
@@ -374,7 +395,7 @@ impl Disk {
         self.shape
     }
 
-    /// Whether the step has done nothing here, and no choice had decided about it.
+    /// Whether the step has done no operation, and no fault waited for one.
     pub(crate) fn is_idle(&self) -> bool {
         self.count == 0 && !self.faults.is_armed()
     }
@@ -389,12 +410,12 @@ impl Disk {
         &self.lines
     }
 
-    /// What choices have decided about the next call.
+    /// The faults that wait for the next call.
     pub(crate) fn faults(&mut self) -> &mut Faults {
         &mut self.faults
     }
 
-    /// How much is on the disk, in bytes: records, files, and what of former content a crash could bring back.
+    /// The bytes of records, files and pending writes.
     pub(crate) fn bytes(&self) -> usize {
         self.log.bytes() + self.files.bytes()
     }
@@ -404,7 +425,7 @@ impl Disk {
         self.files.bytes() > files::CAPACITY
     }
 
-    /// Operations since the step began that are no reads: as crash points count them.
+    /// The number of operations in this step without reads, which is how crash points count.
     pub(crate) fn changes(&self) -> u32 {
         self.changes
     }
@@ -417,68 +438,5 @@ impl Disk {
     /// Whether the node has files.
     pub(crate) fn has_files(&self) -> bool {
         self.files.is_used()
-    }
-
-    /// Decides what a crash keeps: of what `keep` names, what the contract permits. Returns the one form of it.
-    /// The disk shows it from the next start on.
-    pub(crate) fn crash(&mut self, keep: Keep) -> Keep {
-        if self.files.ops().is_empty() {
-            // Without files nothing is listed, since nothing may be allocated.
-            let pending = self.log.pending();
-            let last = (pending.saturating_sub(1), pending);
-            let kept = match (self.contract.completion, self.contract.survive) {
-                (Completion::Sync, _) => pending,
-                (Completion::Async, Survive::None) => 0,
-                _ => (0..pending).take_while(|at| keep.has(*at, last)).count(),
-            };
-            self.crashed = Some(kept);
-            self.kept.clear();
-            return if kept > usize::from(u16::MAX) { keep } else { Keep::prefix(kept as u16) };
-        }
-        let units = self.units();
-        survivors(&units, keep, &self.contract, &mut self.kept);
-        let records = units.iter().zip(&self.kept).filter(|(unit, kept)| unit.group == Group::Log && **kept);
-        self.crashed = Some(records.count());
-        Keep::canonical(&self.kept, keep)
-    }
-
-    /// Brings about what the last crash keeps; the next start of the node sees it.
-    #[inline(never)]
-    pub(crate) fn recover(&mut self) {
-        let Some(records) = self.crashed.take() else { return };
-        if self.files.is_used() {
-            let units = self.units();
-            self.files.recover(&units, &self.kept, &self.contract);
-        }
-        self.log.recover(records);
-    }
-
-    /// Tells what the last crash keeps, a line each.
-    pub(crate) fn tell_crash(&self, mut line: impl FnMut(String)) {
-        let Some(records) = self.crashed else { return };
-        if self.files.ops().is_empty() {
-            let pending = self.log.pending();
-            if pending > 0 {
-                line(format!("disk kept {records} of {pending} records not synced"));
-            }
-            return;
-        }
-        let units = self.units();
-        let blocks = |(unit, _): &(&Unit, &bool)| !matches!(unit.what, What::Garbage { .. });
-        let (all, kept) = (units.iter().zip(&self.kept), |(_, kept): &(&Unit, &bool)| **kept);
-        let count = all.clone().filter(blocks).count();
-        line(format!(
-            "disk kept {} of {count} units not synced",
-            all.clone().filter(blocks).filter(kept).count()
-        ));
-        for (at, (unit, kept)) in all.enumerate() {
-            let fate = match (unit.what, *kept) {
-                (What::Garbage { .. }, true) if !self.kept[at - 1] => "kept",
-                (What::Garbage { .. }, _) => continue,
-                (_, true) => "kept",
-                (_, false) => "lost",
-            };
-            line(format!("disk {fate} {at} {}", self.files.tell(unit)));
-        }
     }
 }

@@ -13,15 +13,15 @@ pub(super) struct Op {
 /// What a pending operation does.
 #[derive(Clone, Debug)]
 pub(super) enum OpKind {
-    /// Writes at a place so many bytes, which stand in the buffer of pending bytes.
+    /// Writes `len` bytes at `offset`. They start at `from` in the buffer of pending bytes.
     Write { offset: usize, from: usize, len: usize },
     /// Cuts or extends with zeros.
     SetLen(usize),
-    /// Enters a name.
+    /// Adds a name.
     Create(String),
-    /// Takes a name away and enters another in one.
+    /// Replaces the first name by the second, atomically.
     Rename(String, String),
-    /// Takes a name away.
+    /// Removes a name.
     Remove(String),
 }
 

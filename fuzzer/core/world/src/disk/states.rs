@@ -1,7 +1,7 @@
 //! All states that a crash may leave, for exhaustive runs over storage.
 
 use super::Disk;
-use super::units::{Lost, Unit, What};
+use super::units::{Lost, Unit, survivors};
 use crate::keep::Keep;
 use std::collections::BTreeSet;
 use xxhash_rust::xxh3::Xxh3;
@@ -9,27 +9,27 @@ use xxhash_rust::xxh3::Xxh3;
 /// The states that a crash of one node may leave.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CrashStates {
-    /// Units that are not durable.
+    /// The number of units that are not durable.
     pub units: usize,
-    /// Sets of units that the contract permits, as far as they were gone through.
+    /// The number of permitted sets of units that were tried.
     pub sets: usize,
-    /// One set for each image of the disk: sets that leave the same files and records are merged.
+    /// The distinct states. Sets that leave the same files and records count as one.
     pub states: Vec<CrashState>,
-    /// Whether every permitted set was gone through. False where there are more than the limit, or more units
-    /// than [`Keep`] can name freely; then the common shapes are among the states, and the rest is missing.
+    /// Whether every permitted set was tried. False if there are more sets than the limit, or more units than
+    /// [`Keep::BITS`]. In the second case, only the common shapes are tried.
     pub complete: bool,
 }
 
 /// A state that a crash may leave.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CrashState {
-    /// What survives: the argument of a crash that leaves the state.
+    /// The argument of a crash that leaves this state.
     pub keep: Keep,
     /// Hash of names, contents and records.
     pub image: u64,
 }
 
-/// What is collected on the way.
+/// A search through the permitted sets of units.
 struct Search<'a> {
     disk: &'a Disk,
     units: &'a [Unit],
@@ -40,8 +40,8 @@ struct Search<'a> {
 }
 
 impl Disk {
-    /// The states that a crash may leave now, or, on a crashed disk, could have left. At most `limit` sets of
-    /// units are gone through.
+    /// The states that a crash may leave now, or, on a crashed disk, could have left. Tries at most `limit`
+    /// sets of units.
     pub(crate) fn crash_states(&self, limit: usize) -> CrashStates {
         let units = self.units();
         let found = CrashStates { units: units.len(), complete: true, ..CrashStates::default() };
@@ -57,7 +57,7 @@ impl Disk {
 }
 
 impl Search<'_> {
-    /// Goes through every way to go on from the units decided so far, survivals first.
+    /// Tries both fates of the next unit, survival first, as far as the contract permits them.
     fn descend(&mut self, lost: &Lost) {
         if self.found.sets >= self.limit {
             self.found.complete = false;
@@ -66,19 +66,16 @@ impl Search<'_> {
         let at = self.kept.len();
         let Some(unit) = self.units.get(at) else { return self.note(Keep::ALL) };
         let mut lost = lost.clone();
-        let is_garbage = matches!(unit.what, What::Garbage { .. });
-        let (survive, die) = if is_garbage {
-            (true, !self.kept[at - 1])
-        } else {
-            let survives = lost.permits(unit, &self.disk.contract);
-            (survives, !(survives && self.disk.keeps_all()))
-        };
-        if survive {
+        let is_garbage = unit.is_garbage();
+        let may_survive = is_garbage || lost.permits(unit, &self.disk.contract);
+        // Garbage behind a block that survives is invisible, so one fate is enough.
+        let must_survive = if is_garbage { self.kept[at - 1] } else { may_survive && self.disk.keeps_all() };
+        if may_survive {
             self.kept.push(true);
             self.descend(&lost);
             self.kept.pop();
         }
-        if die {
+        if !must_survive {
             if !is_garbage {
                 lost.lose(unit);
             }
@@ -88,7 +85,7 @@ impl Search<'_> {
         }
     }
 
-    /// Goes through the shapes that name sets over many units.
+    /// Tries the shapes of [`Keep`], for more units than a bit set can name.
     fn shapes(&mut self) {
         self.found.complete = false;
         let count = self.units.len().min(usize::from(u16::MAX)) as u16;
@@ -104,13 +101,13 @@ impl Search<'_> {
                 return;
             }
             let mut kept = std::mem::take(&mut self.kept);
-            super::units::survivors(self.units, keep, &self.disk.contract, &mut kept);
+            survivors(self.units, keep, &self.disk.contract, &mut kept);
             self.kept = kept;
             self.note(keep);
         }
     }
 
-    /// Enters the set at hand; `given` names it where no other form does.
+    /// Records the current set. `given` names it if it has no canonical form.
     fn note(&mut self, given: Keep) {
         self.found.sets += 1;
         let image = self.disk.image(self.units, &self.kept);
@@ -122,7 +119,7 @@ impl Search<'_> {
 }
 
 impl Disk {
-    /// Hash of what a crash leaves when those of `units` survive that `kept` says.
+    /// A hash of the disk after a crash. `kept` says for each unit whether it survives.
     fn image(&self, units: &[Unit], kept: &[bool]) -> u64 {
         let mut files = self.files.clone();
         files.recover(units, kept, &self.contract);

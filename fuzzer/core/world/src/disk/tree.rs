@@ -1,4 +1,5 @@
-//! What a file system with directories needs of the disk, whose own names are flat. For misrule's other crates.
+//! What a file system with directories needs of the disk, whose own names are flat. For misrule's other
+//! crates.
 
 use super::class::Class;
 use super::error::DiskError;
@@ -15,8 +16,8 @@ impl DiskHandle {
         Self { takes_any_name: true }
     }
 
-    /// Syncs one directory: makes the names durable that `is_inside` picks, and what the contract takes along. `own` is the
-    /// file that stands for the directory in its parent.
+    /// Syncs one directory: makes the names durable that `is_inside` picks, and those that the contract adds.
+    /// `own` is the file that stands for the directory in its parent.
     ///
     /// # Errors
     /// As for [`sync_dir`](Self::sync_dir).
@@ -52,17 +53,19 @@ impl DiskFile {
 }
 
 fn names(op: &Op) -> impl Iterator<Item = &str> {
-    let (first, second) = match &op.kind {
-        OpKind::Create(name) | OpKind::Remove(name) => (Some(name), None),
-        OpKind::Rename(from, to) => (Some(from), Some(to)),
-        OpKind::Write { .. } | OpKind::SetLen(_) => (None, None),
+    let names = match &op.kind {
+        OpKind::Create(name) | OpKind::Remove(name) => [Some(name), None],
+        OpKind::Rename(from, to) => [Some(from), Some(to)],
+        OpKind::Write { .. } | OpKind::SetLen(_) => [None, None],
     };
-    first.into_iter().chain(second).map(String::as_str)
+    names.into_iter().flatten().map(String::as_str)
 }
 
-/// The numbers of the chosen operations on names, and of earlier ones on the same names: those would undo them later.
+/// The numbers of the chosen operations on names, and of earlier ones on the same names: those would undo
+/// them later.
 fn with_earlier(ops: &[Op], is_chosen: impl Fn(&Op) -> bool) -> BTreeSet<u64> {
-    let (mut numbers, mut touched) = (BTreeSet::new(), BTreeSet::new());
+    let mut numbers = BTreeSet::new();
+    let mut touched = BTreeSet::new();
     for op in ops.iter().rev().filter(|op| op.is_name()) {
         if is_chosen(op) || names(op).any(|name| touched.contains(name)) {
             numbers.insert(op.number);

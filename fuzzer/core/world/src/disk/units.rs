@@ -1,4 +1,4 @@
-//! Units: what a crash keeps or loses one by one, in issue order, and which sets of them the contract permits.
+//! Splits pending operations into units, and decides which sets of units a crash may keep.
 
 use super::log::Log;
 use super::op::{Op, OpKind};
@@ -7,12 +7,12 @@ use crate::storage::{
     Collateral, Completion, Grid, Namespace, StorageContract, Survive, Tear, TearMode, WriteOrder,
 };
 
-/// A unit.
+/// The smallest thing that a crash keeps or loses as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Unit {
     /// The number of its operation among the operations of the disk.
     pub(super) number: u64,
-    /// The position of its operation among the pending ones of files; none for a record of the log.
+    /// The position of its operation among the pending ones of files. `None` for a record of the log.
     pub(super) index: Option<usize>,
     pub(super) group: Group,
     pub(super) what: What,
@@ -26,15 +26,15 @@ pub(super) enum Group {
     File(u32),
 }
 
-/// What a unit is of its operation.
+/// Which part of its operation a unit is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum What {
     /// All of it.
     Whole,
     /// Bytes of a write, by their place in the file.
     Block { from: usize, to: usize },
-    /// That these bytes, where the block before does not survive, hold garbage. It survives with the block,
-    /// and means nothing then.
+    /// Garbage in place of the block that is the unit before. It shows only if that block is lost. If the
+    /// block survives, this counts as kept, so that each disk state has one set of units.
     Garbage { from: usize, to: usize },
 }
 
@@ -46,7 +46,8 @@ impl Tear {
             Grid::Absolute => 0,
             Grid::Write => offset % unit,
         };
-        let (end, mut at) = (offset + len, offset);
+        let end = offset + len;
+        let mut at = offset;
         std::iter::from_fn(move || {
             let from = at;
             let block = if from >= origin { (from - origin) / unit * unit + origin } else { 0 };
@@ -55,18 +56,27 @@ impl Tear {
         })
     }
 
-    /// Which bytes hold garbage where a block of a write does, in a file of such a length.
+    /// The bytes that hold garbage if the block `from..to` of a write is torn, in a file of length `len`.
     pub(super) fn spoilt(self, from: usize, to: usize, len: usize) -> (usize, usize) {
         let unit = self.unit as usize;
         match self.collateral {
             Collateral::None => (from, to),
-            Collateral::WholeUnit => (from / unit * unit, to.max(len.min((from / unit + 1) * unit))),
+            // The device rewrites the whole block, so it can also spoil old bytes next to the write.
+            Collateral::WholeUnit => {
+                let block_start = from / unit * unit;
+                let block_end = len.min(block_start + unit);
+                (block_start, to.max(block_end))
+            }
         }
     }
 }
 
 impl Unit {
-    /// How many units a write is.
+    pub(super) fn is_garbage(&self) -> bool {
+        matches!(self.what, What::Garbage { .. })
+    }
+
+    /// The number of units in a write.
     pub(super) fn count(offset: usize, len: usize, contract: &StorageContract) -> usize {
         match contract.tear.mode {
             TearMode::Never => 1,
@@ -107,32 +117,32 @@ impl Unit {
     }
 }
 
-/// What is lost so far, while units are gone through in order: decides which later ones may survive.
+/// The losses so far, in a pass over the units in order. They decide which later units may survive.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lost {
     any: bool,
     log: bool,
     names: bool,
     files: Vec<u32>,
-    /// The operation that is gone through, and the group of it that is lost in part.
+    /// The number of the current operation.
     operation: Option<u64>,
+    /// Its group, once one of its units is lost.
     torn: Option<Group>,
 }
 
 impl Lost {
     /// Whether the contract lets the unit survive.
     pub(super) fn permits(&mut self, unit: &Unit, contract: &StorageContract) -> bool {
+        // Write order holds between operations, not between the blocks of one. So a loss counts only from the
+        // next operation on.
         if self.operation != Some(unit.number) {
             self.operation = Some(unit.number);
-            match self.torn.take() {
-                None => {}
-                Some(group) => {
-                    self.any = true;
-                    match group {
-                        Group::Log => self.log = true,
-                        Group::Names => self.names = true,
-                        Group::File(file) => self.files.push(file),
-                    }
+            if let Some(group) = self.torn.take() {
+                self.any = true;
+                match group {
+                    Group::Log => self.log = true,
+                    Group::Names => self.names = true,
+                    Group::File(file) => self.files.push(file),
                 }
             }
         }
@@ -140,14 +150,15 @@ impl Lost {
             return contract.completion == Completion::Sync;
         }
         let per_file = contract.order == WriteOrder::PerFile;
-        let broken = match unit.group {
+        let follows_loss_in_group = match unit.group {
             // The log checks its records and ends at the first that is not there.
             Group::Log => self.log,
             Group::Names => self.names && (per_file || contract.names == Namespace::Journalled),
             Group::File(file) => per_file && self.files.contains(&file),
         };
-        let torn = self.torn.is_some() && contract.tear.mode == TearMode::Prefix;
-        !(broken || torn || self.any && contract.order == WriteOrder::Total)
+        let follows_lost_block = self.torn.is_some() && contract.tear.mode == TearMode::Prefix;
+        let follows_any_loss = self.any && contract.order == WriteOrder::Total;
+        !(follows_loss_in_group || follows_lost_block || follows_any_loss)
     }
 
     /// The unit does not survive.
@@ -156,14 +167,15 @@ impl Lost {
     }
 }
 
-/// Which of `units` survive when the schedule says `keep`: what the contract does not permit is lost.
+/// Fills `kept` with the fate of each unit. A unit survives if `keep` names it and the contract permits it.
+/// So no schedule can leave a disk state that the contract rules out.
 pub(super) fn survivors(units: &[Unit], keep: Keep, contract: &StorageContract, kept: &mut Vec<bool>) {
     kept.clear();
     let mut lost = Lost::default();
     let last = units.last().map_or(0, |last| units.partition_point(|unit| unit.number < last.number));
     for (at, unit) in units.iter().enumerate() {
         let wanted = keep.has(at, (last, units.len())) || contract.completion == Completion::Sync;
-        if let What::Garbage { .. } = unit.what {
+        if unit.is_garbage() {
             kept.push(kept[at - 1] || wanted);
             continue;
         }

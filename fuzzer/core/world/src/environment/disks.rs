@@ -107,7 +107,8 @@ impl Environment {
         self.enabled.unsynced[at] = u16::try_from(disk.pending()).unwrap_or(u16::MAX);
         self.doing.writes = changes;
         self.doing.disk = disk.shape();
-        // Strategies place crash points by the last call that wrote, so a call that only read leaves the count.
+        // Strategies place crash points by the last call that wrote, so a call that only read leaves the
+        // count.
         if changes > 0 {
             self.enabled.totals.writes += u64::from(changes);
             self.enabled.changes[at] = u16::try_from(changes).unwrap_or(u16::MAX);

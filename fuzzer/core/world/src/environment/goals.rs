@@ -2,7 +2,7 @@
 
 use crate::step_goals::{self, Hit, Origin};
 
-/// What a world counts of goals.
+/// A world's counts of goals.
 #[derive(Default)]
 pub(super) struct Counts {
     /// Each goal that has come up, and how many executions have reached it.
@@ -24,6 +24,7 @@ impl Counts {
             if is_new {
                 self.reached.push(hit.id);
             } else if hit.origin != Origin::Declaration {
+                // A declaration goes on, so that a goal that nobody reaches is listed with 0.
                 return;
             }
             match self.all.iter_mut().find(|(known, _)| known.id == hit.id) {

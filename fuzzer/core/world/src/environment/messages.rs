@@ -254,10 +254,9 @@ impl Environment {
     pub(super) fn block(&mut self, kind: ChoiceKind, from: NodeId, to: NodeId) {
         let link = self.enabled.links.get_mut(from, to);
         let has_messages = !link.is_empty();
-        let (blocked, count) = match kind {
-            ChoiceKind::Cut | ChoiceKind::Heal => (&mut link.cut, &mut self.enabled.cuts),
-            _ => (&mut link.clog, &mut self.enabled.clogs),
-        };
+        let is_about_cut = matches!(kind, ChoiceKind::Cut | ChoiceKind::Heal);
+        let blocked = if is_about_cut { &mut link.cut } else { &mut link.clog };
+        let count = if is_about_cut { &mut self.enabled.cuts } else { &mut self.enabled.clogs };
         let blocks = matches!(kind, ChoiceKind::Cut | ChoiceKind::Clog);
         debug_assert_ne!(blocked.on, blocks, "the choice was checked");
         blocked.on = blocks;

@@ -150,8 +150,9 @@ impl Environment {
         report: &mut Report,
     ) {
         let Observing { observer: Some(observer), events, starts, .. } = observing else { return };
-        let (kind, name) =
-            if is_first { (StepKind::Start, "") } else { self.kind_and_name(data, report.choice) };
+        // Step 0 has no input, and its report still holds the choice of an earlier execution.
+        let kind = if is_first { StepKind::Start } else { step_kind(data, report.choice) };
+        let name = self.input_name(data).unwrap_or_default();
         if is_first {
             observer.reset();
         }
@@ -191,25 +192,17 @@ impl Environment {
         }
     }
 
-    fn kind_and_name(&self, data: &dyn StepData, choice: Choice) -> (StepKind, &'static str) {
-        let Vocabulary { timers, locals, operations, .. } = &self.vocabulary;
-        let (kind, name) = match data.input() {
+    /// The name of the step's message kind, timer, local step or operation.
+    fn input_name(&self, data: &dyn StepData) -> Option<&'static str> {
+        let Vocabulary { timers, locals, operations, open_kinds, .. } = &self.vocabulary;
+        match data.input()? {
             // Two open kinds may share a number, and their name then depends on what this process has seen.
-            Some(Input::Message { .. }) if self.vocabulary.open_kinds => {
-                (StepKind::Deliver, data.message_datum(Which::Got).tag().map(kept))
-            }
-            Some(Input::Message { .. }) => {
-                (StepKind::Deliver, self.vocabulary.kind_name(data.kind(Which::Got)))
-            }
-            Some(Input::Timer(timer)) => (StepKind::Timer, timers.get(usize::from(timer)).copied()),
-            Some(Input::Local(step)) => (StepKind::Local, locals.get(usize::from(step)).copied()),
-            Some(Input::Request { operation, .. }) => {
-                (StepKind::Request, operations.get(usize::from(operation)).map(|operation| operation.name))
-            }
-            None if matches!(choice, Choice::Restart { .. }) => (StepKind::Restart, None),
-            None => (StepKind::Crash, None),
-        };
-        (kind, name.unwrap_or_default())
+            Input::Message { .. } if *open_kinds => data.message_datum(Which::Got).tag().map(kept),
+            Input::Message { .. } => self.vocabulary.kind_name(data.kind(Which::Got)),
+            Input::Timer(timer) => timers.get(usize::from(timer)).copied(),
+            Input::Local(step) => locals.get(usize::from(step)).copied(),
+            Input::Request { operation, .. } => Some(operations.get(usize::from(operation))?.name),
+        }
     }
 
     /// Lets the observer make the checks that it has put off.
@@ -224,6 +217,27 @@ impl Environment {
             }
             Err(unwound) => checker_failed(*unwound, report),
         }
+    }
+}
+
+fn step_kind(data: &dyn StepData, choice: Choice) -> StepKind {
+    match data.input() {
+        Some(Input::Message { .. }) => StepKind::Deliver,
+        Some(Input::Timer(_)) => StepKind::Timer,
+        Some(Input::Local(_)) => StepKind::Local,
+        Some(Input::Request { .. }) => StepKind::Request,
+        None if matches!(choice, Choice::Restart { .. }) => StepKind::Restart,
+        None => StepKind::Crash,
+    }
+}
+
+/// Like [`of_call`], for an answer.
+fn of_answer(call: Call, answer: Answer) -> [(&'static str, Datum); 4] {
+    match answer {
+        Answer::Nothing => of_call("Nothing", Vec::new(), Some(call)),
+        Answer::Bool(value) => of_call("Bool", vec![value.into()], Some(call)),
+        Answer::Number(value) => of_call("Number", vec![value.into()], Some(call)),
+        Answer::Failed => of_call("Failed", Vec::new(), Some(call)),
     }
 }
 
@@ -264,13 +278,7 @@ impl Values for Shown<'_> {
     fn answers(&self) -> Datum {
         Datum::sequence(self.env.clients.events.iter().filter_map(|event| {
             let ClientEvent::Answered { call, answer } = *event else { return None };
-            let (tag, args) = match answer {
-                Answer::Nothing => ("Nothing", Vec::new()),
-                Answer::Bool(value) => ("Bool", vec![value.into()]),
-                Answer::Number(value) => ("Number", vec![value.into()]),
-                Answer::Failed => ("Failed", Vec::new()),
-            };
-            Some(Datum::record(of_call(tag, args, Some(call))))
+            Some(Datum::record(of_answer(call, answer)))
         }))
     }
 

@@ -7,7 +7,7 @@ use crate::step_goals::{self, Hit, Origin};
 use misrule_goals::internal::is_name;
 use misrule_models::NodeId;
 
-/// What such a line begins with.
+/// The start of such a line.
 pub const PREFIX: &str = "misrule:";
 
 /// A goal or an invariant, and the value of its condition.
@@ -22,8 +22,8 @@ pub struct Line<'a> {
 }
 
 impl<'a> Line<'a> {
-    /// Reads a line of a log. `None` unless it begins with `misrule: sometimes` or `misrule: always`; an error says what is
-    /// wrong with the rest.
+    /// Reads a line of a log. `None` unless it begins with `misrule: sometimes` or `misrule: always`; an
+    /// error says what is wrong with the rest.
     pub fn parse(line: &'a str) -> Option<Result<Self, &'static str>> {
         let words = line.trim_start_matches('\u{feff}').trim().strip_prefix(PREFIX)?.trim_start();
         let (kind, rest) = words.split_once(char::is_whitespace).unwrap_or((words, ""));
@@ -34,7 +34,8 @@ impl<'a> Line<'a> {
         };
         let (name, value) = rest.rsplit_once(char::is_whitespace).unwrap_or(("", rest));
         let is = |word, digit| value.eq_ignore_ascii_case(word) || value == digit;
-        let (name, holds) = (name.trim(), is("true", "1"));
+        let name = name.trim();
+        let holds = is("true", "1");
         Some(if !holds && !is("false", "0") {
             Err("does not end in `true` or `false`")
         } else if is_name(name) {

@@ -6,12 +6,13 @@ use crate::report::{Report, Violation};
 use crate::vocabulary::Vocabulary;
 use misrule_history::{Misfit, Online, OnlineState, OnlineVerdict, Operation, Specification, Value};
 
-/// Configurations that one execution may try and give up before the checker says that it does not know. Each takes
-/// some 50 bytes until the next execution begins.
+/// The most configurations that the checker tries in one execution before it gives up, undecided. Each takes
+/// about 50 bytes until the next execution begins.
 pub const CONFIGURATIONS_MAX: usize = 100_000;
 
-/// Checks after each answer whether all that clients saw is linearizable: whether each call could have taken effect at
-/// one moment between question and answer. The step of the first answer that fits no order fails.
+/// Checks after each answer whether all that clients saw is linearizable: whether each call could have taken
+/// effect at one moment between its request and its answer. The step of the first answer that fits no order
+/// fails.
 ///
 /// ```
 /// use misrule_history::specifications::Cell;
@@ -24,7 +25,8 @@ pub const CONFIGURATIONS_MAX: usize = 100_000;
 /// let mut checker = Linearizable::new(&vocabulary, Cell::register());
 ///
 /// // Client 1 writes 7 and is told so; then client 2 reads nothing.
-/// let (write, read) = (Call::new(0, 1).unwrap(), Call::new(1, 2).unwrap());
+/// let write = Call::new(0, 1).unwrap();
+/// let read = Call::new(1, 2).unwrap();
 /// let mut report = Report::default();
 /// for event in [
 ///     ClientEvent::Asked { call: write, node: 0, operation: 0, argument: 7 },
@@ -42,25 +44,30 @@ pub const CONFIGURATIONS_MAX: usize = 100_000;
 pub struct Linearizable<S: Specification> {
     vocabulary: Vocabulary,
     online: Online<S>,
-    processes: Processes,
-    /// For each client.
-    open: Vec<Open>,
+    calls: Calls,
     undecided: u64,
 }
 
 /// A checker's part of a snapshot.
 pub(super) struct Forked<S: Specification> {
     online: OnlineState<S>,
+    calls: Calls,
+}
+
+/// The open calls of all clients. This does not depend on the specification, so it is compiled once.
+struct Calls {
     processes: Processes,
+    /// For each client.
     open: Vec<Open>,
 }
+crate::clone_in_place!(Calls { processes, open });
 
 /// The open call of a client.
 #[derive(Clone)]
 struct Open {
     /// The call, if one is open, and the number by which `online` knows it.
     call: Option<(Call, usize)>,
-    /// What was asked; its memory is used again.
+    /// The request. The client's next call reuses its buffers.
     operation: Operation,
     list: Vec<Value>,
 }
@@ -71,8 +78,53 @@ impl Default for Open {
     }
 }
 
+impl Calls {
+    fn new(vocabulary: &Vocabulary) -> Self {
+        let open = (0..vocabulary.clients).map(|_| Open::default()).collect();
+        Self { processes: Processes::new(vocabulary), open }
+    }
+
+    fn reset(&mut self) {
+        self.processes.reset();
+        for open in &mut self.open {
+            open.call = None;
+        }
+    }
+
+    /// Writes down a request. `None` if the vocabulary has no such client.
+    fn ask(
+        &mut self,
+        vocabulary: &Vocabulary,
+        call: Call,
+        operation: u8,
+        argument: u32,
+    ) -> Option<&mut Open> {
+        let open = self.open.get_mut(usize::from(call.client()))?;
+        describe(&mut open.operation, &mut open.list, vocabulary, operation, argument);
+        open.operation.process = self.processes.of(call);
+        Some(open)
+    }
+
+    /// Closes a call. Returns its number in the online checker, and its operation with the outcome.
+    fn answer(&mut self, call: Call, answer: Answer) -> Option<(usize, &Operation)> {
+        let open = self.open.get_mut(usize::from(call.client()))?;
+        let (_, number) = open.call.take_if(|(known, _)| *known == call)?;
+        // Nothing reads the error text, and an empty one allocates nothing.
+        open.operation.outcome = outcome(answer, "");
+        Some((number, &open.operation))
+    }
+
+    /// The online checker keeps the operation open, because it may still take effect.
+    fn abandon(&mut self, call: Call) {
+        self.processes.abandon(call);
+        if let Some(open) = self.open.get_mut(usize::from(call.client())) {
+            open.call = None;
+        }
+    }
+}
+
 impl<S: Specification> Linearizable<S> {
-    /// For a target with this vocabulary, whose operations are those of the specification.
+    /// Makes a checker. The vocabulary's operations must be those of the specification.
     pub fn new(vocabulary: &Vocabulary, specification: S) -> Self {
         Self::within(vocabulary, specification, CONFIGURATIONS_MAX)
     }
@@ -82,99 +134,88 @@ impl<S: Specification> Linearizable<S> {
         Self {
             vocabulary: vocabulary.clone(),
             online: Online::new(specification, configurations_max),
-            processes: Processes::new(vocabulary),
-            open: (0..vocabulary.clients).map(|_| Open::default()).collect(),
+            calls: Calls::new(vocabulary),
             undecided: 0,
         }
     }
 
-    /// A new execution.
+    /// Begins an execution.
     pub fn reset(&mut self) {
         self.online.reset();
-        self.processes.reset();
-        for open in &mut self.open {
-            open.call = None;
-        }
+        self.calls.reset();
     }
 
-    /// Looks at what clients did and saw in a step, and puts a violation into the report if there is none yet. Operations
-    /// that the specification does not have fail too.
+    /// Checks the client events of a step, and puts a violation into the report unless it has one. An
+    /// operation that the specification lacks is a violation too.
     pub fn after(&mut self, clients: &[ClientEvent], report: &mut Report) {
         for event in clients {
-            match self.saw(*event) {
-                Ok(None) => {}
-                Ok(Some(violation)) => drop(report.violation.get_or_insert(violation)),
-                Err(misfit) => {
-                    let text = format!("the target does not fit its specification: {}", misfit.text);
-                    report.violation.get_or_insert(Violation::new("history", "fits-specification", text));
-                }
+            if let Err(misfit) = self.saw(*event, report) {
+                report_misfit(&misfit, report);
             }
         }
     }
 
-    /// In how many executions the limit was exceeded, so that what was seen from there on was not checked; for
+    /// In how many executions the checker reached its limit and left the rest unchecked. For
     /// [`Tally::undecided`](crate::Tally::undecided).
     pub fn undecided(&self) -> (&'static str, u64) {
         ("linearizable", self.undecided)
     }
 
     pub(super) fn fork(&self) -> Forked<S> {
-        Forked { online: self.online.fork(), processes: self.processes.clone(), open: self.open.clone() }
+        Forked { online: self.online.fork(), calls: self.calls.clone() }
     }
 
     pub(super) fn resume(&mut self, from: &Forked<S>) {
         self.online.resume(&from.online);
-        self.processes.clone_from(&from.processes);
-        self.open.clone_from(&from.open);
+        self.calls.clone_from(&from.calls);
     }
 
-    fn saw(&mut self, event: ClientEvent) -> Result<Option<Violation>, Misfit> {
+    fn saw(&mut self, event: ClientEvent, report: &mut Report) -> Result<(), Misfit> {
         match event {
             ClientEvent::Asked { call, operation, argument, .. } => {
-                let process = self.processes.of(call);
-                if let Some(open) = self.open.get_mut(usize::from(call.client())) {
-                    let asked = &mut open.operation;
-                    describe(asked, &mut open.list, &self.vocabulary, operation, argument);
-                    asked.process = process;
-                    open.call = Some((call, self.online.invoke(asked)?));
+                if let Some(open) = self.calls.ask(&self.vocabulary, call, operation, argument) {
+                    open.call = Some((call, self.online.invoke(&open.operation)?));
                 }
-                Ok(None)
             }
-            ClientEvent::Retried { .. } => Ok(None),
-            ClientEvent::Answered { call, answer } => self.answered(call, answer),
-            ClientEvent::Abandoned { call } => {
-                self.processes.abandon(call);
-                if let Some(open) = self.open.get_mut(usize::from(call.client())) {
-                    open.call = None;
-                }
-                Ok(None)
-            }
+            // A retry is the same operation, which must take effect at most once.
+            ClientEvent::Retried { .. } => {}
+            ClientEvent::Answered { call, answer } => self.answered(call, answer, report)?,
+            ClientEvent::Abandoned { call } => self.calls.abandon(call),
         }
+        Ok(())
     }
 
-    fn answered(&mut self, call: Call, answer: Answer) -> Result<Option<Violation>, Misfit> {
-        let Some(open) = self.open.get_mut(usize::from(call.client())) else { return Ok(None) };
-        let Some((_, number)) = open.call.take_if(|(known, _)| *known == call) else { return Ok(None) };
+    fn answered(&mut self, call: Call, answer: Answer, report: &mut Report) -> Result<(), Misfit> {
+        let Some((number, asked)) = self.calls.answer(call, answer) else { return Ok(()) };
+        // An execution fails or gives up only once.
         if self.online.verdict() != OnlineVerdict::Holds {
-            return Ok(None);
+            return Ok(());
         }
-        // The reason is not looked at, and an empty one takes no memory.
-        let asked = &mut open.operation;
-        asked.outcome = outcome(answer, "");
         match self.online.answer(number, asked)? {
-            OnlineVerdict::Holds => Ok(None),
-            OnlineVerdict::Unknown => {
-                self.undecided += 1;
-                Ok(None)
-            }
+            OnlineVerdict::Holds => {}
+            OnlineVerdict::Unknown => self.undecided += 1,
             OnlineVerdict::Broken => {
-                let allowed = self.online.allowed().join(" or ").replace("null", "nothing");
-                let (client, question) = (call.client() + 1, asked.question());
-                let text = format!(
-                    "c{client}'s `{question}` returned {answer}; only {allowed} fits what clients saw before"
-                );
-                Ok(Some(Violation::new("history", "linearizable", text)))
+                let allowed = self.online.allowed().join(" or ");
+                report_answer(call, asked, answer, &allowed, report);
             }
         }
+        Ok(())
     }
+}
+
+#[cold]
+fn report_misfit(misfit: &Misfit, report: &mut Report) {
+    let text = format!("the target does not fit its specification: {}", misfit.text);
+    report.violation.get_or_insert(Violation::new("history", "fits-specification", text));
+}
+
+/// `allowed` lists the answers that would have been linearizable.
+#[cold]
+fn report_answer(call: Call, asked: &Operation, answer: Answer, allowed: &str, report: &mut Report) {
+    let allowed = allowed.replace("null", "nothing");
+    let client = call.client() + 1;
+    let question = asked.question();
+    let text =
+        format!("c{client}'s `{question}` returned {answer}; only {allowed} fits what clients saw before");
+    report.violation.get_or_insert(Violation::new("history", "linearizable", text));
 }

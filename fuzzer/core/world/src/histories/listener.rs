@@ -1,4 +1,4 @@
-//! What a checker needs of the clients of its target.
+//! A checker of what clients see.
 
 use super::Linearizable;
 use super::linearizable::Forked;
@@ -13,10 +13,10 @@ use std::any::Any;
 
 /// Listens to clients: counts their calls, and hands what they saw to a checker, if there is one.
 pub struct Listener<S: Specification> {
-    /// `None` where nobody looks.
     checker: Option<Box<Linearizable<S>>>,
-    /// Number of the last call that a client has made, and of the last one before the recovery.
+    /// The number of the last call.
     calls: u32,
+    /// The number of the last call before the recovery.
     calls_before: u32,
 }
 
@@ -27,20 +27,21 @@ impl<S: Specification> Default for Listener<S> {
 }
 
 impl<S: Specification> Listener<S> {
-    /// A listener; without a checker it only counts.
+    /// Makes a listener. Without a checker, it only counts calls.
     pub fn new(checker: Option<Linearizable<S>>) -> Self {
         Self { checker: checker.map(Box::new), calls: 0, calls_before: 0 }
     }
 
-    /// A new execution.
+    /// Begins an execution.
     pub fn reset(&mut self) {
         if let Some(checker) = &mut self.checker {
             checker.reset();
         }
-        (self.calls, self.calls_before) = (0, 0);
+        self.calls = 0;
+        self.calls_before = 0;
     }
 
-    /// Takes in a step: its choice, and what clients did and saw in it.
+    /// Checks a step, given its choice and the events of its clients.
     #[inline]
     pub fn after(&mut self, choice: Choice, clients: &[ClientEvent], report: &mut Report) {
         if let Choice::Recover { .. } = choice {
@@ -100,7 +101,8 @@ impl<S: System, P: Specification + 'static> Checker<S> for Listener<P> {
 
     fn load(&mut self, saved: &dyn Any) {
         let Some(saved) = saved.downcast_ref::<Saved<P>>() else { return };
-        (self.calls, self.calls_before) = (saved.calls, saved.calls_before);
+        self.calls = saved.calls;
+        self.calls_before = saved.calls_before;
         if let (Some(checker), Some(saved)) = (&mut self.checker, &saved.checker) {
             checker.resume(saved);
         }

@@ -1,10 +1,11 @@
-//! What clients saw, as histories: checkers that watch it while an execution runs, and the history that goes into a
-//! file.
+//! Turns what clients saw into histories, and checks those while an execution runs.
 //!
-//! A call is an operation of a history: its function is the operation's name in the vocabulary; an argument is a
-//! whole number, or with [`Argument::Keyed`] a key and none, one or a list of two values, where 0 is null. So a target
-//! whose operations are called as in a specification of `misrule-history` needs to say nothing more. A client that
-//! gives up a call goes on as a new process.
+//! Each call becomes an operation of the history. Its function is the operation's name in the vocabulary. Its
+//! argument is an integer, or for [`Argument::Keyed`] a key with up to two values, where 0 means null. So a
+//! target needs no further code if it names its operations as a specification of `misrule-history` does.
+//!
+//! A process of a history has one operation open at most, and an abandoned call stays open forever. So a
+//! client that abandons a call continues as a new process.
 
 mod linearizable;
 mod listener;
@@ -18,10 +19,10 @@ use crate::clients::{Answer, Call, ClientEvent};
 use crate::vocabulary::{Argument, Keyed, KeyedValues, Vocabulary};
 use misrule_history::{History, Operation, OrderError, Outcome, Value};
 
-/// The history of what clients did and saw, in order; for a file, `misrule_history::print` writes it.
+/// The history of these events. `misrule_history::print` writes it to a file.
 ///
 /// # Errors
-/// Events that no world tells of, such as two open calls of one client.
+/// The events cannot come from a world, as when one client has two calls open.
 pub fn history<'a>(
     vocabulary: &Vocabulary,
     events: impl IntoIterator<Item = &'a ClientEvent>,
@@ -51,7 +52,7 @@ pub fn history<'a>(
 /// Why an operation failed, as files tell it.
 const REFUSED: &str = "refused";
 
-/// For each client the process that it is now.
+/// The current process of each client.
 #[derive(Clone)]
 struct Processes(Vec<u64>);
 
@@ -79,7 +80,7 @@ impl Processes {
     }
 }
 
-/// An operation that says nothing yet.
+/// A blank operation.
 fn nothing() -> Operation {
     Operation {
         process: 0,
@@ -92,7 +93,8 @@ fn nothing() -> Operation {
     }
 }
 
-/// Makes `out` the operation that is asked. A list of values is made in the memory of the last one.
+/// Writes a request into `out`. `list` keeps the buffer of a list of values between calls, so that a request
+/// allocates nothing.
 fn describe(
     out: &mut Operation,
     list: &mut Vec<Value>,
@@ -128,7 +130,7 @@ fn describe(
     }
 }
 
-/// What an answer says; `refused` is the reason of one that failed.
+/// `refused` is the error text for [`Answer::Failed`].
 fn outcome(answer: Answer, refused: &str) -> Outcome {
     match answer {
         Answer::Nothing => Outcome::Ok(Value::Nil),

@@ -1,10 +1,10 @@
-//! Acknowledged writes, to be found again.
+//! Checks that acknowledged writes survive.
 
 use crate::clients::{Answer, Call, ClientEvent};
 use crate::report::{Report, Violation};
 use misrule_history::survival::check_survival;
 
-/// How often a retried write may be there.
+/// How many times a retried write may take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repeats {
     /// Once: the target recognizes a call that it has seen before.
@@ -13,21 +13,21 @@ pub enum Repeats {
     AsOftenAsAsked,
 }
 
-/// Remembers which writes of clients were acknowledged, and checks that they survive: for targets whose writes are told
-/// apart by their argument and never overwritten, such as logs.
+/// Remembers which writes of clients were acknowledged, and checks that they survive: for targets whose
+/// writes are told apart by their argument and never overwritten, such as logs.
 pub struct Writes {
     operations: Vec<u8>,
     repeats: Repeats,
     acknowledged: Vec<u32>,
     unknown: Vec<u32>,
-    /// Writes that wait: the call, its argument, and how often it was asked.
+    /// The open writes: each call, its argument, and how often it was sent.
     open: Vec<(Call, u32, u32)>,
-    /// Buffer: unknown writes and those that wait.
+    /// A buffer for the writes that may or may not have taken effect.
     maybe: Vec<u32>,
 }
 
 impl Writes {
-    /// `operations` are the positions of those that write, in the vocabulary's operations.
+    /// Makes a checker. `operations` lists the writing operations, as indices into the vocabulary's.
     pub fn new(operations: &[u8], repeats: Repeats) -> Self {
         Self {
             operations: operations.to_vec(),
@@ -39,7 +39,7 @@ impl Writes {
         }
     }
 
-    /// A new execution.
+    /// Begins an execution.
     pub fn reset(&mut self) {
         self.acknowledged.clear();
         self.unknown.clear();
@@ -51,7 +51,7 @@ impl Writes {
         &self.acknowledged
     }
 
-    /// Takes note of what clients did and saw in a step.
+    /// Records the client events of a step.
     pub fn after(&mut self, clients: &[ClientEvent]) {
         for event in clients {
             match *event {
@@ -71,8 +71,9 @@ impl Writes {
         }
     }
 
-    /// Checks the target's contents, in any order: every acknowledged write is there, nothing is there that nobody
-    /// wrote, and nothing more often than it may be. Puts a violation into the report if there is none yet.
+    /// Checks the target's contents, in any order: every acknowledged write is there, nothing is there that
+    /// nobody wrote, and nothing more often than it may be. Puts a violation into the report if there is none
+    /// yet.
     pub fn check(&mut self, contents: &[u32], report: &mut Report) {
         self.maybe.clone_from(&self.unknown);
         for (_, argument, asked) in &self.open {
@@ -102,6 +103,7 @@ impl Writes {
             Some(_) => self.acknowledged.push(argument),
             None => self.unknown.push(argument),
         }
+        // Each retry may have written another copy.
         self.unknown.extend((0..again).map(|_| argument));
     }
 }

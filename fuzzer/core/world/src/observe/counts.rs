@@ -1,11 +1,12 @@
-//! What an observer counts. It travels in the lists of a [`Tally`], under names that end in `@spec`.
+//! The counts of an observer. [`Tally`] is released and cannot gain fields, so they travel in its lists,
+//! under names that end in `@spec`.
 
 use super::{at_spec, kept, spec_lens_name};
 use crate::tally::Tally;
 
 type Counts = Vec<(&'static str, u64)>;
 
-/// Entries among the transitions that are no actions. No identifier has a space.
+/// The totals travel among the transitions. Their names have a space, so no action can have the same.
 const TOTALS: [&str; 4] = ["followed executions", "followed steps", "refused executions", "work done"];
 
 /// What was counted while a specification followed.

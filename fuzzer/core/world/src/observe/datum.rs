@@ -4,7 +4,7 @@ mod debug_text;
 
 use misrule_models::{Fields, NodeId};
 use std::borrow::Cow;
-use std::fmt::{Debug, Write};
+use std::fmt::{Debug, Display, Write};
 
 /// A string, or the name of a field. One that stands in the program costs no allocation.
 pub type Name = Cow<'static, str>;
@@ -35,7 +35,7 @@ impl Datum {
     /// A record.
     pub fn record<N: Into<Name>>(fields: impl IntoIterator<Item = (N, Self)>) -> Self {
         let fields = fields.into_iter();
-        // A message gets three more.
+        // If this is a message, it will get `tag`, `from` and `to`.
         let mut all = Vec::with_capacity(fields.size_hint().0 + 3);
         all.extend(fields.map(|(name, value)| (name.into(), value)));
         Self::Record(all)
@@ -58,8 +58,12 @@ impl Datum {
 
     /// What [`parse`](Self::parse) makes of a value's `Debug` text.
     pub fn debug(value: &(impl Debug + ?Sized)) -> Self {
+        Self::of_debug(&value)
+    }
+
+    fn of_debug(value: &dyn Debug) -> Self {
         let mut text = String::with_capacity(128);
-        // A `Debug` that fails has said all it can.
+        // If `Debug` fails, the text so far is all there is.
         let _ = write!(text, "{value:?}");
         Self::parse(&text)
     }
@@ -81,14 +85,12 @@ impl Datum {
         debug_text::parse(text)
     }
 
-    /// A record of a view's fields, each [parsed](Self::parse). A field `t1.round` becomes `round` in a record `t1`.
+    /// A record of a view's fields, each [parsed](Self::parse). A field `t1.round` becomes `round` in a
+    /// record `t1`.
     pub fn fields(view: &(impl Fields + ?Sized)) -> Self {
-        let (mut fields, mut text) = (Vec::new(), String::new());
-        view.fields(&mut |name, value| {
-            text.clear();
-            let _ = write!(text, "{value}");
-            nest(&mut fields, name, Self::parse(&text));
-        });
+        let mut fields = Vec::new();
+        let mut text = String::new();
+        view.fields(&mut |name, value| add_field(&mut fields, &mut text, name, value));
         Self::Record(fields)
     }
 
@@ -99,8 +101,8 @@ impl Datum {
         Some(tag)
     }
 
-    /// A message as a specification sees it: always a record with `tag`, `from` and `to`. Its own `from` and `to` become `from_`
-    /// and `to_`.
+    /// A message as a specification sees it: always a record with `tag`, `from` and `to`. Its own `from` and
+    /// `to` become `from_` and `to_`.
     pub(crate) fn into_message(self, kind: &'static str, from: NodeId, to: NodeId) -> Self {
         let mut fields = match self {
             Self::Record(fields) => fields,
@@ -127,6 +129,13 @@ impl Datum {
     }
 }
 
+/// `text` is a buffer.
+fn add_field(fields: &mut Vec<(Name, Datum)>, text: &mut String, name: &str, value: &dyn Display) {
+    text.clear();
+    let _ = write!(text, "{value}");
+    nest(fields, name, Datum::parse(text));
+}
+
 /// Adds a field below the records that the parts of its name stand for.
 fn nest(mut fields: &mut Vec<(Name, Datum)>, mut name: &str, value: Datum) {
     for _ in 0..debug_text::DEPTH_MAX {
@@ -139,7 +148,8 @@ fn nest(mut fields: &mut Vec<(Name, Datum)>, mut name: &str, value: Datum) {
             break;
         }
         let Datum::Record(below) = &mut fields[at].1 else { unreachable!("matched above") };
-        (fields, name) = (below, inner);
+        fields = below;
+        name = inner;
     }
     fields.push((name.to_owned().into(), value));
 }
@@ -149,7 +159,11 @@ macro_rules! from_integers {
         impl From<$integer> for Datum {
             /// One that does not fit into `i64` becomes the string of its digits.
             #[inline]
-            #[allow(clippy::unnecessary_fallible_conversions, clippy::useless_conversion, reason = "one body for all widths")]
+            #[allow(
+                clippy::unnecessary_fallible_conversions,
+                clippy::useless_conversion,
+                reason = "one body for all widths"
+            )]
             fn from(value: $integer) -> Self {
                 i64::try_from(value).map_or_else(|_| value.to_string().into(), Self::Int)
             }

@@ -1,4 +1,4 @@
-//! What a node says that it has done.
+//! Events: a node tells the specification which actions it has taken.
 
 use super::Datum;
 use crate::budget::{Budget, SENDS_MAX};
@@ -34,12 +34,10 @@ pub(crate) struct Locals {
 
 impl Locals {
     pub(crate) fn swap(&mut self) {
-        *self = Self {
-            is_followed: IS_FOLLOWED.replace(self.is_followed),
-            events: EVENTS.replace(std::mem::take(&mut self.events)),
-            malformed: MALFORMED.replace(self.malformed.take()),
-            lost: LOST.replace(self.lost),
-        };
+        self.is_followed = IS_FOLLOWED.replace(self.is_followed);
+        self.events = EVENTS.replace(std::mem::take(&mut self.events));
+        self.malformed = MALFORMED.replace(self.malformed.take());
+        self.lost = LOST.replace(self.lost);
     }
 }
 
@@ -49,21 +47,24 @@ pub fn is_followed() -> bool {
     IS_FOLLOWED.get()
 }
 
-/// Adds an event to the running step. `args` is called only if a specification follows, so it must have no effect on the node.
-/// Events beyond a crash point, and those of a node that is being dropped after a crash, are left out. More than
-/// [`SENDS_MAX`](crate::SENDS_MAX) in one step exceed the step budget.
+/// Adds an event to the running step. `args` is called only if a specification follows, so it must have no
+/// effect on the node. Events beyond a crash point, and those of a node that is being dropped after a crash,
+/// are left out. More than [`SENDS_MAX`] in one step exceed the step budget.
 #[inline]
 pub fn event(name: &str, args: impl FnOnce() -> Vec<Datum>) {
     if is_followed() && is_listening() {
-        let event = Event { name: name.to_owned(), args: args() };
-        if EVENTS.with_borrow(Vec::len) >= SENDS_MAX {
-            panics::exceed(Budget::Sends);
-        }
-        EVENTS.with_borrow_mut(|events| events.push(event));
+        push(name, args());
     }
 }
 
-/// Says that what the node tells the specification cannot be read, such as a line that is no JSON. If a specification follows,
+fn push(name: &str, args: Vec<Datum>) {
+    if EVENTS.with_borrow(Vec::len) >= SENDS_MAX {
+        panics::exceed(Budget::Sends);
+    }
+    EVENTS.with_borrow_mut(|events| events.push(Event { name: name.to_owned(), args }));
+}
+
+/// Reports an event that cannot be read, such as a line that is not JSON. If a specification follows,
 /// the step ends in an [error](super::ERROR) with this text, which is no failure of the target.
 pub fn malformed(text: impl FnOnce() -> String) {
     if is_followed() && is_listening() && MALFORMED.with_borrow(Option::is_none) {
@@ -71,8 +72,9 @@ pub fn malformed(text: impl FnOnce() -> String) {
     }
 }
 
-/// Says that the node has done something that no step shows. From this step on the execution is out of bounds, for that reason.
-/// It also counts while a node is dropped at a crash, and does nothing between executions.
+/// Says that the node has done something that no step shows. From this step on the execution is out of
+/// bounds, for that reason. It also counts while a node is dropped at a crash, and does nothing between
+/// executions.
 pub fn lose_track(reason: &'static str) {
     if is_followed() {
         LOST.set(Some(reason));

@@ -1,7 +1,8 @@
 //! How a specification follows any target: steps as untyped values, and the [`Observer`] that reads them.
 //!
-//! An adapter needs nothing from here. It may supply [`Datum`]s itself, with [`System::message_datum`](crate::System::message_datum)
-//! and [`System::view_datum`](crate::System::view_datum), and its nodes may emit [`event`]s.
+//! An adapter needs nothing from here. It may supply [`Datum`]s itself, with
+//! [`System::message_datum`](crate::System::message_datum) and
+//! [`System::view_datum`](crate::System::view_datum), and its nodes may emit [`event`]s.
 
 mod counts;
 mod datum;
@@ -23,7 +24,8 @@ pub const REFUSAL: &str = "spec";
 pub const SPECIFICATION: &str = "specification";
 /// The checker of an invariant of the specification; the property is its name.
 pub const INVARIANT: &str = "spec-invariant";
-/// The checker of a mapping that cannot be evaluated. That ends the execution, but it is no finding about the target.
+/// The checker of a mapping that cannot be evaluated. That ends the execution, but it is not a failure of the
+/// target.
 pub const ERROR: &str = "spec-error";
 /// The property that goes with [`ERROR`].
 pub const EVALUATES: &str = "mapping-evaluates";
@@ -38,14 +40,15 @@ pub fn error(text: String) -> Violation {
     Violation::new(ERROR, EVALUATES, text)
 }
 
-/// What a checker reports if a node makes a call that misrule cannot simulate. The text names the call and its caller. Like an
-/// [`ERROR`], it ends the command and is no failure of the target.
+/// What a checker reports if a node makes a call that misrule cannot simulate. The text names the call and
+/// its caller. Like an [`ERROR`], it ends the command and is no failure of the target.
 #[doc(hidden)]
 pub fn unsupported(text: String) -> Violation {
     Violation::new(UNSUPPORTED.0, UNSUPPORTED.1, text)
 }
 
-/// The text of a violation that is no failure of the target: an [`ERROR`], or a call that misrule cannot simulate.
+/// The text of a violation that is no failure of the target: an [`ERROR`], or a call that misrule cannot
+/// simulate.
 pub fn error_of(violation: &Violation) -> Option<&str> {
     let names = (violation.checker, violation.property.as_str());
     [(ERROR, EVALUATES), UNSUPPORTED].contains(&names).then_some(&violation.message)
@@ -66,15 +69,16 @@ pub fn at_spec(name: &str) -> String {
     format!("{name}{SUFFIX}")
 }
 
-/// A name that is only known at run time, as counts and targets hold it. Each name is allocated once, and never freed.
+/// Makes a name `'static`, as counts and targets need it. Each name is allocated once, and never freed.
 pub fn kept(name: &str) -> &'static str {
     crate::names::kept(name)
 }
 
 /// Follows the steps of nodes, after the target's checker and model. It runs in executions that watch
-/// [`conformance`](crate::Watch::conformance), and in those that make keys if the setup has a lens at the specification.
+/// [`conformance`](crate::Watch::conformance), and in those that make keys if the setup has a lens at the
+/// specification.
 pub trait Observer: 'static {
-    /// A new execution.
+    /// Begins an execution.
     fn reset(&mut self);
 
     /// Follows a step, and appends the keys of its lenses if they are wanted.
@@ -86,19 +90,20 @@ pub trait Observer: 'static {
     /// The steps from here on cannot be trusted to show all that happens; see [`lose_track`].
     fn lose_track(&mut self, reason: &'static str);
 
-    /// Makes the checks that were put off. The execution may go on afterwards, exactly as it would without this call.
+    /// Makes the checks that were put off. The execution may go on afterwards, exactly as it would without
+    /// this call.
     ///
     /// # Errors
     /// The violation that ends the execution.
     fn conclude(&mut self) -> Result<(), Violation>;
 
-    /// A copy of what it remembers of the execution.
+    /// Copies its state in this execution, for a snapshot.
     fn save(&self) -> Box<dyn Any>;
 
     /// Restores what [`save`](Self::save) returned, maybe in another world of the same target.
     fn load(&mut self, saved: &dyn Any);
 
-    /// What it has counted over all executions.
+    /// Its counts over all executions.
     fn counts(&self) -> SpecCounts;
 }
 
@@ -147,7 +152,7 @@ pub struct Step<'a> {
     pub number: u32,
     /// Why the node ran.
     pub kind: StepKind,
-    /// The same, but for a node that died: what it was doing.
+    /// Like `kind`. For a node that died, it is the kind of the call that was cut short.
     pub during: StepKind,
     /// The node, from 0.
     pub node: NodeId,
@@ -161,14 +166,14 @@ pub struct Step<'a> {
     pub up: u64,
     /// What the node emitted, in order.
     pub events: &'a [Event],
-    /// The parts that cost something to make.
+    /// The values that are expensive to make.
     pub values: &'a dyn Values,
 }
 
 /// Makes the values of a step when they are asked for. In them, nodes and clients count from 1.
 pub trait Values {
-    /// The message, with `tag`, `from` and `to`; or the request, with `tag`, `args`, `client`, `call` and `retry`; or a record with
-    /// only an empty `tag`.
+    /// The message, with `tag`, `from` and `to`; or the request, with `tag`, `args`, `client`, `call` and
+    /// `retry`; or a record with only an empty `tag`.
     fn got(&self) -> Datum;
 
     /// The sequence of messages that the node sent, lost ones included.

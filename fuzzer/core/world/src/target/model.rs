@@ -14,8 +14,8 @@ use misrule_models::{
 use std::any::Any;
 use std::sync::Arc;
 
-/// What [`Target::model`] takes as a model: a value that is `Clone`, a function `Fn(&Setup) -> M`, or a function
-/// `Fn(&Setup) -> Result<M, SetupError>`. The compiler infers `Form`; it only keeps the three apart.
+/// What [`Target::model`] takes as a model: a value that is `Clone`, a function `Fn(&Setup) -> M`, or a
+/// function `Fn(&Setup) -> Result<M, SetupError>`. The compiler infers `Form`; it only keeps the three apart.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is neither the model `{M}` nor a function that makes it",
     note = "pass a model that derives `Clone`, or a closure `|setup: &Setup| ...` that returns one"
@@ -84,17 +84,18 @@ impl Opened {
 }
 
 impl Target {
-    /// Checks the system against a model. `mapping` translates each step into actions of the model. A refused action, a
-    /// state that differs and a broken `always` property are failures. The model's [lenses](Model::lenses) become
-    /// `NAME@model`, its [predicates](Model::predicates) `predicates@model`,
+    /// Checks the system against a model. `mapping` translates each step into actions of the model. A refused
+    /// action, a state that differs and a broken `always` property are failures. The model's
+    /// [lenses](Model::lenses) become `NAME@model`, its [predicates](Model::predicates) `predicates@model`,
     /// and `model check`, `model graph` and `explore --model` find the model under the target's name.
     ///
-    /// `model` is a value, or a function of the setup if it depends on settings: `|setup: &Setup| Ring::new(setup)`.
-    /// The mapping is cloned for each run and each snapshot; it can read options from [`Seen::system`](crate::Seen::system).
-    /// The target's checker runs first and needs no change. Use `()` as the checker if the model is all you need.
+    /// `model` is a value, or a function of the setup if it depends on settings:
+    /// `|setup: &Setup| Ring::new(setup)`. The mapping is cloned for each run and each snapshot; it can read
+    /// options from [`Seen::system`](crate::Seen::system). The target's checker runs first and needs no
+    /// change. Use `()` as the checker if the model is all you need.
     ///
     /// # Panics
-    /// When the mapping is for another system than the target's, or the target already has a model: errors of the adapter.
+    /// If the mapping is for another system than the target's, or the target already has a model.
     #[must_use]
     pub fn model<S, M, Form>(mut self, model: impl MakeModel<M::Model, Form>, mapping: M) -> Self
     where
@@ -149,8 +150,8 @@ impl Target {
         self.lenses(&full_names)
     }
 
-    /// Whether the target has a model: one given to [`model`](Self::model), or one inside its checker that it names a lens
-    /// for.
+    /// Whether the target has a model: one given to [`model`](Self::model), or one inside its checker that it
+    /// names a lens for.
     pub fn has_model(&self) -> bool {
         self.model.is_some() || has_model_lens(&self.lenses)
     }
@@ -160,7 +161,7 @@ impl Target {
         self.has_model() && (self.modelled)(settings)
     }
 
-    /// The model given to [`model`](Self::model), by itself; `None` if there is none.
+    /// The model given to [`model`](Self::model), without the system. `None` if there is none.
     ///
     /// # Errors
     /// The model does not support the settings.
@@ -189,16 +190,15 @@ impl Target {
         if self.model.is_none() || self.is_modelled(&setup.settings) {
             return Ok(self.model.as_ref());
         }
-        setup.lenses.iter().find(|lens| model_lens_name(lens).is_some()).map_or(Ok(None), |lens| {
-            Err(SetupError(format!(
-                "no model follows {} with these settings, which `{lens}` needs",
-                self.name
-            )))
-        })
+        let Some(lens) = setup.lenses.iter().find(|lens| model_lens_name(lens).is_some()) else {
+            return Ok(None);
+        };
+        Err(SetupError(format!("no model follows {} with these settings, which `{lens}` needs", self.name)))
     }
 }
 
-/// The model's lenses that the setup asks for, each with its position there. The follower adds those of predicates.
+/// The model's lenses that the setup asks for, each with its position there. The follower adds those of
+/// predicates.
 fn lenses<M: Model>(setup: &Setup) -> Result<LensSet<M::State>, SetupError> {
     let table = Predicates::<M>::declared();
     let mut lenses = LensSet::default();
@@ -209,7 +209,12 @@ fn lenses<M: Model>(setup: &Setup) -> Result<LensSet<M::State>, SetupError> {
         }
         let listed = M::lenses().into_iter().find(|lens| lens.name() == name).map(ModelLens::into_lens);
         let lens = listed.or_else(|| M::unlisted_lens(name));
-        lenses.push(position, lens.ok_or_else(|| SetupError(format!("there is no lens `{full}`")))?);
+        let Some(lens) = lens else { return Err(no_such_lens(full)) };
+        lenses.push(position, lens);
     }
     Ok(lenses)
+}
+
+fn no_such_lens(name: &str) -> SetupError {
+    SetupError(format!("there is no lens `{name}`"))
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 type Make = dyn Fn(&Setup) -> Result<Box<dyn Observer>, SetupError> + Send + Sync;
 
-/// A target's observer, and whether it has the last word.
+/// A target's observer, and whether the target's own checkers are off.
 #[derive(Clone, Default)]
 pub(super) struct Observed {
     make: Option<Arc<Make>>,
@@ -16,7 +16,7 @@ pub(super) struct Observed {
 }
 
 impl Observed {
-    /// What the world needs, and the setup for the checker and the model: those never see the observer's lenses.
+    /// Also returns the setup for the checker and the model, which leaves out the observer's lenses.
     pub(super) fn open(&self, setup: &Setup) -> Result<(Option<Observing>, Setup), SetupError> {
         let observer = self.make.as_ref().map(|make| make(setup)).transpose()?;
         if observer.is_none() {
@@ -29,7 +29,7 @@ impl Observed {
 }
 
 impl Target {
-    /// The same target with an observer in each of its worlds, in place of the one that it had. `make` gets the whole setup,
+    /// The same target with this observer, which replaces any earlier one. `make` gets the whole setup,
     /// and the observer makes the keys of the lenses named `NAME@spec` there.
     #[must_use]
     pub fn observed(
@@ -41,7 +41,7 @@ impl Target {
         target
     }
 
-    /// The same target without its observer and that one's lenses.
+    /// The same target without its observer and the observer's lenses.
     #[must_use]
     pub fn unobserved(&self) -> Self {
         let mut target = self.clone();
@@ -55,11 +55,13 @@ impl Target {
         self.observed.make.is_some()
     }
 
-    /// Turns off the target's checker, its model, `always!` and recoveries, to see what an observer catches alone. Panics and
-    /// other failures of a node remain. The checker still makes keys, up to its first objection in an execution.
+    /// Turns off the target's checker, its model, `always!` and recoveries, to see what an observer catches
+    /// alone. Panics and other failures of a node remain. The checker still makes keys, up to its first
+    /// violation in an execution.
     #[must_use]
     pub fn unchecked(mut self) -> Self {
-        (self.observed.is_alone, self.model) = (true, None);
+        self.observed.is_alone = true;
+        self.model = None;
         self.lenses.retain(|lens| model_lens_name(lens).is_none());
         self.with_model.clear();
         self.properties.clear();

@@ -15,7 +15,8 @@ use misrule_models::NodeId;
 /// One choice as a line of a schedule, without the line end. A number that the vocabulary has no word for is
 /// written as `?7`, which does not read back.
 pub fn choice_line(vocabulary: &Vocabulary, choice: Choice) -> String {
-    let (word, numbering) = (choice.kind().word(), vocabulary.numbering());
+    let word = choice.kind().word();
+    let numbering = vocabulary.numbering();
     let number = |node| numbering.number(node);
     match choice {
         Choice::Deliver(id) | Choice::Drop(id) | Choice::Duplicate(id) => {
@@ -115,15 +116,16 @@ fn keyed_form(values: KeyedValues) -> &'static str {
 }
 
 /// The forms of what a crash keeps.
-const KEEP: &str = "a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, `all-but-2`, `all-but-last-[0,2]` or `torn-last`";
+const KEEP: &str = "a number of units from 0 to 65535, `[0,2-4]` with units up to 30, `all`, `none`, \
+                    `all-but-2`, `all-but-last-[0,2]` or `torn-last`";
 
 /// Reads the arguments of one choice.
 pub(super) struct Reader<'w, 'a> {
     pub(super) words: &'w mut Words<'a>,
     pub(super) vocabulary: &'w Vocabulary,
-    /// What the names of messages have shown so far.
+    /// The dialect of the messages so far.
     pub(super) dialect: &'w mut Dialect,
-    /// What other words suggest, for a file without messages.
+    /// The dialect that other words suggest, for a file without messages.
     pub(super) hint: &'w mut Option<Dialect>,
     /// Set if the choice names its message by position.
     pub(super) position: Option<Position>,
@@ -136,11 +138,13 @@ impl<'a> Reader<'_, 'a> {
             ChoiceKind::Drop => Choice::Drop(self.message()?),
             ChoiceKind::Duplicate => Choice::Duplicate(self.message()?),
             ChoiceKind::Timer => {
-                let (node, names) = (self.node()?, &self.vocabulary.timers);
+                let node = self.node()?;
+                let names = &self.vocabulary.timers;
                 Choice::Timer { node, timer: self.name("a timer", names.iter().copied())? }
             }
             ChoiceKind::Local => {
-                let (node, names) = (self.node()?, &self.vocabulary.locals);
+                let node = self.node()?;
+                let names = &self.vocabulary.locals;
                 Choice::Local { node, step: self.name("a local step", names.iter().copied())? }
             }
             ChoiceKind::Request => self.request()?,
@@ -208,7 +212,8 @@ impl<'a> Reader<'_, 'a> {
         Ok((self.node_in(from)?, self.node_in(to)?))
     }
 
-    /// `1->2 Kind 3`, or `1->2 Kind copy-3` for a copy. By position: `1->2 #3 Kind`, `1->2 #3` or `1->2 Kind`.
+    /// `1->2 Kind 3`, or `1->2 Kind copy-3` for a copy. By position: `1->2 #3 Kind`, `1->2 #3` or
+    /// `1->2 Kind`.
     fn message(&mut self) -> Result<MessageId, ParseError> {
         let (from, to) = self.link()?;
         let mut ahead = *self.words;
@@ -232,7 +237,9 @@ impl<'a> Reader<'_, 'a> {
         }
         let word = self.words.need("which message of that kind, like `1`")?;
         self.dialect.settle(Dialect::Counts, word)?;
-        let (copies, number) = word.strip_prefix("copy-").map_or((0, word), |copy| (MessageId::COPY, copy));
+        let copy = word.strip_prefix("copy-");
+        let copies = if copy.is_some() { MessageId::COPY } else { 0 };
+        let number = copy.unwrap_or(word);
         let count = number.number(1, u64::from(MessageId::COPY) - 1, "a count")? as u32;
         Ok(MessageId::new(from, to, kind, copies + count))
     }
@@ -245,7 +252,8 @@ impl<'a> Reader<'_, 'a> {
 
     fn kind(&mut self) -> Result<(Word<'a>, u8), ParseError> {
         const KIND: &str = "a message kind";
-        let (name, kinds) = (self.words.need(KIND)?, self.vocabulary.kinds.iter().copied());
+        let name = self.words.need(KIND)?;
+        let kinds = self.vocabulary.kinds.iter().copied();
         let spelled = || name.among(kinds.clone()).and_then(|at| u8::try_from(at).ok());
         match self.vocabulary.kind(name.text).or_else(spelled) {
             Some(kind) => Ok((name, kind)),
@@ -270,7 +278,8 @@ impl<'a> Reader<'_, 'a> {
     }
 
     fn request(&mut self) -> Result<Choice, ParseError> {
-        let (node, operations) = (self.node()?, &self.vocabulary.operations);
+        let node = self.node()?;
+        let operations = &self.vocabulary.operations;
         let operation = self.name("an operation", operations.iter().map(|operation| operation.name))?;
         let argument = match operations[usize::from(operation)].argument {
             Argument::None => 0,
@@ -295,12 +304,9 @@ impl<'a> Reader<'_, 'a> {
 
     /// `client=2`, or `session=2` as the early files of format 1 have it.
     fn client(&mut self) -> Result<u8, ParseError> {
-        let (key, dialect) = if self.is_next("session") {
-            ("session=", Dialect::Positions)
-        } else {
-            ("client=", Dialect::Counts)
-        };
-        self.hint.get_or_insert(dialect);
+        let is_early = self.is_next("session");
+        self.hint.get_or_insert(if is_early { Dialect::Positions } else { Dialect::Counts });
+        let key = if is_early { "session=" } else { "client=" };
         let word = numbered(value(self.words, key)?, "c");
         if self.vocabulary.clients == 0 {
             return Err(word.error("nothing, since the target has no clients"));
@@ -310,28 +316,30 @@ impl<'a> Reader<'_, 'a> {
 
     /// `k1`, `k1=17` or `k1=3->17`.
     fn keyed(&mut self, keys: u8, values: KeyedValues) -> Result<u32, ParseError> {
-        let (expected, max) = (keyed_form(values), u64::from(Keyed::VALUE_MAX));
+        let expected = keyed_form(values);
+        let max = u64::from(Keyed::VALUE_MAX);
         let word = self.words.need_joined(expected, &[&ARROWS[..], &["="]].concat())?;
-        let (name, rest) = match word.split_once("=") {
-            Some((name, rest)) => (name, Some(rest)),
-            None => (word, None),
-        };
+        let parts = word.split_once("=");
+        let name = parts.map_or(word, |(name, _)| name);
+        let rest = parts.map(|(_, rest)| rest);
         let key = name.strip_prefix("k").ok_or_else(|| word.error(expected))?;
         let Some(last) = u64::from(keys).checked_sub(1) else {
             return Err(word.error("nothing, since there are no keys"));
         };
         let key = key.number(0, last, "a key's number")? as u8;
         let put = |word: Word<'_>| Ok::<_, ParseError>(word.number(1, max, "a value")? as u16);
-        let (from, value) = match (values, rest) {
-            (KeyedValues::None, None) => (0, 0),
-            (KeyedValues::Fresh, Some(rest)) => (0, put(rest)?),
+        let mut keyed = Keyed { key, from: 0, value: 0 };
+        match (values, rest) {
+            (KeyedValues::None, None) => {}
+            (KeyedValues::Fresh, Some(rest)) => keyed.value = put(rest)?,
             (KeyedValues::FromTo, Some(rest)) => {
                 let (from, to) = rest.split_arrow().ok_or_else(|| word.error(expected))?;
-                (from.number(0, max, "a value")? as u16, put(to)?)
+                keyed.from = from.number(0, max, "a value")? as u16;
+                keyed.value = put(to)?;
             }
             _ => return Err(word.error(expected)),
-        };
-        Ok(Keyed { key, from, value }.argument())
+        }
+        Ok(keyed.argument())
     }
 
     /// `2 keep=[0,2-4] at=3`, where both may be missing.
@@ -363,10 +371,10 @@ impl<'a> Reader<'_, 'a> {
     /// `1,2,3`
     fn recover(&mut self) -> Result<Choice, ParseError> {
         let max = self.vocabulary.nodes.min(CORE_NODES_MAX);
-        let ((first, last), mut core) = (self.numbers(max), 0);
-        for part in
-            self.words.need_joined(&format!("nodes from {first} to {last} like `1,2`"), &[","])?.parts()
-        {
+        let (first, last) = self.numbers(max);
+        let expected = format!("nodes from {first} to {last} like `1,2`");
+        let mut core = 0;
+        for part in self.words.need_joined(&expected, &[","])?.parts() {
             let bit = 1_u32 << self.node_among(part, max)?;
             if core & bit != 0 {
                 return Err(part.error("each node once"));
@@ -398,15 +406,18 @@ impl<'a> Reader<'_, 'a> {
     /// `2 +30` or `2 -30`
     fn jump(&mut self) -> Result<Choice, ParseError> {
         const EXPECTED: &str = "ticks like `+30` or `-30`";
-        let (node, word) = (self.node()?, self.words.need(EXPECTED)?);
-        let (forward, back) = (word.strip_prefix("+"), word.strip_prefix("-"));
+        let node = self.node()?;
+        let word = self.words.need(EXPECTED)?;
+        let forward = word.strip_prefix("+");
+        let back = word.strip_prefix("-");
         let number = forward.or(back).ok_or_else(|| word.error(EXPECTED))?;
         let ticks = number.number(1, 1_000_000, "ticks")? as i32;
         Ok(Choice::Jump { node, ticks: if forward.is_some() { ticks } else { -ticks } })
     }
 
     fn draw(&mut self) -> Result<Choice, ParseError> {
-        let (node, draws) = (self.node()?, &self.vocabulary.draws);
+        let node = self.node()?;
+        let draws = &self.vocabulary.draws;
         let name = self.name("a draw", draws.iter().map(|draw| draw.name))?;
         let value = self.below("a value", draws[usize::from(name)].below)?;
         Ok(Choice::Draw { node, name, value })

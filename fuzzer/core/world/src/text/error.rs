@@ -4,7 +4,7 @@ use crate::spelling::is_invisible;
 use crate::vocabulary::nearest;
 use std::fmt;
 
-/// Text that is not a schedule, with the place of the first thing that is wrong. Nothing was read.
+/// The first error in a schedule's text, with its place.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseError {
     /// What sort of error it is.
@@ -15,7 +15,7 @@ pub struct ParseError {
     pub column: usize,
     /// What would have been right, for people.
     pub expected: String,
-    /// What stands there.
+    /// The text that is there instead.
     pub found: Found,
     /// The valid word that was perhaps meant.
     pub near: Option<String>,
@@ -39,7 +39,7 @@ pub enum ParseErrorKind {
     Syntax,
 }
 
-/// What stands in the place of an error.
+/// The text at the place of an error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
     /// A word, shortened when it is long; control characters are escaped.

@@ -38,7 +38,9 @@ pub(super) fn choice(kind: ChoiceKind, words: &mut Words<'_>, wider: &mut Vocabu
             draws: vec![DrawName { name, below: u32::MAX }],
             ..Vocabulary::default()
         };
-        let (mut rest, dialect, hint) = (*words, &mut Dialect::Counts, &mut None);
+        let mut rest = *words;
+        let dialect = &mut Dialect::Counts;
+        let hint = &mut None;
         let mut reader = Reader { words: &mut rest, vocabulary: &own, dialect, hint, position: None };
         let read = reader.choice(kind).ok()?;
         rest.comment().ok()?;

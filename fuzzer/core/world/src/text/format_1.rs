@@ -1,8 +1,9 @@
 //! Format 1, which names messages in one of two ways.
 //!
-//! Early files give a message's position on its link (`deliver 1->2 #3 Append`) and call clients sessions. Later ones
-//! give its count (`deliver 1->2 Append 3`), as format 2 does. No line is valid in both dialects with different
-//! meanings, so the first line that only one of them has decides. Only an execution can turn positions into counts.
+//! Early files give a message's position on its link (`deliver 1->2 #3 Append`) and call clients sessions.
+//! Later ones give its count (`deliver 1->2 Append 3`), as format 2 does. No line is valid in both dialects
+//! with different meanings, so the first line that only one of them has decides. Only an execution can turn
+//! positions into counts.
 
 use super::error::ParseError;
 use super::scan::Word;
@@ -25,7 +26,8 @@ impl Dialect {
     pub(super) fn settle(&mut self, dialect: Self, word: Word<'_>) -> Result<(), ParseError> {
         match (*self, dialect) {
             (Self::Counts, Self::Positions) => Err(word.error(
-                "a message by kind and count like `Append 1` (positions are for files of format 1 that have no counts)",
+                "a message by kind and count like `Append 1` \
+                 (positions are for files of format 1 that have no counts)",
             )),
             (Self::Positions, Self::Counts) => {
                 Err(word.error("no count, since earlier lines name messages by position"))

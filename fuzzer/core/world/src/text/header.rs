@@ -10,7 +10,7 @@ use crate::spelling::plain;
 
 const MAGIC: &str = "misrule schedule";
 
-/// What follows the header: not read yet, because its words depend on the target.
+/// The text after the header. It is not yet parsed, because its words depend on the target.
 #[derive(Clone, Debug)]
 pub struct Body<'a> {
     pub(super) lines: Lines<'a>,
@@ -65,7 +65,7 @@ pub struct HeaderLines {
 }
 
 /// Reads the header of a schedule, so that its target can be found and opened. A byte order mark in front is
-/// skipped. Whether target and settings exist is for the caller to find out.
+/// skipped. The caller checks that the target and the settings exist.
 ///
 /// # Errors
 /// Text that does not begin with a complete header of a known format, or that is too long.
@@ -120,7 +120,7 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     let begins = MAGIC.split(' ').all(|magic| words.next().is_some_and(|word| word.is(magic)));
     if !begins {
         let whole = line.whole();
-        // The beginning of the right words and nothing after it: the rest was cut off.
+        // A file that ends inside the right words was cut off.
         let cut_off = line.is_open && MAGIC.starts_with(whole.text);
         let kind = if cut_off { ParseErrorKind::Truncated } else { ParseErrorKind::NotASchedule };
         return Err(whole.error_of(kind, format!("`{MAGIC} {FORMAT}`")));
@@ -129,7 +129,7 @@ fn format_line(words: &mut Words<'_>) -> Result<u64, ParseError> {
     if !is_digits(format.text) {
         return Err(format.error("a format number"));
     }
-    // Beyond 64 bits is newer too.
+    // A number beyond 64 bits counts as a newer format too.
     let number = format.text.parse().unwrap_or(u64::MAX);
     if number > FORMAT_WITH_SPEC {
         return Err(

@@ -1,9 +1,10 @@
-//! The text form of schedules, formats 2 and 3 (`docs/formats.md`): made to be read, written and reviewed by people.
+//! The text form of schedules, formats 2 and 3 (`docs/formats.md`): made to be read, written and reviewed by
+//! people.
 //!
 //! The words of choices depend on the target and its settings, so text is read in two stages:
-//! [`parse_header`] needs nothing, its caller opens the target that the header names, and
-//! [`parse_body`] reads the choices with that target's vocabulary. [`parse_written`] does the same, and also reads the
-//! early files of format 1. Nothing here touches files.
+//! [`parse_header`] needs nothing, its caller opens the target that the header names, and [`parse_body`]
+//! reads the choices with that target's vocabulary. [`parse_written`] does the same, and also reads the early
+//! files of format 1. Nothing here touches files.
 //!
 //! Text may be pasted: the reader ignores code fences, quoting by `>`, indentation and the case of keywords.
 
@@ -34,7 +35,8 @@ pub use scan::utf8;
 /// The format that this build writes, unless a schedule names a specification. It reads all earlier ones too.
 pub const FORMAT: u64 = 2;
 
-/// The format of a schedule that names a specification: [`FORMAT`] with [`SpecLines`]. It is the newest that this build reads.
+/// The format of a schedule that names a specification: [`FORMAT`] with [`SpecLines`]. It is the newest that
+/// this build reads.
 pub const FORMAT_WITH_SPEC: u64 = 3;
 
 /// The longest text that is read, in bytes: 64 MiB.

@@ -23,7 +23,8 @@ pub fn parse(text: &str, vocabulary: &Vocabulary) -> Result<ScheduleFile, ParseE
 /// Reads the choices below a header, in the words of its target.
 ///
 /// # Errors
-/// A line that is not a choice over this vocabulary, a message that is named by its position, or text after the tail.
+/// A line that is not a choice over this vocabulary, a message that is named by its position, or text after
+/// the tail.
 pub fn parse_body(
     header: Header,
     body: Body<'_>,
@@ -37,9 +38,10 @@ pub fn parse_body(
 /// # Errors
 /// A line that is not a choice over this vocabulary, a mix of dialects, or text after the tail.
 pub fn parse_written(header: Header, body: Body<'_>, vocabulary: &Vocabulary) -> Result<Written, ParseError> {
-    // Targets with open kinds are younger than positions.
-    let is_open = body.format == 1 && !vocabulary.open_kinds;
-    read(header, body, vocabulary, if is_open { Dialect::Either } else { Dialect::Counts }, None)
+    // No release wrote positions for a target with open kinds.
+    let may_have_positions = body.format == 1 && !vocabulary.open_kinds;
+    let dialect = if may_have_positions { Dialect::Either } else { Dialect::Counts };
+    read(header, body, vocabulary, dialect, None)
 }
 
 /// With `wider`, it also reads [foreign choices](parse_foreign).
@@ -103,7 +105,8 @@ fn read_line(
     if word.is("tail") {
         file.schedule.tail = Some(tail(&mut words)?);
     } else {
-        let (kind, arguments) = (choice_kind(word)?, words);
+        let kind = choice_kind(word)?;
+        let arguments = words;
         let mut reader = Reader { words: &mut words, vocabulary, dialect, hint, position: None };
         let read = reader.choice(kind);
         positions.extend(reader.position.map(|position| (file.schedule.choices.len(), position)));
@@ -111,7 +114,14 @@ fn read_line(
             (Ok(choice), Some(_)) if words.comment().is_ok() => choice,
             (read, Some(wider)) => {
                 let mut rest = arguments;
-                foreign::choice(kind, &mut rest, wider).inspect(|_| words = rest).map_or(read, Ok)?
+                match foreign::choice(kind, &mut rest, wider) {
+                    Some(choice) => {
+                        words = rest;
+                        choice
+                    }
+                    // No target has such a choice. The error in this target's words helps more.
+                    None => read?,
+                }
             }
             (read, None) => read?,
         };

@@ -9,15 +9,15 @@ use std::fmt::Write as _;
 
 /// A schedule as text, in the one canonical form: equal schedules give equal text.
 ///
-/// The text reads back as the same schedule when the words of the header, but for values of settings, and the vocabulary
-/// hold no white space, choices are ones that the vocabulary has, and comments are in order. A comment that would not read
-/// back as one gets a `#` in front, so it never becomes a choice.
+/// The text parses to the same schedule if the vocabulary has all its choices, the comments are in order, and
+/// no name or header word holds white space. Values of settings may. A comment that lacks its `#` gets one,
+/// so it never becomes a choice.
 pub fn print(file: &ScheduleFile, vocabulary: &Vocabulary) -> String {
     print_with_spec(file, None, vocabulary)
 }
 
-/// Like [`print()`]; with a specification, in [`FORMAT_WITH_SPEC`]. Its paths read back if each is one line, without white
-/// space at its ends.
+/// Like [`print()`]; with a specification, in [`FORMAT_WITH_SPEC`]. Its paths read back if each is one line,
+/// without white space at its ends.
 pub fn print_with_spec(file: &ScheduleFile, spec: Option<&SpecLines>, vocabulary: &Vocabulary) -> String {
     let mut out = String::new();
     write_header(&mut out, &file.header, spec);

@@ -29,20 +29,20 @@ pub(super) fn faults(word: Word<'_>) -> Result<FaultProfile, ParseError> {
     weights(word, FaultWeights::default(), &mut Vec::new()).map(FaultProfile::of)
 }
 
-/// Puts `drop=40,crash=0` over the weights.
+/// Applies a list like `drop=40,crash=0`.
 fn weights(
     list: Word<'_>,
     base: FaultWeights,
     seen: &mut Vec<FaultKind>,
 ) -> Result<FaultWeights, ParseError> {
-    // Not the start of a second fault, but a decimal comma or a separator of thousands.
+    // Digits after a comma are not a second fault. Somebody wrote `1,000` or `0,5`.
     if let Some(part) = list.parts().skip(1).find(|part| is_digits(part.text)) {
         return Err(part.error("a fault like `drop=40` (a weight is a whole number without commas)"));
     }
     list.parts().try_fold(base, |weights, part| weight(part, weights, seen))
 }
 
-/// Puts `drop=40` over the weights.
+/// Applies one weight like `drop=40`.
 fn weight(
     part: Word<'_>,
     weights: FaultWeights,
@@ -60,11 +60,12 @@ fn weight(
     Ok(weights.with(kind, weight as u16))
 }
 
-/// Reads a file of profiles: each a line `[name]` and lines like `drop = 40`; what has no line keeps the weight of the
-/// default. A file of one profile needs no name. Returns names and profiles in the order of the file.
+/// Reads a file of profiles. Each has a line `[name]`, then lines like `drop = 40`. A fault without a line
+/// keeps its default weight. A file of one profile needs no name. Returns names and profiles in the order of
+/// the file.
 ///
 /// # Errors
-/// The first line that is neither, a name or a fault that is there twice, or a file without any.
+/// A line is malformed, a name or a fault appears twice, or the file has no profile.
 pub fn parse_profiles(text: &str) -> Result<Vec<(String, FaultProfile)>, ParseError> {
     let mut lines = Lines::new(text.strip_prefix('\u{feff}').unwrap_or(text));
     let mut profiles: Vec<(String, FaultWeights)> = Vec::new();

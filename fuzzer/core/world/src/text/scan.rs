@@ -51,11 +51,9 @@ impl<'a> Lines<'a> {
 
     /// The error for a file that ends where `expected` should stand.
     pub(super) fn ends_before(&self, expected: &str) -> ParseError {
-        let (line, column) = if self.last.is_open {
-            (self.last.number, 1 + self.last.text.chars().count())
-        } else {
-            (self.last.number + 1, 1)
-        };
+        // After a final line end, the file ends at the start of the next line.
+        let line = self.last.number + usize::from(!self.last.is_open);
+        let column = if self.last.is_open { 1 + self.last.text.chars().count() } else { 1 };
         ParseError {
             kind: ParseErrorKind::Truncated,
             line,
@@ -205,6 +203,7 @@ impl Word<'_> {
 
     /// The error that the word is not what was expected.
     pub(super) fn error(self, expected: impl Into<String>) -> ParseError {
+        // A wrong word at the very end of the file is probably a right one that was cut off.
         let cut_off = self.line.is_open && self.start + self.text.len() == self.line.text.len();
         let kind = if cut_off { ParseErrorKind::Truncated } else { ParseErrorKind::Syntax };
         self.error_of(kind, expected)
@@ -241,7 +240,7 @@ impl<'a> Words<'a> {
         self.line
     }
 
-    /// The next word, comments not told apart.
+    /// The next word, even if it starts with `#`.
     pub(super) fn next_raw(&mut self) -> Option<Word<'a>> {
         let rest = self.line.text[self.at..].trim_start();
         let start = self.line.text.len() - rest.len();
@@ -262,24 +261,24 @@ impl<'a> Words<'a> {
     pub(super) fn need(&mut self, expected: &str) -> Result<Word<'a>, ParseError> {
         self.next().ok_or_else(|| {
             let at_end = self.line.is_open && self.line.text[self.at..].trim().is_empty();
-            let (found, kind) = if at_end {
-                (Found::FileEnd, ParseErrorKind::Truncated)
-            } else {
-                (Found::LineEnd, ParseErrorKind::Syntax)
-            };
+            let found = if at_end { Found::FileEnd } else { Found::LineEnd };
+            let kind = if at_end { ParseErrorKind::Truncated } else { ParseErrorKind::Syntax };
             self.line.error(self.at, found, kind, expected.to_owned())
         })
     }
 
-    /// The next word, which must be there. White space may stand around `signs` in it: `1 -> 2`, `keep = [0, 2]`.
+    /// The next word, which must be there. White space may stand around `signs` in it: `1 -> 2`,
+    /// `keep = [0, 2]`.
     pub(super) fn need_joined(&mut self, expected: &str, signs: &[&str]) -> Result<Word<'a>, ParseError> {
         let first = self.need(expected)?;
-        let (mut last, mut ahead) = (first, *self);
+        let mut last = first;
+        let mut ahead = *self;
         while let Some(next) = ahead.next() {
             if !signs.iter().any(|sign| last.text.ends_with(sign) || next.text.starts_with(sign)) {
                 break;
             }
-            (last, *self) = (next, ahead);
+            last = next;
+            *self = ahead;
         }
         Ok(Word { text: &self.line.text[first.start..self.at], ..first })
     }

@@ -1,5 +1,5 @@
-//! Reads what `derive(Debug)` prints. A hand-written `Debug` may print anything, so the smallest part that does not parse
-//! becomes a string.
+//! Reads what `derive(Debug)` prints. A hand-written `Debug` may print anything, so the smallest part that
+//! does not parse becomes a string.
 
 use super::{Datum, Name};
 
@@ -8,7 +8,10 @@ pub(super) const DEPTH_MAX: usize = 64;
 
 pub(super) fn parse(text: &str) -> Datum {
     let mut reader = Reader { text, at: 0, depth: 0 };
-    reader.value().filter(|_| reader.peek().is_none()).unwrap_or_else(|| text.to_owned().into())
+    match reader.value() {
+        Some(value) if reader.peek().is_none() => value,
+        _ => text.to_owned().into(),
+    }
 }
 
 pub(super) fn is_identifier(word: &str) -> bool {
@@ -169,7 +172,8 @@ impl<'a> Reader<'a> {
 
     /// A string or a character, without its quotes and escapes.
     fn quoted(&mut self, quote: u8) -> Option<String> {
-        let (mut text, mut rest) = (String::new(), self.text[self.at + 1..].chars());
+        let mut text = String::new();
+        let mut rest = self.text[self.at + 1..].chars();
         loop {
             match rest.next()? {
                 '\\' => match rest.next()? {
@@ -196,6 +200,7 @@ impl<'a> Reader<'a> {
 
 fn scalar(word: &str) -> Datum {
     let digits = word.strip_prefix('-').unwrap_or(word);
+    // `007` and `+7` would parse, but they are more likely names than numbers.
     let is_plain = word == "0" || digits.starts_with(|first| matches!(first, '1'..='9'));
     match word {
         "true" => Datum::Bool(true),

@@ -14,7 +14,8 @@ fn each_line(text: &str, change: impl Fn(&str) -> String) -> String {
     text.lines().map(|line| change(line) + "\n").collect()
 }
 
-/// Changes the lines whose words the reader knows. Targets, settings and properties are checked later, by their target.
+/// Changes the lines whose words the reader knows. Targets, settings and properties are checked later, by
+/// their target.
 fn keywords(text: &str, change: impl Fn(&str) -> String) -> String {
     let is_free = |line: &str| ["target", "set ", "expect"].iter().any(|word| line.starts_with(word));
     each_line(text, |line| if is_free(line) { line.to_owned() } else { change(line) })
