@@ -45,6 +45,7 @@ mod run;
 mod schedule;
 mod settings;
 mod setup;
+mod simple;
 mod slab;
 mod spelling;
 mod step_goals;
@@ -95,6 +96,7 @@ pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedu
 pub use settings::TOKIO_RULES;
 pub use settings::{Setting, SettingError, SettingKind, Settings};
 pub use setup::{Setup, SetupError};
+pub use simple::{Cluster, Kinds, Node, NodeView, TargetBuilder, Timers, cluster, system};
 pub use storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,

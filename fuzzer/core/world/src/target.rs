@@ -10,6 +10,7 @@ use crate::run::Run;
 use crate::settings::{Setting, Settings};
 use crate::setup::{Setup, SetupError};
 use crate::system::System;
+use crate::world::CloneNode;
 use misrule_history::specifications::Named;
 use misrule_models::has_model_lens;
 use misrule_models::predicates::PredicateName;
@@ -106,8 +107,17 @@ where
     S: System,
     C: Checker<S>,
 {
+    target_with(name, make, None)
+}
+
+/// The same, with a way to copy nodes for snapshots.
+pub(crate) fn target_with<S: System, C: Checker<S>>(
+    name: &'static str,
+    make: impl Fn(&Setup) -> Result<(S, C), SetupError> + Send + Sync + 'static,
+    clone_node: Option<CloneNode<S>>,
+) -> Target {
     let open = move |setup: &Setup, model: Option<&Attached>, observed: &Observed| {
-        open::world(&make, setup, model, observed)
+        open::world(&make, clone_node, setup, model, observed)
     };
     Target::new(name, SystemType::of::<S>(), Box::new(open))
 }

@@ -22,11 +22,15 @@ use misrule_interpose::CHECKER;
 use misrule_models::NodeId;
 pub(crate) use model::Beside;
 
+/// Copies a node for a snapshot, where the system does not [fork](System::fork) it.
+pub(crate) type CloneNode<S> = fn(&<S as System>::Node) -> <S as System>::Node;
+
 /// A system and its checker in a simulation. Nothing happens until you step it through [`Run`](crate::Run).
 pub struct World<S: System, J> {
     system: S,
     checker: J,
     model: Option<Beside<S>>,
+    clone_node: Option<CloneNode<S>>,
     /// `None` for a node that is down.
     nodes: Vec<Option<S::Node>>,
     views: Vec<S::View>,
@@ -52,17 +56,30 @@ impl<S: System, J: Checker<S>> World<S, J> {
             views.push(S::View::default());
         }
         let cx = Context { contents: Slab::new(), turn: Turn::new(&env.vocabulary, &contract) };
-        Self { system, checker, model: None, nodes, views, cx, input: None, sends: Vec::new(), env }
+        Self {
+            system,
+            checker,
+            model: None,
+            clone_node: None,
+            nodes,
+            views,
+            cx,
+            input: None,
+            sends: Vec::new(),
+            env,
+        }
     }
 
     /// Adds the parts that a [`Target`](crate::Target) has opened beside the system and its checker.
     pub(crate) fn attach(
         &mut self,
         model: Option<Beside<S>>,
+        clone_node: Option<CloneNode<S>>,
         observing: Option<Box<Observing>>,
         built: Threads,
     ) {
         self.model = model;
+        self.clone_node = clone_node;
         self.env.attach(observing, built);
     }
 

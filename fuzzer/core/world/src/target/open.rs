@@ -7,7 +7,7 @@ use crate::checker::Checker;
 use crate::environment::{Observing, Threads};
 use crate::run::Run;
 use crate::system::System;
-use crate::world::World;
+use crate::world::{CloneNode, World};
 
 /// Makes a system and its checker from their setup, and stores them with the model that follows them.
 type Build<'a> = dyn FnMut(&Setup, Option<Opened>) -> Result<(), SetupError> + 'a;
@@ -15,6 +15,7 @@ type Build<'a> = dyn FnMut(&Setup, Option<Opened>) -> Result<(), SetupError> + '
 #[expect(unsafe_code, reason = "systems and checkers need not be `Send`")]
 pub(super) fn world<S: System, C: Checker<S>>(
     make: &impl Fn(&Setup) -> Result<(S, C), SetupError>,
+    clone_node: Option<CloneNode<S>>,
     setup: &Setup,
     model: Option<&Attached>,
     observed: &Observed,
@@ -30,7 +31,7 @@ pub(super) fn world<S: System, C: Checker<S>>(
     let (observing, built) = unsafe { prepare(setup, model, observed, &mut build) }?;
     let Some(((system, checker), beside)) = parts else { unreachable!("`build` has succeeded") };
     let mut world = World::new(system, checker, setup.contract);
-    world.attach(beside, observing, built);
+    world.attach(beside, clone_node, observing, built);
     Ok(Box::new(world))
 }
 

@@ -1,0 +1,146 @@
+//! Message kinds and timers as enums.
+
+use crate::context::Context;
+use crate::system::Input;
+use crate::vocabulary::{TIMERS_MAX, Vocabulary};
+use misrule_models::NodeId;
+
+/// A type whose values come in named kinds. [`names!`](crate::names!) implements it for a new enum.
+///
+/// To send the messages of another crate, wrap them:
+///
+/// ```
+/// # mod raft { #[derive(Clone, Debug)] pub enum Message { Vote(u64), Append(u64) } }
+/// #[derive(Clone, Debug)]
+/// struct Wire(raft::Message);
+///
+/// impl misrule_world::Kinds for Wire {
+///     const NAMES: &[&str] = &["Vote", "Append"];
+///
+///     fn number(&self) -> u8 {
+///         match self.0 {
+///             raft::Message::Vote(_) => 0,
+///             raft::Message::Append(_) => 1,
+///         }
+///     }
+/// }
+/// ```
+pub trait Kinds {
+    /// One word for each kind. Schedules store these words, so a saved schedule does not survive a new name.
+    const NAMES: &[&str];
+
+    /// The position of this value's kind in [`NAMES`](Self::NAMES).
+    fn number(&self) -> u8;
+}
+
+/// The timers of a node: an enum from [`names!`](crate::names!) whose variants have no fields, or `()` for none.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a set of timers",
+    note = "declare timers inside `names! {{ enum Timer {{ Resend }} }}`, and give the variants no fields"
+)]
+pub trait Timers: Kinds + Copy + 'static {
+    /// Each timer, in the order of [`Kinds::NAMES`].
+    const ALL: &[Self];
+}
+
+impl Kinds for () {
+    const NAMES: &[&str] = &[];
+
+    fn number(&self) -> u8 {
+        0
+    }
+}
+
+impl Timers for () {
+    const ALL: &[Self] = &[];
+}
+
+/// Declares enums of messages or timers. Schedules and reports call each by the name of its variant.
+///
+/// ```
+/// # use misrule_world::{Kinds, Vocabulary, names};
+/// names! {
+///     enum Message { Ping(u32), Pong { number: u32 } }
+///     enum Timer { Resend }
+/// }
+///
+/// assert_eq!(Message::Pong { number: 7 }.number(), 1);
+/// assert_eq!(Vocabulary::of::<Message, Timer>(2).timers, ["Resend"]);
+/// ```
+///
+/// It derives `Clone` and `Debug`. If no variant has fields, it also derives `Copy`, `PartialEq` and `Eq`, and the enum can be a
+/// [set of timers](Timers).
+#[macro_export]
+macro_rules! names {
+    ($($(#[$attribute:meta])* $visibility:vis enum $name:ident { $($body:tt)* })+) => {
+        $($crate::names!(@one $(#[$attribute])* $visibility enum $name { $($body)* });)+
+    };
+    (@one $(#[$attribute:meta])* $visibility:vis enum $name:ident {
+        $($(#[$inner:meta])* $variant:ident),+ $(,)?
+    }) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        $(#[$attribute])*
+        $visibility enum $name { $($(#[$inner])* $variant),+ }
+
+        impl $crate::Timers for $name {
+            const ALL: &[Self] = &[$(Self::$variant),+];
+        }
+
+        $crate::names!(@named $name $($variant)+);
+    };
+    (@one $(#[$attribute:meta])* $visibility:vis enum $name:ident {
+        $($(#[$inner:meta])* $variant:ident $(($($tuple:tt)*))? $({ $($fields:tt)* })?),+ $(,)?
+    }) => {
+        #[derive(Clone, Debug)]
+        $(#[$attribute])*
+        $visibility enum $name { $($(#[$inner])* $variant $(($($tuple)*))? $({ $($fields)* })?),+ }
+
+        $crate::names!(@named $name $($variant)+);
+    };
+    (@named $name:ident $($variant:ident)+) => {
+        impl $crate::Kinds for $name {
+            const NAMES: &[&str] = &[$(stringify!($variant)),+];
+
+            fn number(&self) -> u8 {
+                #[repr(u8)]
+                enum Position { $($variant),+ }
+                match self {
+                    $(Self::$variant { .. } => Position::$variant as u8),+
+                }
+            }
+        }
+    };
+}
+
+impl Vocabulary {
+    /// The vocabulary of `nodes` nodes that send `M` and set the timers `T`.
+    pub fn of<M: Kinds, T: Timers>(nodes: NodeId) -> Self {
+        Self { nodes, kinds: M::NAMES.to_vec(), timers: T::NAMES.to_vec(), ..Self::default() }
+    }
+}
+
+/// The number of a timer. An enum that cannot be one does not compile.
+fn number_of<T: Timers>(timer: T) -> u8 {
+    const { assert!(!T::NAMES.is_empty() && T::NAMES.len() <= TIMERS_MAX, "a node has 1 to 32 timers") };
+    timer.number()
+}
+
+impl<M> Context<M> {
+    /// Sets a timer, like [`set_timer`](Self::set_timer). It fires once, at a step that the schedule picks.
+    pub fn set(&mut self, timer: impl Timers) {
+        self.set_timer(number_of(timer));
+    }
+
+    /// Cancels a timer, like [`cancel_timer`](Self::cancel_timer).
+    pub fn cancel(&mut self, timer: impl Timers) {
+        self.cancel_timer(number_of(timer));
+    }
+}
+
+impl<M> Input<M> {
+    /// The timer that fired, if this input is one.
+    pub fn timer<T: Timers>(&self) -> Option<T> {
+        let Self::Timer(number) = self else { return None };
+        T::ALL.get(usize::from(*number)).copied()
+    }
+}

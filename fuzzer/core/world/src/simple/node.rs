@@ -1,0 +1,130 @@
+//! A system made of one type of node.
+
+use super::builder::{TargetBuilder, system};
+use super::debug_fields;
+use super::enums::{Kinds, Timers};
+use crate::context::Context;
+use crate::system::{BootError, Input, System};
+use crate::target::Control;
+use crate::vocabulary::Vocabulary;
+use misrule_models::{Fields, NodeId};
+use std::any::type_name;
+use std::fmt::{Debug, Display};
+use std::marker::PhantomData;
+use std::ops::Deref;
+
+/// One node of a protocol: it reacts to messages and timers. [`cluster`] makes a target of it.
+///
+/// misrule clones the node after each of its steps, for invariants and reports. Implement [`System`] instead if the node cannot
+/// be cloned, or if you need clients, settings or a model.
+pub trait Node: Clone + Debug + 'static {
+    /// What nodes send: an enum from [`names!`](crate::names!).
+    type Message: Kinds + Clone + Debug;
+    /// The node's timers: an enum from [`names!`](crate::names!), or `()` for none.
+    type Timer: Timers;
+
+    /// Starts node [`cx.me()`](Context::me), at first and after each crash. Only what it has synced to
+    /// [`cx.disk()`](Context::disk) survives a crash.
+    fn start(cx: &mut Context<Self::Message>) -> Self;
+
+    /// Handles a message.
+    fn receive(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<Self::Message>);
+
+    /// Handles a timer that the node has [set](Context::set). To repeat the timer, set it again.
+    fn timeout(&mut self, _timer: Self::Timer, _cx: &mut Context<Self::Message>) {}
+
+    /// The state as reports show it. By default, these are the fields of its `Debug` text.
+    fn show(&self, field: &mut dyn FnMut(&str, &dyn Display)) {
+        let text = format!("{self:?}");
+        // An enum prints the name of its variant, which says more than its fields.
+        let own_name = type_name::<Self>().split('<').next().and_then(|path| path.rsplit("::").next());
+        if text.split(' ').next() != own_name {
+            return field("state", &text);
+        }
+        for (name, value) in debug_fields::split(&text) {
+            field(name, &value);
+        }
+    }
+}
+
+/// Starts a target of `nodes` nodes of the type `N`. Add invariants, then call [`target`](TargetBuilder::target).
+///
+/// Nodes have the numbers `0..nodes` in code; reports call them `n1`, `n2` and so on. They may crash and restart, and the
+/// network delays messages. [`Target::contract`](crate::Target::contract) also lets it lose, duplicate and reorder them.
+///
+/// # Panics
+/// Unless there are 1 to 64 nodes.
+#[track_caller]
+pub fn cluster<N: Node>(name: &'static str, nodes: NodeId) -> TargetBuilder<Cluster<N>> {
+    assert!((1..=64).contains(&nodes), "a cluster has 1 to 64 nodes, not {nodes}");
+    let vocabulary = Vocabulary::of::<N::Message, N::Timer>(nodes);
+    system(name, move |_| Cluster { vocabulary: vocabulary.clone(), node: PhantomData })
+        .controls(Control::Disk)
+}
+
+/// The [`System`] that [`cluster`] makes.
+#[derive(Debug)]
+pub struct Cluster<N> {
+    vocabulary: Vocabulary,
+    node: PhantomData<N>,
+}
+
+/// A copy of a [`Node`] after its last step. It dereferences to the node.
+#[derive(Clone, Debug)]
+pub struct NodeView<N>(Option<N>);
+
+impl<N> Default for NodeView<N> {
+    fn default() -> Self {
+        Self(None)
+    }
+}
+
+impl<N> Deref for NodeView<N> {
+    type Target = N;
+
+    fn deref(&self) -> &N {
+        self.0.as_ref().expect("checkers run only after every node has started")
+    }
+}
+
+impl<N: Node> Fields for NodeView<N> {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        if let Some(node) = &self.0 {
+            node.show(visit);
+        }
+    }
+}
+
+impl<N: Node> System for Cluster<N> {
+    type Node = N;
+    type Message = N::Message;
+    type View = NodeView<N>;
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.vocabulary
+    }
+
+    fn boot(&self, cx: &mut Context<N::Message>) -> Result<N, BootError> {
+        Ok(N::start(cx))
+    }
+
+    fn handle(&self, node: &mut N, input: Input<N::Message>, cx: &mut Context<N::Message>) {
+        if let Input::Message { from, message } = input {
+            node.receive(from, message, cx);
+        } else {
+            let timer = input.timer().expect("a node sets only timers of its type `Timer`");
+            node.timeout(timer, cx);
+        }
+    }
+
+    fn view(&self, node: &N, out: &mut NodeView<N>) {
+        match &mut out.0 {
+            Some(copy) => copy.clone_from(node),
+            None => out.0 = Some(node.clone()),
+        }
+    }
+
+    fn kind(&self, message: &N::Message) -> u8 {
+        message.number()
+    }
+}
