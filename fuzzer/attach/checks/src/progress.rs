@@ -79,7 +79,9 @@ impl Progress {
         let Some(wanted) = self.wanted else { return false };
         let count = u32::from(cluster.count());
         let needed = if core.count_ones() == count { count } else { count / 2 + 1 };
-        let has_committed = |node: &NodeId| core >> node & 1 != 0 && cluster.replica(*node).commit >= wanted;
+        // A cluster has up to 64 nodes, though only the first 32 can be in a core.
+        let is_in_core = |node: &NodeId| u64::from(core) >> node & 1 != 0;
+        let has_committed = |node: &NodeId| is_in_core(node) && cluster.replica(*node).commit >= wanted;
         cluster.all().filter(has_committed).count() as u32 >= needed
     }
 
