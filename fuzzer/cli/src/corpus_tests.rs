@@ -1,17 +1,12 @@
-//! Tests of users' crates, run by `cargo test` and `cargo nextest`: one for each schedule of a corpus, and one that holds its
-//! schedule as text.
+//! A test for each schedule of a user's corpus, run by `cargo test` and `cargo nextest`.
 
 use crate::commands::fuzz::WorkerFlags;
 use crate::exit::{Error, OK};
-use crate::schedules;
 use crate::session::Session;
-use crate::shown;
 use crate::{Target, in_session};
 use clap::{Args, Parser};
 use misrule_campaign::regress::{Tested, replay_all, schedules_below};
-use misrule_report::Style;
-use misrule_report::terminal::{self, Detail, clean};
-use std::io;
+use misrule_report::terminal::clean;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -91,33 +86,6 @@ pub fn corpus_tests(targets: Vec<Target>, folder: &str) -> ExitCode {
             FAILED
         })
     })
-}
-
-/// Replays a schedule and panics if a property fails, whatever the schedule's header expects. `misrule export --as test`
-/// writes tests that call this. A specification that the schedule names is looked for in the package and above it.
-///
-/// # Panics
-/// A property fails, a choice no longer fits the program, or `schedule` is not a schedule of `target`.
-#[track_caller]
-#[expect(clippy::needless_pass_by_value, reason = "as in `main`")]
-pub fn assert_passes(target: Target, schedule: &str) {
-    let (name, bytes) = (Path::new("schedule"), schedule.as_bytes());
-    let spec = schedules::spec_of(&Session::silent(&[], &mut io::sink(), &mut io::sink()), name, bytes);
-    let loaded = spec.and_then(|spec| schedules::parse_of(name.display().to_string(), bytes, &target, spec));
-    let mut loaded = loaded.unwrap_or_else(|error| panic!("{error}"));
-    let replay =
-        loaded.replay(true, &mut |_, _| {}).evaluated().unwrap_or_else(|error| panic!("{error}")).replay;
-    if let Some(violation) = &replay.violation {
-        let steps = shown::steps(&replay.trace, loaded.run.about().vocabulary);
-        let violates = steps.last().map(|step| step.number);
-        let table = terminal::steps(&steps, violates, Detail::Short, Style::Plain);
-        let (message, reasons) =
-            (clean(shown::headline(violation)), terminal::reasons(&shown::reasons(violation)));
-        panic!("{}: {message}\n\n{reasons}{table}", clean(&violation.property));
-    }
-    if let Some(drift) = loaded.first_drift(&replay) {
-        panic!("{drift}");
-    }
 }
 
 fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Result<u8, Error> {

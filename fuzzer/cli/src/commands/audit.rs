@@ -66,6 +66,9 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
     /// Print one JSON object
+    ///
+    /// `appears` has each disk's `first` failing execution, and the failing `share` with its 95% interval
+    /// (`low`, `high`).
     #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress

@@ -36,6 +36,10 @@ enum Command {
     /// Shows what the schedules reach, and what they have lost since they were written
     Coverage(Flags),
     /// Keeps few and short schedules with the same coverage, rewrites them for this build, and removes the others
+    ///
+    /// With --lens, it drops the coverage of other lenses. It leaves alone links, failing or unreadable
+    /// files, and files with an `expect` line or your comments. Files with other settings or contracts are
+    /// minimized separately; delete those that you no longer test.
     Minimize(Flags),
 }
 
@@ -50,6 +54,9 @@ struct Flags {
     #[command(flatten)]
     workers: WorkerFlags,
     /// Print one JSON object
+    ///
+    /// `groups` has the `points`, `recorded` and `lost` of each lens, per target, settings and contract.
+    /// `unused` says why files were not run. `before` and `after` leave those out.
     #[arg(long)]
     json: bool,
 }

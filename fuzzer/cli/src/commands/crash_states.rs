@@ -60,6 +60,9 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
     /// Print one JSON object
+    ///
+    /// `points` counts crash points, `sets` the permitted sets of units, `states` the distinct disk images
+    /// summed over points, and `images` those overall.
     #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress

@@ -18,6 +18,18 @@ use serde_json::json;
 use std::path::PathBuf;
 
 /// Replays a schedule and writes its trace for another tool
+///
+/// With `--as tla`, TLC checks that the behavior starts in an initial state (`MisruleStarts`), takes the
+/// named actions (`MisruleFollows`), and ends where the reported conjunct or invariant is false
+/// (`MisruleStops`). It checks only the behavior that got furthest, of one copy. It trusts deviations,
+/// ignores `Frozen` variables, and cannot check a last conjunct that has primes or is inside an `INSTANCE`.
+/// The command lists what is left unchecked.
+///
+/// With `--as edn`, a key-value store becomes a `cas-register`. Several keys give `[KEY VALUE]` pairs;
+/// convert them to `jepsen.independent/tuple`s for Knossos. A register that is seen unset is first set to
+/// `:unset`, because Knossos accepts every read of nil. A `cas` that found another value is a `:fail` with
+/// `:misrule/compared true`, which only misrule checks. Transactions come from lines in the target's log:
+/// `history: `, then a `txn` event in misrule's format. The transactional workloads of processes write them.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule export found.schedule --as mermaid   # paste it into an issue\n  \

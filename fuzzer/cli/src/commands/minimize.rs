@@ -26,6 +26,13 @@ use std::time::Duration;
 ///
 /// Ctrl-C and `--time` end the search; the best schedule so far is kept. Exits with 0 if the file was written, or if the
 /// schedule does not fail and nothing was written.
+///
+/// A smaller quorum or timeout could fail for another reason, so a change of a setting must leave every step
+/// as it is. There are two exceptions: fewer nodes, and a return to the defaults. Those must keep the cause
+/// and the kinds of faults, and add no steps.
+///
+/// It never changes `bug`, `tokio-rules`, text, lists, or switches that only a checker notices. It changes no
+/// setting for processes, under a specification, or for a failure that kills its process.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule minimize found.schedule\n  \
                   misrule minimize found.schedule --time 1m --out corpus/omnipaxos/trim.schedule")]

@@ -38,6 +38,13 @@ enum Command {
         json: bool,
     },
     /// Checks a model's properties in every reachable state
+    ///
+    /// For a TLA+ module, it searches breadth first, on one core and in memory. It prints a shortest path to
+    /// the first violated invariant or deadlock, or else the actions that were never taken. --json adds
+    /// `actions`, `skipped`, `notes` and each property's `behavior`.
+    ///
+    /// `states` is TLC's count of distinct states, and `depth` is one less than TLC's. `transitions` can be
+    /// less than TLC's generated states, since TLC counts each way in which a guard holds.
     Check(Check),
     /// Writes a model's state graph in Graphviz's DOT format
     Graph(Graph),

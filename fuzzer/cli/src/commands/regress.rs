@@ -48,6 +48,10 @@ pub(super) struct Arguments {
     #[command(flatten)]
     spec: SpecFlags,
     /// Print one JSON object
+    ///
+    /// `outcome` is `fails-as-recorded`, `passes-as-recorded`, `passes-now`, `updated`, `repairable`,
+    /// `repaired`, `fails-otherwise`, `drifted`, `diverged` (another trace hash), `unknown`, `unreadable` or
+    /// `skipped`. `diff` is the repair, as a unified diff.
     #[arg(long)]
     json: bool,
 }

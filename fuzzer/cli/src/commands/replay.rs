@@ -52,6 +52,8 @@ pub(super) struct Arguments {
     #[command(flatten)]
     spec: SpecFlags,
     /// Print one JSON object
+    ///
+    /// `reached` lists goals.
     #[arg(long)]
     json: bool,
 }

@@ -21,10 +21,17 @@ pub(super) struct Arguments {
 enum Command {
     /// Prints sample steps, and lists the false steps that a mapping accepts
     ///
-    /// Follows random executions with the mapping. Then it falsifies one step at a time: it adds or drops a message or an
-    /// event, or changes a field. A false step that goes unnoticed shows a kind of bug that the mapping may miss.
+    /// Follows random executions with the mapping. Then it falsifies one step at a time: it drops a message
+    /// or event, adds one from a nearby step of that node, or changes a field to the next larger or smaller
+    /// value seen. The change is noticed if the specification objects within 50 more steps, and undecided
+    /// after an error or an inconclusive execution.
     ///
-    /// Exits with 1 if the specification objects to a true step, and with 2 if an execution is inconclusive.
+    /// An unnoticed change shows a kind of bug that the mapping may miss. It is only a hint, since some
+    /// changes are legal, such as a repeated heartbeat. The samples are printed whatever the result, unless
+    /// the module does not load. --json has the full record of each example.
+    ///
+    /// Exits with 1 if the specification objects to a true step, and with 2 if an execution is inconclusive
+    /// or no change is noticed.
     #[command(after_help = "Examples:\n  misrule spec check two-phase-commit --spec Map.tla\n  \
                             misrule spec check mine --spec Map.tla --faults none --tries 100 --json")]
     Check(Check),

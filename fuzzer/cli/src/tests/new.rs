@@ -47,6 +47,15 @@ fn a_project_has_its_own_name_and_dependencies_that_resolve() {
         let mut cargo = Command::new(env!("CARGO"));
         let output = cargo.args(["tree", "--offline"]).current_dir(&folder).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        // Cargo warns at every build about a profile for a crate that the project lacks.
+        let crates = String::from_utf8(output.stdout).unwrap();
+        let manifest = fs::read_to_string(folder.join("Cargo.toml")).unwrap();
+        let unoptimized: Vec<&str> =
+            manifest.lines().filter_map(|line| line.strip_suffix(".opt-level = 0")).collect();
+        assert!(unoptimized.contains(&"libafl"), "{manifest}");
+        for name in unoptimized {
+            assert!(crates.contains(&format!(" {name} v")), "{kind} does not depend on {name}");
+        }
     }
 }
 

@@ -12,5 +12,5 @@ pub mod numbers;
 pub mod pulse;
 pub mod session;
 pub mod text;
-#[cfg(feature = "toml")]
+#[cfg(feature = "command-line")]
 pub mod toml_file;

@@ -1,11 +1,8 @@
 //! Counts, seeds, durations and sizes as people type them, or copy them from a report. Errors are messages for users.
 
 use misrule_world::STEPS_MAX;
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// The memory limits that a worker can have, in MiB.
-const MEMORY_MIB: RangeInclusive<u64> = 64..=1 << 24;
 /// `humantime` and `parse-size` can panic on values near `u64::MAX`. No duration or size needs more digits than this.
 const DIGITS_MAX: usize = 18;
 
@@ -177,7 +174,10 @@ pub fn patience(text: &str) -> Result<Duration, String> {
 ///
 /// # Errors
 /// The text is not a size, or is not between 64 MiB and 16 TiB.
+#[cfg(feature = "command-line")]
 pub fn memory(text: &str) -> Result<u64, String> {
+    /// The memory limits that a worker can have, in MiB.
+    const MEMORY_MIB: std::ops::RangeInclusive<u64> = 64..=1 << 24;
     let error = || format!("`{text}` is not a size; write 512M, 4G or a number of MiB");
     let plain = ungrouped(text).filter(|plain| digits(plain) <= DIGITS_MAX).ok_or_else(error)?;
     if text.matches(',').count() == 1 && plain.contains(['g', 'G', 't', 'T']) {

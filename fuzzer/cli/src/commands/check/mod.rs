@@ -61,6 +61,8 @@ pub(super) struct Arguments {
     #[command(flatten)]
     spec: SpecFlags,
     /// Print one JSON object
+    ///
+    /// `hang` has the `step` that hangs, and the `choices` up to it.
     #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// For the new process: print the hash of each execution, or the steps of this one

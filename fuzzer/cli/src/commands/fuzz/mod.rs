@@ -125,6 +125,25 @@ pub(super) struct Arguments {
     #[arg(long, requires = "served", help_heading = OUTPUT)]
     public: bool,
     /// Print one JSON object
+    ///
+    /// `coverage` has samples of executions, steps, seconds and coverage points. `mutators` has each one's
+    /// `executions`, `steps`, `new_cells` and `failures`. `sometimes` counts executions per goal, `unreached`
+    /// lists the goals that none reached, and `goal` is the result of --goal. `undecided` has the checkers
+    /// that gave up, and in how many executions. `recovery` counts liveness phases by outcome; their `steps`
+    /// are outside the budget.
+    ///
+    /// `calls` counts client operations: `answered` includes `failed`, and `ignored` responses came too late.
+    /// For processes, `requests` says how many of each kind were `asked` and `succeeded`, and `real_time`
+    /// whether nodes fell back to real time.
+    ///
+    /// With --corpus, `corpus` says how many `seeds` were read, `replayed` and `repaired`, how many files
+    /// were `added`, and why others are `unused`. With --spec, `spec` has the `executions` and `steps`
+    /// followed, `inconclusive` executions by reason, and `notes` on skipped parts. Both are null otherwise.
+    ///
+    /// In a failure, `execution_found` and `steps_found` say when the campaign found it. `replays` counts its
+    /// replays, and `replayed` those that failed alike. `class`, `explanation` and `shrunk` are the cause and
+    /// other lines of the report: `late` is the overtaken message, and `steps` and `fields` are the relevant
+    /// ones. The `message` of a refusal is a summary line, and then the explanation.
     #[arg(long, help_heading = OUTPUT)]
     json: bool,
     /// Show no progress

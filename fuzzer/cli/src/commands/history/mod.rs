@@ -65,6 +65,10 @@ pub(super) struct Arguments {
     #[arg(long, value_parser = numbers::some_time)]
     time: Option<Duration>,
     /// Print one JSON object
+    ///
+    /// `explanation` has the `misplaced` operation, the responses `allowed` there, and the `order` up to it.
+    /// For transactions, each of the `anomalies` has the `edges` of its cycle, which name operations by
+    /// `invoked`. Only --strict fails on the `excused` ones.
     #[arg(long)]
     json: bool,
 }

@@ -43,7 +43,7 @@ pub(super) struct Arguments {
 /// What a project starts from.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Kind {
-    /// A state machine without I/O: two nodes, a custom checker and a lens
+    /// A state machine without I/O: two nodes and an invariant
     Library,
     /// A replicated log on a published Raft crate: disks, clients, ten properties, liveness checks
     ReplicatedLog,

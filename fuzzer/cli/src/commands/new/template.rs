@@ -9,6 +9,18 @@ use std::path::Path;
 
 const WORKSPACE: &str = include_str!("../../../templates/workspace.toml");
 
+/// The end of a project's manifest.
+const PROFILE: &str = r#"
+# The profile counts only at the root of a workspace.
+[workspace]
+
+[profile.release]
+# `check` names the lines that read the time or random numbers.
+debug = "line-tables-only"
+# An overflow is a failure.
+overflow-checks = true
+"#;
+
 /// A package to start from.
 pub(super) struct Template {
     /// The name of the package and of its target.
@@ -74,7 +86,7 @@ impl Template {
         files.iter().try_for_each(|(path, text)| write(&folder.join(path), text))
     }
 
-    /// The project's manifest: the dependencies of the example in the versions of misrule's workspace, and its release profile.
+    /// The project's manifest: the dependencies of the example in the versions of misrule's workspace, and a release profile.
     fn manifest(&self, name: &str, source: &Source, folder: &Path) -> Result<String, Error> {
         let mut lines = vec![format!(
             "[package]\nname = \"{name}\"\nversion = \"0.1.0\"\nedition = {}",
@@ -92,11 +104,9 @@ impl Template {
                 }
             }
         }
-        Ok(format!(
-            "{}\n\n# The profile counts only at the root of a workspace.\n[workspace]\n\n[profile.release]\n{}\n",
-            lines.join("\n"),
-            section(WORKSPACE, "profile.release")
-        ))
+        lines.push(PROFILE.to_owned());
+        lines.push(format!("[profile.release.package]\n{}\n", section(WORKSPACE, "profile.release.package")));
+        Ok(lines.join("\n"))
     }
 }
 

@@ -28,6 +28,9 @@ pub struct Arguments {
     #[arg(required = true, value_name = "RUN")]
     runs: Vec<PathBuf>,
     /// Print one JSON object
+    ///
+    /// `growth` is the exponent of coverage over steps (0 is flat, 1 linear). `steps_half` and `steps_most`
+    /// count steps until 50% and 90% of the coverage.
     #[arg(long)]
     json: bool,
 }

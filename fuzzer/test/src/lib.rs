@@ -1,0 +1,36 @@
+#![doc = include_str!("first_page.md")]
+//!
+//! # This crate and `misrule`
+//!
+//! This is the crate `misrule` without its command line, so it builds faster. Rename it, and your code works with either:
+//!
+//! ```toml
+//! [dev-dependencies]
+//! misrule = { package = "misrule-test", path = "../misrule/fuzzer/test" }
+//! ```
+//!
+//! The feature `tla` adds TLA+ specifications: [`Campaign::spec`].
+#![expect(clippy::test_attr_in_doctest, reason = "tests/it/election.rs runs the example")]
+
+mod passes;
+
+pub use misrule_campaign::{Campaign, CampaignFailure, CampaignResult};
+pub use misrule_checks as checks;
+pub use misrule_goals::{always, goals_for, sometimes};
+pub use misrule_history as history;
+pub use misrule_host::exit;
+pub use misrule_models as models;
+pub use misrule_models::{
+    Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId, Predicates,
+    Property, Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,
+};
+pub use misrule_search::{Conformance, RecoveryWhen};
+pub use misrule_world as world;
+pub use misrule_world::{
+    Answer, Argument, BootError, Call, Checker, Choice, ChoiceKind, ClientEvent, Cluster, Context, Contract,
+    Control, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome, DrawName, Follower, Input, Keep,
+    Keyed, KeyedValues, Kinds, Mapping, MessageId, Messages, Node, NodeView, Operation, Recovering, Recovers,
+    Recovery, Report, Run, Seen, Setting, Settings, Setup, SetupError, System, Tally, Target, TargetBuilder,
+    Timers, Violation, Vocabulary, Watch, cluster, differ, log, names, system, target,
+};
+pub use passes::assert_passes;

@@ -1,0 +1,173 @@
+//! `cluster`, `system` and what they build.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use misrule::world::bits;
+use misrule::{
+    Campaign, Checker, Choice, Cluster, Context, Kinds, Node, Report, Run, Seen, Target, TargetBuilder,
+    Violation, Watch, cluster, names,
+};
+
+names! {
+    /// Variants of every form.
+    #[derive(PartialEq)]
+    enum Message { Unit, Tuple(u8, u8), Struct { count: u32 }, }
+    enum Timer { Count, Stop, Never }
+}
+
+#[derive(Clone, Debug)]
+struct Counter {
+    count: u32,
+    #[expect(dead_code, reason = "reports show it")]
+    name: &'static str,
+}
+
+impl Node for Counter {
+    type Message = Message;
+    type Timer = Timer;
+
+    fn start(cx: &mut Context<Message>) -> Self {
+        cx.set(Timer::Count);
+        cx.set(Timer::Stop);
+        Self { count: 0, name: "a, b" }
+    }
+
+    fn receive(&mut self, _: u8, _: Message, _: &mut Context<Message>) {}
+
+    fn timeout(&mut self, timer: Timer, cx: &mut Context<Message>) {
+        match timer {
+            Timer::Count => {
+                self.count += 1;
+                cx.set(Timer::Count);
+            }
+            Timer::Stop => cx.cancel(Timer::Count),
+            Timer::Never => panic!("nobody sets it"),
+        }
+    }
+}
+
+fn counters() -> TargetBuilder<Cluster<Counter>> {
+    cluster("counters", 2)
+}
+
+const COUNT: Choice = Choice::Timer { node: 0, timer: 0 };
+
+fn started(target: &Target, watch: Watch) -> (Box<dyn Run>, Report) {
+    let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
+    let mut report = Report::default();
+    run.reset(1, watch, &mut report);
+    (run, report)
+}
+
+fn property(report: &Report) -> Option<&str> {
+    report.violation.as_ref().map(|violation| &*violation.property)
+}
+
+#[test]
+fn variants_are_numbered_and_named_in_order() {
+    let messages = [Message::Unit, Message::Tuple(1, 2), Message::Struct { count: 3 }];
+    assert_eq!(messages.each_ref().map(Kinds::number), [0, 1, 2]);
+    assert_eq!(Message::NAMES, ["Unit", "Tuple", "Struct"]);
+    assert_ne!(messages[0], messages[1]);
+}
+
+#[test]
+fn timers_are_set_fired_and_cancelled_by_name() {
+    let (mut run, mut report) = started(&counters().target(), Watch::default());
+    let timers = |run: &dyn Run| bits(run.enabled().timers[0]).collect::<Vec<_>>();
+    assert_eq!(run.about().vocabulary.timers, ["Count", "Stop", "Never"]);
+    assert_eq!(timers(&*run), [0, 1]);
+    run.step(Choice::Timer { node: 0, timer: 1 }, &mut report);
+    assert!(timers(&*run).is_empty());
+}
+
+#[test]
+fn an_invariant_is_checked_at_the_start_and_after_each_step() {
+    let at_once = counters().invariant("fine", |_| true).invariant("counted", |nodes| nodes[1].count > 0);
+    assert_eq!(property(&started(&at_once.target(), Watch::default()).1), Some("counted"));
+
+    let target = counters().invariant("below-2", |nodes| nodes[0].count < 2).target();
+    let (mut run, mut report) = started(&target, Watch::default());
+    run.step(COUNT, &mut report);
+    assert_eq!(property(&report), None);
+    run.step(COUNT, &mut report);
+    assert_eq!(property(&report), Some("below-2"));
+}
+
+#[test]
+fn a_report_shows_the_fields_of_a_node() {
+    let (mut run, mut report) = started(&counters().target(), Watch { trace: true, ..Watch::default() });
+    let changes = |report: &Report| -> Vec<String> {
+        let changes = &report.trace.as_ref().unwrap().changes;
+        changes.iter().map(|change| format!("{}={}", change.field, change.after)).collect()
+    };
+    assert_eq!(changes(&report)[..2], ["count=0", "name=\"a, b\""]);
+    run.step(COUNT, &mut report);
+    assert_eq!(changes(&report), ["count=1"]);
+}
+
+#[test]
+fn a_node_that_cannot_start_is_a_failure_and_no_invariant_sees_it() {
+    #[derive(Clone, Debug)]
+    struct Broken;
+
+    impl Node for Broken {
+        type Message = Message;
+        type Timer = ();
+
+        fn start(cx: &mut Context<Message>) -> Self {
+            assert_eq!(cx.me(), 0, "only one starts");
+            Self
+        }
+
+        fn receive(&mut self, _: u8, _: Message, _: &mut Context<Message>) {}
+    }
+
+    let target =
+        cluster::<Broken>("broken", 2).invariant("all", |nodes| matches!(*nodes[1], Broken)).target();
+    let result = Campaign::new(target).seed(1).executions(5).run();
+    assert_eq!(result.failures().len(), 1);
+    assert!(result.failures()[0].message.contains("only one starts"), "{result}");
+}
+
+/// Fails at the third step that it sees.
+#[derive(Clone)]
+struct Steps(u32);
+
+impl Checker<Cluster<Counter>> for Steps {
+    fn reset(&mut self, _: &Seen<'_, Cluster<Counter>>, _: &mut Report) {
+        self.0 = 0;
+    }
+
+    fn after(&mut self, _: &Seen<'_, Cluster<Counter>>, report: &mut Report) {
+        self.0 += 1;
+        if self.0 == 3 {
+            report.violation = Some(Violation::new("steps", "two-steps", "a third step"));
+        }
+    }
+}
+
+#[test]
+fn a_snapshot_has_clones_of_the_nodes_and_of_the_checker() {
+    assert!(started(&counters().target(), Watch::default()).0.save().is_none());
+
+    let builder = counters().invariant("below-4", |nodes| nodes[0].count < 4).checker(Steps(0));
+    let (mut run, mut report) = started(&builder.snapshots().target(), Watch::default());
+    run.step(COUNT, &mut report);
+    let snapshot = run.save().unwrap();
+    for _ in 0..3 {
+        assert!(run.restore(&snapshot, Watch::default()));
+        for expected in [None, Some("two-steps"), Some("below-4")] {
+            run.step(COUNT, &mut report);
+            assert_eq!(property(&report), expected);
+        }
+    }
+}
+
+#[test]
+fn a_name_that_a_schedule_cannot_carry_is_refused() {
+    for name in ["", "two words", "#1", "-x", "taken"] {
+        let add = move || drop(counters().invariant("taken", |_| true).invariant(name, |_| true));
+        assert!(std::panic::catch_unwind(add).is_err(), "{name}");
+    }
+}

@@ -1,0 +1,8 @@
+//! The crate as a user's tests see it.
+
+extern crate misrule_test as misrule;
+
+mod builder;
+mod dependencies;
+mod election;
+mod election_fixed;
