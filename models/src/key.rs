@@ -60,14 +60,8 @@ pub fn relation<T: Ord>(a: &T, b: &T) -> u64 {
 
 /// A hasher for whole states: xxh3 of the little-endian bytes, the same on every machine of the same
 /// pointer width. Integers are written with their own width, never as `usize`.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct StableHasher(xxhash_rust::xxh3::Xxh3);
-
-impl Default for StableHasher {
-    fn default() -> Self {
-        Self(xxhash_rust::xxh3::Xxh3::new())
-    }
-}
 
 impl std::fmt::Debug for StableHasher {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

@@ -5,6 +5,10 @@
 (* Covers every setting but `membership`. etcdraft has no reads, so nothing  *)
 (* checks them. A pre-candidate counts as a follower, and a leader transfer  *)
 (* as a timeout. etcdraft keeps the entries that a snapshot replaces.        *)
+(*                                                                           *)
+(* A leader sends before its sync only with flush=later. Commit indexes and  *)
+(* truncations go unsynced with flush=later or sync=must-sync. A step in     *)
+(* which a node stops goes unchecked.                                        *)
 EXTENDS etcdraft, Misrule
 
 Role(now) == IF now.role = "PreCandidate" THEN Follower ELSE now.role

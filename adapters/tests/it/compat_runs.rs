@@ -7,7 +7,8 @@ use std::fs;
 #[test]
 fn every_command_opens_a_run_folder_of_each_release() {
     // The last number counts the schedules of an older format.
-    let releases = [("fe8df99", "15c9efe1", 7, 2), ("0101add", "193df816", 1, 2), ("b62cabf", "193df816", 1, 0)];
+    let releases =
+        [("fe8df99", "15c9efe1", 7, 2), ("0101add", "193df816", 1, 2), ("b62cabf", "193df816", 1, 0)];
     for (release, id, executions, outdated) in releases {
         let folder = Folder::new(&format!("run-{release}"));
         let files = unpack(&format!("{release}/run.txt"), &folder);
@@ -51,7 +52,8 @@ fn a_coverage_corpus_of_b62cabf_reaches_all_its_points_and_seeds_a_campaign() {
     let files = unpack("b62cabf/seeds.txt", &folder);
     let coverage = json(&folder.run("corpus coverage seeds --json"));
     assert_eq!([&coverage["schedules"], &coverage["points"], &coverage["lost"]], [8, 128, 0], "{coverage}");
-    let fuzz = "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 --corpus seeds --json";
+    let fuzz =
+        "fuzz two-phase-commit --strategy frontier --seed 2 --steps 3000 --workers 0 --corpus seeds --json";
     let campaign = json(&folder.run(fuzz));
     assert_eq!(campaign["corpus"]["replayed"], 8, "{campaign}");
     for (name, text) in files {

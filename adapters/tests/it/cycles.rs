@@ -138,12 +138,17 @@ fn cycles(modules: &Crate) -> Vec<String> {
 /// Reads a module from its file, and the modules that it declares.
 fn read_module(file: &Path, folder: &Path, module: &[String], modules: &mut Crate) {
     let text = std::fs::read_to_string(file).unwrap();
-    modules.insert(module.to_vec(), mentions(&text));
+    // Under `cfg`, one module may have several files.
+    modules.entry(module.to_vec()).or_default().extend(mentions(&text));
     let mut before = "";
     for line in text.lines() {
         let declared = line.strip_suffix(';').and_then(|line| line.rsplit_once("mod "));
         if let Some((_, name)) = declared.filter(|_| before != "#[cfg(test)]") {
-            let files = [folder.join(format!("{name}.rs")), folder.join(name).join("mod.rs")];
+            let named = before.strip_prefix("#[path = \"").and_then(|rest| rest.strip_suffix("\"]"));
+            let files = match named {
+                Some(path) => vec![file.with_file_name(path)],
+                None => vec![folder.join(format!("{name}.rs")), folder.join(name).join("mod.rs")],
+            };
             if let Some(file) = files.iter().find(|file| file.exists()) {
                 read_module(file, &folder.join(name), &[module, &[name.to_owned()]].concat(), modules);
             }

@@ -38,12 +38,14 @@ fn sessions(page: &str) -> Vec<Session<'_>> {
         if line.starts_with("```") {
             inside = line == "```console";
         } else if let Some(command) = line.strip_prefix("$ ").filter(|_| inside) {
+            // The tests' own build of the package stands in for cargo's.
+            let command = command.strip_prefix("cargo run --release -p ").unwrap_or(command);
             sessions.push(Session { command, expected: Vec::new() });
         } else if let Some(session) = sessions.last_mut().filter(|_| inside) {
             session.expected.push(line);
         }
     }
-    let ours = ["misrule ", "raftbare-log ", "token-lock ", "tokio-register "];
+    let ours = ["demo ", "misrule ", "raftbare-log ", "token-lock ", "tokio-register "];
     sessions.retain(|session| ours.iter().any(|program| session.command.starts_with(program)));
     sessions
 }
@@ -130,7 +132,8 @@ fn sessions_print_what_the_pages_show() {
         }
         for Session { command, expected } in sessions {
             let mut shell = Command::new("sh");
-            shell.args(["-c", command]).env("PATH", search_path()).current_dir(&folder);
+            let command = command.replacen("demo -- ", "demo ", 1);
+            shell.args(["-c", &command]).env("PATH", search_path()).current_dir(&folder);
             let output = shell.env_remove("CLICOLOR_FORCE").output().unwrap();
             let printed = String::from_utf8(output.stdout).unwrap();
             let errors = String::from_utf8_lossy(&output.stderr);
@@ -146,20 +149,13 @@ fn sessions_print_what_the_pages_show() {
     assert!(problems.is_empty(), "{}", problems.join("\n\n"));
 }
 
-/// The code on the page is the project that the sessions run.
+/// `tidy` checks that the block is code which a test runs.
 #[test]
 fn the_tutorial_shows_all_of_its_code() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let page = std::fs::read_to_string(root.join("docs/tutorial.md")).unwrap();
-    let code = std::fs::read_to_string(root.join("adapters/examples/raftbare-log/src/main.rs")).unwrap();
-    // The package's own tests run the page's `#[test]`.
-    let blocks = blocks(&page, "rust").filter(|block| !block.starts_with("#[test]"));
-    let shown = blocks.flat_map(str::lines).filter(|line| !line.is_empty());
-    let mut code = code.lines().filter(|line| !line.is_empty());
-    for line in shown {
-        assert_eq!(Some(line), code.next());
-    }
-    assert_eq!(code.next(), None, "not on the page");
+    let first = |page| blocks(page, "rust").next().unwrap();
+    let example = first(include_str!("../../../docs/tutorial.md"));
+    assert!(example.starts_with("use misrule::") && example.contains("#[test]"), "{example}");
+    assert_eq!(example, first(include_str!("../../../README.md")));
 }
 
 #[test]
@@ -176,7 +172,7 @@ fn my_target() -> misrule::Target {
     misrule_small_raft::small_raft()
 }
 
-/// The test in the README.
+/// The test on the page about campaigns.
 #[test]
 fn survives_crashes() {
     misrule::Campaign::new(my_target()).set("nodes", "5").seed(1).steps(50_000).run().assert_ok();

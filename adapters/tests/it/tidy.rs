@@ -73,7 +73,8 @@ fn rust_files_are_short() {
 fn pages_have_one_title_and_links_that_resolve() {
     let pages = files(&["md"]);
     let mut problems = Vec::new();
-    for (path, text) in &pages {
+    // rustdoc checks the pages among the sources.
+    for (path, text) in pages.iter().filter(|(path, _)| !path.ends_with("/src/first_page.md")) {
         let titles = prose(text).filter(|line| line.starts_with("# ")).count();
         if titles != 1 {
             problems.push(format!("{path}: {titles} titles"));
@@ -213,37 +214,64 @@ fn boundaries_hold() {
                 problems.push(format!("{path}: does input or output, or reads the clock: {line}"));
             }
             let libafl = line.contains("libafl::") || line.contains("libafl_bolts::");
-            if libafl && !path.starts_with("fuzzer/core/search/src/afl/") && !path.ends_with("tests/it/tidy.rs") {
+            if libafl
+                && !path.starts_with("fuzzer/core/search/src/afl/")
+                && !path.ends_with("tests/it/tidy.rs")
+            {
                 problems.push(format!("{path}: names LibAFL: {line}"));
             }
         }
     }
-    let allowed = [
-        ("models", &[][..]),
-        ("fuzzer/run/report", &[]),
-        ("fuzzer/checkers/history", &[]),
-        ("fuzzer/checkers/tla", &[]),
-        ("fuzzer/os/interpose", &[]),
-        ("fuzzer/goals", &[]),
-        ("fuzzer/core/world", &["misrule-goals", "misrule-history", "misrule-interpose", "misrule-models"]),
-        ("fuzzer/attach/checks", &["misrule-history", "misrule-models", "misrule-world"]),
-        ("fuzzer/core/engine", &["misrule-interpose", "misrule-models", "misrule-world"]),
-        ("fuzzer/core/search", &["misrule-edges", "misrule-engine", "misrule-models", "misrule-world"]),
-        ("fuzzer/attach/kernel", &["misrule-interpose", "misrule-world"]),
-        ("fuzzer/edges", &[]),
-    ];
-    for (package, allowed) in allowed {
-        let manifest = std::fs::read_to_string(root().join(package).join("Cargo.toml")).unwrap();
-        let (_, dependencies) = manifest.split_once("[dependencies]").unwrap();
-        let dependencies = dependencies.split("\n[").next().unwrap();
-        for line in dependencies.lines().filter(|line| line.starts_with("misrule")) {
-            let name = line.split(['.', ' ', '=']).next().unwrap();
-            if !allowed.contains(&name) {
-                problems.push(format!("{package} depends on {name}"));
+    none(&problems);
+}
+
+#[test]
+fn crates_depend_only_on_those_below_them_in_the_architecture() {
+    let page = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let table = page.split_once("| directory | job |").unwrap().1.split_once("\n\n").unwrap().0;
+    let mut rows = BTreeMap::new();
+    for (row, line) in table.lines().enumerate() {
+        let directories = line.split('|').nth(1).unwrap_or_default().split('`').skip(1).step_by(2);
+        rows.extend(directories.map(|directory| (directory.rsplit('/').next().unwrap(), (row, directory))));
+    }
+    let manifests = files(&["toml"]);
+    let crates = manifests.keys().filter(|path| path.starts_with("fuzzer/") && path.ends_with("/Cargo.toml"));
+    assert_eq!(rows.len(), crates.count() + 1, "the table has each crate of fuzzer/, and models/");
+    // These stay usable without the rest.
+    let alone = ["models", "report", "history", "tla", "interpose", "goals", "edges"];
+    let mut problems = Vec::new();
+    for (name, (row, directory)) in &rows {
+        let manifest =
+            std::fs::read_to_string(root().join("fuzzer").join(directory).join("Cargo.toml")).unwrap();
+        let dependencies = manifest.split("\n[").filter(|section| section.starts_with("dependencies]"));
+        for line in dependencies.flat_map(str::lines).filter_map(|line| line.strip_prefix("misrule-")) {
+            let other = line.split(['.', ' ']).next().unwrap();
+            // Ways to attach code know nothing of the search.
+            let attaches = directory.starts_with("attach/") && *name != "spec";
+            if rows[other].0 <= *row
+                || alone.contains(name)
+                || attaches && ["engine", "search"].contains(&other)
+            {
+                problems.push(format!("{directory} depends on {other}"));
             }
         }
     }
     none(&problems);
+}
+
+#[test]
+fn the_architecture_names_paths_that_exist() {
+    let page = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let table = page.split_once("## Where to change what").unwrap().1.split_once("\n## ").unwrap().0;
+    let mut paths = Vec::new();
+    for path in table.split('`').skip(1).step_by(2).filter(|path| path.contains("/src/")) {
+        let (start, rest) = path.split_once('{').unwrap_or((path, "}"));
+        let (names, end) = rest.split_once('}').unwrap();
+        paths.extend(names.split(',').map(|name| format!("fuzzer/{start}{name}{end}")));
+    }
+    assert!(paths.len() > 15, "{paths:?}");
+    paths.retain(|path| !root().join(path).exists());
+    none(&paths);
 }
 
 /// What `misrule WORDS --help` prints, or nothing where it refuses.

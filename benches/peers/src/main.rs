@@ -7,6 +7,11 @@
 //! cargo run --release -- --quick                        # an easy bug once with each tool
 //! cargo run --release -- stateright vote-ignores-log 1  # one run: tool, bug, seed
 //! ```
+//!
+//! The table takes 30 minutes, and needs `cargo build --release` at the root first. Executions end after 400
+//! steps in Stateright (one node down at most), 100 events per node in Shuttle, 10 simulated seconds in
+//! turmoil and 30,000 steps in misrule. Beyond the harness lines in the table, the other tools share 78
+//! lines, and Stateright needs another 79.
 
 // The sources of small-raft, unmodified; `host` stands in for the crates that they use.
 extern crate self as misrule_models;

@@ -36,7 +36,8 @@ macro_rules! sometimes {
 /// States an invariant. If the condition is false, the step fails, with the name as its property. Unlike `assert!`, it does not
 /// panic, and it does nothing outside misrule.
 ///
-/// Names and conditions follow the rules of [`sometimes!`].
+/// Names and conditions follow the rules of [`sometimes!`], but it need not ever run. In the property, spaces and
+/// punctuation of the name become `-`.
 #[macro_export]
 macro_rules! always {
     ($name:expr, $condition:expr $(,)?) => {

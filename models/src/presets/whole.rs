@@ -2,6 +2,9 @@
 //!
 //! Each granularity refines the one before. Terms count by their order and indexes by their distance from the longest log,
 //! so a cluster that repeats itself in later terms adds no keys.
+//!
+//! `openraft` shows no timers. `two-phase-commit` has phases instead of terms, and its `@model` lenses see no
+//! queues.
 
 use super::Replicas;
 use crate::{Key, KeyWriter, Lens, ModelLens, NodeId, StableHasher};

@@ -35,7 +35,9 @@ pub const BYTES_MAX: usize = 1 << 30;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Format {
-    /// misrule's JSON lines. A `cas` that fails without an `error` found another value.
+    /// misrule's JSON lines. A `cas` that fails without an `error` found another value. If this format is
+    /// given and not detected, the file may also have a nemesis and the fields `time`, `index`, `node` and
+    /// `exception`.
     Misrule,
     /// Jepsen's events in JSON: one array, or one object after another.
     Json,
@@ -64,7 +66,8 @@ impl<'a> Recorded<'a> {
     /// events of a nemesis.
     ///
     /// # Errors
-    /// The first error, with its position.
+    /// The first error, with its position. An unknown field is one if it looks like a misspelled `value` (in
+    /// JSON also `key` or `error`), or if it is in the `ok` of a read that has no `value`.
     pub fn read(text: &'a str, given: Option<Format>) -> Result<Self, ReadError> {
         if text.len() > BYTES_MAX {
             let text = format!("expected at most {BYTES_MAX} bytes, found {}", text.len());

@@ -9,6 +9,7 @@ use std::ops::ControlFlow;
 
 /// Where [calls are long](Enabled::has_long_calls), each execution makes timers and abandoned calls this many
 /// times rarer while there is something else to do. At their usual weight, a timer ends nearly every call.
+/// A `tail` line is not affected.
 const RARER: [u32; 4] = [1, 8, 32, 32];
 
 /// A random walk with weights that each execution draws.

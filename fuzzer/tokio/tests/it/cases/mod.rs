@@ -89,6 +89,7 @@ macro_rules! cases {
         on!(ours, misrule_tokio, $($case)*);
         $(#[test]
         fn $case() {
+            #[cfg(target_os = "linux")]
             on_linux(stringify!($case));
             in_nodes(stringify!($case), false);
             if IS_ACTIVE {
@@ -103,10 +104,8 @@ cases!(
     udp_connected write_to_closed_peer yield_loop
 );
 
+#[cfg(target_os = "linux")]
 fn on_linux(case: &'static str) {
-    if cfg!(not(target_os = "linux")) {
-        return;
-    }
     // As a node's address is, this one is another than 127.0.0.1.
     let host = "127.0.0.2";
     let ports = [(); 2]
