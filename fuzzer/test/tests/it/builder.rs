@@ -95,6 +95,16 @@ fn an_invariant_is_checked_at_the_start_and_after_each_step() {
 }
 
 #[test]
+fn the_message_has_the_states_unless_they_are_long() {
+    let message = |nodes| {
+        let target = cluster::<Counter>("counters", nodes).invariant("never", |_| false).target();
+        started(&target, Watch::default()).1.violation.unwrap().message
+    };
+    assert_eq!(message(1), "false for n1 (count=0 name=\"a, b\")");
+    assert!(message(20).starts_with("false for the fields count, name of n1, n2, "), "{}", message(20));
+}
+
+#[test]
 fn a_report_shows_the_fields_of_a_node() {
     let (mut run, mut report) = started(&counters().target(), Watch { trace: true, ..Watch::default() });
     let changes = |report: &Report| -> Vec<String> {

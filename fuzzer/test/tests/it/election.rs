@@ -73,11 +73,14 @@ fn it_fails_with_a_report_and_replays_the_failure_next_time() {
     std::env::set_current_dir(directory.path()).unwrap();
     let report = || *std::panic::catch_unwind(at_most_one_leader).unwrap_err().downcast::<String>().unwrap();
     let first = report();
-    for part in ["FAILED  one-leader", "crashes", "votes 1 -> 2", "saved      misrule-regressions/election/"]
-    {
-        assert!(first.contains(part), "{first}");
-    }
+    let tutorial = include_str!("../../../../docs/tutorial.md");
+    let shown = tutorial.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
+    assert!(shown.starts_with("FAILED  one-leader") && first.contains(shown), "{first}");
+    assert!(first.contains("saved      misrule-regressions/election/"), "{first}");
     let second = report();
     assert!(second.contains("FAILED  one-leader") && !second.contains("campaign   seed"), "{second}");
+    // A failed test keeps its run directory, for the page that its report names.
+    let page = first.lines().find_map(|line| line.strip_prefix("page")).unwrap();
+    std::fs::remove_dir_all(page.trim().split_once("/run/failures/").unwrap().0).unwrap();
     std::env::set_current_dir(env!("CARGO_MANIFEST_DIR")).unwrap();
 }

@@ -8,7 +8,9 @@ use crate::system::System;
 use crate::tally::Tally;
 use crate::target::{Control, Target, target_with};
 use crate::world::CloneNode;
+use misrule_models::Fields;
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
@@ -153,9 +155,34 @@ struct Checks<S: System, C> {
 impl<S: System, C> Checks<S, C> {
     fn check(&self, views: &[S::View], report: &mut Report) {
         if let Some((name, _)) = self.invariants.iter().find(|(_, holds)| !holds(views)) {
-            report.violation.get_or_insert(Violation::new("invariant", *name, "the invariant does not hold"));
+            let views: Vec<&dyn Fields> = views.iter().map(|view| view as &dyn Fields).collect();
+            report.violation.get_or_insert(Violation::new("invariant", *name, message(&views)));
         }
     }
+}
+
+/// A report shows the steps that wrote the fields which the message names. A closure cannot say which ones are to
+/// blame, so this names all.
+fn message(views: &[&dyn Fields]) -> String {
+    /// Longer states would bury the steps. The failure's page has them.
+    const BYTES_MAX: usize = 240;
+    let mut nodes = Vec::new();
+    let mut states = Vec::new();
+    let mut names = BTreeSet::new();
+    for (number, view) in (1..).zip(views) {
+        let mut fields = Vec::new();
+        view.fields(&mut |name, value| {
+            names.insert(name.to_owned());
+            fields.push(format!("{name}={value}"));
+        });
+        nodes.push(format!("n{number}"));
+        states.push(format!("n{number} ({})", fields.join(" ")));
+    }
+    let states = states.join(", ");
+    if states.len() <= BYTES_MAX {
+        return format!("false for {states}");
+    }
+    format!("false for the fields {} of {}", Vec::from_iter(names).join(", "), nodes.join(", "))
 }
 
 impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
