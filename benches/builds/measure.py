@@ -6,12 +6,15 @@ usage: measure.py clone COMMIT NAME COMMAND  run a shell command in a fresh clon
        measure.py speed OLD NEW              compare the digests and the speed of two binaries, on each target
 
 Times are those of the command and all its children. Crates are downloaded before the clock starts.
-`speed` alternates between the binaries, and gives each the same seeds and steps.
+`speed` wants release builds with `--features misrule-adapters/openraft,misrule-adapters/tokio`. It runs both at once on one
+core, so that a noisy machine slows both alike. It ends with the median ratios, and fails if a digest differs.
 """
 
 import json
+import os
 import re
 import resource
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -29,17 +32,17 @@ TOOLS = {
     "turmoil": 'turmoil = "=0.7.2"',
 }
 
-# About a CPU second each, with settings under which nothing fails.
+# A CPU second or two each, with settings under which nothing fails.
 CAMPAIGNS = {
     "canary-passes": "--steps 2e6",
-    "kv": "--steps 3e5",
-    "omnipaxos": "--steps 3e5 --contract fifo --set trim=off --recovery never",
-    "openraft": "--steps 3e4",
-    "raft": "--steps 2e5",
-    "redb": "--steps 5e3",
-    "small-raft": "--steps 5e5",
-    "tokio-kv": "--steps 3e4",
-    "two-phase-commit": "--steps 5e5",
+    "kv": "--steps 7e5",
+    "omnipaxos": "--steps 8e5 --contract fifo --set trim=off --recovery never",
+    "openraft": "--steps 5e4",
+    "raft": "--steps 6e5",
+    "redb": "--steps 2e4",
+    "small-raft": "--steps 1e6",
+    "tokio-kv": "--steps 5e4",
+    "two-phase-commit": "--steps 1.5e6",
 }
 SEEDS = range(1, 6)
 
@@ -108,17 +111,35 @@ def first_test(tool: str, crate: Path) -> None:
     print(f"{tool},{crates},{cold.cpu:.1f},{cold.wall:.1f},{edited.cpu:.1f},{edited.wall:.1f},{lines},{names}", flush=True)
 
 
-def speed(binaries: dict[str, Path], scratch: Path) -> None:
-    print("target,seed,side,steps,cpu_seconds,corpus_digest")
+def side_by_side(binaries: list[Path], arguments: list[str], scratch: Path) -> list[tuple[float, str]]:
+    """The CPU time and the digest of each binary's campaign."""
+    children = [subprocess.Popen([binary, *arguments], cwd=scratch, stdout=subprocess.PIPE) for binary in binaries]
+    results = []
+    for child in children:
+        cpu = cpu_of_children()
+        output, _ = child.communicate()
+        if child.returncode not in (0, 1):
+            sys.exit(f"{child.args!r}: exit {child.returncode}")
+        results.append((cpu_of_children() - cpu, json.loads(output)["corpus_digest"]))
+    return results
+
+
+def speed(binaries: list[Path], scratch: Path) -> None:
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+    print("target,seed,old_cpu_seconds,new_cpu_seconds,old_digest,new_digest")
+    differing = []
     for target, flags in CAMPAIGNS.items():
+        ratios = []
         for seed in SEEDS:
-            for side in sorted(binaries, reverse=seed % 2 == 0):
-                fuzz = f"fuzz {target} {flags} --seed {seed} --workers 1 --stop-after 0 --no-minimize --quiet --json"
-                ran = run(f"'{binaries[side]}' {fuzz} 2>/dev/null", scratch)
-                if ran.code > 1:
-                    sys.exit(f"{side}: {fuzz}: {ran.output}")
-                summary = json.loads(ran.output)
-                print(f"{target},{seed},{side},{summary['steps']},{ran.cpu:.3f},{summary['corpus_digest']}", flush=True)
+            fuzz = f"fuzz {target} {flags} --seed {seed} --workers 1 --stop-after 0 --no-minimize --quiet --json"
+            (old_cpu, old_digest), (new_cpu, new_digest) = side_by_side(binaries, fuzz.split(), scratch)
+            print(f"{target},{seed},{old_cpu:.3f},{new_cpu:.3f},{old_digest},{new_digest}", flush=True)
+            ratios.append(old_cpu / new_cpu)
+            if old_digest != new_digest:
+                differing.append(f"{target} with seed {seed}")
+        print(f"{target}: {statistics.median(ratios):.3f} times as many steps per second", file=sys.stderr)
+    if differing:
+        sys.exit(f"the digests differ for {', '.join(differing)}")
 
 
 def main() -> None:
@@ -132,7 +153,7 @@ def main() -> None:
                 for tool in tools or TOOLS:
                     first_test(tool, scratch / tool)
             case ["speed", old, new]:
-                speed({"old": Path(old).resolve(), "new": Path(new).resolve()}, scratch)
+                speed([Path(old).resolve(), Path(new).resolve()], scratch)
             case _:
                 sys.exit(__doc__)
 

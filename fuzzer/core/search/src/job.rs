@@ -1,6 +1,7 @@
 //! Jobs: what a worker does. It runs a task, or minimizes a failure.
 
 use crate::campaign::{Campaign, CampaignError, Observer};
+use crate::codec::{impl_packed, packed};
 use crate::found::Found;
 use crate::running::Running;
 use crate::signal::open;
@@ -23,7 +24,7 @@ pub enum Work {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Job {
     /// Run a part of the campaign.
-    Task(Box<Task>),
+    Task(#[serde(with = "packed")] Box<Task>),
     /// Minimize and classify a failure. This is a job of its own, so that the other workers keep searching.
     Minimize(Box<Found>),
 }
@@ -32,10 +33,13 @@ pub enum Job {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Done {
     /// The result of a task.
-    Task(Box<TaskResult>),
+    Task(#[serde(with = "packed")] Box<TaskResult>),
     /// The failure.
     Minimize(Box<Failure>),
 }
+
+impl_packed!(Box<Task>);
+impl_packed!(Box<TaskResult>);
 
 impl Job {
     /// Runs the job. `snapshots` only save time: pass the same ones to all jobs of a worker.

@@ -24,6 +24,7 @@
 mod afl;
 mod archive;
 mod campaign;
+pub mod codec;
 mod coverage;
 mod disks;
 mod driver;

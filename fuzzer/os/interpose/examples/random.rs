@@ -1,4 +1,4 @@
-//! A target that is random by itself: a node that counts up by what it gets from one source. `tests/random.rs` says what
+//! A target that is random by itself: a node that counts up by what it gets from one source. `tests/it/random.rs` says what
 //! `misrule check` has to say of each.
 
 #![expect(

@@ -43,8 +43,14 @@ impl KeepAlive {
     pub fn add_current(&mut self) {
         let address = ADDRESS.get();
         if address != 0 && self.0.last().is_none_or(|last| Arc::as_ptr(last).addr() != address) {
-            self.0.extend(THIS.with_borrow(Weak::upgrade));
+            self.add();
         }
+    }
+
+    /// Apart, so that the test above is inlined into each step.
+    #[cold]
+    fn add(&mut self) {
+        self.0.extend(THIS.with_borrow(Weak::upgrade));
     }
 }
 

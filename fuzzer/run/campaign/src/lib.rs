@@ -14,13 +14,12 @@
 //! | worker processes | [`pool`] |
 //! | what a worker does with one file | `entry`, `corpus`, [`coverage`] |
 //! | what is to be done | `plan`, [`goals`], `options`, `verdict` |
-//! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`], [`codec`] |
+//! | tools | [`watch`], [`watchdog`], [`exchange`], [`http`] |
 //!
 //! Projects depend on `misrule`, which names what is stable. This crate's own items may change in any release.
 #![expect(clippy::missing_errors_doc, reason = "each error is a message for people and an exit code")]
 
 mod builder;
-pub mod codec;
 mod corpus;
 pub mod coverage;
 mod entry;

@@ -54,7 +54,8 @@ fn operation(vocabulary: &Vocabulary, at: u8, argument: u32) -> String {
     let Some(operation) = vocabulary.operations.get(usize::from(at)) else {
         return format!("?{at} {argument}");
     };
-    let (name, Keyed { key, from, value }) = (operation.name, Keyed::of(argument));
+    let name = operation.name;
+    let Keyed { key, from, value } = Keyed::of(argument);
     match operation.argument {
         Argument::None => name.to_owned(),
         Argument::Fresh | Argument::Below(_) => format!("{name} {argument}"),

@@ -14,7 +14,8 @@ fn ungrouped(text: &str) -> Option<String> {
     let chars: Vec<char> = chars.map(|c| if c.is_whitespace() { ' ' } else { c }).collect();
     let mut out = String::new();
     // The digits since the last separator, and whether they follow a decimal point.
-    let (mut before, mut is_fraction) = (0, false);
+    let mut before = 0;
+    let mut is_fraction = false;
     for (at, c) in chars.iter().enumerate() {
         let after = || chars[at + 1..].iter().take_while(|c| c.is_ascii_digit()).count();
         if c.is_ascii_digit() {
@@ -27,7 +28,8 @@ fn ungrouped(text: &str) -> Option<String> {
         } else if before > 3 || after() != 3 || is_fraction || out.starts_with('0') {
             return None;
         }
-        (before, is_fraction) = (0, *c == '.');
+        before = 0;
+        is_fraction = *c == '.';
     }
     (!out.contains("  ")).then_some(out)
 }

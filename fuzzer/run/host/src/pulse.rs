@@ -4,28 +4,50 @@
 //! Jobs report between executions, and one execution may last longer than a worker may be silent. That is no
 //! hang of the target.
 
+use crate::clock::Stopwatch;
 use misrule_world::{Choice, Report, Run, Snapshot, Target, Watch, outside};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
+use std::time::Duration;
 
 /// The supervisor is asked once in so many steps.
 const STEPS_BETWEEN: u32 = 16;
 
-/// Talks to the supervisor. Only a worker has it.
-static BEAT: OnceLock<fn() -> bool> = OnceLock::new();
+/// Only a worker has it.
+static HEART: OnceLock<Mutex<Heart>> = OnceLock::new();
 
-/// Makes this process a worker. `beat` sends a pulse if one is due, and says whether the order was stopped.
-pub fn connect(beat: fn() -> bool) {
-    let _ = BEAT.set(beat);
+struct Heart {
+    beat: fn() -> bool,
+    every: Duration,
+    /// The last pulse.
+    beaten: Stopwatch,
+    is_stopped: bool,
+}
+
+/// Makes this process a worker. `beat` sends a pulse, and says whether the supervisor has sent a stop.
+pub fn connect(beat: fn() -> bool, every: Duration) {
+    let _ = HEART.set(Mutex::new(Heart { beat, every, beaten: Stopwatch::start(), is_stopped: false }));
+}
+
+/// A stop holds for one order only.
+pub fn begin_order() {
+    if let Some(Ok(mut heart)) = HEART.get().map(Mutex::lock) {
+        heart.is_stopped = false;
+    }
 }
 
 /// Whether this is a worker whose order was stopped. Sends a pulse if one is due.
 pub fn is_stopped() -> bool {
-    BEAT.get().is_some_and(|beat| beat())
+    let Some(Ok(mut heart)) = HEART.get().map(Mutex::lock) else { return false };
+    if heart.beaten.elapsed() >= heart.every {
+        heart.beaten = Stopwatch::start();
+        heart.is_stopped |= (heart.beat)();
+    }
+    heart.is_stopped
 }
 
 /// The target, whose steps show that its worker lives. Outside a worker it is unchanged.
 pub fn with_pulse(target: Target) -> Target {
-    if BEAT.get().is_none() {
+    if HEART.get().is_none() {
         return target;
     }
     target.wrapped(|run| Ok(Box::new(Pulse { run, steps: 0 })))

@@ -77,7 +77,9 @@ pub struct Session<'a> {
 impl<'a> Session<'a> {
     /// A session of a test: in the working directory, without output and without a program to start.
     pub fn silent(targets: &'a [Target], out: &'a mut io::Sink, err: &'a mut io::Sink) -> Self {
-        let (out, err, name) = (Screen(out), Screen(err), "misrule".to_owned());
+        let out = Screen(out);
+        let err = Screen(err);
+        let name = "misrule".to_owned();
         Self {
             targets,
             out,

@@ -67,7 +67,8 @@ impl<'a> Source<'a> {
         keys.sort_by(|a, b| (&a.0, a.1).cmp(&(&b.0, b.1)));
         let twice = keys.windows(2).find(|pair| pair[0].0 == pair[1].0);
         twice.map_or(Ok(()), |pair| {
-            let (first, second) = (pair[0].2, pair[1].2);
+            let first = pair[0].2;
+            let second = pair[1].2;
             let problem =
                 format!("duplicate key: `{}` is the same as `{}`", second.get_ref(), first.get_ref());
             Err(self.error(&second.span(), &problem))

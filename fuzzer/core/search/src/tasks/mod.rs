@@ -13,6 +13,7 @@ mod fold;
 mod next;
 
 use crate::campaign::{Campaign, Outcome};
+use crate::codec::{impl_packed, packed};
 use crate::found::Found;
 use crate::job::{Done, Work};
 use crate::seeds::{Find, batches};
@@ -59,10 +60,13 @@ pub struct Tasks<'a> {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Checkpoint {
     generation: u32,
+    #[serde(with = "packed")]
     fold: Fold,
     /// The budget of the next generation. It came from an earlier fold, which the checkpoint lacks.
     planned: u64,
 }
+
+impl_packed!(Fold);
 
 impl<'a> Tasks<'a> {
     /// The tasks of a new campaign.

@@ -166,8 +166,11 @@ unsafe fn put_stat(status: Status, out: *mut libc::stat) -> Result<usize, Error>
         out.write_bytes(0, 1);
         &mut *out
     };
-    (out.st_mode, out.st_ino, out.st_nlink) = (status.mode, status.inode, status.links.into());
-    (out.st_size, out.st_blocks) = (status.len.cast_signed(), status.len.div_ceil(512).cast_signed());
+    out.st_mode = status.mode;
+    out.st_ino = status.inode;
+    out.st_nlink = status.links.into();
+    out.st_size = status.len.cast_signed();
+    out.st_blocks = status.len.div_ceil(512).cast_signed();
     out.st_blksize = BLOCK.cast_signed().into();
     [out.st_atime, out.st_mtime, out.st_ctime] = [DATE.cast_signed(); 3];
     Ok(0)
@@ -182,9 +185,13 @@ unsafe fn put_statx(status: Status, out: *mut libc::statx) -> Result<usize, Erro
         out.write_bytes(0, 1);
         &mut *out
     };
-    (out.stx_mask, out.stx_blksize) = (libc::STATX_BASIC_STATS | libc::STATX_BTIME, BLOCK);
-    (out.stx_mode, out.stx_ino, out.stx_nlink) = (status.mode as u16, status.inode, status.links);
-    (out.stx_size, out.stx_blocks) = (status.len, status.len.div_ceil(512));
+    out.stx_mask = libc::STATX_BASIC_STATS | libc::STATX_BTIME;
+    out.stx_blksize = BLOCK;
+    out.stx_mode = status.mode as u16;
+    out.stx_ino = status.inode;
+    out.stx_nlink = status.links;
+    out.stx_size = status.len;
+    out.stx_blocks = status.len.div_ceil(512);
     for time in [&mut out.stx_atime, &mut out.stx_btime, &mut out.stx_ctime, &mut out.stx_mtime] {
         time.tv_sec = DATE.cast_signed();
     }
@@ -256,7 +263,8 @@ impl Listing {
         let Some((name, status)) = self.left.next() else { return ptr::null_mut() };
         let last = &mut self.last;
         // The type is the upper four bits of the mode.
-        (last.d_ino, last.d_type) = (status.inode, (status.mode >> 12) as u8);
+        last.d_ino = status.inode;
+        last.d_type = (status.mode >> 12) as u8;
         last.d_reclen = size_of::<dirent64>() as u16;
         last.d_name.fill(0);
         last.d_name.iter_mut().zip(name).for_each(|(out, byte)| *out = c_char::from_ne_bytes([byte]));

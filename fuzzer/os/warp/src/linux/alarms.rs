@@ -38,8 +38,8 @@ impl Alarms {
         if time.is_zero() {
             self.0.remove(&timer);
         } else {
-            let (now, is_absolute) =
-                (clock.now(), file.is_some() && rsi as i32 & libc::TFD_TIMER_ABSTIME != 0);
+            let now = clock.now();
+            let is_absolute = file.is_some() && rsi as i32 & libc::TFD_TIMER_ABSTIME != 0;
             let deadline = if is_absolute { clock.when(time) } else { now.saturating_add(time) };
             self.0.insert(timer, (deadline.max(now + SHORTEST), period));
         }

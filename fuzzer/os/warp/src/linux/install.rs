@@ -111,7 +111,8 @@ fn redirect(tid: Tid) -> io::Result<()> {
 fn patches() -> Option<Vec<(u64, u64)>> {
     let maps = fs::read_to_string("/proc/self/maps").ok()?;
     let range = maps.lines().find(|line| line.ends_with("[vdso]"))?.split(' ').next()?.split_once('-')?;
-    let (start, end) = (u64::from_str_radix(range.0, 16).ok()?, u64::from_str_radix(range.1, 16).ok()?);
+    let start = u64::from_str_radix(range.0, 16).ok()?;
+    let end = u64::from_str_radix(range.1, 16).ok()?;
     let mut image = vec![0; usize::try_from(end - start).ok()?];
     File::open("/proc/self/mem").ok()?.read_exact_at(&mut image, start).ok()?;
     let elf = object::read::elf::ElfFile64::<object::Endianness>::parse(&*image).ok()?;

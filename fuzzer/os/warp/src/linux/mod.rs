@@ -108,7 +108,8 @@ impl Traced {
             }
         }
         for thread in threads.values_mut().filter(|_| !has_woken) {
-            (thread.naps, thread.yields) = (0, 0);
+            thread.naps = 0;
+            thread.yields = 0;
             thread.sleep.iter_mut().for_each(|sleep| sleep.is_new = false);
         }
         has_woken

@@ -63,7 +63,8 @@ impl Tid {
     /// Eight bytes of its memory.
     pub(super) fn read(self, address: u64) -> io::Result<u64> {
         let mut word = 0_u64;
-        let (request, tid) = (c_long::from(libc::PTRACE_PEEKDATA), c_long::from(self.0));
+        let request = c_long::from(libc::PTRACE_PEEKDATA);
+        let tid = c_long::from(self.0);
         // SAFETY: unlike the function in libc, the system call writes the word to its last argument.
         checked(unsafe { libc::syscall(libc::SYS_ptrace, request, tid, address, &raw mut word) })?;
         Ok(word)

@@ -167,7 +167,8 @@ impl State {
             return if wait.awaited == Awaited::Time { skip(tid, call, 0) } else { tid.resume(0) };
         }
         let deadline = if is_yield { now + POLL_INTERVAL } else { wait.deadline };
-        (thread.yields, thread.sleep) = (0, Some(Sleep::new(Some(wait), now, deadline)));
+        thread.yields = 0;
+        thread.sleep = Some(Sleep::new(Some(wait), now, deadline));
         self.replace(tid, call, &wait.endless(call))
     }
 
@@ -209,8 +210,8 @@ impl State {
             tid.set_registers(&registers)?;
         } else if signal == libc::SIGSTOP && std::mem::take(&mut thread.is_to_park) {
             let registers = tid.registers()?;
-            (thread.saved, thread.sleep) =
-                (Some(registers), Some(Sleep::new(None, now, now + POLL_INTERVAL)));
+            thread.saved = Some(registers);
+            thread.sleep = Some(Sleep::new(None, now, now + POLL_INTERVAL));
             tid.set_registers(&Registers { rip: PAUSE, orig_rax: NO_CALL, ..registers })?;
         }
         tid.resume(if signal == libc::SIGSTOP { 0 } else { signal })

@@ -1,6 +1,6 @@
 //! Writes down what each execution is about to do, for targets that end their process.
 
-use crate::codec;
+use misrule_search::codec;
 use misrule_world::{Choice, Effect, Report, Run, SetupError, Snapshot, Target, Watch};
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -71,7 +71,9 @@ impl Journal {
         self.seed = seed;
         let _ = self.file.set_len(HEAD);
         let _ = self.file.write_all_at(&bytes, HEAD);
-        (self.choices, self.end, self.is_recovering) = (choices, HEAD + bytes.len() as u64, false);
+        self.choices = choices;
+        self.end = HEAD + bytes.len() as u64;
+        self.is_recovering = false;
     }
 
     fn note(&mut self, choice: Choice) {

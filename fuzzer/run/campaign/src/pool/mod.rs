@@ -18,12 +18,12 @@ pub(crate) use protocol::{Answer, Brief, Order, Progress};
 pub(crate) use worker::{Supervision, Worker};
 pub use worker::{is_worker, serve};
 
-use crate::codec::{decode, encode};
 use crate::options::Limits;
 use misrule_engine::Source;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
+use misrule_search::codec::{decode, encode};
 use misrule_world::Violation;
 use processes::{Death, How, Processes};
 use protocol::Greeting;

@@ -2,14 +2,13 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::protocol::{Progress, REPORT_EVERY};
-use crate::codec::encode;
-use misrule_host::clock::Stopwatch;
 use misrule_host::pulse;
+use misrule_search::codec::encode;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use std::fs::File;
 use std::io;
 use std::process::exit;
-use std::sync::{Mutex, OnceLock};
+use std::sync::OnceLock;
 
 /// Limits the memory of this process, in bytes, since the code under test runs in it.
 #[cfg(all(target_os = "linux", not(misrule_portable)))]
@@ -60,14 +59,8 @@ impl Pipes {
         let input = File::from(rustix::io::dup(rustix::stdio::stdin())?);
         let output = File::from(rustix::io::dup(rustix::stdio::stdout())?);
         rustix::stdio::dup2_stdout(rustix::stdio::stderr())?;
-        let line = Line {
-            input: input.try_clone()?,
-            output: output.try_clone()?,
-            beaten: Stopwatch::start(),
-            is_stopped: false,
-        };
-        let _ = LINE.set(Mutex::new(line));
-        pulse::connect(beat);
+        let _ = LINE.set(Self { input: input.try_clone()?, output: output.try_clone()? });
+        pulse::connect(beat, REPORT_EVERY);
         Ok(Self { input, output })
     }
 
@@ -75,7 +68,7 @@ impl Pipes {
     pub(super) fn order(&mut self) -> Vec<u8> {
         loop {
             if let (Kind::Order, bytes) = self.read() {
-                begin_order();
+                pulse::begin_order();
                 return bytes;
             }
         }
@@ -93,37 +86,17 @@ impl Pipes {
 }
 
 /// The same pipes, for code that runs in the middle of an execution.
-static LINE: OnceLock<Mutex<Line>> = OnceLock::new();
+static LINE: OnceLock<Pipes> = OnceLock::new();
 
-struct Line {
-    input: File,
-    output: File,
-    /// The last pulse.
-    beaten: Stopwatch,
-    is_stopped: bool,
-}
-
-/// A stop holds for one order only.
-fn begin_order() {
-    if let Some(Ok(mut line)) = LINE.get().map(Mutex::lock) {
-        line.is_stopped = false;
-    }
-}
-
-/// Sends a pulse if one is due. Returns whether the order was stopped.
+/// Sends a pulse. Returns whether a stop has arrived.
 ///
 /// The worker's own thread waits for the execution, so no other frame is being written or read.
 fn beat() -> bool {
-    let Some(Ok(mut line)) = LINE.get().map(Mutex::lock) else { return false };
-    if line.beaten.elapsed() >= REPORT_EVERY {
-        line.beaten = Stopwatch::start();
-        // The next report notices a supervisor that is gone.
-        let _ = write_frame(&mut line.output, Kind::Progress, &encode(&Progress::Alive));
-        // Nothing but a stop arrives while an order runs.
-        let now = Timespec { tv_sec: 0, tv_nsec: 0 };
-        let has_frame = poll(&mut [PollFd::new(&line.input, PollFlags::IN)], Some(&now)) == Ok(1);
-        line.is_stopped |=
-            has_frame && read_frame(&mut line.input).map_or(true, |(kind, _)| kind == Kind::Stop);
-    }
-    line.is_stopped
+    let Some(Pipes { input, output }) = LINE.get() else { return false };
+    // The next report notices a supervisor that is gone.
+    let _ = write_frame(&mut &*output, Kind::Progress, &encode(&Progress::Alive));
+    // Nothing but a stop arrives while an order runs.
+    let now = Timespec { tv_sec: 0, tv_nsec: 0 };
+    let has_frame = poll(&mut [PollFd::new(input, PollFlags::IN)], Some(&now)) == Ok(1);
+    has_frame && read_frame(&mut &*input).map_or(true, |(kind, _)| kind == Kind::Stop)
 }

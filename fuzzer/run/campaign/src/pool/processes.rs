@@ -235,7 +235,9 @@ impl Processes {
         let mut stderr = child.stderr.take().ok_or_else(missing)?;
         self.started += 1;
         log::info!("started a worker worker={place} process={}", child.id());
-        let (number, sender, errors) = (self.started, self.sender.clone(), Arc::default());
+        let number = self.started;
+        let sender = self.sender.clone();
+        let errors = Arc::default();
         let kept: Arc<Mutex<Vec<u8>>> = Arc::clone(&errors);
         let listener = listen(move || {
             let mut buffer = [0; 1_024];
@@ -283,7 +285,8 @@ impl Worker {
     }
 
     fn is_heard(&mut self) {
-        (self.heard, self.waited) = (now(), waited(&self.child));
+        self.heard = now();
+        self.waited = waited(&self.child);
     }
 }
 

@@ -4,7 +4,6 @@ use super::frame::Kind;
 use super::journal::{journaled, note_finished};
 use super::pipes::{Pipes, limit_memory};
 use super::protocol::{Answer, Brief, Greeting, Order, Progress, REPORT_EVERY};
-use crate::codec::{decode, encode};
 use crate::corpus;
 use crate::coverage::Opened;
 use crate::goals::Witness;
@@ -19,6 +18,7 @@ use misrule_host::exit::Error;
 use misrule_host::pulse;
 use misrule_host::session::Session;
 use misrule_report::Style;
+use misrule_search::codec::{decode, encode};
 use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Reaching, Snapshots};
 use misrule_world::Watch;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -55,8 +55,9 @@ impl Worker<'_> {
         snapshots: &mut Snapshots,
         supervisor: &mut dyn Supervision,
     ) -> Result<Answer, Error> {
-        let (brake, has_processes, left) =
-            (self.brake, self.campaign.target.processes, supervisor.time_left());
+        let brake = self.brake;
+        let has_processes = self.campaign.target.processes;
+        let left = supervisor.time_left();
         // Other targets are examined in whole executions, so that their reports never depend on the clock.
         brake.arm(match &order {
             Order::Run { job: Job::Task(_), .. } => Some(left),
@@ -234,7 +235,8 @@ impl Process<'_, '_> {
         match order {
             Order::FileJob { job, has_processes } => {
                 self.confine(has_processes)?;
-                let (mut opened, mut reported) = (self.opened.take(), Stopwatch::start());
+                let mut opened = self.opened.take();
+                let mut reported = Stopwatch::start();
                 let outcome = job.run(session, &mut opened, &mut || {
                     if reported.elapsed() >= REPORT_EVERY {
                         reported = Stopwatch::start();

@@ -9,7 +9,6 @@ mod shared;
 pub(crate) use shared::options_at;
 pub use shared::supervisors;
 
-use crate::codec::{decode, encode};
 use crate::coverage::Seeds;
 use crate::exchange::{self, Exchange, Put, Trouble};
 use crate::options::{Purpose, Start};
@@ -22,6 +21,7 @@ use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
+use misrule_search::codec::{decode, encode};
 use misrule_search::{Campaign, Checkpoint, Done, Place, Tasks, Work};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -79,7 +79,8 @@ fn name(work: Work) -> (String, String) {
 fn work(group: &str, name: &str) -> Option<Work> {
     match group.strip_prefix("results-") {
         Some(generation) => {
-            let (generation, shard) = (generation.parse().ok()?, name.parse().ok()?);
+            let generation = generation.parse().ok()?;
+            let shard = name.parse().ok()?;
             Some(Work::Task(Place { generation, shard }))
         }
         None => u64::from_str_radix(name, 16).ok().map(Work::Minimize),
@@ -299,7 +300,8 @@ impl Store {
         if self.exchanges.is_empty() {
             return false;
         }
-        let (value, mut differs) = (self.seal(group, name, value), false);
+        let value = self.seal(group, name, value);
+        let mut differs = false;
         log::debug!("keeps a value group={group:?} name={name:?} bytes={}", value.len());
         for exchange in &mut self.exchanges {
             match exchange.put(group, name, &value) {
@@ -337,7 +339,8 @@ impl Store {
         let is_due = |generation: &u32| *generation > 0 && generation.is_multiple_of(CHECKPOINT_EVERY);
         let Some(generation) = tasks.checkpoint_generation().filter(is_due) else { return };
         let Some(checkpoint) = self.exchanges.first().and_then(|_| tasks.checkpoint()) else { return };
-        let (group, name) = (fold(generation), generation.to_string());
+        let group = fold(generation);
+        let name = generation.to_string();
         let value = self.seal(&group, &name, &checkpoint);
         log::info!("keeps a checkpoint generation={generation} bytes={}", value.len());
         let keep = |exchange: &mut Box<dyn Exchange>| {

@@ -39,7 +39,8 @@ pub(super) fn hash(path: &Path) -> io::Result<u64> {
 /// The hash of each file of these commands, by its path as the command would name it.
 pub(super) fn files(session: &Session<'_>, commands: &[&str]) -> BTreeMap<String, u64> {
     let mut open: Vec<PathBuf> = commands.iter().flat_map(|command| named(session, command)).collect();
-    let (mut seen, mut hashes) = (BTreeSet::new(), BTreeMap::new());
+    let mut seen = BTreeSet::new();
+    let mut hashes = BTreeMap::new();
     while let Some(path) = open.pop().filter(|_| seen.len() < PATHS_MAX) {
         let Ok(real) = session.at(&path).canonicalize() else { continue };
         if !seen.insert(real.clone()) {
@@ -129,7 +130,8 @@ fn code_in(session: &Session<'_>, directory: &Path) -> Vec<PathBuf> {
 
 /// The code that a script names: by its stem if it lies beside the script, else by a path. Scripts of the system, which lie beside all its programs, are not read.
 fn mentioned(session: &Session<'_>, script: &Path) -> Vec<PathBuf> {
-    let (path, directory) = (session.at(script), script.parent().unwrap_or(Path::new("")));
+    let path = session.at(script);
+    let directory = script.parent().unwrap_or(Path::new(""));
     let is_small = path.metadata().is_ok_and(|found| found.len() <= SCRIPT_BYTES_MAX);
     let text = if is_small && !is_of_system(script) {
         fs::read_to_string(path).unwrap_or_default()

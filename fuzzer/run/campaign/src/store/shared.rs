@@ -130,7 +130,8 @@ impl Store {
     /// Tells the server how this supervisor stands, and how long the campaign has run.
     fn announce(&mut self, status: &Status) {
         self.join();
-        let (name, note) = (self.name.clone(), serde_json::json!(status).to_string());
+        let name = self.name.clone();
+        let note = serde_json::json!(status).to_string();
         self.on_server(|server| server.claim(&name, &note));
         let own = Duration::try_from_secs_f64(status.seconds).unwrap_or_default();
         let elapsed = own.max(self.elapsed()).as_millis().to_string();
@@ -180,8 +181,8 @@ impl Store {
                 }
             }
             if left() <= RETRY_AFTER || interrupt::requested() {
-                let (program, folder) =
-                    (saver.program.unwrap_or("misrule"), quoted(&saver.folder.shown.display().to_string()));
+                let program = saver.program.unwrap_or("misrule");
+                let folder = quoted(&saver.folder.shown.display().to_string());
                 return Some(format!(
                     "the server lacks the last results of this machine; upload them with `{program} fuzz --resume {folder} --join URL`"
                 ));

@@ -28,8 +28,64 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 
 /// The value at the start of `bytes`, and the bytes after it.
 pub fn take<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
-    let (value, length) = bincode::serde::decode_from_slice(bytes, config()).ok()?;
+    let (value, length) = bincode::serde::borrow_decode_from_slice(bytes, config()).ok()?;
     Some((value, &bytes[length..]))
+}
+
+/// A large value that travels with every task. Generic code is compiled into the crate that calls it, and the
+/// crates above this one are not optimized. So these values are encoded here, and the others see only bytes.
+pub(crate) trait Packed: Sized {
+    fn pack(&self) -> Vec<u8>;
+    fn unpack(bytes: &[u8]) -> Option<Self>;
+}
+
+/// Implements [`Packed`].
+macro_rules! impl_packed {
+    ($type:ty) => {
+        impl $crate::codec::Packed for $type {
+            #[inline(never)]
+            fn pack(&self) -> Vec<u8> {
+                $crate::codec::encode(self)
+            }
+
+            #[inline(never)]
+            fn unpack(bytes: &[u8]) -> Option<Self> {
+                $crate::codec::decode(bytes)
+            }
+        }
+    };
+}
+pub(crate) use impl_packed;
+
+/// For `#[serde(with = "packed")]` on a field that is [`Packed`].
+pub(crate) mod packed {
+    use super::Packed;
+    use serde::de::{Error, Visitor};
+    use serde::{Deserializer, Serializer};
+    use std::fmt;
+    use std::marker::PhantomData;
+
+    pub(crate) fn serialize<S: Serializer>(value: &impl Packed, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_bytes(&value.pack())
+    }
+
+    pub(crate) fn deserialize<'de, T: Packed, D: Deserializer<'de>>(from: D) -> Result<T, D::Error> {
+        from.deserialize_bytes(Unpack(PhantomData))
+    }
+
+    struct Unpack<T>(PhantomData<T>);
+
+    impl<T: Packed> Visitor<'_> for Unpack<T> {
+        type Value = T;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("the bytes of a value")
+        }
+
+        fn visit_bytes<E: Error>(self, bytes: &[u8]) -> Result<T, E> {
+            T::unpack(bytes).ok_or_else(|| E::custom("the value is damaged"))
+        }
+    }
 }
 
 #[cfg(test)]
