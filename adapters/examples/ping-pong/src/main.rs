@@ -1,7 +1,7 @@
 //! A complete target in one file: n1 sends numbered pings, n2 answers each with a pong, and n1 counts the rounds. It has a
 //! planted bug; look for `BUG`.
 
-use misrule::{Context, Node, Target, names};
+use misrule::{Actor, Context, Target, names};
 
 names! {
     enum Message { Ping(u32), Pong(u32) }
@@ -14,7 +14,7 @@ struct Peer {
     round: u32,
 }
 
-impl Node for Peer {
+impl Actor for Peer {
     type Message = Message;
     type Timer = Timer;
 

@@ -29,6 +29,7 @@ pub(crate) struct Turn {
     pub(crate) outbox: Vec<(NodeId, u32)>,
     /// Bit set of the node's timers that are set.
     pub(crate) timers: u32,
+    pub(crate) timer_names: Vec<&'static str>,
     /// Bit set of the node's local steps that are enabled.
     pub(crate) locals: u32,
     pub(crate) answers: Vec<(Call, Answer)>,
@@ -124,7 +125,12 @@ impl<M> Context<M> {
 
     /// A random number below the bound of draw `name`, an index into [`Vocabulary::draws`]. A choice can fix
     /// the number. Otherwise it follows from the schedule's seed.
+    ///
+    /// # Panics
+    /// If the vocabulary has no such draw.
+    #[track_caller]
     pub fn draw(&mut self, name: u8) -> u32 {
+        assert!(usize::from(name) < self.turn.draws.bounds.len(), "the vocabulary has no draw {name}");
         self.turn.draws.draw(self.turn.me, name)
     }
 }
@@ -136,6 +142,7 @@ impl Turn {
             nodes: vocabulary.nodes,
             outbox: Vec::new(),
             timers: 0,
+            timer_names: vocabulary.timers.clone(),
             locals: 0,
             answers: Vec::new(),
             armed: 0,

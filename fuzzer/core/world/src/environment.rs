@@ -9,7 +9,7 @@
 //! 3. [`Environment::end_choice`], then the checker, then [`Environment::review`].
 //!
 //! Rare cases reach the target's values through the traits below. A delivery, timer or local step calls none
-//! of them, unless it is traced or loses a message.
+//! of them, unless it is traced, an observer follows it, it loses a message or it passes a crash point.
 
 mod calls;
 mod check;

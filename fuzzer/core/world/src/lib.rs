@@ -2,7 +2,8 @@
 //! choice says so. This crate has all that an adapter needs, and it does no fuzzing and no I/O.
 //!
 //! An adapter implements [`System`] for the code under test and [`Checker`] for its properties, and combines
-//! them with [`target`]. The engine steps the result through the trait [`Run`], which hides their types.
+//! them with [`target`]. [`cluster`] and [`system`] are shorter ways.
+//! The engine steps the result through the trait [`Run`], which hides their types.
 
 mod bit_set;
 mod budget;
@@ -96,7 +97,7 @@ pub use schedule::{Comment, CommentPlace, Expectation, Header, STEPS_MAX, Schedu
 pub use settings::TOKIO_RULES;
 pub use settings::{Setting, SettingError, SettingKind, Settings};
 pub use setup::{Setup, SetupError};
-pub use simple::{Cluster, Kinds, Node, NodeView, TargetBuilder, Timers, cluster, system};
+pub use simple::{Actor, ActorView, Actors, Kinds, TargetBuilder, Timers, cluster, system};
 pub use storage::{
     Collateral, Completion, DiskPreset, Grid, Media, Namespace, PAGE, SECTOR, StorageContract, Survive,
     SyncFail, Tear, TearMode, WriteOrder,

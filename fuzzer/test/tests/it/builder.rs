@@ -4,7 +4,7 @@
 
 use misrule::world::bits;
 use misrule::{
-    Campaign, Checker, Choice, Cluster, Context, Kinds, Node, Report, Run, Seen, Target, TargetBuilder,
+    Actor, Actors, Campaign, Checker, Choice, Context, Kinds, Report, Run, Seen, Target, TargetBuilder,
     Violation, Watch, cluster, names,
 };
 
@@ -22,7 +22,7 @@ struct Counter {
     name: &'static str,
 }
 
-impl Node for Counter {
+impl Actor for Counter {
     type Message = Message;
     type Timer = Timer;
 
@@ -46,7 +46,7 @@ impl Node for Counter {
     }
 }
 
-fn counters() -> TargetBuilder<Cluster<Counter>> {
+fn counters() -> TargetBuilder<Actors<Counter>> {
     cluster("counters", 2)
 }
 
@@ -121,7 +121,7 @@ fn a_node_that_cannot_start_is_a_failure_and_no_invariant_sees_it() {
     #[derive(Clone, Debug)]
     struct Broken;
 
-    impl Node for Broken {
+    impl Actor for Broken {
         type Message = Message;
         type Timer = ();
 
@@ -144,12 +144,12 @@ fn a_node_that_cannot_start_is_a_failure_and_no_invariant_sees_it() {
 #[derive(Clone)]
 struct Steps(u32);
 
-impl Checker<Cluster<Counter>> for Steps {
-    fn reset(&mut self, _: &Seen<'_, Cluster<Counter>>, _: &mut Report) {
+impl Checker<Actors<Counter>> for Steps {
+    fn reset(&mut self, _: &Seen<'_, Actors<Counter>>, _: &mut Report) {
         self.0 = 0;
     }
 
-    fn after(&mut self, _: &Seen<'_, Cluster<Counter>>, report: &mut Report) {
+    fn after(&mut self, _: &Seen<'_, Actors<Counter>>, report: &mut Report) {
         self.0 += 1;
         if self.0 == 3 {
             report.violation = Some(Violation::new("steps", "two-steps", "a third step"));
@@ -180,4 +180,40 @@ fn a_name_that_a_schedule_cannot_carry_is_refused() {
         let add = move || drop(counters().invariant("taken", |_| true).invariant(name, |_| true));
         assert!(std::panic::catch_unwind(add).is_err(), "{name}");
     }
+    assert!(std::panic::catch_unwind(|| drop(cluster::<Counter>("two words", 2))).is_err());
+}
+
+/// Sends empty messages. The second one makes it use the wrong enum as a timer.
+#[derive(Clone, Debug)]
+struct Confused(u8);
+
+impl Actor for Confused {
+    type Message = ();
+    type Timer = ();
+
+    fn start(cx: &mut Context<()>) -> Self {
+        cx.send(0, ());
+        Self(0)
+    }
+
+    fn receive(&mut self, _: u8, (): (), cx: &mut Context<()>) {
+        self.0 += 1;
+        if self.0 == 2 {
+            cx.set(Timer::Count);
+        }
+    }
+}
+
+#[test]
+fn a_foreign_timer_is_blamed_on_its_caller_in_a_schedule_that_replays() {
+    let target = cluster::<Confused>("confused", 2).target();
+    let result = Campaign::new(target.clone()).seed(1).executions(50).run();
+    let failure = &result.failures()[0];
+    assert!(
+        failure.message.contains("tests/it/builder.rs") && failure.message.contains("`Count` is not"),
+        "{result}"
+    );
+    let replay = std::panic::AssertUnwindSafe(|| misrule::assert_passes(target, &failure.schedule));
+    let text = std::panic::catch_unwind(replay).unwrap_err().downcast::<String>().unwrap();
+    assert!(text.starts_with("no-panic"), "{text}");
 }

@@ -7,7 +7,7 @@ macro_rules! not_a_test {
 }
 
 not_a_test! {
-use misrule::{Campaign, Context, Node, cluster, names};
+use misrule::{Actor, Campaign, Context, cluster, names};
 
 names! { enum Message { Ask, VoteFor(u8) } enum Timer { Election } }
 
@@ -17,7 +17,7 @@ struct Voter {
     votes: u32,
 }
 
-impl Node for Voter {
+impl Actor for Voter {
     type Message = Message;
     type Timer = Timer;
 
@@ -75,7 +75,8 @@ fn it_fails_with_a_report_and_replays_the_failure_next_time() {
     let first = report();
     let tutorial = include_str!("../../../../docs/tutorial.md");
     let shown = tutorial.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
-    assert!(shown.starts_with("FAILED  one-leader") && first.contains(shown), "{first}");
+    assert!(shown.starts_with("FAILED  one-leader"), "{shown}");
+    assert!(shown.split("...\n").all(|part| first.contains(part)), "{first}");
     assert!(first.contains("saved      misrule-regressions/election/"), "{first}");
     let second = report();
     assert!(second.contains("FAILED  one-leader") && !second.contains("campaign   seed"), "{second}");

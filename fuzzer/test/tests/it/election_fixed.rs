@@ -1,6 +1,6 @@
 //! The election after the tutorial's fixes.
 
-use misrule::{Campaign, Context, Node, cluster, names};
+use misrule::{Actor, Campaign, Context, cluster, names};
 use std::collections::BTreeSet;
 
 names! { enum Message { Ask, VoteFor(u8) } enum Timer { Election } }
@@ -11,7 +11,7 @@ struct Voter {
     votes: BTreeSet<u8>,
 }
 
-impl Node for Voter {
+impl Actor for Voter {
     type Message = Message;
     type Timer = Timer;
 

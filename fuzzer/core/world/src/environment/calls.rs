@@ -30,6 +30,7 @@ impl Environment {
     }
 
     /// Prepares a node to handle an input. [`end_call`](Self::end_call) must follow.
+    #[inline]
     pub(crate) fn begin_handling(&mut self, node: NodeId, input: &Input<u32>, turn: &mut Turn) {
         debug_assert!(self.enabled.is_up(node), "only a running node gets an input");
         self.begin_call(node, turn);
@@ -55,6 +56,7 @@ impl Environment {
 
     /// Applies what a call did to the disk, timers and draws. If the node passed a crash point, returns what
     /// the crash keeps.
+    #[inline]
     pub(crate) fn end_call(
         &mut self,
         node: NodeId,

@@ -65,13 +65,26 @@ type Holds<S> = dyn Fn(&[<S as System>::View]) -> bool + Send + Sync;
 ///     .target();
 /// assert_eq!(target.properties[0].0, "count-bounded");
 /// ```
+///
+/// # Panics
+/// Unless `name` is one word.
+#[track_caller]
 pub fn system<S: System>(
     name: &'static str,
     make: impl Fn(&Setup) -> S + Send + Sync + 'static,
 ) -> TargetBuilder<S> {
+    assert_word(name);
     let parts =
         Parts { name, make: Box::new(make), invariants: Vec::new(), clone_node: None, controls: Vec::new() };
     TargetBuilder { parts, checker: () }
+}
+
+/// Schedules, flags and file names carry the names of targets and properties.
+#[track_caller]
+fn assert_word(name: &str) {
+    let is_plain = |sign: char| sign.is_ascii_alphanumeric() || sign == '-' || sign == '_';
+    let is_word = name.starts_with(|sign: char| sign.is_ascii_alphanumeric()) && name.chars().all(is_plain);
+    assert!(is_word, "`{name}` is not one word of letters, digits, `-` and `_`, such as `one-leader`");
 }
 
 /// A target in the making, from [`system`] or [`cluster`](crate::cluster).
@@ -91,6 +104,7 @@ struct Parts<S: System> {
 
 impl<S: System> TargetBuilder<S> {
     /// Adds a checker, for a property that needs memory or more than the nodes' states. Snapshots clone it.
+    /// If it counts over all executions in [`Checker::tally`], it needs its own `save` and `load`.
     pub fn checker<C: Checker<S> + Clone + Send + Sync>(self, checker: C) -> TargetBuilder<S, C> {
         TargetBuilder { parts: self.parts, checker }
     }
@@ -101,17 +115,14 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
     /// has crashed keeps its last state until it restarts.
     ///
     /// # Panics
-    /// Unless `name` is one word of letters, digits, `-` and `_`, and new. Files and flags have to carry it.
+    /// Unless `name` is one word of letters, digits, `-` and `_`, and new.
     #[track_caller]
     pub fn invariant(
         mut self,
         name: &'static str,
         holds: impl Fn(&[S::View]) -> bool + Send + Sync + 'static,
     ) -> Self {
-        let is_plain = |sign: char| sign.is_ascii_alphanumeric() || sign == '-' || sign == '_';
-        let is_word =
-            name.starts_with(|sign: char| sign.is_ascii_alphanumeric()) && name.chars().all(is_plain);
-        assert!(is_word, "the name of an invariant is one word, such as `one-leader`, not `{name}`");
+        assert_word(name);
         let is_new = self.parts.invariants.iter().all(|(known, _)| *known != name);
         assert!(is_new, "two invariants have the name `{name}`");
         self.parts.invariants.push((name, Arc::new(holds)));

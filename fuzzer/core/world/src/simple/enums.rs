@@ -44,7 +44,7 @@ pub trait Timers: Kinds + Copy + 'static {
 }
 
 impl Kinds for () {
-    const NAMES: &[&str] = &[];
+    const NAMES: &[&str] = &["Message"];
 
     fn number(&self) -> u8 {
         0
@@ -115,25 +115,43 @@ macro_rules! names {
 impl Vocabulary {
     /// The vocabulary of `nodes` nodes that send `M` and set the timers `T`.
     pub fn of<M: Kinds, T: Timers>(nodes: NodeId) -> Self {
-        Self { nodes, kinds: M::NAMES.to_vec(), timers: T::NAMES.to_vec(), ..Self::default() }
+        // `()` is one kind of message, but no timer.
+        let timers = T::NAMES[..T::ALL.len()].to_vec();
+        Self { nodes, kinds: M::NAMES.to_vec(), timers, ..Self::default() }
     }
-}
-
-/// The number of a timer. An enum that cannot be one does not compile.
-fn number_of<T: Timers>(timer: T) -> u8 {
-    const { assert!(!T::NAMES.is_empty() && T::NAMES.len() <= TIMERS_MAX, "a node has 1 to 32 timers") };
-    timer.number()
 }
 
 impl<M> Context<M> {
     /// Sets a timer, like [`set_timer`](Self::set_timer). It fires once, at a step that the schedule picks.
+    ///
+    /// # Panics
+    /// If the value is of another enum than the system's timers.
+    #[track_caller]
     pub fn set(&mut self, timer: impl Timers) {
-        self.set_timer(number_of(timer));
+        self.set_timer(self.number_of(timer));
     }
 
     /// Cancels a timer, like [`cancel_timer`](Self::cancel_timer).
+    ///
+    /// # Panics
+    /// If the value is of another enum than the system's timers.
+    #[track_caller]
     pub fn cancel(&mut self, timer: impl Timers) {
-        self.cancel_timer(number_of(timer));
+        self.cancel_timer(self.number_of(timer));
+    }
+
+    #[track_caller]
+    fn number_of<T: Timers>(&self, timer: T) -> u8 {
+        const { assert!(!T::ALL.is_empty() && T::ALL.len() <= TIMERS_MAX, "a node has 1 to 32 timers") };
+        let number = timer.number();
+        let name = T::NAMES[usize::from(number)];
+        // An enum of messages without fields has the trait too, and its number would set some timer.
+        let timers = &self.turn.timer_names;
+        assert!(
+            timers.get(usize::from(number)) == Some(&name),
+            "`{name}` is not one of the timers {timers:?}"
+        );
+        number
     }
 }
 

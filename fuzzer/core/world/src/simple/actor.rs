@@ -16,8 +16,8 @@ use std::ops::Deref;
 /// One node of a protocol: it reacts to messages and timers. [`cluster`] makes a target of it.
 ///
 /// misrule clones the node after each of its steps, for invariants and reports. Implement [`System`] instead if the node cannot
-/// be cloned, or if you need clients, settings or a model.
-pub trait Node: Clone + Debug + 'static {
+/// be cloned, or if you need clients, settings, random draws, local steps or a model.
+pub trait Actor: Clone + Debug + 'static {
     /// What nodes send: an enum from [`names!`](crate::names!).
     type Message: Kinds + Clone + Debug;
     /// The node's timers: an enum from [`names!`](crate::names!), or `()` for none.
@@ -47,47 +47,48 @@ pub trait Node: Clone + Debug + 'static {
     }
 }
 
-/// Starts a target of `nodes` nodes of the type `N`. Add invariants, then call [`target`](TargetBuilder::target).
+/// Starts a target of `nodes` nodes of the type `A`. Add invariants, then call [`target`](TargetBuilder::target).
 ///
-/// Nodes have the numbers `0..nodes` in code; reports call them `n1`, `n2` and so on. They may crash and restart, and the
-/// network delays messages. [`Target::contract`](crate::Target::contract) also lets it lose, duplicate and reorder them.
+/// Nodes have the numbers `0..nodes` in code; reports call them `n1`, `n2` and so on. They may crash and
+/// restart. The network delays messages, and loses those sent across a partition or onto a full link.
+/// [`Target::contract`](crate::Target::contract) allows more faults, or fewer.
 ///
 /// # Panics
-/// Unless there are 1 to 64 nodes.
+/// Unless there are 1 to 64 nodes, and `name` is one word.
 #[track_caller]
-pub fn cluster<N: Node>(name: &'static str, nodes: NodeId) -> TargetBuilder<Cluster<N>> {
+pub fn cluster<A: Actor>(name: &'static str, nodes: NodeId) -> TargetBuilder<Actors<A>> {
     assert!((1..=64).contains(&nodes), "a cluster has 1 to 64 nodes, not {nodes}");
-    let vocabulary = Vocabulary::of::<N::Message, N::Timer>(nodes);
-    system(name, move |_| Cluster { vocabulary: vocabulary.clone(), node: PhantomData })
+    let vocabulary = Vocabulary::of::<A::Message, A::Timer>(nodes);
+    system(name, move |_| Actors { vocabulary: vocabulary.clone(), node: PhantomData })
         .controls(Control::Disk)
 }
 
 /// The [`System`] that [`cluster`] makes.
 #[derive(Debug)]
-pub struct Cluster<N> {
+pub struct Actors<A> {
     vocabulary: Vocabulary,
-    node: PhantomData<N>,
+    node: PhantomData<A>,
 }
 
-/// A copy of a [`Node`] after its last step. It dereferences to the node.
+/// A copy of a [`Actor`] after its last step. It dereferences to the node.
 #[derive(Clone, Debug)]
-pub struct NodeView<N>(Option<N>);
+pub struct ActorView<A>(Option<A>);
 
-impl<N> Default for NodeView<N> {
+impl<A> Default for ActorView<A> {
     fn default() -> Self {
         Self(None)
     }
 }
 
-impl<N> Deref for NodeView<N> {
-    type Target = N;
+impl<A> Deref for ActorView<A> {
+    type Target = A;
 
-    fn deref(&self) -> &N {
+    fn deref(&self) -> &A {
         self.0.as_ref().expect("checkers run only after every node has started")
     }
 }
 
-impl<N: Node> Fields for NodeView<N> {
+impl<A: Actor> Fields for ActorView<A> {
     fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         if let Some(node) = &self.0 {
             node.show(visit);
@@ -95,36 +96,37 @@ impl<N: Node> Fields for NodeView<N> {
     }
 }
 
-impl<N: Node> System for Cluster<N> {
-    type Node = N;
-    type Message = N::Message;
-    type View = NodeView<N>;
+impl<A: Actor> System for Actors<A> {
+    type Node = A;
+    type Message = A::Message;
+    type View = ActorView<A>;
 
     fn vocabulary(&self) -> &Vocabulary {
         &self.vocabulary
     }
 
-    fn boot(&self, cx: &mut Context<N::Message>) -> Result<N, BootError> {
-        Ok(N::start(cx))
+    fn boot(&self, cx: &mut Context<A::Message>) -> Result<A, BootError> {
+        Ok(A::start(cx))
     }
 
-    fn handle(&self, node: &mut N, input: Input<N::Message>, cx: &mut Context<N::Message>) {
+    fn handle(&self, node: &mut A, input: Input<A::Message>, cx: &mut Context<A::Message>) {
         if let Input::Message { from, message } = input {
             node.receive(from, message, cx);
         } else {
-            let timer = input.timer().expect("a node sets only timers of its type `Timer`");
+            let timer =
+                input.timer().expect("an `Actor` has no local steps, and sets timers only with `set`");
             node.timeout(timer, cx);
         }
     }
 
-    fn view(&self, node: &N, out: &mut NodeView<N>) {
+    fn view(&self, node: &A, out: &mut ActorView<A>) {
         match &mut out.0 {
             Some(copy) => copy.clone_from(node),
             None => out.0 = Some(node.clone()),
         }
     }
 
-    fn kind(&self, message: &N::Message) -> u8 {
+    fn kind(&self, message: &A::Message) -> u8 {
         message.number()
     }
 }
