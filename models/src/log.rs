@@ -85,7 +85,8 @@ impl<E: Copy + Eq + Into<u64>> Log<E> {
 
     /// The number of entries with which both logs begin.
     pub fn common(&self, other: &Self) -> u32 {
-        let (mut low, mut high) = (0, self.len().min(other.len()));
+        let mut low = 0;
+        let mut high = self.len().min(other.len());
         if self.prefix_hash(high) == other.prefix_hash(high) {
             return high;
         }

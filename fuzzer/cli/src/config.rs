@@ -277,11 +277,14 @@ fn print<'a>(
     matches: &ArgMatches,
     origin: impl Fn(&Arg) -> String,
 ) -> Result<(), Error> {
-    let (mut object, mut rows, mut unset) = (Map::new(), Vec::new(), Vec::new());
+    let mut object = Map::new();
+    let mut rows = Vec::new();
+    let mut unset = Vec::new();
     for arg in flags.filter(|arg| !NOT_KEYS.contains(&key(arg))) {
         let values = matches.get_raw(arg.get_id().as_str()).into_iter().flatten();
         let mut values = values.map(|value| typed(arg, &value.to_string_lossy()));
-        let (name, from) = (key(arg), origin(arg));
+        let name = key(arg);
+        let from = origin(arg);
         let value = if is_list(arg) { values.collect() } else { values.next().unwrap_or_default() };
         match &value {
             Value::Null => unset.push(name),

@@ -72,7 +72,8 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
     let name = std::env::args_os().next();
     let name = name.as_ref().and_then(|program| Path::new(program).file_stem());
     let name = name.map_or_else(|| "misrule".to_owned(), |name| name.to_string_lossy().into_owned());
-    let (mut out, mut err) = (Quiet(io::stdout()), Quiet(io::stderr()));
+    let mut out = Quiet(io::stdout());
+    let mut err = Quiet(io::stderr());
     let mut session = Session {
         targets,
         out: Screen(&mut out),

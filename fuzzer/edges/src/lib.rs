@@ -38,7 +38,8 @@ pub fn count() -> usize {
 /// Names the edges that have run since the last call, each once and in order, by number from 0; then none has run.
 pub fn take(each: &mut dyn FnMut(usize)) {
     const WORD: usize = size_of::<u64>();
-    let (first, count) = (FIRST.load(Ordering::Relaxed), count());
+    let first = FIRST.load(Ordering::Relaxed);
+    let count = count();
     let mut at = 0;
     while at < count {
         if at + WORD <= count {

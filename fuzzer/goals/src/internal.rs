@@ -65,7 +65,8 @@ pub const fn is_name(name: &str) -> bool {
 
 /// A hash of a name that is the same in every build: 64-bit FNV-1a.
 pub const fn id(name: &str) -> u64 {
-    let (mut hash, mut rest) = (0xcbf2_9ce4_8422_2325_u64, name.as_bytes());
+    let mut hash = 0xcbf2_9ce4_8422_2325_u64;
+    let mut rest = name.as_bytes();
     while let [byte, tail @ ..] = rest {
         hash = (hash ^ *byte as u64).wrapping_mul(0x0100_0000_01b3);
         rest = tail;

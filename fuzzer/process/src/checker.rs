@@ -174,7 +174,8 @@ fn oldest_in_flight(seen: &Seen<'_, Nodes>) -> Option<Duration> {
 impl Checker<Nodes> for Promises {
     fn reset(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         self.listener.reset();
-        (self.undecided.has_this_one, self.unwatched.has_this_one) = (false, false);
+        self.undecided.has_this_one = false;
+        self.unwatched.has_this_one = false;
         self.look(seen, report);
     }
 
@@ -186,7 +187,8 @@ impl Checker<Nodes> for Promises {
         }
         play.has_crashed |= matches!(seen.choice, Choice::Crash { .. });
         if let Choice::Recover { .. } = seen.choice {
-            (play.recovery, play.is_congested) = (Some(Duration::ZERO), false);
+            play.recovery = Some(Duration::ZERO);
+            play.is_congested = false;
             self.director = RefCell::new(Some(Director::new(&play, self.entry.converges)));
         }
         drop(play);
@@ -203,7 +205,8 @@ impl Checker<Nodes> for Promises {
     }
 
     fn tally(&self) -> Tally {
-        let (play, mut undecided) = (self.play.borrow(), self.listener.undecided());
+        let play = self.play.borrow();
+        let mut undecided = self.listener.undecided();
         undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
         let mut tally = Tally { undecided, repeats: play.repeated.counts, ..Tally::default() };
         play.counts.add_to(self.entry, &mut tally);

@@ -18,7 +18,8 @@ pub(crate) struct Reader {
 impl Reader {
     /// Tells the world what the new part of the log says. Without a specification, views and events are ordinary lines.
     pub(crate) fn read(&mut self, log: &[u8], node: &str, names: &Names) -> Result<(), Fault> {
-        let (mut result, is_followed) = (Ok(()), observe::is_followed());
+        let mut result = Ok(());
+        let is_followed = observe::is_followed();
         self.lines.read(log, |line| match is_followed.then(|| Shown::parse(line)).flatten() {
             Some(Ok(Shown { view, event })) => {
                 if let Some(view) = view {

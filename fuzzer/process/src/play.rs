@@ -66,7 +66,8 @@ pub(crate) struct Open {
 impl Open {
     /// `c1 gets no reply to "read" from n2`
     pub(crate) fn unanswered(&self) -> String {
-        let (client, node) = (self.asked.client + 1, self.asked.names.name(self.asked.node));
+        let client = self.asked.client + 1;
+        let node = self.asked.names.name(self.asked.node);
         format!("c{client} gets no reply to {} from {node}", self.request["type"])
     }
 }
@@ -99,7 +100,8 @@ impl Play {
 
     /// A new execution.
     pub(crate) fn reset(&mut self, entry: &Entry, settings: &Settings, clock: Clock) {
-        let (repeated, mut counts) = (std::mem::take(&mut self.repeated), std::mem::take(&mut self.counts));
+        let repeated = std::mem::take(&mut self.repeated);
+        let mut counts = std::mem::take(&mut self.counts);
         counts.reset();
         *self = Self { clock, repeated, counts, ..Self::new(entry, settings) };
     }
@@ -148,12 +150,14 @@ impl Play {
 
     /// What the client learns from a reply. After an error that leaves the outcome open, that is nothing.
     pub(crate) fn hear(&mut self, open: &Open, reply: &Value) -> Option<Answer> {
-        let (asked, kind) = (open.asked, open.request["type"].as_str().unwrap_or_default());
+        let asked = open.asked;
+        let kind = open.request["type"].as_str().unwrap_or_default();
         let class = Reply::of(kind, reply);
         let is_error = matches!(class, Reply::Definite(_) | Reply::Indefinite);
         self.refusing = self.refusing & !(1 << asked.node) | u32::from(is_error) << asked.node;
         if self.is_total && is_error {
-            let (client, node) = (asked.client + 1, asked.names.name(asked.node));
+            let client = asked.client + 1;
+            let node = asked.names.name(asked.node);
             self.unavailable(format!("{node} answers {kind:?} of c{client} with {}", shown(reply)));
         }
         let heard = match class {

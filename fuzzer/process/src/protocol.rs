@@ -57,7 +57,8 @@ impl Directory {
 
     /// A line for a node. `id` numbers the messages, as in Maelstrom.
     pub(crate) fn line(self, id: u64, from: Address, to: NodeId, body: &str) -> String {
-        let (from, to) = (self.name(from), self.names.name(to));
+        let from = self.name(from);
+        let to = self.names.name(to);
         format!("{{\"id\":{id},\"src\":\"{from}\",\"dest\":\"{to}\",\"body\":{body}}}\n")
     }
 
@@ -94,7 +95,8 @@ impl Directory {
 
     /// Why there is no receiver of that name, and what may help.
     pub(crate) fn explain_unknown(self, name: &str) -> String {
-        let (first, last) = (self.names.name(0), self.names.name(self.nodes - 1));
+        let first = self.names.name(0);
+        let last = self.names.name(self.nodes - 1);
         let all = if self.nodes == 1 {
             format!("the only node is {first}")
         } else {

@@ -30,7 +30,8 @@ pub(crate) struct Repeated {
 impl Repeated {
     /// A node was given a line and said something.
     pub(crate) fn note(&mut self, situation: &mut Situation, given: impl Hash, said: &[u8]) {
-        let (given, said) = (mix(situation.0 ^ hash(given)), hash(said));
+        let given = mix(situation.0 ^ hash(given));
+        let said = hash(said);
         situation.0 = mix(given ^ said);
         if let Some(known) = self.said.get(&given) {
             self.counts.steps += 1;

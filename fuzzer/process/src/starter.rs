@@ -54,8 +54,9 @@ impl Starter {
             let _ = self.guard.set(Guard::start()?);
         }
         let guard = self.guard.get().ok_or_else(|| io::Error::other("no folder for nodes"))?;
-        let (mut names, mut next, clocks) =
-            (self.names.borrow_mut(), self.next.borrow_mut(), self.clocks.borrow());
+        let mut names = self.names.borrow_mut();
+        let mut next = self.next.borrow_mut();
+        let clocks = self.clocks.borrow();
         let start = |name: &str, clock| Process::start(&self.program, guard, name, clock, &self.slice);
         if let Some(name) = names.get(&node).filter(|_| again) {
             return start(name, &clocks.0);

@@ -111,7 +111,8 @@ impl Drop for Number {
 fn in_turn<F: Future>(task: F) -> impl Future<Output = F::Output> {
     let number = host::with(|process| process.turns.add().map(Number));
     async move {
-        let (number, mut task) = (number.flatten(), pin!(task));
+        let number = number.flatten();
+        let mut task = pin!(task);
         poll_fn(|cx| {
             let may_run = |number: &Number| host::with(|process| process.turns.may_run(number.0, cx.waker()));
             if number.as_ref().and_then(may_run) == Some(false) {

@@ -59,7 +59,8 @@ pub(super) fn each_pair<V: Replicas + ?Sized>(
             }
             let right = view.replica(b);
             let logs = view.logs(a, b) as u64;
-            let (left, right) = ((a, &left), (b, &right));
+            let left = (a, &left);
+            let right = (b, &right);
             let code = code(left, right, logs).min(code(right, left, logs));
             out.push(Key { lens: 0, facet: 0, code });
         }

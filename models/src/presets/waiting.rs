@@ -52,10 +52,12 @@ pub struct Waiting;
 impl<V: Inbox + ?Sized> Lens<V> for Waiting {
     fn keys(&self, view: &V, touched: u64, out: &mut Vec<Key>) {
         for to in (0..view.count()).filter(|to| touched & (1 << to) != 0) {
-            let (mut first, mut last) = (u64::MAX, 0);
+            let mut first = u64::MAX;
+            let mut last = 0;
             view.waiting(to, &mut |message| {
                 let code = 1 + u64::from(message.kind) * 2 + u64::from(message.newer);
-                (first, last) = (first.min(code), last.max(code));
+                first = first.min(code);
+                last = last.max(code);
             });
             let replica = view.replica(to);
             let mut key = KeyWriter::default();

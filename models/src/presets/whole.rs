@@ -45,8 +45,10 @@ impl Detail {
         more: impl Fn(NodeId) -> u64,
         hasher: &mut StableHasher,
     ) {
-        let (mut led, mut terms) = (Newest::default(), Newest::default());
-        let (mut longest, mut best) = (0, ((0, 0), 0));
+        let mut led = Newest::default();
+        let mut terms = Newest::default();
+        let mut longest = 0;
+        let mut best = ((0, 0), 0);
         for at in 0..view.count() {
             let it = view.replica(at);
             led.add(it.log_term);

@@ -77,12 +77,15 @@ impl Configuration {
             }
             ChangeKind::Leave => {
                 new.learners |= new.learners_next;
-                (new.outgoing, new.learners_next, new.leaves_itself) = (0, 0, false);
+                new.outgoing = 0;
+                new.learners_next = 0;
+                new.leaves_itself = false;
                 return Some(new);
             }
             ChangeKind::Simple => {}
             ChangeKind::Enter { leaves_itself } => {
-                (new.outgoing, new.leaves_itself) = (self.voters, leaves_itself);
+                new.outgoing = self.voters;
+                new.leaves_itself = leaves_itself;
             }
         }
         let touched = change.voters | change.learners | change.removed;

@@ -24,7 +24,8 @@ impl Raft {
         if envelope.from >= self.nodes {
             return Err("there is no such node");
         }
-        let (from, to) = (state.node(envelope.from), state.node(envelope.to));
+        let from = state.node(envelope.from);
+        let to = state.node(envelope.to);
         match envelope.message {
             // A later term says nothing of the vote in this one.
             Message::VoteReply { term, granted: true }
@@ -195,7 +196,8 @@ impl Raft {
                 if !is_stale && learned > node.commit && learned <= node.length() {
                     commit(state, me, learned);
                 }
-                let (term, read) = (state.node(me).term, if is_stale { 0 } else { read });
+                let term = state.node(me).term;
+                let read = if is_stale { 0 } else { read };
                 state.asked_for = Some((me, envelope.from, term, read)).filter(|_| self.is_open());
                 Message::HeartbeatReply { term, read }
             }

@@ -10,7 +10,8 @@ impl Replicas for State {
     }
 
     fn replica(&self, node: NodeId) -> Replica {
-        let (me, node) = (node, self.node(node));
+        let me = node;
+        let node = self.node(node);
         // Who does not vote, or in a joint configuration, has another role.
         let votes = node.configuration.has_voter(me) && !node.configuration.is_joint();
         Replica {
@@ -34,7 +35,8 @@ impl Replicas for State {
     }
 
     fn logs(&self, a: NodeId, b: NodeId) -> LogRelation {
-        let (a, b) = (self.node(a), self.node(b));
+        let a = self.node(a);
+        let b = self.node(b);
         a.log.relation(&b.log, a.commit.max(b.commit))
     }
 }

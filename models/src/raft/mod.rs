@@ -26,33 +26,26 @@
 //!
 //! | switch | on | off |
 //! | --- | --- | --- |
-//! | [`empty_entry`](Rules::empty_entry) | a new leader appends an entry of value 0 (thesis, section 6.4) |
-//! it appends nothing | | [`batch`](Rules::batch) | an `Append` carries up to this many entries | one | |
-//! [`heartbeats`](Rules::heartbeats) | an idle leader sends `Heartbeat` with the commit index, capped at what
-//! the follower has | it sends an empty `Append` | | [`hints`](Rules::hints) | the rejection of an `Append`
-//! says where to retry (section 5.3) | the leader goes back by one | | [`pre_vote`](Rules::pre_vote) | a node
-//! asks whether it would win before it starts a term (thesis, section 9.6) | it does not | |
-//! [`late_pre_votes`](Rules::late_pre_votes) | a pre-vote for a term that has since begun counts for the next
-//! one; this is safe | it does not count | | [`check_quorum`](Rules::check_quorum) | a leader may step down
-//! (thesis, section 6.2) | it leads until it sees a newer term | | [`transfer`](Rules::transfer) | a leader
-//! may hand over to a node that has its whole log (thesis, section 3.10) | it may not | |
-//! [`snapshots`](Rules::snapshots) | a leader may send a snapshot of committed entries (section 7) | it sends
-//! only entries | | [`learns_commit`](Rules::learns_commit) | any message may tell a node which of its
-//! entries are committed | only its leader's | | [`owned_terms`](Rules::owned_terms) | each term belongs to
-//! one node, which starts only its own terms | a node starts the next term | |
-//! [`cuts_refused`](Rules::cuts_refused) | a node that rejects an `Append` truncates its log at the conflict
-//! | it waits for new entries | | [`leads_again`](Rules::leads_again) | a leader still leads after a restart,
-//! in the same term | it restarts as a follower | | [`commit_kept`](Rules::commit_kept) | the commit index is
-//! on disk, where it may lag | it restarts at 0 | | [`commit_unsynced`](Rules::commit_unsynced) | a node may
-//! restart with any earlier commit index | at least that of the last sync | |
-//! [`membership`](Rules::membership) | changes of one voter (thesis, section 4.1), or also joint ones (paper,
-//! section 6) | all nodes always vote | | [`whole_configurations`](Rules::whole_configurations) | an entry
-//! holds the whole configuration, which shares a set of voters with the previous one | it holds the change |
-//! | [`applied_configuration`](Rules::applied_configuration) | a node uses the last configuration that it
-//! applied ([`Action::Reconfigure`]) | the last one in its log | | [`reads`](Rules::reads) | reads bypass the
-//! log, confirmed by a quorum (thesis, section 6.4) or a lease (6.4.1) | there are no reads | |
-//! [`late_flush`](Rules::late_flush) | in an open network, a node continues while messages wait for its disk;
-//! the model checks each when it is created | the disk backs a message in the step that sends it |
+//! | [`empty_entry`](Rules::empty_entry) | a new leader appends an entry of value 0 (thesis, section 6.4) | it appends nothing |
+//! | [`batch`](Rules::batch) | an `Append` carries up to this many entries | one |
+//! | [`heartbeats`](Rules::heartbeats) | an idle leader sends `Heartbeat` with the commit index, capped at what the follower has | it sends an empty `Append` |
+//! | [`hints`](Rules::hints) | the rejection of an `Append` says where to retry (section 5.3) | the leader goes back by one |
+//! | [`pre_vote`](Rules::pre_vote) | a node asks whether it would win before it starts a term (thesis, section 9.6) | it does not |
+//! | [`late_pre_votes`](Rules::late_pre_votes) | a pre-vote for a term that has since begun counts for the next one; this is safe | it does not count |
+//! | [`check_quorum`](Rules::check_quorum) | a leader may step down (thesis, section 6.2) | it leads until it sees a newer term |
+//! | [`transfer`](Rules::transfer) | a leader may hand over to a node that has its whole log (thesis, section 3.10) | it may not |
+//! | [`snapshots`](Rules::snapshots) | a leader may send a snapshot of committed entries (section 7) | it sends only entries |
+//! | [`learns_commit`](Rules::learns_commit) | any message may tell a node which of its entries are committed | only its leader's |
+//! | [`owned_terms`](Rules::owned_terms) | each term belongs to one node, which starts only its own terms | a node starts the next term |
+//! | [`cuts_refused`](Rules::cuts_refused) | a node that rejects an `Append` truncates its log at the conflict | it waits for new entries |
+//! | [`leads_again`](Rules::leads_again) | a leader still leads after a restart, in the same term | it restarts as a follower |
+//! | [`commit_kept`](Rules::commit_kept) | the commit index is on disk, where it may lag | it restarts at 0 |
+//! | [`commit_unsynced`](Rules::commit_unsynced) | a node may restart with any earlier commit index | at least that of the last sync |
+//! | [`membership`](Rules::membership) | changes of one voter (thesis, section 4.1), or also joint ones (paper, section 6) | all nodes always vote |
+//! | [`whole_configurations`](Rules::whole_configurations) | an entry holds the whole configuration, which shares a set of voters with the previous one | it holds the change |
+//! | [`applied_configuration`](Rules::applied_configuration) | a node uses the last configuration that it applied ([`Action::Reconfigure`]) | the last one in its log |
+//! | [`reads`](Rules::reads) | reads bypass the log, confirmed by a quorum (thesis, section 6.4) or a lease (6.4.1) | there are no reads |
+//! | [`late_flush`](Rules::late_flush) | in an open network, a node continues while messages wait for its disk; the model checks each when it is created | the disk backs a message in the step that sends it |
 //!
 //! # Membership changes
 //!
@@ -85,7 +78,7 @@
 //!
 //! # How the model is tested
 //!
-//! `models/tests/raft_naive/` is a second version for Stateright, written from the paper and the thesis
+//! `models/tests/it/raft_naive/` is a second version for Stateright, written from the paper and the thesis
 //! alone. Both have the same numbers of states and transitions within small bounds, also with reads and
 //! single-server changes. Those bounds are too small for a conflicting suffix, so a scripted test covers
 //! Figure 8. The other switches have no independent count.
@@ -448,7 +441,8 @@ const fn joined<const N: usize>(lists: [&[&'static str]; 4]) -> [&'static str; N
         let mut from = 0;
         while from < lists[list].len() {
             out[at] = lists[list][from];
-            (at, from) = (at + 1, from + 1);
+            at = at + 1;
+            from = from + 1;
         }
         list += 1;
     }

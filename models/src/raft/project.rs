@@ -59,11 +59,14 @@ impl State {
         self.marks.resynced |= 1 << node;
         let ours = self.node_mut(node);
         ours.enter(seen.term, seen.vote);
-        (ours.up, ours.role) = (seen.up, seen.role);
+        ours.up = seen.up;
+        ours.role = seen.role;
         ours.log.assign(log);
         ours.drop_waiting();
         let disk = &mut ours.disk;
-        (disk.term, disk.vote, disk.commit) = (seen.term, seen.vote, seen.commit);
+        disk.term = seen.term;
+        disk.vote = seen.vote;
+        disk.commit = seen.commit;
         disk.led = if seen.role == Role::Leader { seen.term } else { 0 };
         disk.log.follow(&ours.log);
         let reached = seen.commit.min(ours.log.len());

@@ -148,7 +148,9 @@ impl NodeState {
     /// Enters a term.
     pub(super) fn enter(&mut self, term: u32, vote: Option<NodeId>) {
         self.follow();
-        (self.term, self.vote, self.verified) = (term, vote, 0);
+        self.term = term;
+        self.vote = vote;
+        self.verified = 0;
     }
 
     /// Forgets what waits for the disk.
@@ -167,21 +169,31 @@ impl Clone for NodeState {
     }
     /// Uses the memory that is there.
     fn clone_from(&mut self, source: &Self) {
-        (self.up, self.role, self.term, self.vote) = (source.up, source.role, source.term, source.vote);
+        self.up = source.up;
+        self.role = source.role;
+        self.term = source.term;
+        self.vote = source.vote;
         self.log.clone_from(&source.log);
-        (self.commit, self.votes, self.verified, self.told) =
-            (source.commit, source.votes, source.verified, source.told);
+        self.commit = source.commit;
+        self.votes = source.votes;
+        self.verified = source.verified;
+        self.told = source.told;
         self.next.clone_from(&source.next);
         self.matched.clone_from(&source.matched);
-        let (disk, from) = (&mut self.disk, &source.disk);
-        (disk.term, disk.vote, disk.commit, disk.led) = (from.term, from.vote, from.commit, from.led);
+        let disk = &mut self.disk;
+        let from = &source.disk;
+        disk.term = from.term;
+        disk.vote = from.vote;
+        disk.commit = from.commit;
+        disk.led = from.led;
         disk.configured = from.configured;
         disk.log.clone_from(&from.log);
         self.pending.clone_from(&source.pending);
         self.held.clone_from(&source.held);
         self.freed = source.freed;
         self.reads.clone_from(&source.reads);
-        (self.configuration, self.configured) = (source.configuration, source.configured);
+        self.configuration = source.configuration;
+        self.configured = source.configured;
     }
 }
 
@@ -312,13 +324,17 @@ impl Clone for State {
     fn clone_from(&mut self, source: &Self) {
         self.nodes.clone_from(&source.nodes);
         self.messages.clone_from(&source.messages);
-        (self.proposed, self.reads, self.faults) = (source.proposed, source.reads, source.faults);
+        self.proposed = source.proposed;
+        self.reads = source.reads;
+        self.faults = source.faults;
         self.elected.clone_from(&source.elected);
         self.committed.clone_from(&source.committed);
         self.committed_by.clone_from(&source.committed_by);
         self.committed_in = source.committed_in;
-        (self.marks, self.delivered) = (source.marks, source.delivered);
-        (self.promised, self.asked_for) = (source.promised, source.asked_for);
+        self.marks = source.marks;
+        self.delivered = source.delivered;
+        self.promised = source.promised;
+        self.asked_for = source.asked_for;
     }
 }
 

@@ -41,12 +41,14 @@ impl Raft {
         if state.node(me).up == matches!(action, Action::Restart { .. }) {
             return Err("the node is down, or up already");
         }
-        let (mut delivered, log) = (None, state.node(me).log.digest());
+        let mut delivered = None;
+        let log = state.node(me).log.digest();
         match action {
             Action::Deliver(envelope) | Action::Hear(envelope) => {
                 self.arrives(state, action, envelope)?;
                 let before = Before::of(state.node(me));
-                (state.promised, state.asked_for) = (None, None);
+                state.promised = None;
+                state.asked_for = None;
                 if matches!(action, Action::Deliver(_)) {
                     self.deliver(state, envelope);
                 } else {
@@ -231,7 +233,8 @@ impl Raft {
         if !self.is_sent(node, peer) {
             return Err("the peer is no member");
         }
-        let (term, to) = (node.term, usize::from(peer));
+        let term = node.term;
+        let to = usize::from(peer);
         let message = match action {
             Action::Heartbeat { .. } if self.beats(node) => {
                 let commit = if self.rules.heartbeats { node.commit.min(node.matched[to]) } else { 0 };

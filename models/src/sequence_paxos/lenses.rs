@@ -27,7 +27,8 @@ impl Replicas for State {
     }
 
     fn logs(&self, a: NodeId, b: NodeId) -> LogRelation {
-        let (a, b) = (self.node(a), self.node(b));
+        let a = self.node(a);
+        let b = self.node(b);
         a.log.relation(&b.log, a.decided.max(b.decided))
     }
 }

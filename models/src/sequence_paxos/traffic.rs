@@ -102,7 +102,8 @@ impl Traffic {
                 let mut place = 0;
                 for (at, link) in links.iter().enumerate() {
                     for message in link {
-                        let (from, to) = ((at / nodes) as NodeId, (at % nodes) as NodeId);
+                        let from = (at / nodes) as NodeId;
+                        let to = (at % nodes) as NodeId;
                         visit(place, &Envelope { from, to, message: message.clone() });
                         place += 1;
                     }

@@ -47,7 +47,7 @@ fn a_timeout_adds_transitions_and_no_states() {
     assert!(plain.transitions < timeout.transitions);
 }
 
-/// Counted a second time, by other code, in `tests/two_phase_commit_naive.rs`.
+/// Counted a second time, by other code, in `tests/it/two_phase_commit_naive.rs`.
 #[test]
 fn counts_with_faults() {
     for (size, states, transitions) in

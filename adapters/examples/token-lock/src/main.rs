@@ -82,7 +82,8 @@ impl Model for Turns {
         match *action {
             Action::Acquire(node) if node == state.turn => state.holds[node] = true,
             Action::Release(node) if state.holds[node] => {
-                (state.holds[node], state.turn) = (false, (node + 1) % self.0);
+                state.holds[node] = false;
+                state.turn = (node + 1) % self.0;
             }
             Action::Acquire(_) => return Step::Refused(Refusal("out of turn")),
             Action::Release(_) => return Step::Refused(Refusal("not the holder")),
@@ -139,7 +140,9 @@ impl Mapping<Ring> for Changes {
 
 pub(crate) fn token_lock() -> Target {
     target("token-lock", |setup| {
-        let (nodes, kinds, timers) = (setup.settings.integer("nodes") as u8, vec!["Token"], vec!["release"]);
+        let nodes = setup.settings.integer("nodes") as u8;
+        let kinds = vec!["Token"];
+        let timers = vec!["release"];
         Ok((Ring(Vocabulary { nodes, kinds, timers, ..Vocabulary::default() }), ()))
     })
     .version("0.1.0")

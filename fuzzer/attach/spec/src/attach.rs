@@ -37,7 +37,8 @@ pub fn attach(target: &Target, sources: &Sources, options: &Options) -> Result<T
     let views: Vec<&str> = views.collect();
     follower(&spec, views.iter().copied(), false)?;
 
-    let (sources, table) = (sources.clone(), options.table);
+    let sources = sources.clone();
+    let table = options.table;
     let mut target = target.observed(move |setup| match open(&sources, setup, table) {
         Ok(observer) => Ok(Box::new(observer)),
         Err(error) => Err(SetupError(error.to_string())),

@@ -125,7 +125,8 @@ impl Writer<'_> {
 
     /// The states, the rule that leads to each, and the specification that walks through them.
     fn steps(&self) -> String {
-        let (variables, last) = (self.spec.variables(), self.behavior.len());
+        let variables = self.spec.variables();
+        let last = self.behavior.len();
         let mut text = "\\* The variables that change in each state. The first state has all.\n".to_owned();
         text += "MisruleChanges == <<\n";
         for (at, stage) in self.behavior.iter().enumerate() {
@@ -183,7 +184,8 @@ impl Writer<'_> {
     }
 
     fn claims(&self) -> (Vec<Claim>, Vec<String>) {
-        let (mut claims, mut assumptions) = (Vec::new(), Vec::new());
+        let mut claims = Vec::new();
+        let mut assumptions = Vec::new();
         match &self.formula.init {
             Some(init) => claims.push(Claim {
                 name: "MisruleStarts",

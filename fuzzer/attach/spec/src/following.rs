@@ -87,8 +87,8 @@ impl Observer for SpecObserver {
         if self.position.has_stopped {
             return Ok(());
         }
-        let (record, before) =
-            (self.records.of(Head::of(step), step.events, step.values), self.position.follower.work());
+        let record = self.records.of(Head::of(step), step.events, step.values);
+        let before = self.position.follower.work();
         let result = if before > WORK_MAX {
             Err(Stop::Inconclusive("following the execution takes too much work".to_owned()))
         } else {

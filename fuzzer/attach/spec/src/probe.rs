@@ -60,7 +60,8 @@ impl Probe {
 
     /// Executes a schedule, with its tail.
     pub fn record(&mut self, seed: u64, schedule: &Schedule) -> Recording {
-        let (mut execution, mut tail) = (Execution::default(), TailChooser::of(schedule));
+        let mut execution = Execution::default();
+        let mut tail = TailChooser::of(schedule);
         execute(
             &mut *self.run,
             Mode { seed, watch: SPEC, misfit: Misfit::Skip },
@@ -71,7 +72,8 @@ impl Probe {
             &mut execution,
         );
         self.records.jump();
-        let (mut steps, mut lost) = (Vec::new(), None);
+        let mut steps = Vec::new();
+        let mut lost = None;
         for noted in self.noted.try_iter() {
             match noted {
                 _ if lost.is_some() => {}

@@ -78,7 +78,8 @@ impl Records {
             _ => every_field || spec.mentions(name),
         };
         let (fields, names): (Vec<_>, Vec<_>) = FIELDS.into_iter().filter(is_read).unzip();
-        let (shape, event) = (spec.shape(&names), spec.shape(&["name", "args"]));
+        let shape = spec.shape(&names);
+        let event = spec.shape(&["name", "args"]);
         Self {
             fields,
             shape,

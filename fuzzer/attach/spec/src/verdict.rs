@@ -31,7 +31,8 @@ pub fn violation(stop: &Stop) -> Option<Violation> {
 pub(crate) fn in_step(stop: &Stop, step: &Step<'_>, record: &Value) -> Option<Violation> {
     let violation = violation(stop)?;
     let what = format!("{}, {} {}", step.numbering.name(step.node), step.kind.word(), step.name);
-    let (what, text) = (what.trim_end(), &violation.message);
+    let what = what.trim_end();
+    let text = &violation.message;
     let message = match stop {
         Stop::Refused(_) => format!("{what}: {text}"),
         Stop::Error(_) => {

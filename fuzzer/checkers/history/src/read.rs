@@ -179,7 +179,8 @@ fn event(history: &mut History, line: &Line<'_>) -> Result<(), ReadError> {
     let process: u64 = line.needed("process", "the client, a whole number from 0")?;
     let Name(kind) = line.needed("type", "`invoke`, `ok`, `fail` or `info`")?;
     let Name(function) = line.needed("f", "the operation's name")?;
-    let (key, value) = (line.value("key")?, line.value("value")?);
+    let key = line.value("key")?;
+    let value = line.value("value")?;
     let error: Option<Json> = line.get("error", "why it failed")?;
     let at = |name: &str, text: String| ReadError {
         line: line.number,

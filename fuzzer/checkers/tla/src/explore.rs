@@ -134,9 +134,10 @@ impl<'a> Search<'a> {
         if spec.variables().is_empty() && spec.behavior().is_err() {
             return Ok(Explored { complete: true, ..self.found });
         }
-        let (next, deadlock) =
-            (&spec.behavior()?.1, limits.deadlock && spec.config().check_deadlock != Some(false));
-        let (mut successor, mut stopped) = (0, false);
+        let next = &spec.behavior()?.1;
+        let deadlock = limits.deadlock && spec.config().check_deadlock != Some(false);
+        let mut successor = 0;
+        let mut stopped = false;
         spec.each_initial(|state| {
             successor += 1;
             let machine = Machine::new(&spec.program, MUCH_WORK);
@@ -144,20 +145,26 @@ impl<'a> Search<'a> {
             Ok(stopped)
         })?;
         self.found.initial = self.origins.len() as u64;
-        let (mut parent, mut next_level) = (0, 0);
+        let mut parent = 0;
+        let mut next_level = 0;
         while !stopped && let Some(state) = self.queue.pop_front() {
             if parent as usize == next_level {
-                (self.found.depth, next_level) = (self.found.depth + 1, self.origins.len());
+                self.found.depth += 1;
+                next_level = self.origins.len();
             }
             self.remember(&state)?;
-            let (from, machine, mut successor) = (Path::at(state), Machine::new(&spec.program, MUCH_WORK), 0);
+            let from = Path::at(state);
+            let machine = Machine::new(&spec.program, MUCH_WORK);
+            let mut successor = 0;
             stopped = machine.at(&from).act(next, None, &mut |step| {
                 successor += 1;
-                let (to, allowed) = (step.path(next)?, all_hold(step, &self.action_constraints)?);
+                let to = step.path(next)?;
+                let allowed = all_hold(step, &self.action_constraints)?;
                 self.visit(&machine, &to, Origin { parent: Some(parent), successor }, allowed)
             })?;
             if successor == 0 && deadlock {
-                (self.broken, stopped) = (Some((Broken::Deadlock, self.origins[parent as usize])), true);
+                self.broken = Some((Broken::Deadlock, self.origins[parent as usize]));
+                stopped = true;
             }
             parent += 1;
         }
@@ -252,7 +259,8 @@ impl<'a> Search<'a> {
     fn behavior(&self, last: Origin) -> Fallible<Vec<Stage>> {
         let mut origins: Vec<_> =
             std::iter::successors(Some(last), |origin| Some(self.origins[origin.parent? as usize])).collect();
-        let (spec, mut stages) = (self.spec, Vec::new());
+        let spec = self.spec;
+        let mut stages = Vec::new();
         let mut left = origins.pop().map_or(0, |first| first.successor);
         spec.each_initial(|state| {
             left -= 1;
@@ -260,7 +268,8 @@ impl<'a> Search<'a> {
             Ok(left == 0)
         })?;
         while let Some((Origin { successor: mut left, .. }, before)) = origins.pop().zip(stages.last()) {
-            let (from, next) = (Path::at(Rc::clone(&before.state)), &spec.behavior()?.1);
+            let from = Path::at(Rc::clone(&before.state));
+            let next = &spec.behavior()?.1;
             let mut machine = Machine::new(&spec.program, MUCH_WORK);
             machine.records = true;
             machine.at(&from).act(next, None, &mut |step| {

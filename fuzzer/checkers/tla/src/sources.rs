@@ -56,7 +56,8 @@ impl Sources {
         let file = &self.files[span.file as usize];
         let before = &file.text[..span.start as usize];
         let last = before.rsplit('\n').next().unwrap_or_default();
-        let (line, column) = (before.matches('\n').count() + 1, last.chars().count() + 1);
+        let line = before.matches('\n').count() + 1;
+        let column = last.chars().count() + 1;
         Place { file: file.name.clone(), line: line as u32, column: column as u32 }
     }
 

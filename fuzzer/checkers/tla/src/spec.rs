@@ -60,7 +60,8 @@ fn behavior(resolved: &mut Resolved, config: &Config) -> Fallible<Option<(Node, 
     match (&config.specification, &config.init, &config.next) {
         (None, None, None) => Ok(None),
         (Some(name), None, None) => {
-            let (survey, formula) = (Survey::new(program), named(name)?);
+            let survey = Survey::new(program);
+            let formula = named(name)?;
             match decompose(program, &survey, formula, name.span) {
                 // Such a model only evaluates its assumptions.
                 Err(_) if program.variables.is_empty() => Ok(None),
@@ -272,8 +273,9 @@ impl Spec {
     /// # Errors
     /// The next-state relation cannot be evaluated, or the configuration has none.
     pub fn successors(&self, state: &State) -> Result<Vec<State>, Error> {
-        let (from, machine, mut states) =
-            (Path::at(Rc::clone(state)), Machine::new(&self.program, MUCH_WORK), Vec::new());
+        let from = Path::at(Rc::clone(state));
+        let machine = Machine::new(&self.program, MUCH_WORK);
+        let mut states = Vec::new();
         let result = self.behavior().and_then(|(_, next)| {
             machine.at(&from).act(next, None, &mut |step| {
                 states.push(step.next_state(next)?);
@@ -302,7 +304,8 @@ impl Spec {
 
     /// Calls `each` for the initial states, until it returns true.
     pub(crate) fn each_initial(&self, mut each: impl FnMut(State) -> Fallible<bool>) -> Fallible<()> {
-        let (init, nothing) = (&self.behavior()?.0, Path::at(Rc::new([])));
+        let init = &self.behavior()?.0;
+        let nothing = Path::at(Rc::new([]));
         let machine = Machine::new(&self.program, MUCH_WORK);
         machine.before(&nothing).act(init, None, &mut |start| each(start.next_state(init)?)).map(drop)
     }

@@ -38,7 +38,8 @@ impl Symmetry {
         };
         let moved = generators.iter().filter_map(Value::pairs).flatten();
         let identity = Value::function(moved.map(|(key, _)| (key.clone(), key)));
-        let (mut group, mut used) = (BTreeSet::from([identity.clone()]), Vec::new());
+        let mut group = BTreeSet::from([identity.clone()]);
+        let mut used = Vec::new();
         let after = |first: &Value, second: &Value| {
             Value::function(
                 first.pairs().into_iter().flatten().map(|(key, value)| (key, value.permuted(second))),

@@ -110,7 +110,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let audited = execute(session, arguments.quiet, &mut runs, options, &mut keep)?;
     let mut failures = Vec::new();
     for (at, row) in audited.rows.iter().enumerate() {
-        let (saver, run) = (saver(&setups[row.contract]), &mut *runs[row.contract]);
+        let saver = saver(&setups[row.contract]);
+        let run = &mut *runs[row.contract];
         let mut saved = examine(&saver, session, arguments.quiet, run, at + 1, &row.violation, &row.choices)?;
         saved.finish(&folder, row.executions.iter().sum())?;
         failures.push(saved.record.json());
@@ -163,7 +164,9 @@ fn execute(
     keep: &mut dyn FnMut(usize, &AuditRow) -> Result<(), Error>,
 ) -> Result<Audit, Error> {
     let stopwatch = Stopwatch::start();
-    let (mut next, mut trouble, mut kept) = (LINE_EVERY, None, 0);
+    let mut next = LINE_EVERY;
+    let mut trouble = None;
+    let mut kept = 0;
     let audited = audit(runs, options, &mut |so_far| {
         while let (None, Some(row)) = (&trouble, so_far.rows.get(kept)) {
             trouble = keep(kept, row).err();
@@ -171,7 +174,8 @@ fn execute(
         }
         if !quiet && stopwatch.elapsed() >= next {
             next = stopwatch.elapsed() + LINE_EVERY;
-            let (done, all) = (grouped(so_far.executions), grouped(options.executions));
+            let done = grouped(so_far.executions);
+            let all = grouped(options.executions);
             let found = so_far.rows.len();
             let told = writeln!(session.err, "{done} of {all} schedules, {found} failures");
             trouble = trouble.take().or(told.map_err(Error::from).err());

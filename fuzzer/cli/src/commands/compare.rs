@@ -90,7 +90,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     writeln!(session.out)?;
     session.out.styled(&compare(&a.steps, &b.steps, session.style))?;
-    let (path_a, path_b) = (word(&a.path), word(&b.path));
+    let path_a = word(&a.path);
+    let path_b = word(&b.path);
     writeln!(
         session.out,
         "\na={path_a} b={path_b} steps_same={same} verdict_a={} verdict_b={}",

@@ -63,7 +63,8 @@ struct Flags {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let (Command::Coverage(flags) | Command::Minimize(flags)) = &arguments.command;
-    let (watch, limits) = (Stopwatch::start(), flags.workers.limits());
+    let watch = Stopwatch::start();
+    let limits = flags.workers.limits();
     let minimizes = matches!(arguments.command, Command::Minimize(_));
     let _lock = minimizes.then(|| survey::lock(session, &flags.directory)).transpose()?;
     let survey = Survey::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
@@ -91,7 +92,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             writeln!(session.out, "before     {}\nafter      {}\n", size_words(*before), size_words(*after))?;
         }
         let ((points, lost), failing) = (totals(&survey), survey.failing.len());
-        let (schedules, unused) = (schedules(&survey, minimized.as_ref()), survey.unused.len());
+        let schedules = schedules(&survey, minimized.as_ref());
+        let unused = survey.unused.len();
         writeln!(
             session.out,
             "schedules={schedules} points={points} lost={lost} unused={unused} failing={failing} seconds={seconds:.1}"
@@ -149,7 +151,8 @@ fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
         ),
     ];
     for (lens, reached, recorded) in &reach.lenses {
-        let (lost, recorded) = (number(lost_of(reach, lens)), number(*recorded));
+        let lost = number(lost_of(reach, lens));
+        let recorded = number(*recorded);
         rows.push((
             "points",
             format!("{lens} {}; {lost} of {recorded} recorded ones are lost", number(*reached)),

@@ -129,7 +129,8 @@ fn explore(
 ) -> Result<CrashReport, Error> {
     let seed = loaded.file.header.seed;
     let stopwatch = Stopwatch::start();
-    let (mut next, quiet) = (LINE_EVERY, arguments.quiet);
+    let mut next = LINE_EVERY;
+    let quiet = arguments.quiet;
     let mut trouble = None;
     let workload = &loaded.file.schedule.choices;
     let result = crash_states(&mut *loaded.run, seed, workload, options, &mut |counts| {
@@ -167,7 +168,8 @@ fn save(
     folder: &Folder,
     explored: &CrashReport,
 ) -> Result<Vec<Value>, Error> {
-    let (seed, program) = (loaded.file.header.seed, session.name.clone());
+    let seed = loaded.file.header.seed;
+    let program = session.name.clone();
     let saver = Saver {
         target: &loaded.attached,
         spec: loaded.spec.as_ref(),
@@ -181,7 +183,9 @@ fn save(
     explored.broken.iter().try_for_each(|broken| evaluated(saver.spec, &broken.violation))?;
     let mut failures = Vec::new();
     for (at, broken) in explored.broken.iter().enumerate() {
-        let (run, violation, choices) = (&mut *loaded.run, &broken.violation, &broken.choices);
+        let run = &mut *loaded.run;
+        let violation = &broken.violation;
+        let choices = &broken.choices;
         let mut saved = examine(&saver, session, quiet, run, at + 1, violation, choices)?;
         saved.finish(folder, broken.states)?;
         failures.push(saved.record.json());

@@ -128,7 +128,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     if let Some(out) = &arguments.out {
         folder::write(&session.at(out), &text)?;
     }
-    let (out, steps) = (arguments.out.as_ref().map(|out| out.display().to_string()), checked.replay.steps());
+    let out = arguments.out.as_ref().map(|out| out.display().to_string());
+    let steps = checked.replay.steps();
     if arguments.json {
         let object = json!({
             "file": loaded.path,
@@ -140,7 +141,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         });
         write_json(session, &object)?;
     } else if let Some(out) = out {
-        let (file, out) = (word(&loaded.path), word(&out));
+        let file = word(&loaded.path);
+        let out = word(&out);
         writeln!(session.out, "file={file} out={out} steps={steps} verdict={}", checked.verdict)?;
     } else {
         // Nothing else, so that another program can read it.

@@ -74,7 +74,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
             session.name
         )?;
         let value = |key: &str| word(object[key].as_str().unwrap_or_default());
-        let (file, property, fingerprint) = (value("file"), value("property"), value("fingerprint"));
+        let file = value("file");
+        let property = value("property");
+        let fingerprint = value("fingerprint");
         writeln!(session.out, "file={file} property={property} fingerprint={fingerprint}")?;
     }
     Ok(crate::exit::OK)

@@ -108,7 +108,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 }
 
 fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome, Vec<String>), Error> {
-    let (shown, bytes) = (path.display().to_string(), read(session, path)?);
+    let shown = path.display().to_string();
+    let bytes = read(session, path)?;
     let (_, body) = utf8(&bytes).and_then(parse_header).map_err(|error| Error::parse(&shown, &error))?;
     if body.format() >= FORMAT {
         return Ok((Outcome::Current, Vec::new()));
@@ -133,7 +134,8 @@ fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
     if !is_converted && (loaded.origin.trace_hash.is_none() || loaded.ends_process()) {
         return Ok(());
     }
-    let (name, version) = (loaded.target.name, &loaded.file.header.version);
+    let name = loaded.target.name;
+    let version = &loaded.file.header.version;
     if *version != loaded.target.version {
         return Err(format!("written for {name} {version}; migrate it with a build of that version"));
     }

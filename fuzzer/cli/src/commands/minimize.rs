@@ -148,7 +148,9 @@ fn text(loaded: &Loaded<'_>, as_found: &Settings, choices: &[Choice], trace_hash
 
 /// Ends the command after a signal, even if a step hangs.
 fn watchdog(arguments: &Arguments, session: &Session<'_>, interim: &Path, file: &str) -> Option<Watchdog> {
-    let (path, interim, file) = (session.at(interim), interim.display().to_string(), file.to_owned());
+    let path = session.at(interim);
+    let interim = interim.display().to_string();
+    let file = file.to_owned();
     Watchdog::start(session, None, arguments.json, move || {
         (format!("the best schedule so far is {}", if path.exists() { interim } else { file }), INTERRUPTED)
     })
@@ -164,7 +166,8 @@ fn shorten(
     Replay { choices, trace, .. }: Replay,
     keep: &dyn Fn(&[Choice]) -> Result<(), Error>,
 ) -> Failure {
-    let (stopwatch, mut can_write) = (Stopwatch::start(), true);
+    let stopwatch = Stopwatch::start();
+    let mut can_write = true;
     let mut minimizing = Minimizing::new(&violation, choices.len(), arguments.quiet);
     let mut goes_on = |attempts: &Attempts<'_>| {
         if let Some(better) = minimizing.tell(session, attempts) {
@@ -194,13 +197,16 @@ fn ends_process(
     loaded: &mut Loaded<'_>,
     out: &Path,
 ) -> Result<u8, Error> {
-    let (before, stopwatch) = (loaded.file.schedule.choices.len(), Stopwatch::start());
+    let before = loaded.file.schedule.choices.len();
+    let stopwatch = Stopwatch::start();
     let in_time = || arguments.time.is_none_or(|limit| stopwatch.elapsed() < limit);
     let Some(minimized) = fatal::minimize(session, loaded, out, &in_time)? else {
         let file = loaded.path.clone();
         return no_violation(arguments, session, &file, before as u32);
     };
-    let (steps, executions, minimal) = (minimized.choices.len(), minimized.executions, minimized.minimal);
+    let steps = minimized.choices.len();
+    let executions = minimized.executions;
+    let minimal = minimized.minimal;
     if out == Path::new(&loaded.path) {
         failures::shorten_record(session, loaded, &minimized)?;
     }

@@ -96,7 +96,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
 }
 
 fn list(json: bool, session: &mut Session<'_>) -> Result<u8, Error> {
-    let (models, of_targets) = (registry::models(), chosen::of_targets(session));
+    let models = registry::models();
+    let of_targets = chosen::of_targets(session);
     if json {
         let one = |entry: &dyn Entry| {
             let about = entry.about();
@@ -196,7 +197,8 @@ fn as_json(found: &Exploration<String>) -> Value {
 
 fn in_words(model: &Chosen, found: &Exploration<String>, session: &mut Session<'_>) -> Result<(), Error> {
     for property in &found.properties {
-        let (kind, verdict) = (property.kind.name(), property.verdict.name());
+        let kind = property.kind.name();
+        let verdict = property.verdict.name();
         writeln!(session.out, "{kind:<9} {:<32} {verdict}", property.name)?;
         if property.kind == Kind::Always && property.verdict == Verdict::Violated {
             for (at, action) in property.path.iter().enumerate() {

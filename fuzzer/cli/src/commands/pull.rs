@@ -24,7 +24,8 @@ pub(super) struct Arguments {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let (start, audience) = (fuzz::start(arguments.out.clone()), fuzz::audience(arguments.json));
+    let start = fuzz::start(arguments.out.clone());
+    let audience = fuzz::audience(arguments.json);
     let finished = misrule_campaign::pull(session, &arguments.url, start, audience)?;
     fuzz::print(session, &finished)
 }

@@ -60,7 +60,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let files = schedules_below(session, std::slice::from_ref(&arguments.folder))?;
     let spec = arguments.spec.read(session)?;
     let watch = Stopwatch::start();
-    let (limits, update) = (arguments.workers.limits(), arguments.update);
+    let limits = arguments.workers.limits();
+    let update = arguments.update;
     let mut tested = replay_all(session, &files, limits, update && !arguments.repair, spec.as_ref())?;
     if arguments.repair && tested.len() == files.len() {
         repair_all(session, &files, &mut tested, limits, Repairing { time: arguments.time, update })?;

@@ -263,7 +263,9 @@ fn last_line(loaded: &Loaded<'_>, checked: &Checked) -> String {
 
 fn recovery_json(recovered: Recovered, numbering: Numbering) -> Value {
     let core: Vec<u16> = Core(recovered.core).nodes().map(|node| numbering.number(node)).collect();
-    let (end, rounds, steps) = (recovered.end.word(), recovered.rounds, recovered.steps);
+    let end = recovered.end.word();
+    let rounds = recovered.rounds;
+    let steps = recovered.steps;
     json!({ "core": core, "end": end, "rounds": rounds, "steps": steps })
 }
 

@@ -238,7 +238,7 @@ impl Drawer {
             ChoiceKind::Disk => draw_disk::outcome(enabled, rng),
             ChoiceKind::Jump => {
                 let node = rng.bit_of(enabled.up)?;
-                // The shift makes short jumps about as likely as long ones.
+                // The shift favors short jumps.
                 let distance = rng.below(enabled.contract.clock.jumps);
                 let shift = rng.below(4);
                 let ticks = 1 + (distance >> shift).cast_signed();

@@ -241,8 +241,8 @@ impl Driver<'_> {
                 self.set(node, timer);
             }
         }
-        // A node that has halted, for example after a disk error, needs an operator to restart it. That loses
-        // no data.
+        // A node that has halted, for example after a disk error, needs an operator to restart it. That
+        // keeps all that the contract lets a crash keep.
         let stopped = self.standing()?.stopped;
         for node in Core(stopped).nodes() {
             self.step(Choice::Crash { node, keep: Keep::ALL })?;

@@ -97,7 +97,8 @@ impl Node {
             if self.has_spoken {
                 return Ok(());
             }
-            let (clock, deadline) = (nodes.play.borrow().clock.clone(), self.started + START_MAX);
+            let clock = nodes.play.borrow().clock.clone();
+            let deadline = self.started + START_MAX;
             let due = self.process.borrow_mut().due();
             match due {
                 Some(due) if due <= deadline && clock.now() <= deadline => {

@@ -46,7 +46,8 @@ impl Exchanges {
 
     /// The oldest message of that step.
     pub(super) fn take(&mut self, step: u8) -> Option<Arrival> {
-        let (service, first) = (usize::from(step / 2), self.0[usize::from(step)].pop_front()?);
+        let service = usize::from(step / 2);
+        let first = self.0[usize::from(step)].pop_front()?;
         Some(if step.is_multiple_of(2) {
             Arrival::Request { service, request: first }
         } else {

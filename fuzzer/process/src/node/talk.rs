@@ -29,7 +29,8 @@ impl Node {
             Input::Local(step) => self.exchange(step, |cx| cx.draw(0), cx, nodes),
             Input::Request { operation, argument, call, .. } => {
                 let Some(call) = call else { return Ok(()) };
-                let (client, names) = (call.client(), nodes.directory.names);
+                let client = call.client();
+                let names = nodes.directory.names;
                 let asked = Asked { call: call.number(), client, node: cx.me(), operation, argument, names };
                 let mut play = nodes.play.borrow_mut();
                 let Some(body) = play.ask(asked, self.greetings.is_empty()) else {
@@ -122,10 +123,8 @@ impl Node {
             Ok(Address::Client(client)) => self.reply(client, &body, cx, nodes),
             Ok(Address::Starter) => return self.answers_greeting(&body, cx, nodes),
             Err(name) => {
-                let (me, kind) = (
-                    nodes.directory.names.name(cx.me()),
-                    nodes.vocabulary.kind_name(kind()).unwrap_or("message"),
-                );
+                let me = nodes.directory.names.name(cx.me());
+                let kind = nodes.vocabulary.kind_name(kind()).unwrap_or("message");
                 let text = format!("{me} sent {kind} to {}", nodes.directory.explain_unknown(&name));
                 let violation = Violation::new("unknown-receiver", "receiver-exists", text);
                 nodes

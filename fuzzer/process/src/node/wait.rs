@@ -46,7 +46,8 @@ impl Node {
         // Real time is slow to pass.
         let is_slow = all.iter().any(|process| process.borrow().needs_real_time());
         let latest = if is_slow { begun + play.pace.wait } else { Duration::MAX };
-        let (mut cost, mut idle_until) = (0, None);
+        let mut cost = 0;
+        let mut idle_until = None;
         let most = if begun > play.stirred + CALM.0 { CALM.1 } else { TIMERS_MAX };
         while cost < most && self.process.borrow().news().is_none() {
             let oldest = oldest(play);

@@ -148,7 +148,8 @@ impl Process {
         if self.is_starting || computed.saturating_sub(*used.slice.get_or_insert(computed)) < used.allowed {
             return Ok(false);
         }
-        (used.slice, used.has_spun) = (Some(computed), true);
+        used.slice = Some(computed);
+        used.has_spun = true;
         let Some(traced) = &self.traced else { return Ok(!has_input) };
         self.threads.awake().for_each(|thread| traced.park(thread));
         Ok(false)

@@ -164,7 +164,8 @@ impl Thread {
         // `17 (name) S …`: the state is the third field, the number of threads the twentieth.
         let Some(stat) = read(&self.stat, buffer) else { return Seen::Changed };
         let mut fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
-        let (state, threads) = (fields.next(), fields.nth(16).and_then(|field| field.parse().ok()));
+        let state = fields.next();
+        let threads = fields.nth(16).and_then(|field| field.parse().ok());
         match state {
             Some("Z" | "X") => Seen::Ended,
             _ if threads != Some(self.siblings) => Seen::Changed,

@@ -68,7 +68,8 @@ impl Process {
 
     /// Sleeps in real time, and counts that on the clock. Output ends it early.
     fn sleep(&mut self, longest: Duration, ends_if_it_runs: bool) -> Result<(), Fault> {
-        let (begun, before) = (now(), self.clock.now());
+        let begun = now();
+        let before = self.clock.now();
         while begun.elapsed() < longest && !cancel::requested() {
             if self.read()? || ends_if_it_runs && !self.is_still() {
                 break;

@@ -87,7 +87,8 @@ struct Request<'a> {
 impl<'a> Request<'a> {
     /// The reply where the key has this value, and what is written there.
     fn meet(&self, current: Option<&Value>) -> (Value, Option<&'a Value>) {
-        let (body, from) = (self.body, &self.body["from"]);
+        let body = self.body;
+        let from = &self.body["from"];
         let creates = !matches!(body["create_if_not_exists"], Value::Null | Value::Bool(false));
         let error = |code: u8, text: &str| (json!({ "type": "error", "code": code, "text": text }), None);
         match (body["type"].as_str(), current) {

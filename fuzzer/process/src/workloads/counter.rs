@@ -50,11 +50,13 @@ impl Sums {
         let mut sums = Self { least: 0, is_sum: vec![true] };
         for (delta, count) in deltas {
             // Bundles of 1, 2, 4, ... and the rest make up every count.
-            let (mut left, mut bundle) = (*count, 1);
+            let mut left = *count;
+            let mut bundle = 1;
             while left > 0 {
                 let taken = bundle.min(left);
                 sums.may_add(delta * taken.cast_signed() as i64);
-                (left, bundle) = (left - taken, 2 * bundle);
+                left -= taken;
+                bundle *= 2;
             }
         }
         sums

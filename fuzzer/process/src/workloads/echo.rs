@@ -30,7 +30,8 @@ impl Workload for Echo {
     }
 
     fn hear(&mut self, asked: Asked, reply: &Value) -> Result<Answer, Violation> {
-        let (sent, heard) = (said(asked), field(asked, reply, "echo", Some)?);
+        let sent = said(asked);
+        let heard = field(asked, reply, "echo", Some)?;
         if sent == *heard {
             return Ok(Answer::Nothing);
         }

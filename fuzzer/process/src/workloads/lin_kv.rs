@@ -63,7 +63,8 @@ impl Workload for LinKv {
                 number.map(Answer::Number).ok_or_else(|| malformed(asked, reply, "a number that was written"))
             }
             (CAS, _) if must_fail(asked) => {
-                let (node, key) = (asked.node_name(), Keyed::of(asked.argument).key);
+                let node = asked.node_name();
+                let key = Keyed::of(asked.argument).key;
                 Err(broken(
                     COMPARES.0,
                     format!("{node} replied cas_ok to a cas of key {key} from 0, which nobody wrote"),

@@ -45,7 +45,8 @@ impl Workload for UniqueIds {
         match self.makers.insert(id.to_string(), asked.node) {
             Some(_) if is_rounded(&id) => self.is_undecided = true,
             Some(first) => {
-                let (first, second) = (asked.names.name(first), asked.node_name());
+                let first = asked.names.name(first);
+                let second = asked.node_name();
                 return Err(broken(
                     "ids-are-unique",
                     format!("{first} and then {second} made the identifier {id}"),

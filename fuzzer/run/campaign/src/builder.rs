@@ -226,7 +226,8 @@ impl Campaign {
         if !self.options.has_budget() {
             self.options.steps = Some(STEPS);
         }
-        let (mut out, mut err) = (io::sink(), io::sink());
+        let mut out = io::sink();
+        let mut err = io::sink();
         let mut session = Session::silent(slice::from_ref(&self.target), &mut out, &mut err);
         let mut temporary = None;
         if self.options.start == Start::New {

@@ -23,7 +23,8 @@ pub fn minimize(
 ) -> Result<Option<Minimized>, Error> {
     let Some(pool) = Pool::new(session, 1, Limits::default(), None) else { return Ok(None) };
     interrupt::install();
-    let (directory, vocabulary) = (tempfile::tempdir()?, loaded.run.about().vocabulary.clone());
+    let directory = tempfile::tempdir()?;
+    let vocabulary = loaded.run.about().vocabulary.clone();
     let goes_on = || in_time() && !interrupt::requested();
     let wanted = loaded.wanted().unwrap_or_default().to_owned();
     let lines = loaded.spec.as_ref().map(Spec::lines);
@@ -35,7 +36,8 @@ pub fn minimize(
     let spec = loaded.spec.clone();
     let mut worker =
         Attempter { pool, wanted, spec, journal: &directory.path().join("journal"), goes_on: &goes_on };
-    let (file, error) = (&loaded.file, Cell::new(None));
+    let file = &loaded.file;
+    let error = Cell::new(None);
     let keep = |choices: &[Choice]| write(&session.at(out), &print(file, choices));
     let mut attempt = |choices: &[Choice]| {
         let executed = worker.attempt(print(file, choices));

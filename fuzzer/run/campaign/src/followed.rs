@@ -67,7 +67,8 @@ impl Followed {
     /// Lines of the summary.
     pub fn in_words(&self) -> String {
         let counts = &self.counts;
-        let (followed, steps) = (count(counts.executions, "execution"), count(counts.steps, "step"));
+        let followed = count(counts.executions, "execution");
+        let steps = count(counts.steps, "step");
         let refused =
             if counts.refused > 0 { format!("; refused {}", grouped(counts.refused)) } else { String::new() };
         let mut lines = vec![format!("followed {followed}, {steps}{refused}")];

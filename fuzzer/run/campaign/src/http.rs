@@ -118,7 +118,8 @@ fn read(stream: &mut TcpStream) -> io::Result<Request> {
             if let Some(body) = bytes.get(end + 4..).and_then(|rest| rest.get(..length)) {
                 let mut words = head.split(' ');
                 let mut word = || words.next().unwrap_or_default().to_owned();
-                let (method, path) = (word(), word());
+                let method = word();
+                let path = word();
                 let path = path.split('?').next().unwrap_or_default().to_owned();
                 return Ok(Request { method, path, body: String::from_utf8_lossy(body).into_owned(), head });
             }

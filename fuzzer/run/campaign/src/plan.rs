@@ -201,7 +201,8 @@ impl<'a> Plan<'a> {
 
     /// The seed and every resolved option, printed before anything runs.
     pub(crate) fn in_words(&self, folder: &Folder, corpus: usize) -> String {
-        let (options, search) = (&self.options, &self.search);
+        let options = &self.options;
+        let search = &self.search;
         // Most settings of process targets are for Maelstrom's flags, and stay as they are.
         let changed = resolve::stated(self.target, &self.setup.settings);
         let is_shown =

@@ -115,7 +115,8 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
     let named = |counts: &[(&'static str, u64)]| {
         counts.iter().map(|(name, count)| ((*name).to_owned(), *count, String::new())).collect()
     };
-    let (tally, calls) = (&summary.tally, summary.calls);
+    let tally = &summary.tally;
+    let calls = summary.calls;
     let succeeded = calls.answered.saturating_sub(calls.failed);
     let requests = [("asked", calls.asked), ("asked again", calls.retried), ("succeeded", succeeded)];
     let is_followed = tally.steps_followed > 0;

@@ -23,7 +23,8 @@ pub(crate) fn replay(
     result: &mut CampaignResult,
 ) -> Result<(), Error> {
     for path in schedules_in(session, directory)? {
-        let (name, bytes) = (path.display().to_string(), folder::read(session, &path)?);
+        let name = path.display().to_string();
+        let bytes = folder::read(session, &path)?;
         let is_of_this_test = |settings: &Settings| {
             let found = shrunk::as_found(plan.target, settings, String::from_utf8_lossy(&bytes).lines());
             [settings, &found].iter().any(|settings| is_same_test(settings, &plan.setup.settings))
@@ -39,7 +40,8 @@ pub(crate) fn replay(
             }
             Some(Ok(_)) | None => {}
         }
-        let (recorded, own) = (schedules::spec_lines(&bytes).map(|(lines, _)| lines), plan.spec());
+        let recorded = schedules::spec_lines(&bytes).map(|(lines, _)| lines);
+        let own = plan.spec();
         let is_own = |lines: &SpecLines| {
             own.is_some_and(|spec| spec.lines() == SpecLines { hash: spec.hash(), ..lines.clone() })
         };

@@ -103,9 +103,11 @@ impl CampaignResult {
             });
         }
         let summary = outcome.summary;
-        (self.executions, self.steps, self.corpus_digest) =
-            (summary.executions, summary.steps, summary.corpus_digest);
-        (self.goals, self.unreached) = (summary.tally.sometimes, unreached);
+        self.executions = summary.executions;
+        self.steps = summary.steps;
+        self.corpus_digest = summary.corpus_digest;
+        self.goals = summary.tally.sometimes;
+        self.unreached = unreached;
         self.goal_schedule = witness.map(|witness| witness.text);
         // The warnings so far are about saved schedules that guard nothing.
         self.is_inconclusive =
@@ -200,7 +202,8 @@ impl CampaignResult {
 /// Writes a schedule under a name that ends in a hash of its content, so that tests in parallel do not overwrite each other's.
 fn save(failure: &CampaignFailure, directory: &Path) -> Result<PathBuf, Error> {
     let hash = misrule_models::stable_hash(&failure.schedule) >> 32;
-    let (property, id) = (safe(&failure.property), &failure.fingerprint[..8]);
+    let property = safe(&failure.property);
+    let id = &failure.fingerprint[..8];
     let path = directory.join(format!("{property}-{id}-{hash:08x}.schedule"));
     fs::create_dir_all(directory)?;
     write(&path, &failure.schedule).map(|()| path)
@@ -225,7 +228,8 @@ impl fmt::Display for CampaignResult {
         if self.executions == 0 {
             return Ok(());
         }
-        let (executions, steps) = (grouped(self.executions), grouped(self.steps));
+        let executions = grouped(self.executions);
+        let steps = grouped(self.steps);
         writeln!(f, "campaign   seed {}, {executions} executions, {steps} steps", self.seed)
     }
 }

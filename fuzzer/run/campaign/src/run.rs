@@ -257,7 +257,8 @@ fn tell_of_corpora(
 
 /// Ends a campaign that cannot end by itself. With workers, `--time` needs none: the supervisor kills them.
 fn watchdog(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<Watchdog> {
-    let (time, folder) = (plan.options.time.filter(|_| plan.workers == 0), folder.clone());
+    let time = plan.options.time.filter(|_| plan.workers == 0);
+    let folder = folder.clone();
     Watchdog::start(session, time, plan.options.audience == Audience::Json, move || {
         if folder.failures().is_empty() {
             return ("no failure was found".to_owned(), exit::UNKNOWN);

@@ -78,11 +78,13 @@ impl Steady {
         let settings = resolve::settings(plan.target, &set)?;
         let setup = Setup { settings, contract: plan.setup.contract, lenses: Vec::new() };
         let mut run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
-        let (nodes, numbering) = (run.about().vocabulary.nodes, run.about().vocabulary.numbering());
+        let nodes = run.about().vocabulary.nodes;
+        let numbering = run.about().vocabulary.numbering();
         let choices = vec![Choice::Recover { core: whole_core(nodes) }];
         let watch = Watch { trace: true, ..Watch::default() };
         let mode = Mode { seed: mix(plan.search.seed), watch, misfit: Misfit::Skip };
-        let (started, mut execution) = (Stopwatch::start(), Execution::default());
+        let started = Stopwatch::start();
+        let mut execution = Execution::default();
         let timer = Timer {
             brake: &plan.brake,
             started,
@@ -94,7 +96,8 @@ impl Steady {
             Logger { session, logs: pace.logs, numbering, capturing: Capturing::default(), timer };
         plan.brake.arm(Some(pace.patience.saturating_add(LAST_REPLY)));
         execute(&mut *run, mode, &choices, None, &mut logger, &mut Report::default(), &mut execution);
-        let (is_stopped, took) = (plan.brake.has_cut(), started.elapsed());
+        let is_stopped = plan.brake.has_cut();
+        let took = started.elapsed();
         plan.brake.arm(None);
         let failure = execution.violation.filter(|_| !is_stopped);
         let failure = failure
@@ -188,7 +191,8 @@ impl Steady {
         }
         let slot = Slot { number: all.len() + 1, is_first: true };
         let mut saved = Saver { setup: &self.setup, ..*saver }.save_at_once(failure, slot)?;
-        let (text, problem) = (format!("{}\n", saved.text), saved.problem.take());
+        let text = format!("{}\n", saved.text);
+        let problem = saved.problem.take();
         all.push(saved);
         if problem.is_none() {
             saver.discard(&failure.violation);

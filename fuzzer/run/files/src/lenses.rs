@@ -1,4 +1,12 @@
 //! `lenses.jsonl`, format 1 (`docs/formats.md`): cells over time, and what each stands for.
+//!
+//! The file has format 1, and numbers lenses and facets from 0. Each line has a `type`:
+//!
+//! - `run` comes first, with `lens` names, totals, counts of model `transitions`, and the `keys_beyond` each
+//!   lens's limit of 10,000 points.
+//! - `sample` has `executions`, `steps`, `seconds`, and `cells` as lists of lens, facet and points.
+//! - `facet` has the final `cells`, and the executions per point: `median`, `max`, and `executions`, a
+//!   histogram in powers of two.
 
 #![expect(missing_docs, reason = "docs/formats.md describes the fields of the file")]
 

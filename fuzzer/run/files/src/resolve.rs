@@ -166,7 +166,8 @@ pub fn lenses(
 ) -> Result<Vec<String>, Error> {
     let listens = StrategyEntry::named(guidance).map_or(Listens::Nothing, |strategy| strategy.listens);
     let mut chosen: Vec<String> = Vec::new();
-    let (usable, unfollowed) = (usable(target, settings), is_unfollowed(target, settings));
+    let usable = usable(target, settings);
+    let unfollowed = is_unfollowed(target, settings);
     match given {
         None => chosen = default_lenses(target, &usable, listens, may_model_judge),
         Some("none" | "") => {}

@@ -51,7 +51,8 @@ pub fn load_with<'a>(
     spec: Option<&Spec>,
 ) -> Result<Loaded<'a>, Error> {
     let path = &named::schedule(session, given)?;
-    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let shown = path.display().to_string();
+    let bytes = folder::read(session, path)?;
     let spec = spec.map_or_else(|| spec_of(session, path, &bytes), |spec| Ok(Some(spec.clone())))?;
     parse(shown, &bytes, spec, |name| {
         let target = session.target(name)?;
@@ -66,7 +67,8 @@ pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a
         let vocabulary = loaded.run.about().vocabulary.clone();
         return Ok((loaded, vocabulary));
     }
-    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let shown = path.display().to_string();
+    let bytes = folder::read(session, path)?;
     let bad = |error| Error::parse(&shown, &error);
     let (mut header, body) = text::utf8(&bytes).and_then(text::parse_header).map_err(bad)?;
     let target = session.target(&header.target)?;
@@ -221,7 +223,9 @@ impl Loaded<'_> {
         if !self.has_spec_changed() {
             return spec.missing();
         }
-        let (path, now, then) = (spec.path(), spec.hash(), lines.hash);
+        let path = spec.path();
+        let now = spec.hash();
+        let then = lines.hash;
         Some(format!(
             "the specification has changed: {path} has the hash {now:016x}, the header records {then:016x}"
         ))
@@ -255,8 +259,8 @@ impl Loaded<'_> {
     pub fn replay(&mut self, keep: bool, each: &mut dyn FnMut(u32, &Step)) -> Checked {
         // The failure that is recorded must not hide a refusal of a specification that was asked for.
         let is_spec_new = self.spec.is_some() && self.recorded.is_none();
-        let (seed, wanted) =
-            (self.file.header.seed, self.wanted().filter(|_| !is_spec_new).map(str::to_owned));
+        let seed = self.file.header.seed;
+        let wanted = self.wanted().filter(|_| !is_spec_new).map(str::to_owned);
         let before = self.out_of_bounds();
         let replay =
             replay_recorded(&mut *self.run, seed, &self.file.schedule, wanted.as_deref(), keep, each);
@@ -298,7 +302,8 @@ impl Loaded<'_> {
         if let (None, Some(why)) = (&shown, self.refutes_nothing(&replay).or(gave_up)) {
             notes.push(why);
             if code == OK {
-                (verdict, code) = ("unknown", UNKNOWN);
+                verdict = "unknown";
+                code = UNKNOWN;
             }
         }
         let as_expected = match &header.expect {
@@ -310,7 +315,8 @@ impl Loaded<'_> {
         if let Some(recorded) = recorded {
             notes.push(format!("the trace hash is {}, the header records {recorded}", replay.trace_hash));
             if as_expected && !drifts && !other_version {
-                (verdict, code) = ("diverged", DIVERGED);
+                verdict = "diverged";
+                code = DIVERGED;
                 notes.push(format!(
                     "same version, other trace: the schedule was edited, the target was changed without a new \
                      version, or it is not deterministic (hash order, a clock, a thread); which step differs \

@@ -16,7 +16,8 @@ pub fn steps(trace: &Trace, vocabulary: &Vocabulary) -> Vec<Step> {
 
 /// One step.
 pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) -> Step {
-    let (told, numbering) = (&step.told, vocabulary.numbering());
+    let told = &step.told;
+    let numbering = vocabulary.numbering();
     let changes = match told.node {
         Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
         None => start(&told.changes, numbering),

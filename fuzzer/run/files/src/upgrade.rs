@@ -89,7 +89,9 @@ impl Origin {
 
 /// Brings a schedule to the newest format. `run` is `target`, opened with `setup`.
 pub fn upgrade(target: &Target, setup: Setup, run: Box<dyn Run>, written: &Written) -> Upgraded {
-    let (format, dialect, recorded) = (written.format, written.dialect, &written.file.header);
+    let format = written.format;
+    let dialect = written.dialect;
+    let recorded = &written.file.header;
     // Nodes that are processes came after positions. Such a schedule starts programs, so it is never executed here.
     let dialect = if target.processes && written.positions.is_empty() { Dialect::Counts } else { dialect };
     let origin = Origin { format, dialect, trace_hash: None, unnamed: Vec::new(), changes: Vec::new() };
@@ -144,7 +146,8 @@ impl Upgraded {
             Err(first) => first,
         };
         // The kit's properties are stricter than those they replace. One of them may fail first and hide the recorded one.
-        let (mut hiding, mut off) = (first.clone(), Vec::new());
+        let mut hiding = first.clone();
+        let mut off = Vec::new();
         while let Some(Violation { property, .. }) =
             hiding.filter(|it| it.checker == KIT && !off.contains(&it.property))
         {
@@ -173,14 +176,16 @@ impl Upgraded {
 
     fn name_messages(&mut self, written: &Written) {
         let named = names::name_messages(&mut *self.run, written);
-        (self.file.schedule, self.file.lines, self.file.comments) =
-            (named.schedule, named.lines, named.comments);
+        self.file.schedule = named.schedule;
+        self.file.lines = named.lines;
+        self.file.comments = named.comments;
         self.origin.unnamed = named.unnamed;
     }
 
     /// The violation that is the recorded failure; or else any other, preferably one that needs no model.
     fn shows(&mut self, recorded: &Recorded<'_>) -> Result<Violation, Option<Violation>> {
-        let (seed, schedule) = (self.file.header.seed, &self.file.schedule);
+        let seed = self.file.header.seed;
+        let schedule = &self.file.schedule;
         let mut last = None;
         // One checker may hide another.
         for (model, conformance) in [(true, true), (true, false), (false, false)] {
@@ -197,9 +202,11 @@ impl Upgraded {
 
     /// Lets the header expect the recorded failure under its present name.
     fn expect(&mut self, recorded: &Recorded<'_>, violation: &Violation) {
-        let (property, fingerprint) = (violation.property.clone(), Fingerprint::of(violation).to_string());
+        let property = violation.property.clone();
+        let fingerprint = Fingerprint::of(violation).to_string();
         if fingerprint != recorded.fingerprint {
-            let (old, id) = (recorded.property, recorded.fingerprint);
+            let old = recorded.property;
+            let id = recorded.fingerprint;
             self.origin.changes.push(format!(
                 "the recorded failure {old} ({id}) is {property} ({fingerprint}) in this release"
             ));

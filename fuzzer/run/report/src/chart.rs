@@ -169,7 +169,8 @@ fn moments(chart: &Chart, scale: &Scale, out: &mut String) {
         let x = scale.x(*moment);
         let _ = writeln!(out, "<path class=\"moment\" d=\"M{x:.1} {TOP}V{}\"/>", HEIGHT - BOTTOM);
         if x >= free {
-            let (left, top) = ((x + 3.0).min(WIDTH - 16.0), TOP + 9.0);
+            let left = (x + 3.0).min(WIDTH - 16.0);
+            let top = TOP + 9.0;
             let _ =
                 writeln!(out, "<text class=\"moment\" x=\"{left:.1}\" y=\"{top}\">{}</text>", escape(label));
             free = x + 18.0;
@@ -183,7 +184,8 @@ fn look(curve: &Curve) -> String {
 }
 
 fn axes(chart: &Chart, scale: &Scale, out: &mut String) {
-    let (bottom, right) = (HEIGHT - BOTTOM, WIDTH - RIGHT);
+    let bottom = HEIGHT - BOTTOM;
+    let right = WIDTH - RIGHT;
     for part in 0..=4 {
         let value = scale.top * f64::from(part) / 4.0;
         let y = scale.y(value);
@@ -264,7 +266,8 @@ fn corners(chart: &Chart, curve: &Curve, scale: &Scale, of: impl Fn(&CurvePoint)
         Vertical::Count => None,
     };
     for point in &curve.points {
-        let (x, y) = (scale.x(point.x), scale.y(of(point)));
+        let x = scale.x(point.x);
+        let y = scale.y(of(point));
         if let Some(last) = &mut last {
             corners.push((x, std::mem::replace(last, y)));
         }
@@ -304,7 +307,8 @@ fn line(chart: &Chart, curve: &Curve, scale: &Scale, out: &mut String) {
         scale.y(before.map_or(scale.top, |point| point.y))
     };
     for mark in &curve.marks {
-        let (x, y) = (scale.x(*mark), height(*mark));
+        let x = scale.x(*mark);
+        let y = height(*mark);
         let color = curve.look % COLOURS;
         let _ = writeln!(out, "<path class=\"mark c{color}\" d=\"M{x:.1} {:.1}V{:.1}\"/>", y - 5.0, y + 5.0);
     }

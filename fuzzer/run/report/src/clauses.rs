@@ -30,10 +30,13 @@ fn split(message: &str, ends_head: impl Fn(usize, char) -> bool) -> (&str, Vec<&
 
 /// The colons and semicolons that are followed by a space and are outside quotes and brackets.
 fn marks(text: &str) -> Vec<(usize, char)> {
-    let (mut marks, mut closing, mut depth) = (Vec::new(), None, 0_usize);
+    let mut marks = Vec::new();
+    let mut closing = None;
+    let mut depth = 0_usize;
     let mut chars = text.char_indices();
     while let Some((at, c)) = chars.next() {
-        let (before, after) = (&text[..at], &text[at + c.len_utf8()..]);
+        let before = &text[..at];
+        let after = &text[at + c.len_utf8()..];
         match (closing, c) {
             (Some('"' | '\''), '\\') => _ = chars.next(),
             // An apostrophe is not a quote.

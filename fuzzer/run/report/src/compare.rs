@@ -22,7 +22,8 @@ pub fn common(a: &[Step], b: &[Step]) -> usize {
 pub fn compare(a: &[Step], b: &[Step], style: Style) -> String {
     let mut out = String::new();
     let at = common(a, b);
-    let (a, b) = (&a[at..], &b[at..]);
+    let a = &a[at..];
+    let b = &b[at..];
     if let (Some(last), false) = (at.checked_sub(1), a.is_empty() && b.is_empty()) {
         let _ = writeln!(out, "The same up to step {last}. Then:\n");
     }
@@ -141,11 +142,14 @@ fn align<'a>(a: &'a [Step], b: &'a [Step]) -> Vec<(Option<&'a Step>, Option<&'a 
             pairs[i][j] = if same(i, j) { pairs[i + 1][j + 1] + 1 } else { skip };
         }
     }
-    let (mut i, mut j, mut rows) = (0, 0, Vec::new());
+    let mut i = 0;
+    let mut j = 0;
+    let mut rows = Vec::new();
     while i < a.len() || j < b.len() {
         if i < a.len() && j < b.len() && same(i, j) {
             rows.push((Some(&a[i]), Some(&b[j])));
-            (i, j) = (i + 1, j + 1);
+            i += 1;
+            j += 1;
         } else if j == b.len() || (i < a.len() && pairs[i + 1][j] >= pairs[i][j + 1]) {
             rows.push((Some(&a[i]), None));
             i += 1;

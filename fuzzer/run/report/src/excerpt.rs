@@ -44,7 +44,8 @@ pub(crate) fn matter(failure: &Failure) -> Vec<usize> {
 
 /// The start, the steps that matter, and then as many as there is room for, the last ones first.
 pub(crate) fn excerpt<'a>(steps: &'a [Step], matter: &[usize]) -> Vec<Entry<'a>> {
-    let (mut kept, mut bytes) = (BTreeSet::new(), 0);
+    let mut kept = BTreeSet::new();
+    let mut bytes = 0;
     let first = (0..steps.len()).filter(|at| *at == 0 || matter.binary_search(&steps[*at].number).is_ok());
     for at in first.chain((0..steps.len()).rev()) {
         if kept.insert(at) {
@@ -54,7 +55,8 @@ pub(crate) fn excerpt<'a>(steps: &'a [Step], matter: &[usize]) -> Vec<Entry<'a>>
             break;
         }
     }
-    let (mut entries, mut next) = (Vec::with_capacity(kept.len()), 0);
+    let mut entries = Vec::with_capacity(kept.len());
+    let mut next = 0;
     for at in kept {
         if at > next {
             entries.push(gap(&steps[next..at]));

@@ -14,7 +14,8 @@ pub fn wilson(part: u64, whole: u64) -> RangeInclusive<f64> {
     }
     let n = whole as f64;
     let share = part as f64 / n;
-    let (center, scale) = (share + Z * Z / (2.0 * n), 1.0 + Z * Z / n);
+    let center = share + Z * Z / (2.0 * n);
+    let scale = 1.0 + Z * Z / n;
     let half = Z * (share * (1.0 - share) / n + Z * Z / (4.0 * n * n)).sqrt();
     // The ends are exact there; rounding would leave a trace.
     let low = if part == 0 { 0.0 } else { (center - half) / scale };

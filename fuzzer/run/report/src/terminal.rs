@@ -124,7 +124,8 @@ impl Line<'_> {
 
     /// Appends `shown`, which is `text` perhaps with colors, behind `gap` spaces or on the next line.
     fn item(&mut self, gap: usize, text: &str, shown: &str) {
-        let (length, start) = (text.chars().count(), self.indent + 2);
+        let length = text.chars().count();
+        let start = self.indent + 2;
         if self.column + gap + length > WIDTH && self.column > start {
             self.next();
         }

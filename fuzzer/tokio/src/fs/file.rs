@@ -62,7 +62,8 @@ impl OpenOptions {
     /// # Errors
     /// There is none, the options contradict each other, or the disk fails.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        let (given, path) = (self.0, path.as_ref());
+        let given = self.0;
+        let path = path.as_ref();
         let mut mode = Mode {
             writes: given.writes || given.appends,
             creates: given.creates || given.is_exclusive,
@@ -74,8 +75,8 @@ impl OpenOptions {
                 || mode.appends && mode.truncates && !mode.is_exclusive;
             if state.rules() == Rules::V1 {
                 // Every file can be read and written.
-                (mode.reads, mode.writes) =
-                    (true, !state.status(place(path)).is_ok_and(misrule_kernel::files::is_directory));
+                mode.reads = true;
+                mode.writes = !state.status(place(path)).is_ok_and(misrule_kernel::files::is_directory);
             } else if is_invalid {
                 return Err(Errno(libc::EINVAL));
             }

@@ -83,7 +83,8 @@ impl Reader {
         let (&[high, middle, low, kind, flags, stream @ ..], rest) =
             bytes.split_first_chunk::<HEAD>().ok_or(Unread::Incomplete)?;
         let size = u32::from_be_bytes([0, high, middle, low]) as usize;
-        let (length, stream) = ((HEAD + size) as u64, u32::from_be_bytes(stream) & u32::MAX >> 1);
+        let length = (HEAD + size) as u64;
+        let stream = u32::from_be_bytes(stream) & u32::MAX >> 1;
         let of_connection = |label| Ok(Piece::of_connection(length, label));
         let is_last = match kind {
             DATA => flags & END_STREAM != 0,
@@ -133,7 +134,10 @@ impl Reader {
 
     /// Takes the name of a request, or the status of a response, from a complete block.
     fn read_fields(&mut self, stream: u32, open: &mut BTreeMap<u32, String>) -> Option<()> {
-        let (mut method, mut path, mut is_grpc, mut problem) = (Vec::new(), None, false, None);
+        let mut method = Vec::new();
+        let mut path = None;
+        let mut is_grpc = false;
+        let mut problem = None;
         self.decoder.decode(&std::mem::take(&mut self.block), |field, value| match field {
             b":method" => value.clone_into(&mut method),
             b":path" => path = Some(value.to_vec()),

@@ -98,7 +98,8 @@ impl Labels {
 impl Side {
     /// The pieces that these bytes belong to.
     fn read(&mut self, bytes: &[u8], open: &mut Open) -> Vec<Piece> {
-        let (mut pieces, mut held) = (Vec::new(), std::mem::take(&mut self.held));
+        let mut pieces = Vec::new();
+        let mut held = std::mem::take(&mut self.held);
         held.extend_from_slice(bytes);
         let mut unread = &held[..];
         while !unread.is_empty() {

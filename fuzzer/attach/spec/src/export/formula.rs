@@ -20,7 +20,9 @@ impl Formula {
             return Self { init, next };
         };
         let definitions = definitions(files, config);
-        let (mut init, mut next, mut is_known) = (Vec::new(), None, true);
+        let mut init = Vec::new();
+        let mut next = None;
+        let mut is_known = true;
         let mut open: Vec<&Expr> =
             definitions.get(specification.text.as_str()).copied().into_iter().collect();
         let mut unfolded = BTreeSet::new();
@@ -56,7 +58,8 @@ fn definitions<'a>(files: &'a [Parsed], config: &'a Config) -> BTreeMap<&'a str,
     let modules: BTreeMap<_, _> =
         files.iter().flat_map(|file| &file.modules).map(|module| (&module.name.text, module)).collect();
     let mut open: Vec<_> = files.iter().flat_map(|file| &file.modules).take(1).collect();
-    let (mut seen, mut found) = (BTreeSet::new(), BTreeMap::new());
+    let mut seen = BTreeSet::new();
+    let mut found = BTreeMap::new();
     while let Some(module) = open.pop() {
         let new = module.extends.iter().filter(|name| seen.insert(&name.text));
         open.extend(new.filter_map(|name| modules.get(&name.text)));
@@ -79,7 +82,8 @@ fn applied(expr: &Expr) -> Option<(&str, &[Expr])> {
 }
 
 fn is_temporal(expr: &Expr, definitions: &BTreeMap<&str, &Expr>) -> bool {
-    let (mut open, mut seen) = (vec![expr], BTreeSet::new());
+    let mut open = vec![expr];
+    let mut seen = BTreeSet::new();
     while let Some(expr) = open.pop() {
         match (&expr.kind, applied(expr)) {
             (Kind::Fairness(_) | Kind::TemporalQuantifier(..), _)

@@ -194,7 +194,8 @@ impl<'a> Lies<'a> {
         records: &[Recorded],
         rng: &mut Rng,
     ) -> Option<(Value, Example)> {
-        let (at, record) = (lie.at, &records[lie.at.record].record);
+        let at = lie.at;
+        let record = &records[lie.at.record].record;
         let with_list = |of: List, items: Vec<Value>| {
             replaced(record, &[self.spec.string(of.field)], &Value::sequence(items))
         };

@@ -41,7 +41,8 @@ pub fn split_pairs(history: &mut History) -> Result<(), Misfit> {
             };
             operation.outcome = Outcome::Ok(value);
         }
-        (operation.key, operation.argument) = (Some(key), argument);
+        operation.key = Some(key);
+        operation.argument = argument;
     }
     Ok(())
 }

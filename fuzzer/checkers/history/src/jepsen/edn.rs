@@ -161,7 +161,8 @@ pub(super) fn event<'a>(rest: &mut &'a str) -> Result<Event<'a>, Problem<'a>> {
         } else if rest.starts_with(['{', '[', '(']) {
             return Err(Problem::expected("a keyword or `}`", rest));
         } else {
-            let (name, value) = (form(rest)?, form(rest)?);
+            let name = form(rest)?;
+            let value = form(rest)?;
             // Only a keyword names a field; `{"type" 1}` keeps its quotes.
             event.set(name.strip_prefix(':').unwrap_or(name), value)?;
         }

@@ -109,7 +109,8 @@ impl<'a> Recorded<'a> {
 
     /// Visits each event of the text, with its number in the history and its line.
     fn reread(&self, mut visit: impl FnMut(u64, u64, &Event<'a>)) {
-        let (mut lines, mut count) = (Lines::new(self.text), 0);
+        let mut lines = Lines::new(self.text);
+        let mut count = 0;
         // The text was read before, so there is no error.
         let _ = each_event(self.text, self.format, &mut |event| {
             let line = lines.number(event.start);

@@ -36,7 +36,8 @@ pub(super) fn each_event<'a>(text: &'a str, visit: Visit<'_, 'a>) -> Result<(), 
         if !is_event(line) {
             return Err(Problem::expected("an event such as `0 :invoke :write 7`", line));
         }
-        let (mut event, mut rest) = (Event::new(line), line);
+        let mut event = Event::new(line);
+        let mut rest = line;
         for name in ["process", "type", "f", "value"] {
             event.set(name, edn::form(&mut rest)?)?;
         }

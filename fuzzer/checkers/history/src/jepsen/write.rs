@@ -147,7 +147,8 @@ impl Writer {
             key if self.exported.is_independent => format!("[{} {value}]", edn(key)),
             _ => value.to_owned(),
         };
-        let (index, function) = (self.index, keyword(function));
+        let index = self.index;
+        let function = keyword(function);
         let _ = writeln!(
             self.exported.text,
             "{{:index {index}, :type :{kind}, :process {process}, :f {function}, :value {value}{extra}}}"

@@ -121,8 +121,12 @@ impl<S: Specification> Online<S> {
         }
         now.keyed.clone_from(&from.keyed);
         now.operations.clone_from(&from.operations);
-        (now.left, now.events, now.used) = (from.left, from.events, from.used);
-        (now.verdict, now.plain, now.misplaced) = (from.verdict, from.plain, from.misplaced);
+        now.left = from.left;
+        now.events = from.events;
+        now.used = from.used;
+        now.verdict = from.verdict;
+        now.plain = from.plain;
+        now.misplaced = from.misplaced;
     }
 
     /// Forgets all operations and keeps the memory.
@@ -131,8 +135,12 @@ impl<S: Specification> Online<S> {
         for object in &mut self.now.objects[..self.now.used] {
             object.reset(&init);
         }
-        (self.now.left, self.now.events, self.now.used) = (self.limit, 0, 0);
-        (self.now.verdict, self.now.plain, self.now.misplaced) = (OnlineVerdict::Holds, None, None);
+        self.now.left = self.limit;
+        self.now.events = 0;
+        self.now.used = 0;
+        self.now.verdict = OnlineVerdict::Holds;
+        self.now.plain = None;
+        self.now.misplaced = None;
         self.now.keyed.clear();
         self.now.operations.clear();
     }

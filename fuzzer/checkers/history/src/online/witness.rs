@@ -101,7 +101,8 @@ impl<S: Specification> Clone for Witness<S> {
         self.frames.clone_from(frames);
         self.state.clone_from(state);
         self.waiting.clone_from(waiting);
-        (self.owed, self.marks) = (*owed, *marks);
+        self.owed = *owed;
+        self.marks = *marks;
         self.seen.clone_from(seen);
         // A table that an earlier history has blown up would make every copy as expensive as that one.
         refill(&mut self.failed, failed);
@@ -138,7 +139,8 @@ impl<S: Specification> Witness<S> {
         self.frames.clear();
         self.state.clone_from(init);
         self.waiting.clear();
-        (self.owed, self.marks) = (0, 0);
+        self.owed = 0;
+        self.marks = 0;
         self.failed.clear();
         self.numbers.clear();
         self.seen.clear();
@@ -150,7 +152,10 @@ impl<S: Specification> Witness<S> {
         if call.as_ref().is_some_and(|call| !specification.only_looks(call)) {
             self.waiting.push(at);
         }
-        let (returned, looks, needs, promise) = (u64::MAX, false, None, 0);
+        let returned = u64::MAX;
+        let looks = false;
+        let needs = None;
+        let promise = 0;
         self.operations.push(Asked { call, invoked: event, returned, looks, needs, promise });
         at
     }
@@ -168,7 +173,8 @@ impl<S: Specification> Witness<S> {
         {
             let asked = &mut self.operations[at];
             self.marks = self.marks.wrapping_sub(std::mem::take(&mut asked.promise));
-            (asked.call, asked.returned) = (Some(call.clone()), event);
+            asked.call = Some(call.clone());
+            asked.returned = event;
             return Found::Order;
         }
         self.seen.clear();
@@ -280,7 +286,8 @@ impl<S: Specification> Witness<S> {
             if *looks && specification.step(&self.state, call).is_some() {
                 self.place(next, self.state.clone());
                 // Others may be free now, also those before.
-                (next, deadline) = (0, self.deadline());
+                next = 0;
+                deadline = self.deadline();
             } else {
                 next += 1;
             }

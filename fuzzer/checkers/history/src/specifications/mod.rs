@@ -55,11 +55,30 @@ impl Named {
     /// When an operation does not exist in this specification.
     pub fn check(self, history: &History, order: Order, limits: Limits<'_>) -> Result<Checked, Misfit> {
         match self {
-            Self::Register => check(&Cell::register(), history, order, limits),
-            Self::CasRegister => check(&Cell::cas_register(), history, order, limits),
-            Self::KeyValue => check(&Cell::key_value(), history, order, limits),
+            Self::Register => Cell::register().check_history(history, order, limits),
+            Self::CasRegister => Cell::cas_register().check_history(history, order, limits),
+            Self::KeyValue => Cell::key_value().check_history(history, order, limits),
             Self::Queue => check(&Queue, history, order, limits),
             Self::Log => check(&AppendLog, history, order, limits),
         }
     }
 }
+
+/// Gives each type [`check`] as a method. A generic function is compiled into the crate that calls it, which may not be
+/// optimized; these are compiled here.
+macro_rules! with_check {
+    ($($specification:ty),+) => {
+        $(impl $specification {
+            /// Checks a history against this specification: see [`check`].
+            ///
+            /// # Errors
+            /// An operation that the specification does not have.
+            #[inline(never)]
+            pub fn check_history(&self, history: &History, order: Order, limits: Limits<'_>) -> Result<Checked, Misfit> {
+                check(self, history, order, limits)
+            }
+        })+
+    };
+}
+
+with_check!(Cell, MultiRegister, Mutex);

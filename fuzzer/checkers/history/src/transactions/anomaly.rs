@@ -85,7 +85,8 @@ impl Anomaly {
         let mut lines = vec![format!("{}: {}", self.name, self.summary)];
         lines.extend((1..).zip(transactions).map(|(number, text)| format!("  T{number} = {text}")));
         for (number, edge) in (1..).zip(&self.edges) {
-            let (kind, next) = (edge.dependency.name(), number % self.edges.len() + 1);
+            let kind = edge.dependency.name();
+            let next = number % self.edges.len() + 1;
             lines.push(format!("  T{number} -{kind}-> T{next}: {}", edge.reason));
         }
         lines.join("\n")
@@ -118,8 +119,11 @@ fn reason(parts: &Parts<'_>, step: &Step, one: usize, other: usize) -> String {
         Dependency::RealTime => return format!("T{one} ended before T{other} began"),
         _ => {}
     }
-    let (from, to) = (parts.get(step.from.part), parts.get(step.to.part));
-    let (key, first, second) = (from.key, from.value, to.value);
+    let from = parts.get(step.from.part);
+    let to = parts.get(step.to.part);
+    let key = from.key;
+    let first = from.value;
+    let second = to.value;
     let later = match step.why.given {
         Precedence::None => "a later version",
         Precedence::Process => "which one process saw or wrote later",

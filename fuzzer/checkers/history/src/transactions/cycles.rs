@@ -194,7 +194,9 @@ impl<'a> View<'a> {
                 }
             }
         }
-        let (mut cycle, mut at, mut to) = (Vec::new(), start, None);
+        let mut cycle = Vec::new();
+        let mut at = start;
+        let mut to = None;
         while cycle.is_empty() || at != start {
             let edge = reached_by[&at];
             let link = self.links[*edge.weight() as usize];

@@ -43,7 +43,8 @@ pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws:
         check_internal(parts, own, flaws);
         check_own_appends(parts, own, (longest, &order), flaws);
     }
-    let (mut is_one_order, mut up_to_date) = (true, Vec::new());
+    let mut is_one_order = true;
+    let mut up_to_date = Vec::new();
     for (id, read) in reads() {
         let length = read.list().len();
         let is_prefix = longest.list().starts_with(read.list());
@@ -52,7 +53,9 @@ pub(super) fn infer(parts: &Parts<'_>, key: &[PartId], graph: &mut Graph, flaws:
         } else {
             is_one_order = false;
             flaws.add(Flaw::Incompatible, &[read.txn, longest.txn], || {
-                let (one, other, key) = (read.value, longest.value, read.key);
+                let one = read.value;
+                let other = longest.value;
+                let key = read.key;
                 let second = if read.txn == longest.txn { "T1" } else { "T2" };
                 format!("T1 read {one} and {second} read {other} at key {key}; neither begins with the other")
             });
@@ -119,7 +122,8 @@ fn check_own_appends(
 ) {
     let (mut seen, mut previous): (&[Value], Option<(&Value, usize)>) = (&[], None);
     for (id, part) in own.iter().map(|id| (id, parts.get(*id))) {
-        let (key, element) = (part.key, part.value);
+        let key = part.key;
+        let element = part.value;
         if !part.is_write {
             seen = if part.list().len() > seen.len() { part.list() } else { seen };
             continue;

@@ -101,7 +101,8 @@ impl<'a> Parts<'a> {
             self.by_key.push(Vec::new());
             self.by_key.len() as u32 - 1
         });
-        let (id, has_failed) = (self.all.len() as PartId, self.has_failed(txn));
+        let id = self.all.len() as PartId;
+        let has_failed = self.has_failed(txn);
         if is_write {
             // A write that failed may be tried again.
             match self.writes.get(&(slot, value)).map(|first| self.get(*first).txn) {

@@ -77,7 +77,8 @@ impl Register {
     fn follow(&mut self, parts: &Parts<'_>, own: &[PartId], graph: &mut Graph, flaws: &mut Flaws) {
         let txn = parts.get(own[0]).txn;
         let written = self.by_writer.get(&txn).copied();
-        let (mut has_written, mut first_read) = (false, None);
+        let mut has_written = false;
+        let mut first_read = None;
         for (id, part) in own.iter().map(|id| (*id, parts.get(*id))) {
             let reader = End { node: txn, part: id };
             has_written |= part.is_write;
@@ -143,7 +144,8 @@ fn order_by_time(parts: &Parts<'_>, versions: &[Version], graph: &mut Graph) {
 /// A read gives what the transaction last read or wrote.
 fn check_internal(parts: &Parts<'_>, own: &[PartId], flaws: &mut Flaws) {
     for pair in own.windows(2) {
-        let (before, read) = (parts.get(pair[0]), parts.get(pair[1]));
+        let before = parts.get(pair[0]);
+        let read = parts.get(pair[1]);
         if !read.is_write && read.value != before.value {
             flaws.add(Flaw::Internal, &[read.txn], || {
                 let verb = if before.is_write { "wrote" } else { "read" };

@@ -190,7 +190,8 @@ impl Context<'_> {
         let assigned = Assigned { index, value, before: self.assigned };
         let stamp = self.machine.stamp();
         let state_stamp = if self.primed { stamp } else { self.state_stamp };
-        let (changed, progress) = (self.changed | 1 << index, self.progress + 1);
+        let changed = self.changed | 1 << index;
+        let progress = self.progress + 1;
         then(&Context { assigned: Some(&assigned), changed, stamp, state_stamp, progress, ..*self })
     }
 
@@ -244,10 +245,11 @@ impl Context<'_> {
 
     /// The next state, once every variable has its value.
     pub(crate) fn next_state(&self, action: &Node) -> Fallible<State> {
-        let (program, frozen) = (self.machine.program, self.machine.frozen);
+        let program = self.machine.program;
+        let frozen = self.machine.frozen;
         if let Some(index) = indexes(program.all_variables() & !(self.changed | self.kept | frozen)).next() {
-            let (name, span) =
-                (&program.variables[index], self.trail.map_or(action.span, |trail| trail.call.span));
+            let name = &program.variables[index];
+            let span = self.trail.map_or(action.span, |trail| trail.call.span);
             let (what, prime) =
                 if self.state.is_empty() { ("initial predicate", "") } else { ("action", "'") };
             return Err(ErrorKind::Evaluation.at(span, format!("this {what} gives {name}{prime} no value")));

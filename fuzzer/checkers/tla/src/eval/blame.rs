@@ -181,7 +181,8 @@ impl Context<'_> {
             .filter(has_value)
             .filter_map(|kid| Some((kid.span, self.value(kid, env).ok()?)))
             .collect();
-        let (mut bindings, mut is_closed) = (Vec::new(), true);
+        let mut bindings = Vec::new();
+        let mut is_closed = true;
         formula.walk(|node| match node.op {
             // Bound inside the formula.
             Op::Local(_) | Op::Part(..) if node.reach > formula.depth => {}

@@ -123,7 +123,8 @@ impl Machine<'_> {
         });
         let digest = table.and_then(|table| table.borrow_mut().digest(paths));
         let Some((table, digest)) = table.zip(digest) else { return self.close(paths, action, env) };
-        let (key, fuel) = ((std::ptr::from_ref(action).addr(), digest), self.fuel.get());
+        let key = (std::ptr::from_ref(action).addr(), digest);
+        let fuel = self.fuel.get();
         let known =
             table.borrow().known.get(&key).filter(|(_, work)| work.cast_signed() as i64 <= fuel).cloned();
         if let Some((known, work)) = known {
@@ -159,7 +160,8 @@ impl Context<'_> {
             _ => machine.stage(&mut reached, node, env)?,
         }
         machine.note(READS_STATE | READS_NEXT);
-        let (given, kept) = ((self.changed | self.kept) & !machine.frozen, machine.program.all_variables());
+        let given = (self.changed | self.kept) & !machine.frozen;
+        let kept = machine.program.all_variables();
         let fits = |path: &&Path| indexes(given).all(|index| self.next(index) == Some(&path.state[index]));
         for base in reached.all.iter().filter(fits) {
             let done = Context {

@@ -23,7 +23,8 @@ fn outside_domain(function: &Value, key: &Value, span: Span) -> Box<Problem> {
     } else {
         ""
     };
-    let (key, text) = (key.brief(SHOWN), function.brief(SHOWN));
+    let key = key.brief(SHOWN);
+    let text = function.brief(SHOWN);
     match function.values() {
         Some(_) => ErrorKind::Evaluation.at(span, format!("{key} is not in the domain of {text}{hint}")),
         None => ErrorKind::Evaluation
@@ -100,7 +101,8 @@ impl Context<'_> {
 
     #[inline(never)]
     pub(super) fn built(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let (kids, span) = (&*node.kids, node.span);
+        let kids = &*node.kids;
+        let span = node.span;
         match &node.op {
             Op::Part(slot, item, of) => match &*self.local(*slot, env)? {
                 Value::Seq(items) if items.len() == *of => Ok(items[*item].clone()),

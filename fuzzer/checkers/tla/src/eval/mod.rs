@@ -278,7 +278,8 @@ fn comparable(a: &Value, b: &Value, span: Span) -> Fallible<()> {
     match (a, b) {
         (Value::Int(_), Value::Int(_)) | (Value::Str(_), Value::Str(_)) | (Value::Model(_), _) => Ok(()),
         _ => a.clash(b).map_or(Ok(()), |(a, b)| {
-            let (left, right) = (a.brief(SHOWN), b.brief(SHOWN));
+            let left = a.brief(SHOWN);
+            let right = b.brief(SHOWN);
             let message =
                 format!("cannot compare {left}, {}, with {right}, {}", a.kind_name(), b.kind_name());
             Err(ErrorKind::Evaluation.at(span, message))

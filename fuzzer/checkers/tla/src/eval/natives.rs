@@ -75,7 +75,8 @@ fn permutations(set: &Rc<[Value]>) -> Value {
 impl Context<'_> {
     #[inline(never)]
     pub(super) fn native(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let (kids, span) = (&*node.kids, node.span);
+        let kids = &*node.kids;
+        let span = node.span;
         match native {
             Native::Plus
             | Native::Minus
@@ -121,13 +122,15 @@ impl Context<'_> {
 
     #[inline(never)]
     fn other_native(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let (kids, span) = (&*node.kids, node.span);
+        let kids = &*node.kids;
+        let span = node.span;
         let singleton = |key: Value, value: Value| Value::over(&Rc::from([key]), once(value));
         match native {
             Native::Nat | Native::Int | Native::Seq => Err(infinite(span)),
             Native::Negate => arithmetic(Native::Minus, 0, self.number(&kids[0], env)?, span).map(Value::Int),
             Native::Range => {
-                let (first, last) = (self.number(&kids[0], env)?, self.number(&kids[1], env)?);
+                let first = self.number(&kids[0], env)?;
+                let last = self.number(&kids[1], env)?;
                 let size = usize::try_from(last.saturating_sub(first).saturating_add(1)).unwrap_or(0);
                 within_limit(size, span)?;
                 self.machine.spend(size / 8, span)?;
@@ -140,7 +143,8 @@ impl Context<'_> {
             Native::Pair => Ok(singleton(self.value(&kids[0], env)?, self.value(&kids[1], env)?)),
             Native::EmptyBag => Ok(Value::sequence([])),
             Native::Merge | Native::BagPlus | Native::BagMinus | Native::BagAdd => {
-                let (a, b) = (self.eval(&kids[0], env)?, self.eval(&kids[1], env)?);
+                let a = self.eval(&kids[0], env)?;
+                let b = self.eval(&kids[1], env)?;
                 let size = |function: &Value| function.values().map_or(0, <[_]>::len);
                 self.machine.spend((size(&a) + size(&b)) / 4, span)?;
                 match native {
@@ -180,7 +184,8 @@ impl Context<'_> {
     fn of_set(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         // `Max({a, b})` is how specifications compare two numbers.
         if let (Native::Max | Native::Min, Op::Set, [a, b]) = (native, &node.op, &*node.kids) {
-            let (a, b) = (self.number(a, env)?, self.number(b, env)?);
+            let a = self.number(a, env)?;
+            let b = self.number(b, env)?;
             return Ok(Value::Int(if native == Native::Max { a.max(b) } else { a.min(b) }));
         }
         let set = self.set(node, env)?;
@@ -217,7 +222,8 @@ impl Context<'_> {
                 Err(ErrorKind::Evaluation.at(node.span, "the sequence is empty"))
             };
         }
-        let (first, last) = (self.number(&node.kids[1], env)?, self.number(&node.kids[2], env)?);
+        let first = self.number(&node.kids[1], env)?;
+        let last = self.number(&node.kids[2], env)?;
         match (usize::try_from(first), usize::try_from(last)) {
             _ if first > last => Ok(0..0),
             (Ok(first @ 1..), Ok(last)) if last <= length => Ok(first - 1..last),
@@ -272,7 +278,8 @@ impl Context<'_> {
 
     #[inline(never)]
     fn with_operator(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
-        let (kids, span) = (&*node.kids, node.span);
+        let kids = &*node.kids;
+        let span = node.span;
         if matches!(native, Native::SelectSeq | Native::SortSeq) {
             let items = self.sequence(&kids[0], env)?;
             let mut result: Vec<&Value> = Vec::new();
@@ -296,13 +303,14 @@ impl Context<'_> {
                 Value::sequence(result.into_iter().cloned())
             });
         }
-        let (mut folded, mut count) = (self.value(&kids[1], env)?, 0_usize);
+        let mut folded = self.value(&kids[1], env)?;
+        let mut count = 0_usize;
         let mut fold = |item: &Value| {
             self.machine.spend(1, span)?;
             let arguments = if native == Native::FoldSet { [item, &folded] } else { [&folded, item] };
             folded = with_applied(&kids[0], env, arguments, |body, env| self.value(body, env))?;
             count += 1;
-            if count % 4 == 0 {
+            if count.is_multiple_of(4) {
                 self.machine.bound(&folded, span)?;
             }
             Ok(())

@@ -129,7 +129,8 @@ impl Paths {
                 Rc::ptr_eq(&other.state, &path.state) || all_equal(&other.state, &path.state)
             })
         } else {
-            let (index, first) = (self.index.get_or_insert_default(), &self.all[0].state);
+            let index = self.index.get_or_insert_default();
+            let first = &self.all[0].state;
             for (place, other) in self.all.iter().enumerate().skip(index.places.len()) {
                 let digest = index.digest(&other.state, first, span)?;
                 index.places.insert(digest, place);
@@ -193,10 +194,8 @@ impl Context<'_> {
             let mut entered: Vec<_> = self.entered().collect();
             entered.reverse();
             let fuel = self.machine.fuel.get();
-            let (labels, calls) = (
-                entered.iter().map(|trail| trail.label).collect(),
-                entered.into_iter().filter_map(call).collect(),
-            );
+            let labels = entered.iter().map(|trail| trail.label).collect();
+            let calls = entered.into_iter().filter_map(call).collect();
             self.machine.fuel.set(fuel);
             path.history = Some(Rc::new(History {
                 state: Rc::clone(&path.state),

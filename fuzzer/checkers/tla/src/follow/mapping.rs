@@ -51,7 +51,8 @@ fn is_mapping(spec: &Spec, span: Span) -> bool {
 /// Whether the initial predicate or the next-state relation calls the same definition as `call`.
 fn is_of_specification(spec: &Spec, call: &Node) -> Fallible<bool> {
     let (init, next) = spec.behavior()?;
-    let (mut open, mut seen) = (vec![init, next], BTreeSet::new());
+    let mut open = vec![init, next];
+    let mut seen = BTreeSet::new();
     while let Some(node) = open.pop() {
         node.walk(|node| match node.op {
             Op::Call(index) if seen.insert(index) => open.push(&spec.program.definitions[index].body),
@@ -106,7 +107,8 @@ fn frozen(spec: &Spec) -> Fallible<Variables> {
 /// After an action, `x' = e` only narrows it.
 fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
     let survey = Survey::new(&spec.program);
-    let (mut open, mut seen) = (vec![step], BTreeSet::new());
+    let mut open = vec![step];
+    let mut seen = BTreeSet::new();
     while let Some(node) = open.pop() {
         match (&node.op, &*node.kids) {
             (Op::Equal | Op::In | Op::Subseteq, [Node { op: Op::Prime, kids, .. }, _]) => {
@@ -187,7 +189,9 @@ impl Mapping {
 
     pub(super) fn machine(&self, fuel: i64) -> Machine<'_> {
         let mut machine = Machine::new(&self.spec.program, fuel);
-        (machine.frozen, machine.table, machine.records) = (self.frozen, self.table.as_ref(), self.records);
+        machine.frozen = self.frozen;
+        machine.table = self.table.as_ref();
+        machine.records = self.records;
         machine
     }
 
@@ -221,7 +225,8 @@ impl Mapping {
     /// `Repeat(Next)`, put off for a candidate that still agrees: the next `Repeat` reaches all that this one would have.
     /// An event gets no such help: who emits events must emit all that a later one depends on.
     fn any_actions(&self, machine: &Machine<'_>, paths: Paths, input: Input<'_>) -> Fallible<Paths> {
-        let (mut staying, mut moving) = (Vec::new(), Paths::default());
+        let mut staying = Vec::new();
+        let mut moving = Paths::default();
         for path in paths.all {
             if self.agrees(machine, &path, input)? { staying.push(path) } else { moving.all.push(path) }
         }

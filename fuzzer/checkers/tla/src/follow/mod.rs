@@ -173,8 +173,9 @@ impl Follower {
     /// # Errors
     /// The view has no value in one of them.
     pub fn view_key(&self, index: usize) -> Result<u64, Error> {
-        let (view, machine, mut digester) =
-            (&self.mapping.views[index], self.mapping.machine(CHECK_FUEL), Digester::default());
+        let view = &self.mapping.views[index];
+        let machine = self.mapping.machine(CHECK_FUEL);
+        let mut digester = Digester::default();
         let mut digest = |path: &Path| {
             let value = machine.at(path).value(view, None)?;
             digester
@@ -281,7 +282,8 @@ impl Follower {
     fn check(&mut self, key: Option<&Value>) -> Result<(), Stop> {
         let mapping = Rc::clone(&self.mapping);
         let Some(copy) = self.copies.get_mut(&key.cloned()) else { return Ok(()) };
-        let (candidates, unchecked) = (Rc::clone(&copy.candidates), std::mem::take(&mut copy.unchecked));
+        let candidates = Rc::clone(&copy.candidates);
+        let unchecked = std::mem::take(&mut copy.unchecked);
         let machine = mapping.machine(CHECK_FUEL);
         for ((invariant, variables), name) in mapping.spec.checks.iter().zip(mapping.spec.invariants()) {
             if unchecked & variables == 0 && unchecked != Variables::MAX {

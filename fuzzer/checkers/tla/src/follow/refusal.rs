@@ -202,7 +202,8 @@ impl Mapping {
         machine.probe = Some(&probe);
         let reached = self.successors(&machine, candidates, input).map(|paths| paths.all).unwrap_or_default();
         let disagreement = |path: Path| {
-            let (agrees, steps) = (self.agrees.as_ref()?, path.progress);
+            let agrees = self.agrees.as_ref()?;
+            let steps = path.progress;
             let miss = with_values(input.arguments(), |env| {
                 machine.at(&Path { progress: 0, ..path }).blame(agrees, env)
             });

@@ -127,7 +127,8 @@ impl<'a> Resolver<'a> {
             }
             // One scope takes all arguments. The instance's definitions see their parameters at its start.
             Entity::Instance(instance) => {
-                let (own, all) = (instance.parameters.len(), arguments.len());
+                let own = instance.parameters.len();
+                let all = arguments.len();
                 let depth = std::mem::replace(&mut self.depth, instance.depth);
                 let index = self.declare("", span, vec![0; all].into());
                 let body = self.scoped(|this| {
@@ -136,7 +137,8 @@ impl<'a> Resolver<'a> {
                 });
                 self.depth = depth;
                 let defined = &mut self.program.definitions[index];
-                (defined.body, defined.settled) = (body?, true);
+                defined.body = body?;
+                defined.settled = true;
                 Op::Call(index)
             }
         };
@@ -149,8 +151,10 @@ impl<'a> Resolver<'a> {
             segments.split_at(segments.iter().take_while(|segment| !segment.selects()).count());
         let primitive = primitive(&segments[0].name.text).filter(|_| segments.len() == 1);
         // As an operator, `I!F` takes the arguments of `I` and then those of `F`.
-        let (is_bare, mut left) = (segments.iter().all(|segment| segment.arguments.is_empty()), more);
-        let (mut path, mut all) = (Vec::new(), Vec::new());
+        let is_bare = segments.iter().all(|segment| segment.arguments.is_empty());
+        let mut left = more;
+        let mut path = Vec::new();
+        let mut all = Vec::new();
         for (position, Segment { name, arguments: given }) in segments.iter().enumerate() {
             let signature = if let Some((_, arity, _)) = primitive {
                 vec![0; arity].into()
@@ -218,8 +222,8 @@ impl<'a> Resolver<'a> {
             return Some(whole);
         }
         let Entity::Definition(index) = whole else { return None };
-        let (list, depth) =
-            (self.program.definitions[index].body.bare(), self.program.definitions[index].depth);
+        let list = self.program.definitions[index].body.bare();
+        let depth = self.program.definitions[index].depth;
         let first = list.kids.first().filter(|_| matches!(list.op, Op::And | Op::Or))?;
         // `a /\ b /\ c` has two operands.
         let has_bullets = first.span.start > list.span.start
@@ -229,7 +233,9 @@ impl<'a> Resolver<'a> {
         item.walk(|_| self.nodes += 1);
         let index = self.declare("", item.span, Rc::new([]));
         let defined = &mut self.program.definitions[index];
-        (defined.body, defined.depth, defined.settled) = (item, depth, true);
+        defined.body = item;
+        defined.depth = depth;
+        defined.settled = true;
         Some(Entity::Definition(index))
     }
 

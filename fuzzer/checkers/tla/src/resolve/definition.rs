@@ -15,7 +15,9 @@ impl<'a> Resolver<'a> {
     /// A definition without a body yet, at the present depth.
     pub(super) fn declare(&mut self, name: &str, span: Span, parameters: Rc<[usize]>) -> usize {
         let body = Self::unsupported("a definition that is missing", span);
-        let (name, depth, built_in) = (name.to_owned(), self.depth, self.is_built_in(span));
+        let name = name.to_owned();
+        let depth = self.depth;
+        let built_in = self.is_built_in(span);
         self.program.definitions.push(Definition {
             name,
             span,
@@ -132,7 +134,9 @@ impl<'a> Resolver<'a> {
                 Op::Function | Op::Map | Op::Record(_) | Op::Case | Op::Native(Native::Merge)
             );
         defined.memo = (converts && !replaced && promise.is_none()).then(Box::default);
-        (defined.body, defined.settled, defined.span) = (node, !replaced, name.span.to(body.span));
+        defined.body = node;
+        defined.settled = !replaced;
+        defined.span = name.span.to(body.span);
         if *function || promise.is_some() { Ok(()) } else { self.define(name, entity, exported) }
     }
 
@@ -194,7 +198,8 @@ impl<'a> Resolver<'a> {
                         node.kids.into_vec().swap_remove(0)
                     };
                     let defined = &mut self.program.definitions[index];
-                    (defined.body, defined.settled) = (body, true);
+                    defined.body = body;
+                    defined.settled = true;
                     Entity::Definition(index)
                 }
             };

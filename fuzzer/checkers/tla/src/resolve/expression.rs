@@ -61,7 +61,8 @@ impl<'a> Resolver<'a> {
             Kind::Fairness(parts) => self.all(Op::Temporal, &**parts, span),
             Kind::TemporalQuantifier(..) => self.all(Op::Temporal, [], span),
             Kind::Let(units, body) => {
-                let (locals, promised) = (self.locals.len(), self.promised.len());
+                let locals = self.locals.len();
+                let promised = self.promised.len();
                 let node = self.definitions(units, body, promised, span);
                 self.locals.truncate(locals);
                 node
@@ -109,7 +110,9 @@ impl<'a> Resolver<'a> {
                     if parameters.is_empty() && self.promised.len() == promised =>
                 {
                     let value = self.expression(value)?;
-                    let (acts, symbolic, varies) = (value.acts, value.symbolic, value.varies);
+                    let acts = value.acts;
+                    let symbolic = value.symbolic;
+                    let varies = value.varies;
                     let rest = self.scoped(|this| {
                         let local = Entity::Local {
                             depth: this.depth,
@@ -144,7 +147,8 @@ impl<'a> Resolver<'a> {
 
     /// Names the value of the innermost scope, or its items.
     fn bind(&mut self, Bound { names, tuple, .. }: &'a Bound) {
-        let (depth, of) = (self.depth, names.len());
+        let depth = self.depth;
+        let of = names.len();
         for (item, name) in names.iter().enumerate() {
             let whole = Entity::Local { depth, index: 0, arity: 0, lazy: false };
             self.locals.push((&name.text, if *tuple { Entity::Part { depth, item, of } } else { whole }));

@@ -168,7 +168,9 @@ impl<'a> Resolver<'a> {
 
     /// The constants and variables of a module and of those that it extends, each with whether it is a variable.
     fn parameters(&self, name: &Name) -> Fallible<Vec<(Declared, bool)>> {
-        let (mut open, mut seen, mut all) = (vec![name], Vec::new(), Vec::new());
+        let mut open = vec![name];
+        let mut seen = Vec::new();
+        let mut all = Vec::new();
         while let Some(name) = open.pop() {
             if seen.contains(&&name.text) {
                 continue;
@@ -224,7 +226,9 @@ impl<'a> Resolver<'a> {
         deeper(|| self.contents(module, setting))?;
         self.open_modules.pop();
         let names = Rc::new(replace(&mut self.names, outer.0));
-        (self.locals, self.depth, self.mixes_variables) = (outer.1, outer.2, outer.3);
+        self.locals = outer.1;
+        self.depth = outer.2;
+        self.mixes_variables = outer.3;
         self.copies.push((key, Rc::clone(&names)));
         (if is_shared { &mut self.shared } else { &mut setting.resolved })
             .insert(key.to_owned(), Rc::clone(&names));
@@ -256,7 +260,9 @@ impl<'a> Resolver<'a> {
                 }
                 Unit::Theorem(name, formula) => {
                     // Proofs are skipped, and a theorem may use names that only a prover knows.
-                    let (locals, depth, promised) = (self.locals.len(), self.depth, self.promised.len());
+                    let locals = self.locals.len();
+                    let depth = self.depth;
+                    let promised = self.promised.len();
                     let node = self.expression(formula);
                     self.locals.truncate(locals);
                     self.promised.truncate(promised);
@@ -339,7 +345,8 @@ impl<'a> Resolver<'a> {
                 self.names.insert(name.clone(), Entry { exported, ..entry.clone() });
                 continue;
             };
-            let (mine, theirs) = (self.is_built_in(first.span), self.is_built_in(entry.span));
+            let mine = self.is_built_in(first.span);
+            let theirs = self.is_built_in(entry.span);
             let alike = first.parameter == entry.parameter
                 && self.signature(&first.entity) == self.signature(&entry.entity);
             if !(alike || mine || theirs) {

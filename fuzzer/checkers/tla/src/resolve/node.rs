@@ -32,7 +32,8 @@ impl Resolver<'_> {
             }
             kid.grows = true;
         }
-        let (acts, symbolic) = (self.acts(&op, &kids), self.is_symbolic(&op, &kids));
+        let acts = self.acts(&op, &kids);
+        let symbolic = self.is_symbolic(&op, &kids);
         let (reach, varies) = match &op {
             Op::Local(slot) | Op::Part(slot, ..) | Op::CallLocal(slot) => (self.depth - slot.up, false),
             Op::Call(index) => {
@@ -147,7 +148,9 @@ impl Resolver<'_> {
 
     /// The variables of `x` or `<<x, vars>>`, if the expression is no more than that.
     pub(super) fn variables_of(&self, node: &Node) -> Option<Variables> {
-        let (mut open, mut seen, mut variables) = (vec![node], Vec::new(), 0);
+        let mut open = vec![node];
+        let mut seen = Vec::new();
+        let mut variables = 0;
         while let Some(node) = open.pop() {
             match node.op {
                 Op::Variable(index) => variables |= 1 << index,

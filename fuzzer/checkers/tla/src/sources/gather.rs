@@ -45,7 +45,9 @@ impl Sources {
     /// # Errors
     /// A syntax error, which sources from [`Self::gather`] do not have.
     pub fn parse(&self) -> Fallible<(Vec<Parsed>, Config)> {
-        let (mut trees, mut needs, mut config) = (Vec::new(), Vec::<Need>::new(), Config::default());
+        let mut trees = Vec::new();
+        let mut needs = Vec::<Need>::new();
+        let mut config = Config::default();
         let mut further = Further::new();
         for (index, file) in (0..).zip(&self.files) {
             if index == Self::CONFIG {
@@ -126,7 +128,8 @@ impl Gathering {
             } else if let Some(text) = library::text(&module.text) {
                 self.files.push(File { name, text: text.to_owned(), built_in: true });
             } else {
-                let (text, root) = (&module.text, &self.files[0].name);
+                let text = &module.text;
+                let root = &self.files[0].name;
                 let message =
                     format!("the module `{text}` is not built in, and there is no {name} beside {root}");
                 return Err(ErrorKind::Name.at(module.span, message));

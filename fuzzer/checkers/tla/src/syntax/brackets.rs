@@ -8,7 +8,8 @@ use crate::error::Fallible;
 impl Parser<'_> {
     /// Reads from an opening bracket.
     pub(super) fn bracketed(&mut self) -> Fallible<Expr> {
-        let (start, opener) = (self.span(), self.at);
+        let start = self.span();
+        let opener = self.at;
         self.at += 1;
         let kind = match self.token(opener).kind {
             Tok::Brace => self.set(opener)?,

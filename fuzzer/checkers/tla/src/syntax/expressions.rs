@@ -39,7 +39,8 @@ impl Parser<'_> {
         match left {
             Some(left) if left.low > right.high || (left == right && left.fix == Fix::Left) => Ok(false),
             Some(left) if left.high >= right.low => {
-                let (left, right) = (if left.name == "-." { "-" } else { left.name }, right.name);
+                let left = if left.name == "-." { "-" } else { left.name };
+                let right = right.name;
                 Err(self.error(format!(
                     "the precedence of `{right}` conflicts with that of `{left}`; add parentheses"
                 )))

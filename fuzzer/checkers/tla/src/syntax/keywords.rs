@@ -146,7 +146,8 @@ impl Parser<'_> {
         if !self.eat_operator(r"\in") {
             return Err(self.expected(r"`\in`"));
         }
-        let (first, copied) = (self.span().start, self.copied);
+        let first = self.span().start;
+        let copied = self.copied;
         let set = self.expression()?;
         let size = u64::from(self.since(start).end - first) + self.copied - copied;
         self.copied += size * (bounds.len() as u64 - 1);

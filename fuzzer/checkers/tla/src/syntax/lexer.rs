@@ -40,8 +40,11 @@ pub(super) fn tokens(text: &str, start: usize) -> Vec<Token> {
     let mut tokens: Vec<Token> = Vec::new();
     let mut open = Vec::new();
     // Only columns within one module are compared, so the text before its header need not count.
-    let (mut at, mut counted, mut column) = (start, start, 0);
-    let (mut modules, mut ended) = (0_u32, false);
+    let mut at = start;
+    let mut counted = start;
+    let mut column = 0;
+    let mut modules = 0_u32;
+    let mut ended = false;
     loop {
         let (kind, length) = if ended { (Tok::End, 0) } else { skip_blanks(text, &mut at) };
         column = advance(column, &text[counted..at]);
@@ -121,7 +124,8 @@ fn in_word(byte: u8) -> bool {
 }
 
 fn comment(bytes: &[u8]) -> Option<usize> {
-    let (mut at, mut depth) = (2, 1_u32);
+    let mut at = 2;
+    let mut depth = 1_u32;
     while depth > 0 {
         (at, depth) = match bytes[at..] {
             [] => return None,

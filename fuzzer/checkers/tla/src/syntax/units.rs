@@ -13,7 +13,8 @@ impl Parser<'_> {
     /// Reads from a header.
     pub(super) fn module(&mut self) -> Fallible<Module> {
         self.at += 1;
-        let (title, scope) = (self.text(), self.inner.len());
+        let title = self.text();
+        let scope = self.inner.len();
         let name = self.module_name()?;
         self.expect(Tok::Rule, "`----`")?;
         let extends = if self.eat(Tok::Extends) { self.list(|p| p.needed(true))? } else { Vec::new() };

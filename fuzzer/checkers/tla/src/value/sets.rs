@@ -10,7 +10,8 @@ type Set = Rc<[Value]>;
 /// Calls `each` for every element of either set, in order, with its places in the two.
 #[inline]
 fn zip(a: &[Value], b: &[Value], mut each: impl FnMut(Option<usize>, Option<usize>)) {
-    let (mut i, mut j) = (0, 0);
+    let mut i = 0;
+    let mut j = 0;
     loop {
         let order = match (a.get(i), b.get(j)) {
             (Some(a), Some(b)) => a.cmp(b),
@@ -64,9 +65,13 @@ pub(crate) fn merge(
     g: &Value,
     mut combine: impl FnMut(Option<&Value>, Option<&Value>) -> Option<Value>,
 ) -> Option<Value> {
-    let (a, b, of_f, of_g) = (f.domain()?, g.domain()?, f.values()?, g.values()?);
+    let a = f.domain()?;
+    let b = g.domain()?;
+    let of_f = f.values()?;
+    let of_g = g.values()?;
     let mut pairs = SmallVec::<[(&Value, Value); 12]>::new();
-    let (mut all_of_f, mut all_of_g) = (true, true);
+    let mut all_of_f = true;
+    let mut all_of_g = true;
     zip(&a, &b, |i, j| {
         let value = combine(i.map(|i| &of_f[i]), j.map(|j| &of_g[j]));
         all_of_f &= i.is_some() == value.is_some();
@@ -111,7 +116,8 @@ impl Merges {
         if !is_record(first) || !is_record(second) {
             return merge(f, g, |a, b| a.or(b).cloned());
         }
-        let (a, b) = (first.domain(), second.domain());
+        let a = first.domain();
+        let b = second.domain();
         let known = self.0.iter().position(|plan| Rc::ptr_eq(&plan.of[0], a) && Rc::ptr_eq(&plan.of[1], b));
         let place = known.unwrap_or_else(|| {
             let mut sources = Vec::new();

@@ -120,7 +120,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let lenses = resolve::usable(target, &settings).into_iter().map(str::to_owned).collect();
     let setup = Setup { settings, contract, lenses };
     let mut one = open(target, &setup)?;
-    let (seed, executions, steps) = (arguments.seed, arguments.executions, arguments.steps);
+    let seed = arguments.seed;
+    let executions = arguments.executions;
+    let steps = arguments.steps;
     let schedules = Schedules { seed, steps, faults };
     if let Some(execution) = arguments.fresh {
         return fresh::answer(execution, executions, &schedules, &mut *one, session);
@@ -133,7 +135,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         ))?;
     }
     // An error would end both executions alike, and so pass.
-    let (mut error, mut progress) = (None, Progress::start(executions));
+    let mut error = None;
+    let mut progress = Progress::start(executions);
     let checked = schedules.check(&mut *one, &mut *other, executions, &mut |first| {
         error = first.violation.as_ref().and_then(|violation| evaluated(spec.as_ref(), violation).err());
         progress.tell(session);

@@ -87,7 +87,8 @@ fn faults(node: NodeId, enabled: &Enabled) -> Vec<Choice> {
         all.extend(outcomes.map(|outcome| Choice::Disk { node, outcome, at: 1 }));
     }
     for to in (0..enabled.nodes).filter(|to| *to != node) {
-        let (from, link) = (node, enabled.links.get(node, to));
+        let from = node;
+        let link = enabled.links.get(node, to);
         all.push(if link.cut.on { Choice::Heal { from, to } } else { Choice::Cut { from, to } });
         all.push(if link.clog.on { Choice::Unclog { from, to } } else { Choice::Clog { from, to } });
     }

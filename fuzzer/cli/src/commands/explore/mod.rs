@@ -191,7 +191,8 @@ fn answer(explored: &mut dyn Explored, request: &Request) -> Response {
 /// Goes back to a step and takes a choice there. `None` if there is no such step or choice.
 fn take(explored: &mut dyn Explored, asked: &str) -> Option<()> {
     let mut numbers = asked.split(' ').map(str::parse::<usize>);
-    let (step, choice) = (numbers.next()?.ok()?, numbers.next().transpose().ok()?);
+    let step = numbers.next()?.ok()?;
+    let choice = numbers.next().transpose().ok()?;
     if numbers.next().is_some() {
         return None;
     }

@@ -30,7 +30,8 @@ pub(super) fn run(
     };
     let export = behavior(loaded, &Schedule { choices: checked.replay.choices.clone(), tail: None })?;
     write(&session.at(out), &export)?;
-    let (out, steps) = (out.display().to_string(), checked.replay.steps());
+    let out = out.display().to_string();
+    let steps = checked.replay.steps();
     if arguments.json {
         let object = json!({
             "file": loaded.path,
@@ -61,7 +62,9 @@ pub(super) fn run(
     for assumption in &export.assumptions {
         writeln!(session.out, "{}", clean(assumption))?;
     }
-    let (file, out, states) = (word(&loaded.path), word(&out), export.states);
+    let file = word(&loaded.path);
+    let out = word(&out);
+    let states = export.states;
     writeln!(
         session.out,
         "\nfile={file} out={out} steps={steps} states={states} verdict={}",

@@ -98,7 +98,8 @@ fn repeats_words(summary: &Summary) -> String {
         return String::new();
     }
     let class = if repeats.same == repeats.steps { "deterministic so far" } else { "replays may differ" };
-    let (same, steps) = (grouped(repeats.same), grouped(repeats.steps));
+    let same = grouped(repeats.same);
+    let steps = grouped(repeats.steps);
     format!("repeats    {same} of {steps} steps that a node repeated had the same result: {class}\n")
 }
 
@@ -138,7 +139,8 @@ fn traffic_words(traffic: &Traffic) -> String {
 impl Done<'_> {
     /// The object of `--json`.
     pub(super) fn as_json(&self) -> Value {
-        let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
+        let plan = &self.0.plan;
+        let summary = &self.0.outcome.summary;
         let tally = &summary.tally;
         let mut events: Map<String, Value> = Event::ALL
             .iter()
@@ -208,7 +210,8 @@ impl Done<'_> {
 
     /// What became of `--corpus`.
     fn corpus(&self) -> Option<Value> {
-        let (seeds, growth) = (self.0.outcome.summary.seeds, &self.0.growth);
+        let seeds = self.0.outcome.summary.seeds;
+        let growth = &self.0.growth;
         Some(json!({
             "directory": self.0.plan.options.corpus.as_ref()?.display().to_string(),
             "seeds": self.0.plan.search.seeds.len(),
@@ -223,8 +226,8 @@ impl Done<'_> {
 
     /// The same, a line for people.
     fn corpus_words(&self) -> Option<String> {
-        let (SeedCounts { replayed, repaired, points, .. }, added) =
-            (self.0.outcome.summary.seeds, self.0.growth.added);
+        let SeedCounts { replayed, repaired, points, .. } = self.0.outcome.summary.seeds;
+        let added = self.0.growth.added;
         let [replayed, repaired, points, added] = [replayed, repaired, points, added].map(grouped);
         let directory = clean(&self.0.plan.options.corpus.as_ref()?.display().to_string());
         Some(format!(
@@ -338,7 +341,8 @@ impl Done<'_> {
                 (!is_usual && count > 0).then(|| format!("; {name} {}", grouped(count)))
             };
             let odd: String = Event::ALL.iter().filter_map(odd).collect();
-            let (share, steps) = (share * 100.0, grouped(tally.steps_followed));
+            let share = share * 100.0;
+            let steps = grouped(tally.steps_followed);
             let _ = writeln!(out, "model      followed {share:.2} % of {steps} compared steps{odd}");
         }
         let named = |pairs: &[(&'static str, u64)]| {
@@ -372,7 +376,8 @@ impl Done<'_> {
     }
 
     fn last_line(&self) -> String {
-        let (plan, summary) = (&self.0.plan, &self.0.outcome.summary);
+        let plan = &self.0.plan;
+        let summary = &self.0.outcome.summary;
         let failures = self.0.outcome.failures.len().max(self.0.saved.len());
         let inconclusive = match summary.recovery.inconclusive {
             0 => String::new(),

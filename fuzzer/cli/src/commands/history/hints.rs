@@ -30,7 +30,8 @@ pub(super) fn find(
         spec.check(history, &budget)
             .is_ok_and(|other| ![found.verdict, Verdict::Unknown].contains(&other.verdict))
     };
-    let (history, is_ours) = (&mut recorded.history, recorded.format == Format::Misrule);
+    let history = &mut recorded.history;
+    let is_ours = recorded.format == Format::Misrule;
     let has_failed = found.verdict == Verdict::Fail;
     let mut hints = Vec::new();
     // Only misrule's meaning of a failed `cas` can add a failure.

@@ -57,7 +57,8 @@ impl Report<'_> {
     fn anomaly(&self, anomaly: &Anomaly) -> Json {
         let invoked = |at: usize| self.operations()[at].invoked;
         let edges = anomaly.edges.iter().map(|edge| {
-            let (from, to) = (invoked(edge.from), invoked(edge.to));
+            let from = invoked(edge.from);
+            let to = invoked(edge.to);
             json!({ "from": from, "to": to, "dependency": edge.dependency.name(), "reason": edge.reason })
         });
         json!({
@@ -101,7 +102,8 @@ impl Report<'_> {
     }
 
     fn write_explanation(&self, explanation: &Explanation, session: &mut Session<'_>) -> Result<(), Error> {
-        let (count, of) = (explanation.order.len(), self.operations().len());
+        let count = explanation.order.len();
+        let of = self.operations().len();
         let key = explanation.key.as_ref().map_or_else(String::new, |key| format!(" of key {key}"));
         writeln!(session.out, "{count} of {of} operations{} can be explained:\n", terminal::clean(&key))?;
         let left_out = count.saturating_sub(SHOWN_MAX);

@@ -4,7 +4,7 @@ use super::{Arguments, Budget};
 use crate::exit::Error;
 use misrule_history::specifications::{Cell, MultiRegister, Mutex, Named};
 use misrule_history::transactions::{self, Anomaly, Kind, Model};
-use misrule_history::{Explanation, History, Misfit, Order, Value, Verdict, check};
+use misrule_history::{Explanation, History, Misfit, Order, Value, Verdict};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Type {
@@ -48,7 +48,8 @@ pub(super) struct Found {
 impl Found {
     /// Takes a failure back.
     pub(super) fn withdraw(&mut self) {
-        (self.verdict, self.explanation) = (Verdict::Unknown, None);
+        self.verdict = Verdict::Unknown;
+        self.explanation = None;
         self.anomalies.iter_mut().for_each(Vec::clear);
     }
 }
@@ -108,16 +109,17 @@ impl Spec {
     pub(super) fn check(&self, history: &History, budget: &Budget) -> Result<Found, Misfit> {
         let order = self.order;
         let cell = |cell: Cell| {
-            budget.limit(|limits| check(&cell.starting_at(&self.initial), history, order, limits))
+            budget.limit(|limits| cell.starting_at(&self.initial).check_history(history, order, limits))
         };
         let checked = match self.kind {
             Type::Named(Named::Register) => cell(Cell::register()),
             Type::Named(Named::CasRegister) => cell(Cell::cas_register()),
             Type::Named(Named::KeyValue) => cell(Cell::key_value()),
             Type::Named(named) => budget.limit(|limits| named.check(history, order, limits)),
-            Type::Mutex => budget.limit(|limits| check(&Mutex, history, order, limits)),
-            Type::MultiRegister => budget
-                .limit(|limits| check(&MultiRegister::starting_at(&self.initial), history, order, limits)),
+            Type::Mutex => budget.limit(|limits| Mutex.check_history(history, order, limits)),
+            Type::MultiRegister => budget.limit(|limits| {
+                MultiRegister::starting_at(&self.initial).check_history(history, order, limits)
+            }),
             Type::Transactions(kind) => return self.find_anomalies(kind, history, budget),
         }?;
         Ok(Found {

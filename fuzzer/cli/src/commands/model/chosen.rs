@@ -52,7 +52,8 @@ impl Chosen {
     ) -> Result<Self, Error> {
         let own = of_targets(session);
         if let Some(entry) = name.and_then(|name| registry::find(name).ok()) {
-            let (name, size) = (entry.about().name, instance.size);
+            let name = entry.about().name;
+            let size = instance.size;
             let twin = own.iter().find(|(_, target)| target.name == name);
             let hint = twin.map_or_else(String::new, |(full, _)| format!("; the target's model is `{full}`"));
             if !instance.set.is_empty() || instance.contract.is_some() {

@@ -148,7 +148,8 @@ impl Checked<'_> {
             session.warn(&format!("states beyond the limit of {} were left out", Bound::States.name()))?;
         }
         let Explored { states, generated, .. } = &self.found;
-        let (model, depth) = (word(self.name), self.depth());
+        let model = word(self.name);
+        let depth = self.depth();
         writeln!(
             session.out,
             "model={model} states={states} transitions={generated} depth={depth} verdict={verdict}"

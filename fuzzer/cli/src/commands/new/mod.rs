@@ -84,7 +84,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let shown = arguments.folder.display();
     let source = Source::find(session, arguments.misrule.as_deref());
     let (example, fuzz) = if let Some(template) = arguments.kind.template() {
-        let (name, source) = (name(&arguments.folder)?, source?);
+        let name = name(&arguments.folder)?;
+        let source = source?;
         create(arguments, session, |folder| template.project(name, &source, folder))?;
         (template.name, "cargo run --release -- fuzz".to_owned())
     } else {

@@ -98,7 +98,8 @@ const URL_IN_SHELL: &str = "\"${MISRULE_URL:?set this repository variable to the
 
 /// For the CI file of a project without Rust: the key of the cached binary, and the step that installs it.
 pub(super) fn install_step(source: Option<&Source>) -> (String, String) {
-    let (name, when) = ("Install misrule", "        if: steps.installed.outputs.cache-hit != 'true'\n");
+    let name = "Install misrule";
+    let when = "        if: steps.installed.outputs.cache-hit != 'true'\n";
     let (url, commit) = match source {
         Some(Source::Package) => {
             // A package does not carry the profile of its workspace.

@@ -56,7 +56,8 @@ pub(super) const TONIC: Template = template!(
 impl Template {
     /// Writes the project `name` into an empty directory.
     pub(super) fn project(&self, name: &str, source: &Source, folder: &Path) -> Result<(), Error> {
-        let (old, new) = (self.name.replace('-', "_"), name.replace('-', "_"));
+        let old = self.name.replace('-', "_");
+        let new = name.replace('-', "_");
         let renamed = |text: &str| text.replace(&old, &new).replace(self.name, name);
         for (path, text) in self.files {
             write(&folder.join(renamed(path)), &renamed(text))?;

@@ -77,7 +77,8 @@ fn record(
     let mut probe =
         Probe::open(target, &setup, Rc::clone(spec)).map_err(|error| Error::Usage(error.to_string()))?;
     probe.every_field();
-    let (mut executions, mut failed) = (Vec::new(), Vec::new());
+    let mut executions = Vec::new();
+    let mut failed = Vec::new();
     for execution in 1..=arguments.executions {
         let seed = mix(mix(arguments.seed) ^ u64::from(execution));
         let schedule =
@@ -92,7 +93,9 @@ fn record(
         executions.push(recording.steps);
     }
     if let Some(first) = failed.first() {
-        let (count, all, reason) = (failed.len(), executions.len(), clean(first));
+        let count = failed.len();
+        let all = executions.len();
+        let reason = clean(first);
         session.warn(&format!("{count} of {all} executions end early; in the first, {reason}"))?;
     }
     Ok(executions)
@@ -247,7 +250,8 @@ impl Told<'_> {
                 self.write_record(*at, session)?;
                 continue;
             }
-            let (count, of) = (all.count(), self.executions.len());
+            let count = all.count();
+            let of = self.executions.len();
             writeln!(session.out, "{reason}: {count} of {of} executions, earliest in {place}:\n")?;
             self.write_record(*at, session)?;
             for line in explained(stop).1.lines() {

@@ -114,7 +114,8 @@ fn map(value: &Value) -> Option<&Value> {
 
 impl Kafka {
     fn new(settings: &Settings) -> Self {
-        let (is_former, keys) = (has_former_rules(settings), Keys::of(settings));
+        let is_former = has_former_rules(settings);
+        let keys = Keys::of(settings);
         let (logs, clients, open, unseen) = Default::default();
         Self { is_former, keys, logs, clients, open, unseen, last_polls: None, violation: None }
     }
@@ -158,19 +159,22 @@ impl Kafka {
 
     fn polled(&mut self, asked: Asked, offsets: &Offsets, reply: &Value) -> Result<Answer, Violation> {
         let logs = field(asked, reply, "msgs", map)?;
-        let (mut count, mut processed) = (0, Offsets::new());
+        let mut count = 0;
+        let mut processed = Offsets::new();
         for (&key, &from) in offsets {
             let pairs = list(&logs[self.name(key)]).and_then(|all| all.iter().map(pair).collect());
             let pairs: Vec<_> =
                 pairs.ok_or_else(|| malformed(asked, reply, "a list of [offset, message]"))?;
             let offsets: Vec<u64> = pairs.iter().map(|(offset, _)| *offset).collect();
             if offsets.first().is_some_and(|first| *first < from) || !offsets.is_sorted_by(|a, b| a < b) {
-                let (node, key) = (asked.node_name(), self.name(key));
+                let node = asked.node_name();
+                let key = self.name(key);
                 let text =
                     format!("{node} was polled for key {key} from offset {from} on and returned {offsets:?}");
                 return Err(broken(INCREASING, text));
             }
-            let (log, mut next) = (self.log(key), from);
+            let log = self.log(key);
+            let mut next = from;
             for (offset, message) in pairs {
                 log.learn(offset, message)?;
                 log.pass_over(next, offset)?;
@@ -221,7 +225,8 @@ impl Workload for Kafka {
                 let Keyed { key, value, .. } = Keyed::of(asked.argument);
                 let seed = if value < Keyed::VALUE_MAX { value.into() } else { asked.call };
                 let (key, message) = self.keys.write(u32::from(key) + 2 * keys::place(seed), value.into());
-                let (message, after) = (message.into(), self.client(asked).sent.get(&key).copied());
+                let message = message.into();
+                let after = self.client(asked).sent.get(&key).copied();
                 self.log(key).send(message);
                 (
                     json!({ "type": "send", "key": self.name(key), "msg": message }),
@@ -260,7 +265,9 @@ impl Workload for Kafka {
                 }
                 self.log(key).learn(offset, &message.into())?;
                 if let Some(after) = after.filter(|after| *after > offset) {
-                    let (node, client, key) = (asked.node_name(), asked.client_name(), self.name(key));
+                    let node = asked.node_name();
+                    let client = asked.client_name();
+                    let key = self.name(key);
                     let text = format!(
                         "{node} gave {client}'s sends to key {key} the offsets {after} and then {offset}"
                     );

@@ -75,7 +75,8 @@ impl Searched {
 
     /// The transaction as it begins, without an outcome, or as it ends.
     fn event(&self, asked: Asked, parts: &[Part], outcome: Option<Outcome>) -> Operation {
-        let (function, argument) = ("txn".into(), self.requests.to_value(parts));
+        let function = "txn".into();
+        let argument = self.requests.to_value(parts);
         trace(asked.call.into(), outcome.as_ref(), || argument.clone());
         let outcome = outcome.unwrap_or(Outcome::Unknown);
         Operation { process: 0, function, key: None, argument, outcome, invoked: 0, returned: None }
@@ -99,8 +100,9 @@ impl Workload for Searched {
         if self.online.answer(number, &operation) != Ok(OnlineVerdict::Broken) {
             return Ok(Answer::Nothing);
         }
-        let (node, client, allowed) =
-            (asked.node_name(), asked.client_name(), self.online.allowed().join(" or "));
+        let node = asked.node_name();
+        let client = asked.client_name();
+        let allowed = self.online.allowed().join(" or ");
         Err(broken(STRICT.0, format!("{node} replied {result} to {client}; possible is {allowed}")))
     }
 

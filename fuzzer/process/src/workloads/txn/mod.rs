@@ -121,7 +121,8 @@ impl Transactions {
 
     /// The transaction at a position of the history, for people.
     fn describe(&self, at: usize) -> String {
-        let (asked, operation) = (self.askers[at], &self.history.operations()[at]);
+        let asked = self.askers[at];
+        let operation = &self.history.operations()[at];
         let (txn, end) = match &operation.outcome {
             Outcome::Ok(result) => (result, ""),
             Outcome::Failed { .. } => (&operation.argument, ", failed"),
@@ -163,7 +164,8 @@ impl Workload for Transactions {
         self.requests.complete(asked, &mut parts, reply)?;
         let result = self.requests.to_value(&parts);
         if let Some((key, value)) = self.reads_own_writes.then(|| missed_write(&parts)).flatten() {
-            let (node, client) = (asked.node_name(), asked.client_name());
+            let node = asked.node_name();
+            let client = asked.client_name();
             let text = format!(
                 "{node} replied {result} to {client}: it reads key {key} without its own write of {value}"
             );

@@ -71,7 +71,8 @@ impl Requests {
 
     pub(super) fn parts(&mut self, asked: Asked) -> Vec<Part> {
         let Keyed { key, value, .. } = Keyed::of(asked.argument);
-        let (place, value) = (u32::from(key), u32::from(value));
+        let place = u32::from(key);
+        let value = u32::from(value);
         // Each step is the place of a key, and the value that is wanted if it writes.
         let steps = match asked.operation {
             READ_ALL => vec![(0, None), (1, None)],
@@ -118,7 +119,8 @@ impl Requests {
 
     /// Fills in the values that the transaction read.
     pub(super) fn complete(&self, asked: Asked, parts: &mut [Part], reply: &Value) -> Result<(), Violation> {
-        let (heard, sent) = (field(asked, reply, "txn", list)?, self.to_value(parts).to_json());
+        let heard = field(asked, reply, "txn", list)?;
+        let sent = self.to_value(parts).to_json();
         let wrong =
             || malformed(asked, reply, &format!("the transaction {sent} with the values that it read"));
         if heard.len() != parts.len() {

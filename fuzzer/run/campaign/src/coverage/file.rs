@@ -42,7 +42,8 @@ impl Writer<'_> {
             let word = |(_, Point { facet: (lens, facet), code }): &(u32, Point)| {
                 format!("{}/{facet}/{code:x}", lenses[usize::from(*lens)])
             };
-            let (after, words) = (points[0].0 as usize, points.iter().map(word).collect::<Vec<_>>());
+            let after = points[0].0 as usize;
+            let words = points.iter().map(word).collect::<Vec<_>>();
             let place = if after == 0 { CommentPlace::OwnLine } else { CommentPlace::SameLine };
             comments.push(Comment { after, place, text: format!("# {COVERS} {}", words.join(" ")) });
         }
@@ -84,7 +85,8 @@ pub(super) fn has_notes(file: &ScheduleFile) -> bool {
 pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)> {
     let point = |word: &str| {
         let mut parts = word.rsplitn(3, '/');
-        let (code, facet) = (u64::from_str_radix(parts.next()?, 16).ok()?, parts.next()?.parse().ok()?);
+        let code = u64::from_str_radix(parts.next()?, 16).ok()?;
+        let facet = parts.next()?.parse().ok()?;
         let name = parts.next()?;
         Some(Point { facet: (lenses.iter().position(|lens| lens == name)? as u8, facet), code })
     };

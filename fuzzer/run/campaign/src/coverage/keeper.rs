@@ -50,7 +50,8 @@ impl<'a> Keeper<'a> {
         unused: Vec<String>,
     ) -> Result<Self, Error> {
         let directory = plan.options.corpus.clone().unwrap_or_else(|| folder.shown.join(OWN));
-        let (vocabulary, path) = (plan.vocabulary()?, session.at(&directory));
+        let vocabulary = plan.vocabulary()?;
+        let path = session.at(&directory);
         let growth = Growth { directory, added: 0, unused };
         Ok(Self { plan, vocabulary, path, waiting: VecDeque::new(), failed: None, growth })
     }
@@ -72,7 +73,8 @@ impl<'a> Keeper<'a> {
         let is_named = self.plan.options.corpus.is_some();
         self.waiting.extend(finds);
         self.write(if is_named { Duration::MAX } else { WRITE_FOR.1 });
-        let (lost, directory) = (self.waiting.len(), self.growth.directory.display());
+        let lost = self.waiting.len();
+        let directory = self.growth.directory.display();
         let error = self.failed.filter(|_| is_named).map(|(_, why)| {
             Error::Write(format!("{lost} new schedules were not added to {directory}: {why}"))
         });
@@ -80,7 +82,8 @@ impl<'a> Keeper<'a> {
     }
 
     fn write(&mut self, time: Duration) {
-        let (plan, since) = (self.plan, Stopwatch::start());
+        let plan = self.plan;
+        let since = Stopwatch::start();
         let spec = plan.spec().filter(|_| has_spec_lens(&plan.setup.lenses));
         let writer = Writer { target: plan.target, setup: &plan.setup, spec, vocabulary: &self.vocabulary };
         self.failed = None;

@@ -33,7 +33,8 @@ impl Seeds {
     pub(crate) fn read(session: &Session<'_>, plan: &Plan<'_>) -> Result<Self, Error> {
         let mut seeds = Self::default();
         let Some(directory) = &plan.options.corpus else { return Ok(seeds) };
-        let (vocabulary, mut known) = (plan.vocabulary()?, BTreeSet::new());
+        let vocabulary = plan.vocabulary()?;
+        let mut known = BTreeSet::new();
         for path in file::list(session, directory)?.iter().take_while(|_| !interrupt::requested()) {
             match read(session, path, plan.target, &vocabulary, plan.search.faults) {
                 Ok((seed, _)) if !known.insert(stable_hash(&(seed.draws, seed.script.choices()))) => {}
@@ -54,10 +55,13 @@ pub(super) fn read(
     own: &Vocabulary,
     faults: FaultProfile,
 ) -> Result<(Seed, ScheduleFile), Error> {
-    let (shown, bytes) = (path.display().to_string(), folder::read(session, path)?);
+    let shown = path.display().to_string();
+    let bytes = folder::read(session, path)?;
     let (header, body) = file::header(path, &bytes)?;
     if header.target != target.name {
-        let (line, other, name) = (body.header_lines().target, header.target, target.name);
+        let line = body.header_lines().target;
+        let other = header.target;
+        let name = target.name;
         return Err(Error::Input(format!(
             "{shown}:{line}:8: a schedule of target `{other}`, not of `{name}`"
         )));
@@ -73,8 +77,8 @@ pub(super) fn read(
     };
     let choices = file.schedule.choices.iter().map(|choice| with_client(*choice, own)).collect();
     let mut script = Script::new(choices, own, &written);
-    let (drawn, mut used) =
-        (ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>(), BTreeSet::new());
+    let drawn = ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>();
+    let mut used = BTreeSet::new();
     script.retain(|choice| drawn.contains(&choice.kind()) && is_asked(*choice, own, &mut used));
     Ok((Seed { draws: file.header.seed, script }, file))
 }

@@ -96,7 +96,8 @@ pub(crate) fn test(
     spec: Option<&Spec>,
     alive: &mut dyn FnMut(),
 ) -> Tested {
-    let (watch, mut ended_in) = (Stopwatch::start(), None);
+    let watch = Stopwatch::start();
+    let mut ended_in = None;
     let (outcome, text) = match schedules::load_with(session, path, None, spec) {
         Ok(mut loaded) => {
             let checked = loaded.replay(false, &mut |_, _| alive());
@@ -182,7 +183,8 @@ pub(crate) fn too_slow(path: &Path, seconds: f64) -> Tested {
 }
 
 fn judge(loaded: &Loaded<'_>, checked: &Checked) -> (Outcome, String) {
-    let (path, expect) = (&loaded.path, &loaded.file.header.expect);
+    let path = &loaded.path;
+    let expect = &loaded.file.header.expect;
     let notes = || format!("{path}: {}: {}", checked.verdict, checked.notes.join("; "));
     match (checked.verdict, &checked.replay.violation, expect) {
         ("diverged", ..) => (Outcome::Diverged, notes()),
@@ -210,7 +212,8 @@ fn failing(path: &str, expect: &Expectation, violation: &Violation) -> (Outcome,
         Expectation::Fail { property, fingerprint } => format!("`fail {property} {fingerprint}`"),
         Expectation::Pass | Expectation::None => "a pass".to_owned(),
     };
-    let (property, message) = (&violation.property, shown::headline(violation));
+    let property = &violation.property;
+    let message = shown::headline(violation);
     let text =
         format!("{path}: fails otherwise: {property} ({fingerprint}): {message}; {recorded} is recorded");
     (Outcome::FailsOtherwise, text)

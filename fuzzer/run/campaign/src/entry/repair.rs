@@ -61,7 +61,8 @@ struct Subject<'a, 's> {
 impl Subject<'_, '_> {
     /// `None` if there is nothing to repair.
     fn repair(mut self, alive: &mut dyn FnMut()) -> Option<Tested> {
-        let (outcome, wanted) = (self.tested.outcome, self.loaded.wanted().map(str::to_owned));
+        let outcome = self.tested.outcome;
+        let wanted = self.loaded.wanted().map(str::to_owned);
         let mut wanted = wanted.as_deref().map(Wanted::new);
         let record =
             States::take(&mut self.loaded.file).filter(|record| Recorder::of(&self.loaded, record).is_some());
@@ -72,7 +73,8 @@ impl Subject<'_, '_> {
             _ => {}
         }
         let (script, recovery) = self.script();
-        let (since, time) = (Stopwatch::start(), self.how.time);
+        let since = Stopwatch::start();
+        let time = self.how.time;
         let mut search = Search {
             loaded: &mut self.loaded,
             script: &script,
@@ -113,7 +115,8 @@ impl Subject<'_, '_> {
         let choices = self.choices();
         let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
         let own = self.loaded.run.about().vocabulary;
-        let (mut script, mut used) = (Script::new(choices, own, &self.written), BTreeSet::new());
+        let mut script = Script::new(choices, own, &self.written);
+        let mut used = BTreeSet::new();
         // A request that a person wrote may break these rules on purpose, but not one that stands in for another.
         if self.written.operations != own.operations {
             script.retain(|choice| is_asked(*choice, own, &mut used));
@@ -139,8 +142,8 @@ impl Subject<'_, '_> {
             choices.iter().map(|it| choice_line(vocabulary, *it)).collect::<Vec<_>>()
         };
         let Loaded { file, run, target, setup, .. } = &mut self.loaded;
-        let (old, new) =
-            (lines(&self.written, &file.schedule.choices), lines(run.about().vocabulary, &repair.choices));
+        let old = lines(&self.written, &file.schedule.choices);
+        let new = lines(run.about().vocabulary, &repair.choices);
         move_comments(&mut file.comments, &old, &new);
         file.header = schedules::header(target, setup, repair.seed, expect);
         file.schedule = Schedule { choices: repair.choices.clone(), tail: None };
@@ -150,7 +153,8 @@ impl Subject<'_, '_> {
     fn diff(&self) -> String {
         let old =
             String::from_utf8_lossy(&read(self.session, self.path).unwrap_or_default()).replace("\r\n", "\n");
-        let (new, path) = (self.loaded.text(), &self.loaded.path);
+        let new = self.loaded.text();
+        let path = &self.loaded.path;
         TextDiff::from_lines(&old, &new).unified_diff().header(path, path).to_string()
     }
 
@@ -230,7 +234,8 @@ impl Subject<'_, '_> {
             }
             (_, verdict) => return self.lost(&format!("the replay of the repair ends as `{verdict}`")),
         };
-        let (diff, path) = (self.diff(), &self.loaded.path);
+        let diff = self.diff();
+        let path = &self.loaded.path;
         let (outcome, next) = match self.how.update.then(|| self.write()) {
             Some(Ok(())) => (Outcome::Repaired, "the file has it now".to_owned()),
             Some(Err(error)) => (Outcome::Repairable, error.to_string()),

@@ -35,8 +35,8 @@ impl<'a> Wanted<'a> {
     /// Whether a violation is that failure. The fingerprint of a panic has its line, which may have changed: with `may_move`, a
     /// panic in the same file counts.
     pub(super) fn is(&mut self, violation: &Violation, may_move: bool) -> bool {
-        let (own, wanted) =
-            (Fingerprint::of(violation), u64::from_str_radix(self.fingerprint, 16).map(Fingerprint));
+        let own = Fingerprint::of(violation);
+        let wanted = u64::from_str_radix(self.fingerprint, 16).map(Fingerprint);
         let place = violation.detail.rsplit_once(':').filter(|_| may_move && violation.checker == "panic");
         let Some((file, _)) = place.filter(|_| wanted != Ok(own)) else { return wanted == Ok(own) };
         if let Some((_, is)) = self.known.iter().find(|(known, _)| *known == own) {
@@ -66,8 +66,8 @@ pub(super) struct Repair {
 impl Repair {
     /// A candidate, if it fails.
     fn failing(candidate: &Candidate<'_>, seed: u64) -> Option<Self> {
-        let (violation, choices) =
-            (candidate.execution.violation.clone()?, candidate.execution.choices.clone());
+        let violation = candidate.execution.violation.clone()?;
+        let choices = candidate.execution.choices.clone();
         Some(Self { choices, seed, violation: Some(violation), is_far: false })
     }
 }
@@ -91,7 +91,8 @@ impl Search<'_, '_> {
     /// The schedule as it is fitted, if that fails, and whether that is the wanted failure. One checker may hide another. A panic
     /// may have moved only here, and only if it comes with the last step: any other is a new one.
     pub(super) fn fitted(&mut self, mut wanted: Option<&mut Wanted<'_>>) -> Option<(Repair, bool)> {
-        let (seed, mut other) = (self.loaded.file.header.seed, None);
+        let seed = self.loaded.file.header.seed;
+        let mut other = None;
         for watch in self.watches().iter().rev() {
             let mut found = None;
             self.near(*watch, (0, Duration::MAX), false, &mut |candidate| {
@@ -122,7 +123,8 @@ impl Search<'_, '_> {
 
     /// Choices that show the wanted failure. `seems_fixed` if the schedule fits and passes.
     pub(super) fn failure(&mut self, wanted: &mut Wanted<'_>, seems_fixed: bool) -> Option<Repair> {
-        let (seed, watches) = (self.loaded.file.header.seed, self.watches());
+        let seed = self.loaded.file.header.seed;
+        let watches = self.watches();
         let parts = watches.len() as u32 * 2;
         let near = (1..).zip(watches).find_map(|(part, watch)| {
             let mut found = None;
@@ -150,7 +152,9 @@ impl Search<'_, '_> {
         let mut record = record.and_then(|states| Some((Recorder::of(self.loaded, states)?, &states.hashes)));
         let steps = self.script.choices().len();
         let all = record.as_ref().map_or(steps, |(_, hashes)| hashes.len());
-        let (has_record, mut best, mut found) = (record.is_some(), 0, None);
+        let has_record = record.is_some();
+        let mut best = 0;
+        let mut found = None;
         let mut more = if self.loaded.target.processes { 1 } else { RIVALS };
         self.near(FULL, (NEAR_STEPS, self.time), false, &mut |candidate| {
             let execution = candidate.execution;
@@ -206,7 +210,8 @@ impl Search<'_, '_> {
                 u64::from(50 + execution.steps() + execution.recovery.map_or(0, |recovered| recovered.steps));
             let worth = judge(&candidate);
             let is_late = spent < steps && since.elapsed() >= time;
-            (*tried, *was_late) = (*tried + 1, *was_late || is_late);
+            *tried += 1;
+            *was_late = *was_late || is_late;
             if spent >= steps || is_late { Worth::Enough } else { worth }
         });
     }
@@ -227,8 +232,10 @@ impl Search<'_, '_> {
         let lenses = resolve::lenses(target, &setup.settings, None, &options.guidance, false).ok()?;
         let campaign =
             Campaign { target, setup: &Setup { lenses, ..setup.clone() }, options: &options, corpus: &[] };
-        let (mut tasks, mut snapshots) = (Tasks::new(campaign), Snapshots::default());
-        let (since, time) = (self.since, self.time);
+        let mut tasks = Tasks::new(campaign);
+        let mut snapshots = Snapshots::default();
+        let since = self.since;
+        let time = self.time;
         let mut looking =
             Looking { wanted, found: None, is_late: &|| since.elapsed() >= time, alive: self.alive };
         while let Some(work) = tasks.next_work().filter(|_| looking.found.is_none() && !(looking.is_late)()) {
@@ -246,7 +253,8 @@ impl Search<'_, '_> {
     /// The repair with fewer choices. That may take as long again as the search.
     fn minimized(&mut self, repair: Repair) -> Repair {
         let Some(fingerprint) = repair.violation.as_ref().map(Fingerprint::of) else { return repair };
-        let (since, Self { loaded, alive, time, .. }) = (Stopwatch::start(), self);
+        let since = Stopwatch::start();
+        let Self { loaded, alive, time, .. } = self;
         let shorter = [PLAIN, FULL].into_iter().find_map(|watch| {
             minimize(
                 &mut *loaded.run,

@@ -182,7 +182,9 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
         let mut bytes = [0; 8];
         file.read_exact(&mut bytes).map(|()| bytes)
     };
-    let (magic, wanted, checksum) = (word()?, u64::from_le_bytes(word()?), u64::from_le_bytes(word()?));
+    let magic = word()?;
+    let wanted = u64::from_le_bytes(word()?);
+    let checksum = u64::from_le_bytes(word()?);
     if magic != MAGIC {
         return damaged("not written by this version of misrule");
     }
@@ -199,7 +201,8 @@ fn move_away(path: &Path, problem: &io::Error) -> Trouble {
     let mut places = (1..).map(|number: u32| path.with_extension(format!("damaged-{number}")));
     let place = places.find(|place| fs::symlink_metadata(place).is_err()).unwrap_or_default();
     let moved = fs::rename(path, &place);
-    let (path, place) = (path.display(), place.display());
+    let path = path.display();
+    let place = place.display();
     Trouble(match moved {
         Ok(()) => format!("{path} is damaged ({problem}): it is computed again; the old file is now {place}"),
         Err(error) => format!("{path} is damaged ({problem}) and cannot be renamed ({error}): remove it"),

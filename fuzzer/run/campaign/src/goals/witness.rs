@@ -48,7 +48,8 @@ impl Witness {
             minimize(&mut seeking, saver.seed, watch, choices, fingerprint, budget, goes_on)
         });
         let Some(minimized) = minimized else { return Ok(None) };
-        let (mut run, schedule) = (seeking.run, Schedule { choices: minimized.choices, tail: None });
+        let mut run = seeking.run;
+        let schedule = Schedule { choices: minimized.choices, tail: None };
         let replay = replay_recorded(&mut *run, saver.seed, &schedule, None, false, &mut |_, _| {});
         let failed = replay.violation.as_ref().filter(|violation| observe::error_of(violation).is_none());
         let expect = failed.map_or(Expectation::Pass, |violation| {

@@ -29,7 +29,8 @@ pub fn junit(tested: &[Tested], program: &str) -> String {
                 continue;
             }
             let element = if code == INPUT { "error" } else { "failure" };
-            let (text, next) = (safe(text), safe(&format!("{program} replay {}", quoted(file))));
+            let text = safe(text);
+            let next = safe(&format!("{program} replay {}", quoted(file)));
             let _ =
                 writeln!(out, ">\n      <{element} type=\"{word}\" message=\"{text}\">{next}</{element}>");
             out.push_str("    </testcase>\n");

@@ -18,7 +18,8 @@ fn ratio(part: u64, whole: u64) -> Option<f64> {
 /// The value below which this many percent lie, of values in order with their counts.
 fn quantile(counted: &[(u64, u64)], percent: u64) -> Option<u64> {
     let all: u64 = counted.iter().map(|(_, count)| count).sum();
-    let (rank, mut seen) = ((all * percent / 100).min(all.checked_sub(1)?), 0);
+    let rank = (all * percent / 100).min(all.checked_sub(1)?);
+    let mut seen = 0;
     counted.iter().find_map(|(value, count)| {
         seen += count;
         (seen > rank).then_some(*value)
@@ -50,8 +51,12 @@ impl Steady {
 
     /// Lines for people.
     pub(crate) fn in_words(&self) -> String {
-        let (pace, traffic, took) = (&self.pace, &self.traffic, self.took.as_secs_f64());
-        let (seconds, rate, operations) = (pace.seconds, pace.rate, grouped(self.operations()));
+        let pace = &self.pace;
+        let traffic = &self.traffic;
+        let took = self.took.as_secs_f64();
+        let seconds = pace.seconds;
+        let rate = pace.rate;
+        let operations = grouped(self.operations());
         let mut out =
             format!("steady      {seconds} s at {rate} requests/s without faults, in {took:.1} s\n");
         if self.is_stopped() {

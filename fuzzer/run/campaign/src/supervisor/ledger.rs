@@ -115,7 +115,8 @@ impl<'a> Ledger<'a> {
     /// Numbers the failures that have no number yet, and queues them to be saved.
     pub(super) fn admit(&mut self, failures: &[Failure], now: Moment) {
         for failure in failures {
-            let (fingerprint, execution) = (failure.fingerprint, failure.execution_found);
+            let fingerprint = failure.fingerprint;
+            let execution = failure.execution_found;
             if self
                 .entries
                 .iter()
@@ -163,15 +164,16 @@ impl<'a> Ledger<'a> {
     /// Notes that a failure has its directory.
     pub(super) fn saved(&mut self, failure: &Failure, mut saved: Saved) {
         if let Some(moment) = self.moments.get(&Found::key(failure.fingerprint, &failure.found)) {
-            (saved.record.seconds_found, saved.record.cpu_seconds_found) =
-                (Some(moment.seconds), moment.cpu_seconds);
+            saved.record.seconds_found = Some(moment.seconds);
+            saved.record.cpu_seconds_found = moment.cpu_seconds;
         }
         if self.saver.folder.failure(&saved.name).join(MINIMIZED).exists()
             && self.safe.insert(failure.fingerprint)
         {
             self.saver.discard(&failure.violation);
             if let Some(sighting) = self.sighting(failure.fingerprint) {
-                (sighting.is_minimizing, sighting.steps) = (false, saved.record.steps_minimized);
+                sighting.is_minimizing = false;
+                sighting.steps = saved.record.steps_minimized;
             }
         }
         let own = (failure.fingerprint, failure.execution_found);

@@ -137,7 +137,8 @@ impl<'m, 's> Supervisor<'m, 's> {
     /// Says where a resumed campaign continues, or why it does not.
     fn greet(&mut self) -> Result<(), Error> {
         if let Some(limit) = self.plan.options.time.filter(|limit| *limit <= self.before) {
-            let (limit, before) = (limit.as_secs_f64(), self.before.as_secs_f64());
+            let limit = limit.as_secs_f64();
+            let before = self.before.as_secs_f64();
             return self.view.warn(&format!(
                 "--time counts the whole campaign: it has run for {before:.0} s of {limit:.0} s"
             ));
@@ -273,7 +274,8 @@ impl<'m, 's> Supervisor<'m, 's> {
     /// Shows a failure that was saved.
     fn take_saved(&mut self, failure: &Failure, saved: Result<Saved, Error>) {
         let result = saved.and_then(|mut saved| {
-            let (problem, shown) = (saved.problem.take(), self.view.tell(&saved.text));
+            let problem = saved.problem.take();
+            let shown = self.view.tell(&saved.text);
             self.ledger.saved(failure, saved);
             problem.map_or(shown, |problem| Err(Error::Write(problem)))
         });
@@ -306,7 +308,8 @@ impl<'m, 's> Supervisor<'m, 's> {
     /// Keeps a failure as it was found, long before its task may end.
     fn sight(&mut self, found: Found) -> Result<(), Error> {
         if self.ledger.see(&found, self.now()) {
-            let (path, steps) = (self.ledger.keep(&found)?, grouped(found.choices.len() as u64));
+            let path = self.ledger.keep(&found)?;
+            let steps = grouped(found.choices.len() as u64);
             self.view.note(&format!(
                 "{} fails after {steps} steps, saved as {}",
                 found.violation.property,

@@ -47,7 +47,8 @@ impl Supervisor<'_, '_> {
             executions += running.executions;
             steps += running.steps;
         }
-        let (options, seconds) = (&self.plan.options, self.elapsed().as_secs_f64());
+        let options = &self.plan.options;
+        let seconds = self.elapsed().as_secs_f64();
         Status {
             target: self.campaign.target.name.to_owned(),
             seconds,
@@ -71,8 +72,9 @@ impl Supervisor<'_, '_> {
         let summary = &outcome.summary;
         self.activity.learn(summary, &self.campaign, self.plan);
         let mut status = self.status();
-        (status.executions, status.steps, status.exhausted) =
-            (summary.executions, summary.steps, summary.exhausted);
+        status.executions = summary.executions;
+        status.steps = summary.steps;
+        status.exhausted = summary.exhausted;
         status.cells = summary.cells.iter().sum::<usize>() as u64;
         for shown in &mut status.failures {
             let alike = outcome.failures.iter().filter(|failure| id(failure.fingerprint) == shown.id);

@@ -30,8 +30,9 @@ pub struct Size {
 
 impl Size {
     fn add(&mut self, steps: u32, bytes: u64) {
-        (self.schedules, self.steps, self.bytes) =
-            (self.schedules + 1, self.steps + u64::from(steps), self.bytes + bytes);
+        self.schedules += 1;
+        self.steps += u64::from(steps);
+        self.bytes += bytes;
     }
 }
 
@@ -139,7 +140,8 @@ fn choose<'a>(reach: &Reach, members: &[&'a Member]) -> (Vec<Kept<'a>>, Vec<&'a 
     let lengths =
         cover(&members.iter().map(|member| &member.reached[..]).collect::<Vec<_>>(), reach.points.len());
     let points = |needed: &'a [(u32, u32)]| needed.iter().map(|(_, point)| reach.points[*point as usize]);
-    let (mut kept, mut needless) = (Vec::new(), Vec::new());
+    let mut kept = Vec::new();
+    let mut needless = Vec::new();
     for (member, length) in members.iter().copied().zip(lengths) {
         let recorded: BTreeSet<Point> = member.measured.recorded.iter().map(|(point, _)| *point).collect();
         let needed = &member.reached[..length];

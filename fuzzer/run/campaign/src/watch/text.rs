@@ -82,7 +82,8 @@ fn in_brackets(rate: Option<String>) -> String {
 
 /// How many states there are, and whether there are still new ones.
 fn states(status: &Status) -> String {
-    let (all, recent) = (short(status.cells), &status.recent);
+    let all = short(status.cells);
+    let recent = &status.recent;
     if status.cells == 0 {
         "none yet".to_owned()
     } else if recent.cells > 0 {

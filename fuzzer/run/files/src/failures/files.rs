@@ -16,7 +16,8 @@ pub(super) fn write_all(run: &Path, directory: &Path, files: &[(&str, String)]) 
     draft.as_ref().map_or(Ok(()), fs::create_dir)?;
     let place = draft.as_deref().unwrap_or(directory);
     let problems = files.iter().filter_map(|(name, text)| write(&place.join(name), text).err());
-    let (from, to) = (place.display().to_string(), directory.display().to_string());
+    let from = place.display().to_string();
+    let to = directory.display().to_string();
     let problems: Vec<String> = problems.map(|error| error.to_string().replace(&from, &to)).collect();
     if let Some(draft) = draft {
         fs::rename(draft, directory)?;

@@ -111,7 +111,8 @@ impl Saver<'_> {
     /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is an error.
     pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
         evaluated(self.spec, violation)?;
-        let (origin, name) = (self.origin(violation), Name::pending(violation));
+        let origin = self.origin(violation);
+        let name = Name::pending(violation);
         self.write(&name, &[(file, origin.text(&*origin.open()?, choices))])?;
         Ok(self.shown(&name, file))
     }
@@ -128,7 +129,8 @@ impl Saver<'_> {
         choices: &[Choice],
         captured: Option<&Capture>,
     ) -> Result<PathBuf, Error> {
-        let (origin, name) = (self.origin(violation), Name::pending(violation));
+        let origin = self.origin(violation);
+        let name = Name::pending(violation);
         let run = origin.open()?;
         self.write(&name, &origin.files_found(&*run, choices, captured))?;
         Ok(self.shown(&name, AS_FOUND))
@@ -158,7 +160,8 @@ impl Saver<'_> {
     /// Saves only its schedules and its record.
     fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let violation = &failure.violation;
-        let (origin, name) = (self.origin(violation), Name::new(slot.number, violation));
+        let origin = self.origin(violation);
+        let name = Name::new(slot.number, violation);
         let smaller = origin.shrunk(&failure.shrunk)?;
         let path = self.shown(&name, MINIMIZED).display().to_string();
         let next = match self.program {

@@ -24,7 +24,8 @@ impl<'a> Origin<'a> {
 
     /// What the minimized schedule runs on.
     pub(super) fn shrunk(&self, changes: &[Shrunk]) -> Result<Self, Error> {
-        let (setup, mut header) = (shrunk::setup(self.target, &self.setup, changes)?, self.header.clone());
+        let setup = shrunk::setup(self.target, &self.setup, changes)?;
+        let mut header = self.header.clone();
         if !changes.is_empty() {
             header.settings = resolve::stated(self.target, &setup.settings);
         }
@@ -50,7 +51,8 @@ impl<'a> Origin<'a> {
 
     /// The text of a schedule.
     pub(super) fn text(&self, run: &dyn Run, choices: &[Choice]) -> String {
-        let (header, comments) = (self.header.clone(), self.comments.clone());
+        let header = self.header.clone();
+        let comments = self.comments.clone();
         let schedule = Schedule { choices: choices.to_vec(), tail: None };
         schedules::print_file(run, &ScheduleFile { header, schedule, comments, lines: Vec::new() }, self.spec)
     }

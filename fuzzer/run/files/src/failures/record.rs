@@ -13,7 +13,7 @@ pub(super) const RECORD: &str = "failure.json";
 /// What `failure.json` and `--json` say of a failure.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-#[expect(missing_docs, reason = "docs/formats.md describes the fields")]
+#[expect(missing_docs, reason = "`fuzz --help` describes the fields")]
 pub struct Record {
     pub fingerprint: String,
     pub checker: String,

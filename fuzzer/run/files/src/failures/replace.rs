@@ -53,15 +53,16 @@ pub fn replace(
     let mut saved =
         saver.save(&failure, saver.slot(&name), &Brake::for_processes(loaded.target, Duration::MAX))?;
     saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
-    (saved.record.seconds_found, saved.record.cpu_seconds_found) =
-        (before.seconds_found, before.cpu_seconds_found);
+    saved.record.seconds_found = before.seconds_found;
+    saved.record.cpu_seconds_found = before.cpu_seconds_found;
     saved.finish(&folder, before.count).map(|()| true)
 }
 
 /// Like [`replace`], for a failure that ends its process: that has only a record beside its schedules.
 pub fn shorten_record(session: &Session<'_>, loaded: &Loaded<'_>, shorter: &Minimized) -> Result<(), Error> {
     let Some((folder, name, mut record)) = home(session, loaded) else { return Ok(()) };
-    (record.steps_minimized, record.minimal) = (shorter.choices.len(), shorter.minimal);
+    record.steps_minimized = shorter.choices.len();
+    record.minimal = shorter.minimal;
     record.executions_minimize += shorter.executions;
     record.faults.retain(|fault| shorter.choices.iter().any(|choice| choice.kind().word() == fault));
     write(&folder.failure(&name.to_string()).join(RECORD), &pretty(&record.json()))

@@ -182,7 +182,8 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
 fn arm(table: &Table<'_>) -> Result<Vec<Arm>, Error> {
     table.must_have("guidance", "an arm needs a search strategy")?;
     let (guidances, several) = table.texts("guidance")?.unwrap_or_default();
-    let (name, program) = (table.text("name")?, table.text("program")?);
+    let name = table.text("name")?;
+    let program = table.text("program")?;
     let optional = |key: &str| -> Result<(Vec<Option<String>>, bool), Error> {
         let found = table.texts(key)?;
         Ok(found.map_or((vec![None], false), |(texts, list)| (texts.into_iter().map(Some).collect(), list)))

@@ -32,7 +32,8 @@ impl ExperimentFolder {
         let mut seen = BTreeSet::new();
         for (line, row) in &rows {
             if !seen.insert((&row.bug, &row.arm, row.campaign)) {
-                let (file, Row { bug, arm, campaign, .. }) = (self.shown.join(RESULTS), row);
+                let file = self.shown.join(RESULTS);
+                let Row { bug, arm, campaign, .. } = row;
                 let text = format!("campaign {campaign} of bug `{bug}`, arm `{arm}` is there twice");
                 return Err(Error::Input(format!("{}: line {line}: {text}", file.display())));
             }
@@ -151,7 +152,8 @@ fn contradiction(old: &Experiment, new: &Experiment) -> Option<String> {
         return Some(format!("`campaigns` was {} and is {}", old.campaigns, new.campaigns));
     }
     let fixed = |of: &Experiment| (of.question.clone(), of.seed, of.against.clone());
-    let (before, now) = (fixed(old), fixed(new));
+    let before = fixed(old);
+    let now = fixed(new);
     for (name, same) in
         [("question", before.0 == now.0), ("seed", before.1 == now.1), ("against", before.2 == now.2)]
     {

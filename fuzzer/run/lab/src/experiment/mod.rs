@@ -154,7 +154,8 @@ impl<'a> Cell<'a> {
         let Cell { bug, arm } = self;
         let mut words =
             vec!["fuzz".to_owned(), bug.target.clone(), "--guidance".to_owned(), arm.guidance.clone()];
-        let (given, own) = (&arm.options, &bug.options);
+        let given = &arm.options;
+        let own = &bug.options;
         for (option, value) in [
             ("--lens", arm.lens.as_ref()),
             ("--view", arm.view.as_ref()),

@@ -32,7 +32,8 @@ impl Specification {
         let only = table.get("spec-only").map(|value| {
             value.get_ref().as_bool().ok_or_else(|| table.wrong(value, "`spec-only` must be true or false"))
         });
-        let (module, config) = (table.text("spec")?, table.text("spec-config")?);
+        let module = table.text("spec")?;
+        let config = table.text("spec-config")?;
         let given = Given { module, config, only: only.transpose()?.unwrap_or(false) };
         if given == Given::default() {
             return Ok(None);

@@ -158,7 +158,8 @@ impl Told {
     }
 
     fn transitions_in_words(&self) -> String {
-        let (run, never) = (&self.record.run, self.transitions_never());
+        let run = &self.record.run;
+        let never = self.transitions_never();
         let all = run.transitions.len();
         match (run.steps_followed, never.len()) {
             (0, _) => "it followed no step, so that nothing is known of its transitions".to_owned(),

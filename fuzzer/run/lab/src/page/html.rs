@@ -102,7 +102,8 @@ fn pairs(title: &str, pairs: &[(String, String)], code: bool, out: &mut String) 
     }
     let _ = writeln!(out, "<h2>{title}</h2>\n<dl>");
     for (name, value) in pairs {
-        let (name, value) = (escape(name), escape(value));
+        let name = escape(name);
+        let value = escape(value);
         let value = if code { format!("<code>{value}</code>") } else { value };
         let _ = writeln!(out, "<dt>{name}</dt><dd>{value}</dd>");
     }

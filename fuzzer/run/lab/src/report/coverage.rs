@@ -25,7 +25,8 @@ pub(super) fn charts(experiment: &Experiment, cells: &[CellFigures<'_>]) -> Vec<
         else {
             continue;
         };
-        let (name, look) = (cell.cell.arm.name.clone(), experiment.look(cell.cell.arm));
+        let name = cell.cell.arm.name.clone();
+        let look = experiment.look(cell.cell.arm);
         let curve = Curve { name, look, points: points(&cell.rows), marks: Vec::new() };
         if !curve.points.is_empty() {
             groups.entry((bugs.len(), lenses)).or_default().push(curve);

@@ -17,8 +17,10 @@ fn number(value: f64) -> Value {
 /// All figures of a cell.
 pub(crate) fn cell(cell: &CellFigures<'_>) -> Named {
     let bug = cell.cell.bug;
-    let (share, interval, mean, effort) =
-        (cell.share(), cell.median_interval(), cell.mean(), Effort::of(cell));
+    let share = cell.share();
+    let interval = cell.median_interval();
+    let mean = cell.mean();
+    let effort = Effort::of(cell);
     let some = !cell.times.is_empty();
     let if_some = |value: f64| if some { number(value) } else { Value::Null };
     let cells: Vec<String> = effort.cells.iter().map(|(lens, count)| format!("{lens} {count}")).collect();
@@ -54,9 +56,11 @@ pub(crate) fn cell(cell: &CellFigures<'_>) -> Named {
 
 /// All figures of a comparison.
 pub(crate) fn comparison(comparison: &Comparison<'_>) -> Named {
-    let (first, second) = (comparison.first, comparison.second);
+    let first = comparison.first;
+    let second = comparison.second;
     let verdict = comparison.verdict();
-    let (effect, test) = (comparison.effect, comparison.test);
+    let effect = comparison.effect;
+    let test = comparison.test;
     let tested = comparison.corrected.is_some();
     let if_tested = |value: f64| if tested { number(value) } else { Value::Null };
     let sooner = |of: fn((f64, Interval)) -> f64| comparison.sooner.map_or(Value::Null, |it| number(of(it)));

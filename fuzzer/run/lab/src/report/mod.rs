@@ -88,7 +88,8 @@ pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error
 
 /// Writes the report of an experiment that has just ended.
 pub(crate) fn write_all(folder: &ExperimentFolder, session: &Session<'_>) -> Result<(), Error> {
-    let (records, rows) = (folder.records()?, folder.rows()?);
+    let records = folder.records()?;
+    let rows = folder.rows()?;
     let Some(last) = records.last() else { return Ok(()) };
     with_results(&records, last, &rows, |results| write_files(results, folder, session).map(drop))
 }

@@ -137,7 +137,8 @@ impl Results<'_> {
     fn bug_table(&self) -> Table {
         let heads = ["bug", "arm", "tier", "budget", "found", "lost", "share", "median", "mean in budget"];
         let row = |cell: &CellFigures<'_>| {
-            let (bug, arm) = (cell.cell.bug, &cell.cell.arm.name);
+            let bug = cell.cell.bug;
+            let arm = &cell.cell.arm.name;
             let mut row =
                 vec![bug.name.clone(), arm.clone(), bug.tier.clone().unwrap_or_default(), bug.budget.shown()];
             let lost = cell.count(End::Lost).to_string();
@@ -167,14 +168,16 @@ impl Results<'_> {
         let heads =
             ["bug", "arm", "campaigns", "median", "against", "times sooner", "A12", "p", "p corrected"];
         let row = |comparison: &Comparison<'_>| {
-            let (first, second) = (comparison.first, comparison.second);
+            let first = comparison.first;
+            let second = comparison.second;
             let mut row = vec![first.cell.bug.name.clone(), first.cell.arm.name.clone()];
             let Some((sooner, interval)) = comparison.sooner else {
                 row.push(MISSING.to_owned());
                 row.resize(heads.len(), String::new());
                 return row;
             };
-            let (effect, tested) = (comparison.effect, comparison.corrected);
+            let effect = comparison.effect;
+            let tested = comparison.corrected;
             row.extend([
                 format!("{} and {}", first.times.len(), second.times.len()),
                 median(first),

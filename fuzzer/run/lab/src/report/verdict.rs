@@ -24,8 +24,11 @@ impl Comparison<'_> {
 
     /// What it says, in a sentence.
     pub(crate) fn verdict(&self) -> Verdict {
-        let (kind, first, second) = (self.kind(), self.first, self.second);
-        let (arm, against) = (&first.cell.arm.name, &second.cell.arm.name);
+        let kind = self.kind();
+        let first = self.first;
+        let second = self.second;
+        let arm = &first.cell.arm.name;
+        let against = &second.cell.arm.name;
         let text = match kind {
             VerdictKind::Missing => format!(
                 "`{arm}` against `{against}`: {} and {} of {} campaigns have a result; {} were lost.",
@@ -48,7 +51,8 @@ impl Comparison<'_> {
 
     /// Why it does not tell, and what would.
     fn unknown(&self) -> String {
-        let (first, second) = (self.first, self.second);
+        let first = self.first;
+        let second = self.second;
         let sizes = format!("{} and {} campaigns", first.times.len(), second.times.len());
         if first.count(End::Found) + second.count(End::Found) == 0 {
             let budget = first.cell.bug.budget.shown();
@@ -85,9 +89,11 @@ impl Comparison<'_> {
     /// ` (5.1 times shorter)`: the ratio of the medians. The tables use "times sooner" for the ratio of the means.
     fn times(&self) -> String {
         let horizon = self.first.cell.bug.budget.horizon();
-        let (one, other) = (self.first.median(), self.second.median());
+        let one = self.first.median();
+        let other = self.second.median();
         let at_least = if one.is_none() || other.is_none() { "at least " } else { "" };
-        let (one, other) = (one.unwrap_or(horizon), other.unwrap_or(horizon));
+        let one = one.unwrap_or(horizon);
+        let other = other.unwrap_or(horizon);
         if one < other {
             format!(" ({at_least}{} times shorter)", short(other / one))
         } else if one > other {

@@ -58,7 +58,8 @@ impl<'a> Running<'a> {
         // Files, because a pipe would need a reader while it runs.
         command.stdin(Stdio::null()).current_dir(&folder);
         command.stdout(File::create(folder.join("stdout"))?).stderr(File::create(folder.join("stderr"))?);
-        let (start, load) = (clock::utc(clock::since_1970()), machine::load());
+        let start = clock::utc(clock::since_1970());
+        let load = machine::load();
         Ok(Self {
             planned,
             core,
@@ -108,7 +109,8 @@ impl<'a> Running<'a> {
 
     /// The row of a campaign that says nothing.
     fn lost(&self, registration: &str, reason: String) -> Row {
-        let (cell, planned) = (self.planned.cell, &self.planned);
+        let cell = self.planned.cell;
+        let planned = &self.planned;
         Row {
             registration: registration.to_owned(),
             bug: cell.cell.bug.name.clone(),

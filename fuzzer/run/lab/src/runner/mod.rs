@@ -227,9 +227,11 @@ fn execute(
     let planned = pool::plan(told.cells, experiment.seed, experiment.campaigns, &told.rows);
     let total = planned.len();
     let pool = Pool { cores, scratch, folder: told.folder, registration: &told.record.registration };
-    let (quiet, workers) = (told.arguments.quiet, cores.len() as u32);
+    let quiet = told.arguments.quiet;
+    let workers = cores.len() as u32;
     let every = if session.rewrite { REWRITE_EVERY } else { LINE_EVERY };
-    let (stopwatch, mut next) = (Stopwatch::start(), every);
+    let stopwatch = Stopwatch::start();
+    let mut next = every;
     let mut ended: Vec<Row> = Vec::new();
     let complete = pool.run(planned, &mut |row, left| {
         ended.extend(row.cloned());

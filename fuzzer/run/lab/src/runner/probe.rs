@@ -39,7 +39,8 @@ fn one<'a>(
     base: &Path,
     scratch: &Path,
 ) -> Result<Resolved<'a>, Error> {
-    let (bug, arm) = (cell.bug, cell.arm);
+    let bug = cell.bug;
+    let arm = cell.arm;
     let program = match cell.program() {
         None => own.to_owned(),
         Some(other) => fs::canonicalize(base.join(other))
@@ -72,7 +73,9 @@ fn one<'a>(
     }
     let lens =
         said["lens"].as_array().into_iter().flatten().filter_map(|lens| lens.as_str().map(str::to_owned));
-    let (lens, build, contract) = (lens.collect(), text("build"), text("contract"));
+    let lens = lens.collect();
+    let build = text("build");
+    let contract = text("contract");
     Ok(Resolved { cell, program, spec, target_version, build, contract, lens })
 }
 

@@ -44,7 +44,8 @@ impl Told<'_> {
     /// What makes results worth less.
     pub(super) fn warn(&self, session: &mut Session<'_>) -> Result<(), Error> {
         if self.record.file_state != "committed" {
-            let (name, state) = (&self.file.name, &self.record.file_state);
+            let name = &self.file.name;
+            let state = &self.record.file_state;
             session.warn(&format!(
                 "{name} is {state}, so this experiment is not preregistered; commit the file before the first run"
             ))?;
@@ -113,7 +114,8 @@ impl Told<'_> {
     }
 
     pub(super) fn write(&self, session: &mut Session<'_>, verdict: &str) -> Result<(), Error> {
-        let (experiment, record) = (&self.file.experiment, self.record);
+        let experiment = &self.file.experiment;
+        let record = self.record;
         let commit = record.file_commit.as_deref().map_or_else(String::new, |commit| format!(" ({commit})"));
         writeln!(session.out, "question      {}", experiment.question)?;
         writeln!(session.out, "file          {}, {}{commit}", self.file.name, record.file_state)?;
@@ -122,7 +124,8 @@ impl Told<'_> {
         writeln!(session.out, "workers       {}, {pinned}\n", record.workers)?;
         let mut rows = vec![["bug", "arm", "tier", "budget", "campaigns"].map(str::to_owned).to_vec()];
         for cell in self.cells {
-            let (bug, arm) = (cell.cell.bug, &cell.cell.arm.name);
+            let bug = cell.cell.bug;
+            let arm = &cell.cell.arm.name;
             let done = format!(
                 "{} of {}: {}",
                 self.rows_of(cell).count(),
@@ -136,7 +139,8 @@ impl Told<'_> {
         let (left, time, known) = self.left();
         if left > 0 {
             let more = if known { "at most" } else { "without the cells whose budget is in executions" };
-            let (cpu, wall) = (hours(time), hours(time / record.workers as u32));
+            let cpu = hours(time);
+            let wall = hours(time / record.workers as u32);
             writeln!(
                 session.out,
                 "\n{left} campaigns to go: {more} {cpu:.2} CPU hours, {wall:.2} hours on this machine"

@@ -55,7 +55,8 @@ fn points(one: &Time, other: &Time) -> usize {
 
 /// The value between `seen` and `end` that is [`Z`] of its own standard errors away from `seen`.
 fn solve(seen: f64, end: f64, first: usize, second: usize) -> f64 {
-    let (mut near, mut far) = (seen, end);
+    let mut near = seen;
+    let mut far = end;
     for _ in 0..64 {
         let middle = f64::midpoint(near, far);
         if (middle - seen).abs() < Z * variance(middle, real(first), real(second)).sqrt() {

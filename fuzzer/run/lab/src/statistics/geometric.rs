@@ -13,7 +13,8 @@ pub fn geometric_mean(ratios: &[f64]) -> Option<(f64, Interval)> {
     if logs.len() < 2 || !logs.iter().all(|log| log.is_finite()) {
         return None;
     }
-    let (count, mut rng) = (logs.len() as u32, Rng::new(1));
+    let count = logs.len() as u32;
+    let mut rng = Rng::new(1);
     let mean = |sum: f64| (sum / f64::from(count)).exp();
     let resample = |_| mean((0..count).map(|_| logs[rng.below(count) as usize]).sum());
     let mut means: Vec<f64> = (0..RESAMPLES).map(resample).collect();

@@ -23,11 +23,14 @@ pub struct Point {
 /// "The statistical analysis of violation time data" (1980), section 1.4; what lifelines calls exponential Greenwood. Where
 /// nothing survives that scale ends: there the band is from 0 to the upper end of the step before (1 at the first).
 pub fn survival(times: &[Time]) -> Vec<Point> {
-    let (mut survival, mut greenwood, mut high) = (1.0, 0.0, 1.0);
+    let mut survival = 1.0;
+    let mut greenwood = 0.0;
+    let mut high = 1.0;
     rows(times)
         .iter()
         .map(|row| {
-            let (at_risk, found) = (real(row.at_risk), real(row.found));
+            let at_risk = real(row.at_risk);
+            let found = real(row.found);
             survival *= 1.0 - found / at_risk;
             greenwood += found / (at_risk * (at_risk - found));
             let band = if row.at_risk == row.found {

@@ -23,11 +23,16 @@ pub fn log_rank(first: &[Time], second: &[Time]) -> LogRank {
     all.extend(first.iter().map(|time| (*time, true)));
     all.extend(second.iter().map(|time| (*time, false)));
     all.sort_by(|(a, _), (b, _)| a.value.total_cmp(&b.value));
-    let (mut risk, mut risk_first) = (all.len(), first.len());
-    let (mut observed, mut expected, mut variance, mut found_all) = (0.0, 0.0, 0.0, 0.0);
+    let mut risk = all.len();
+    let mut risk_first = first.len();
+    let mut observed = 0.0;
+    let mut expected = 0.0;
+    let mut variance = 0.0;
+    let mut found_all = 0.0;
     for group in all.chunk_by(|(a, _), (b, _)| a.value.total_cmp(&b.value).is_eq()) {
         let found = real(group.iter().filter(|(time, _)| time.found).count());
-        let (n, share) = (real(risk), real(risk_first) / real(risk));
+        let n = real(risk);
+        let share = real(risk_first) / real(risk);
         observed += real(group.iter().filter(|(time, of_first)| time.found && *of_first).count());
         found_all += found;
         expected += found * share;

@@ -11,7 +11,9 @@ const SERIES_BELOW: f64 = 2.0;
 pub(crate) fn erfc(x: f64) -> f64 {
     let scale = (-x * x).exp() / std::f64::consts::PI.sqrt();
     if x < SERIES_BELOW {
-        let (mut term, mut sum, mut n) = (2.0 * x, 2.0 * x, 1.0);
+        let mut term = 2.0 * x;
+        let mut sum = 2.0 * x;
+        let mut n = 1.0;
         while term > sum * 1e-17 {
             term *= 2.0 * x * x / (2.0 * n + 1.0);
             sum += term;
@@ -32,7 +34,8 @@ pub(crate) fn above(z: f64) -> f64 {
 
 /// What a normal value exceeds with probability `p`, which is above 0 and at most one half.
 pub(crate) fn exceeded_with(p: f64) -> f64 {
-    let (mut low, mut high) = (0.0, 40.0);
+    let mut low = 0.0;
+    let mut high = 40.0;
     // Halving 40 gets below the distance of two numbers.
     for _ in 0..64 {
         let middle = f64::midpoint(low, high);

@@ -34,12 +34,15 @@ impl RestrictedMean {
 pub fn restricted_mean(times: &[Time], horizon: f64) -> RestrictedMean {
     let curve = survival(times);
     let steps: Vec<_> = curve.iter().zip(rows(times)).filter(|(point, _)| point.time < horizon).collect();
-    let (mut area, mut variance, mut until) = (0.0, 0.0, horizon);
+    let mut area = 0.0;
+    let mut variance = 0.0;
+    let mut until = horizon;
     // From the end: the error of a step is on the whole area behind it.
     for (point, row) in steps.iter().rev() {
         area += point.survival * (until - point.time);
         until = point.time;
-        let (at_risk, found) = (real(row.at_risk), real(row.found));
+        let at_risk = real(row.at_risk);
+        let found = real(row.found);
         if row.at_risk > row.found {
             variance += area * area * found / (at_risk * (at_risk - found));
         }

@@ -46,7 +46,8 @@ pub fn mermaid(trace: &Trace<'_>) -> String {
 }
 
 fn lines(step: &Step, nodes: u8) -> String {
-    let (place, number) = (over(step, nodes), step.number);
+    let place = over(step, nodes);
+    let number = step.number;
     let mut out = match step.taken {
         Some((message, fate @ (Fate::Delivered | Fate::Dropped))) => {
             let arrow = if fate == Fate::Dropped { "-x" } else { "->>" };

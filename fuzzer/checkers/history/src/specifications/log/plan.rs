@@ -68,7 +68,8 @@ impl<'a> Facts<'a> {
             match &item.call {
                 LogCall::Append(entry, position) => {
                     let (count, last) = self.appends.entry(entry).or_default();
-                    (*count, *last) = (*count + 1, at);
+                    *count += 1;
+                    *last = at;
                     let told = position.filter(|_| item.returned.is_some());
                     agree &= told.is_none_or(|position| self.name(position, entry));
                 }

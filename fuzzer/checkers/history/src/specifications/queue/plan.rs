@@ -102,13 +102,15 @@ impl<'a> Facts<'a> {
             match &item.call {
                 QueueCall::Enqueue(value) => {
                     let life = lives.entry(value).or_default();
-                    (life.enqueues, life.enqueue) = (life.enqueues + 1, at);
+                    life.enqueues += 1;
+                    life.enqueue = at;
                 }
                 QueueCall::Dequeue(Some(Value::Nil)) => {}
                 QueueCall::Dequeue(Some(value)) => {
                     let life = lives.entry(value).or_default();
                     if item.returned.is_some() {
-                        (life.dequeues, life.dequeue) = (life.dequeues + 1, at);
+                        life.dequeues += 1;
+                        life.dequeue = at;
                     } else {
                         life.may_begin = Some(life.may_begin.unwrap_or(u64::MAX).min(item.invoked));
                     }

@@ -53,7 +53,8 @@ impl<'a> State<'_, 'a> {
 
     fn popped(self) -> Self {
         let Some(first) = self.first.filter(|_| self.length > 1) else { return empty(self.tree) };
-        let (tree, length) = (self.tree.borrow(), self.length - 1);
+        let tree = self.tree.borrow();
+        let length = self.length - 1;
         let mut node = tree[self.last as usize];
         let depth = node.depth + 1 - length;
         while node.depth > depth {
