@@ -6,5 +6,5 @@ use std::process::Command;
 fn it_has_omnipaxos_and_nothing_else() {
     let output = Command::new(env!("CARGO_BIN_EXE_demo")).arg("list").output().unwrap();
     let listed = String::from_utf8(output.stdout).unwrap();
-    assert!(listed.contains("omnipaxos") && listed.contains("targets=1"), "{listed}");
+    assert!(listed.contains("omnipaxos") && listed.lines().last() == Some("targets=1"), "{listed}");
 }

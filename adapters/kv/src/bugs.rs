@@ -22,7 +22,7 @@
 //! Weakest means: the presets before it, in the order of `misrule list`, do not permit the loss, and all behind it
 //! but for the contradiction of `torn-prefix` and `reorder-writes` (one tears and keeps order, the other way round)
 //! do. `sync-error-ignored` needs syncs that fail, which only `fsync-keeps` and `fsyncgate` have. The table test
-//! `tests/matrix.rs` holds every cell. `BUGS` below describes the bugs that this table lacks.
+//! `tests/it/matrix.rs` holds every cell. `BUGS` below describes the bugs that this table lacks.
 
 /// A planted bug.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

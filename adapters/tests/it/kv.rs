@@ -38,7 +38,7 @@ fn points(after_operations: &[u64]) -> Vec<u64> {
 }
 
 /// Below a durable name n blocks that wait for a sync leave 2^n states. In blocks of 64 bytes, as
-/// `adapters/kv/tests/storage.rs` adds up the bytes: a promise and an entry without a value take 1, a put takes 2, a
+/// `adapters/kv/tests/it/storage.rs` adds up the bytes: a promise and an entry without a value take 1, a put takes 2, a
 /// snapshot of two keys and the first record of a log that has one put take 3.
 #[test]
 fn crash_states_are_as_counted_by_hand() {
@@ -90,7 +90,7 @@ fn crash_states_are_as_counted_by_hand() {
     std::fs::remove_dir_all(&folder).unwrap();
 }
 
-/// Of the bugs that one crash of one node shows. The whole matrix is in `adapters/kv/tests/matrix.rs`.
+/// Of the bugs that one crash of one node shows. The whole matrix is in `adapters/kv/tests/it/matrix.rs`.
 #[test]
 fn crash_states_have_a_bugs_state_where_the_contract_permits_it() {
     let folder = folder("bugs");

@@ -5,7 +5,8 @@
 //! and hashes on a page are real, but the next build may show others. White space is not compared, since columns
 //! move with the figures.
 //!
-//! A block with a name, such as `toml misrule.toml`, is a file that the sessions of its page find. So is `adapters/`.
+//! A block with a name, such as `toml misrule.toml`, is a file that the sessions of its page find. So are `adapters/`
+//! and the node of the page about TLA+.
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
@@ -124,6 +125,7 @@ fn sessions_print_what_the_pages_show() {
         let folder = std::env::temp_dir().join(name);
         std::fs::create_dir_all(&folder).unwrap();
         std::os::unix::fs::symlink(root.join("adapters"), folder.join("adapters")).unwrap();
+        std::fs::copy(root.join("adapters/process/tla/counter.py"), folder.join("counter.py")).unwrap();
         let text = std::fs::read_to_string(root.join(page)).unwrap();
         let sessions = sessions(&text);
         assert!(!sessions.is_empty(), "{page} has no session");
@@ -160,8 +162,10 @@ fn the_tutorial_shows_all_of_its_code() {
 
 #[test]
 fn the_page_about_tla_shows_the_files_of_its_example() {
-    let shown: Vec<_> = files(include_str!("../../../docs/tla.md")).skip(1).collect();
-    assert_eq!(shown.len(), 4);
+    let page = include_str!("../../../docs/tla.md");
+    assert!(include_str!("../../process/tla/counter.py").contains(blocks(page, "python").next().unwrap()));
+    let shown: Vec<_> = files(page).skip(1).collect();
+    assert_eq!(shown.len(), 3);
     for (name, text) in shown {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("process/tla").join(name);
         assert_eq!(std::fs::read_to_string(file).unwrap().trim_end(), text);

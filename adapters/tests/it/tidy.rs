@@ -237,8 +237,19 @@ fn crates_depend_only_on_those_below_them_in_the_architecture() {
     let manifests = files(&["toml"]);
     let crates = manifests.keys().filter(|path| path.starts_with("fuzzer/") && path.ends_with("/Cargo.toml"));
     assert_eq!(rows.len(), crates.count() + 1, "the table has each crate of fuzzer/, and models/");
-    // These stay usable without the rest.
-    let alone = ["models", "report", "history", "tla", "interpose", "goals", "edges"];
+    // These may depend on less than their row allows.
+    let only = BTreeMap::from([
+        ("world", "goals history interpose models"),
+        ("checks", "history models world"),
+        ("engine", "interpose models world"),
+        ("search", "edges engine models world"),
+        ("kernel", "interpose world"),
+        ("models", ""),
+        ("report", ""),
+        ("history", ""),
+        ("tla", ""),
+        ("interpose", ""),
+    ]);
     let mut problems = Vec::new();
     for (name, (row, directory)) in &rows {
         let manifest =
@@ -246,12 +257,8 @@ fn crates_depend_only_on_those_below_them_in_the_architecture() {
         let dependencies = manifest.split("\n[").filter(|section| section.starts_with("dependencies]"));
         for line in dependencies.flat_map(str::lines).filter_map(|line| line.strip_prefix("misrule-")) {
             let other = line.split(['.', ' ']).next().unwrap();
-            // Ways to attach code know nothing of the search.
-            let attaches = directory.starts_with("attach/") && *name != "spec";
-            if rows[other].0 <= *row
-                || alone.contains(name)
-                || attaches && ["engine", "search"].contains(&other)
-            {
+            let is_excluded = only.get(name).is_some_and(|only| only.split(' ').all(|name| name != other));
+            if rows[other].0 <= *row || is_excluded {
                 problems.push(format!("{directory} depends on {other}"));
             }
         }
