@@ -1,6 +1,7 @@
 //! What a campaign exercised, and what it should have seen and has not.
 
 use crate::goals::{self, Unreached};
+use crate::plan::Plan;
 use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Summary};
@@ -9,6 +10,9 @@ use std::collections::BTreeMap;
 
 /// Campaigns of fewer steps are too short to say that something was never seen.
 const STEPS_TO_TELL: u64 = 1_000_000;
+
+/// After this many steps, some message should have arrived.
+const STEPS_TO_HEAR: u64 = 10_000;
 
 /// Fewer requests are too few to say that none succeeds.
 const CALLS_TO_TELL: u64 = 100;
@@ -91,6 +95,18 @@ pub(crate) fn decided_nothing(summary: &Summary, target: &Target) -> Option<Stri
         return None;
     };
     Some(format!("inconclusive: {why}"))
+}
+
+/// A cluster in which nobody ever sent or asked anything has tested nothing. Usually a node lacks its first timer.
+pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
+    let happened = |kind: ChoiceKind| summary.choices[kind as usize].applied > 0;
+    if summary.steps < STEPS_TO_HEAR || happened(ChoiceKind::Deliver) || happened(ChoiceKind::Request) {
+        return None;
+    }
+    let vocabulary = plan.vocabulary().ok()?;
+    let should_talk = vocabulary.nodes > 1 && !vocabulary.kinds.is_empty();
+    let steps = grouped(summary.steps);
+    should_talk.then(|| format!("inconclusive: no node got a message in {steps} steps; does one send or set a timer when it starts?"))
 }
 
 /// Lenses that have no room for new states: they guide nothing any more.

@@ -18,8 +18,9 @@ use tempfile::TempDir;
 pub struct CampaignResult {
     pub(crate) failures: Vec<CampaignFailure>,
     pub(crate) warnings: Vec<String>,
-    /// Whether a strict campaign missed something, or the goal was not reached.
+    /// Whether the campaign tested nothing, a strict one missed something, or the goal was not reached.
     is_inconclusive: bool,
+    is_strict: bool,
     goals: Vec<(&'static str, u64)>,
     unreached: Vec<&'static str>,
     /// The goal that the campaign concentrated on, if it did not reach it.
@@ -65,6 +66,7 @@ impl CampaignResult {
             failures: Vec::new(),
             warnings: Vec::new(),
             is_inconclusive: false,
+            is_strict: false,
             goals: Vec::new(),
             unreached: Vec::new(),
             missed_goal: None,
@@ -112,6 +114,7 @@ impl CampaignResult {
         // The warnings so far are about saved schedules that guard nothing.
         self.is_inconclusive =
             verdict == Verdict::Unknown || (plan.options.strict && !self.warnings.is_empty());
+        self.is_strict = plan.options.strict;
         self.warnings.extend(problems);
         self.temporary = temporary;
         Ok(())
@@ -222,8 +225,10 @@ impl fmt::Display for CampaignResult {
         }
         if let Some(goal) = self.missed_goal.as_ref().filter(|_| self.is_inconclusive) {
             writeln!(f, "unknown    the goal `{goal}` was not reached")?;
-        } else if self.is_inconclusive {
+        } else if self.is_inconclusive && self.is_strict {
             writeln!(f, "unknown    the campaign is strict, and it missed something")?;
+        } else if self.is_inconclusive {
+            writeln!(f, "unknown    the campaign tested too little for a verdict")?;
         }
         if self.executions == 0 {
             return Ok(());

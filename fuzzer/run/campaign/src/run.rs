@@ -290,9 +290,11 @@ fn conclude<'a>(
     let has_ended_early = outcome.interrupted || !outcome.failures.is_empty() || !saved.is_empty();
     let idle = problems::decided_nothing(summary, plan.target)
         .filter(|_| purpose == Purpose::Search && !has_ended_early);
+    let silence = problems::silence(summary, &plan).filter(|_| !has_ended_early);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
     // Other targets have always passed with the shortest `--time`, so for them it is a warning.
     let is_in_doubt = (idle.is_some() && (plan.target.processes || plan.options.strict))
+        || silence.is_some()
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
@@ -306,7 +308,7 @@ fn conclude<'a>(
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
-    problems.extend(idle.into_iter().chain(doubts).chain(missing));
+    problems.extend(idle.into_iter().chain(silence).chain(doubts).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));

@@ -1,6 +1,6 @@
-//! `lenses.jsonl`, format 1 (`docs/formats.md`): cells over time, and what each stands for.
+//! `lenses.jsonl`, format 1: cells over time, and what each stands for.
 //!
-//! The file has format 1, and numbers lenses and facets from 0. Each line has a `type`:
+//! The file numbers lenses and facets from 0. Each line has a `type`:
 //!
 //! - `run` comes first, with `lens` names, totals, counts of model `transitions`, and the `keys_beyond` each
 //!   lens's limit of 10,000 points.
@@ -8,7 +8,7 @@
 //! - `facet` has the final `cells`, and the executions per point: `median`, `max`, and `executions`, a
 //!   histogram in powers of two.
 
-#![expect(missing_docs, reason = "docs/formats.md describes the fields of the file")]
+#![expect(missing_docs, reason = "the text above describes the fields of the file")]
 
 use misrule_host::exit::Error;
 use misrule_search::Summary;

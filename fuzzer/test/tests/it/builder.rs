@@ -217,3 +217,31 @@ fn a_foreign_timer_is_blamed_on_its_caller_in_a_schedule_that_replays() {
     let text = std::panic::catch_unwind(replay).unwrap_err().downcast::<String>().unwrap();
     assert!(text.starts_with("no-panic"), "{text}");
 }
+
+#[test]
+fn a_cluster_that_never_sends_does_not_pass() {
+    let result = Campaign::new(counters().target()).seed(1).steps(10_000).run();
+    assert!(!result.is_ok() && result.failures().is_empty(), "{result}");
+    assert!(result.to_string().contains("no node got a message"), "{result}");
+}
+
+#[test]
+fn a_timer_without_a_handler_is_a_failure() {
+    #[derive(Clone, Debug)]
+    struct Deaf;
+
+    impl Actor for Deaf {
+        type Message = ();
+        type Timer = Timer;
+
+        fn start(cx: &mut Context<()>) -> Self {
+            cx.set(Timer::Count);
+            Self
+        }
+
+        fn receive(&mut self, _: u8, (): (), _: &mut Context<()>) {}
+    }
+
+    let result = Campaign::new(cluster::<Deaf>("deaf", 1).target()).seed(1).executions(5).run();
+    assert!(result.failures()[0].message.contains("does not implement `timeout`"), "{result}");
+}

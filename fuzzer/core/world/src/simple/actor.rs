@@ -31,19 +31,17 @@ pub trait Actor: Clone + Debug + 'static {
     fn receive(&mut self, from: NodeId, message: Self::Message, cx: &mut Context<Self::Message>);
 
     /// Handles a timer that the node has [set](Context::set). To repeat the timer, set it again.
-    fn timeout(&mut self, _timer: Self::Timer, _cx: &mut Context<Self::Message>) {}
+    ///
+    /// # Panics
+    /// The default does: only a node without timers may leave this out.
+    fn timeout(&mut self, _timer: Self::Timer, _cx: &mut Context<Self::Message>) {
+        panic!("`{}` sets a timer, but does not implement `timeout`", type_name::<Self>());
+    }
 
-    /// The state as reports show it. By default, these are the fields of its `Debug` text.
+    /// The state as reports show it. By default, these are the fields of its `Debug` text, nested ones too. To show
+    /// fewer, call `field("term", &self.term)` for each, or `field("vote", &format_args!("{:?}", self.vote))`.
     fn show(&self, field: &mut dyn FnMut(&str, &dyn Display)) {
-        let text = format!("{self:?}");
-        // An enum prints the name of its variant, which says more than its fields.
-        let own_name = type_name::<Self>().split('<').next().and_then(|path| path.rsplit("::").next());
-        if text.split(' ').next() != own_name {
-            return field("state", &text);
-        }
-        for (name, value) in debug_fields::split(&text) {
-            field(name, &value);
-        }
+        debug_fields::visit(&format!("{self:?}"), type_name::<Self>(), field);
     }
 }
 

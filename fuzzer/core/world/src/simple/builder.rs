@@ -183,7 +183,8 @@ fn message(views: &[&dyn Fields]) -> String {
     for (number, view) in (1..).zip(views) {
         let mut fields = Vec::new();
         view.fields(&mut |name, value| {
-            names.insert(name.to_owned());
+            // The outer name stands for all fields nested in it.
+            names.insert(name.split_once('.').map_or(name, |(outer, _)| outer).to_owned());
             fields.push(format!("{name}={value}"));
         });
         nodes.push(format!("n{number}"));

@@ -1,18 +1,37 @@
 //! The fields of a value, taken from its `Debug` text.
 
-/// The names and values of `Name { a: 1, b: [2, 3] }`. Any other text is one field, `state`.
-pub(super) fn split(text: &str) -> Vec<(&str, &str)> {
-    fields(text).unwrap_or_else(|| vec![("state", text)])
+use std::fmt::Display;
+
+/// Visits `a` and `b.c` of `Name { a: 1, b: Inner { c: 2 } }`, which a value of the type `type_name` has printed. Any
+/// other text is one field, `state`.
+pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
+    let Some((name, fields)) = split(text) else { return field("state", &text) };
+    // An enum prints the name of its variant.
+    if type_name.split('<').next().and_then(|path| path.rsplit("::").next()) != Some(name) {
+        field("state", &name);
+    }
+    for (name, value) in fields {
+        visit_nested(name, value, field);
+    }
 }
 
-fn fields(text: &str) -> Option<Vec<(&str, &str)>> {
-    let (name, body) = text.strip_suffix(" }")?.split_once(" { ")?;
-    if !is_word(name) {
-        return None;
+/// A report cuts long values, so a change deep inside one would not show.
+fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display)) {
+    let Some((name, fields)) = split(text) else { return field(path, &text) };
+    // This may be a variant too. The name of a struct never changes, so no step shows it.
+    field(path, &name);
+    for (name, value) in fields {
+        visit_nested(&format!("{path}.{name}"), value, field);
     }
+}
+
+/// The name and the fields of `Name { a: 1, b: [2, 3] }`.
+fn split(text: &str) -> Option<(&str, Vec<(&str, &str)>)> {
+    let (name, body) = text.strip_suffix(" }")?.split_once(" { ").filter(|(name, _)| is_word(name))?;
     // `..` ends a struct that hides fields.
     let parts = parts(body)?.into_iter().filter(|part| *part != "..");
-    parts.map(|part| part.split_once(": ").filter(|(name, _)| is_word(name))).collect()
+    let fields = parts.map(|part| part.split_once(": ").filter(|(name, _)| is_word(name)));
+    Some((name, fields.collect::<Option<_>>()?))
 }
 
 fn is_word(text: &str) -> bool {
@@ -46,7 +65,7 @@ fn parts(body: &str) -> Option<Vec<&str>> {
 
 #[cfg(test)]
 mod tests {
-    use super::split;
+    use super::{split, visit};
     use crate::rng::Rng;
     use std::collections::BTreeMap;
 
@@ -69,7 +88,7 @@ mod tests {
             let values =
                 [format!("{:?}", server.name), format!("{:?}", server.sign), format!("{:?}", server.peers)];
             let expected = [("name", &*values[0]), ("sign", &values[1]), ("peers", &values[2])];
-            assert_eq!(split(&format!("{server:?}")), expected);
+            assert_eq!(split(&format!("{server:?}")), Some(("Server", expected.to_vec())));
         }
     }
 
@@ -78,8 +97,21 @@ mod tests {
         for text in
             ["", "7", "Peer(1, 2)", "Peer { a: ( }", "Peer { a: 1, 2 }", "Some(A { a: 1 })", "A { it's }"]
         {
-            assert_eq!(split(text), [("state", text)]);
+            assert_eq!(shown(text), [format!("state={text}")]);
         }
-        assert_eq!(split("Peer { a: 1, .. }"), [("a", "1")]);
+        assert_eq!(shown("Peer { a: 1, .. }"), ["a=1"]);
+    }
+
+    #[test]
+    fn nested_fields_and_variants_show() {
+        let nested = "Peer { raft: Raft { role: Leader { next: [1, 2] } } }";
+        assert_eq!(shown(nested), ["raft=Raft", "raft.role=Leader", "raft.role.next=[1, 2]"]);
+        assert_eq!(shown("Leader { term: 2 }"), ["state=Leader", "term=2"]);
+    }
+
+    fn shown(text: &str) -> Vec<String> {
+        let mut fields = Vec::new();
+        visit(text, "tests::Peer<other::Type>", &mut |name, value| fields.push(format!("{name}={value}")));
+        fields
     }
 }

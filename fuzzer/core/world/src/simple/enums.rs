@@ -25,6 +25,10 @@ use misrule_models::NodeId;
 ///     }
 /// }
 /// ```
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no names for its kinds",
+    note = "declare it inside `names! {{ enum Message {{ Ping }} }}`, or implement `Kinds` for it"
+)]
 pub trait Kinds {
     /// One word for each kind. Schedules store these words, so a saved schedule does not survive a new name.
     const NAMES: &[&str];
