@@ -229,8 +229,11 @@ fn a_slow_specification_is_no_hang_of_the_target() {
         let header = "misrule schedule 2\ntarget two-phase-commit 0.1.0\ncontract reorder\nseed 0";
         write(&folder, "long.schedule", &format!("{header}\ntail seed=1 steps={steps} faults=none\n"));
         let said = json(&folder.run("regress long.schedule --spec tla/Map.tla --hang-after 500ms --json"));
-        assert_eq!(said["results"][0]["outcome"], "passes-as-recorded", "{said}");
-        said["results"][0]["seconds"].as_f64().unwrap() > 0.6
+        let result = &said["results"][0];
+        // On a fast machine, the execution that lasts long enough is beyond the specification's limit of work.
+        let is_beyond = result["outcome"] == "unknown" && said.to_string().contains("takes too much work");
+        assert!(result["outcome"] == "passes-as-recorded" || is_beyond, "{said}");
+        result["seconds"].as_f64().unwrap() > 0.6
     };
     assert!((0..12).map(|doublings| 200 << doublings).any(outlasts));
 }
