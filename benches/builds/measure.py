@@ -28,6 +28,7 @@ ROOT = HERE.parents[1]
 TOOLS = {
     "misrule": f'misrule = {{ package = "misrule-test", path = "{ROOT}/fuzzer/test" }}',
     "shuttle": 'shuttle = "=0.9.12"',
+    "stateright": 'stateright = "=0.31.0"',
     "turmoil": 'turmoil = "=0.7.2"',
 }
 

@@ -65,7 +65,8 @@ impl System for Lock {
     }
 
     fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
-        let (build, peer) = (self.0, 1 - cx.me());
+        let build = self.0;
+        let peer = 1 - cx.me();
         match input {
             Input::Timer(_) => {
                 cx.set_timer(0);

@@ -72,7 +72,8 @@ impl Node {
 
     /// At node 2: answers what no longer waits.
     fn catch_up(&mut self, cx: &mut Context<Message>) {
-        let (answer, version) = (self.read(), self.version);
+        let answer = self.read();
+        let version = self.version;
         self.waiting.retain(|(call, needed)| {
             if *needed <= version {
                 cx.answer(*call, answer);

@@ -28,7 +28,8 @@ mod tests {
     use super::{LINE_MAX, Lines};
 
     fn lines(parts: &[&[u8]]) -> Vec<String> {
-        let (mut reader, mut lines) = (Lines::default(), Vec::new());
+        let mut reader = Lines::default();
+        let mut lines = Vec::new();
         for part in parts {
             reader.read(part, |line| lines.push(String::from_utf8_lossy(line).into_owned()));
         }

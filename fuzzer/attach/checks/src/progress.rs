@@ -116,3 +116,21 @@ pub(crate) fn waits_for(cluster: &Cluster, node: NodeId) -> String {
     };
     format!("{what} ({} of {} entries committed)", replica.commit, replica.length)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_beyond_the_bits_of_a_core_count_for_no_majority() {
+        let progress = Progress { wanted: Some(1), ..Progress::new(Recovery::default()) };
+        let is_made_by = |committed: std::ops::Range<usize>| {
+            let mut cluster = Cluster::default();
+            cluster.reset(40);
+            cluster.nodes[committed].iter_mut().for_each(|node| node.replica.commit = 1);
+            progress.is_made(&cluster, u32::MAX)
+        };
+        assert!(is_made_by(0..21));
+        assert!(!is_made_by(19..40));
+    }
+}

@@ -171,8 +171,10 @@ mod tests {
 
     #[test]
     fn shapes_and_sharing_change_no_value() {
-        let (mut converter, mut rng) = (converter(), Rng::new(1));
-        let (mut old, mut was) = (Datum::Int(0), Value::Int(0));
+        let mut converter = converter();
+        let mut rng = Rng::new(1);
+        let mut old = Datum::Int(0);
+        let mut was = Value::Int(0);
         for _ in 0..3_000 {
             let new = draw(&mut rng, 3);
             let value = converter.again(&new, &old, &was);

@@ -177,7 +177,8 @@ mod tests {
     #[test]
     fn two_transactions_on_one_snapshot_break_the_ring() {
         let before = ring(6);
-        let (one, other) = (turned(&before, 0).unwrap(), turned(&before, 1).unwrap());
+        let one = turned(&before, 0).unwrap();
+        let other = turned(&before, 1).unwrap();
         let mut after = before;
         after.extend(one);
         after.extend(other);

@@ -166,7 +166,9 @@ impl<'a> Finder<'a> {
 
     /// The actions of other modules that the mapping's definitions call.
     fn visit_mapping(&mut self, step: &'a Node) {
-        let (mut open, mut seen, mut calls) = (vec![step], vec![false; self.visited.len()], Vec::new());
+        let mut open = vec![step];
+        let mut seen = vec![false; self.visited.len()];
+        let mut calls = Vec::new();
         while let Some(node) = open.pop() {
             match node.op {
                 Op::Native(Native::Deviation) | Op::Enabled => continue,

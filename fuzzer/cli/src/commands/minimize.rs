@@ -77,7 +77,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     for note in &checked.notes {
         session.warn(note)?;
     }
-    let (target, seed) = (loaded.target, loaded.file.header.seed);
+    let target = loaded.target;
+    let seed = loaded.file.header.seed;
     let file = loaded.path.clone();
     let Some(violation) = checked.replay.violation.clone() else {
         return no_violation(arguments, session, &file, checked.replay.steps());
@@ -91,7 +92,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     // A failure's own schedule must agree with its report at all times.
     let interim = if is_in_place { out.with_file_name("shorter.schedule") } else { out.clone() };
     let _watchdog = watchdog(arguments, session, &interim, &file);
-    let (path, interim) = (session.at(&out), session.at(&interim));
+    let path = session.at(&out);
+    let interim = session.at(&interim);
     let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
     // One world minimizes, the other knows the words of schedules.
     let braked = brake.on(&loaded.attached);

@@ -67,13 +67,17 @@ impl Arguments {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     // All files are read before any is executed: a bad one ends the command before it does anything.
-    let (mut all, spec) = (Vec::new(), arguments.spec.read(session)?);
+    let mut all = Vec::new();
+    let spec = arguments.spec.read(session)?;
     for path in &arguments.files {
         all.push(schedules::load_with(session, path, None, spec.as_ref())?);
     }
     let several = all.len() > 1;
     let keep = arguments.json || !arguments.no_trace && (!several || arguments.want_steps());
-    let (mut results, mut failed, mut diverged, mut unknown) = (Vec::new(), 0, 0, 0);
+    let mut results = Vec::new();
+    let mut failed = 0;
+    let mut diverged = 0;
+    let mut unknown = 0;
     for mut loaded in all {
         // A replay in another process has left a handler for signals.
         if crate::interrupt::requested() {

@@ -259,7 +259,8 @@ mod tests {
             }
         }
         for kind in FaultKind::all() {
-            let (name, values) = (kind.name(), &mut seen[kind.place()]);
+            let name = kind.name();
+            let values = &mut seen[kind.place()];
             let off = values.iter().filter(|weight| **weight == 0).count();
             values.sort_unstable();
             values.dedup();

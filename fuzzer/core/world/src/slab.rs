@@ -59,7 +59,8 @@ mod tests {
     #[test]
     fn numbers_are_given_again() {
         let mut slab = Slab::new();
-        let (one, two) = (slab.insert("one"), slab.insert("two"));
+        let one = slab.insert("one");
+        let two = slab.insert("two");
         assert_eq!((slab.get(one), slab.get(two)), (&"one", &"two"));
         assert_eq!(slab.take(one), "one");
         assert_eq!(slab.insert("three"), one);

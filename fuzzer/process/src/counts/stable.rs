@@ -54,7 +54,8 @@ mod tests {
 
     #[test]
     fn a_value_is_stable_after_the_last_read_that_lacks_it() {
-        let (mut stable, at) = (Stable::default(), Duration::from_millis);
+        let mut stable = Stable::default();
+        let at = Duration::from_millis;
         for value in 1..=3 {
             stable.hear(&json!({ "message": value }), &json!({ "type": "broadcast_ok" }), at(0), at(10));
         }

@@ -173,7 +173,8 @@ pub(crate) fn run_plan<'a>(
         let server = address.as_ref().map(|address| Server::start(address, options.public));
         server.transpose().map_err(|error| Error::Usage(error.to_string()))
     };
-    let (web, metrics) = (serve(&options.web)?, serve(&options.metrics)?);
+    let web = serve(&options.web)?;
+    let metrics = serve(&options.metrics)?;
     // From here on there is a directory to finish. A test shares its signals with other tests, so it has no handler.
     if session.program.is_some() {
         interrupt::install();

@@ -100,7 +100,11 @@ mod tests {
 
     #[test]
     fn every_kind_of_choice_has_words() {
-        let (id, node, from, to, keep) = (MessageId::new(0, 1, 0, 1), 1, 0, 1, Keep::NONE);
+        let id = MessageId::new(0, 1, 0, 1);
+        let node = 1;
+        let from = 0;
+        let to = 1;
+        let keep = Keep::NONE;
         let rows = [
             (Choice::Deliver(id), "gets Vote@8 from n1", "n2 gets Vote@8 from n1"),
             (Choice::Drop(id), "Vote@8 from n1 to n2 is lost", "Vote@8 from n1 to n2 is lost"),
@@ -151,7 +155,8 @@ mod tests {
 
     #[test]
     fn operations_are_written_as_in_schedules() {
-        let (vocabulary, argument) = (vocabulary(), 0x0102_0304);
+        let vocabulary = vocabulary();
+        let argument = 0x0102_0304;
         for at in 0..=vocabulary.operations.len() as u8 {
             let line = choice_line(
                 &vocabulary,

@@ -225,7 +225,8 @@ mod tests {
     fn control_characters_reach_the_terminal_only_as_styles() {
         let mut bytes = Vec::new();
         let mut screen = Screen(&mut bytes);
-        let (clears, odd) = ("\u{1b}[2J\r", "\u{9b}\u{7f}");
+        let clears = "\u{1b}[2J\r";
+        let odd = "\u{9b}\u{7f}";
         write!(screen, "a{clears}b\nc{odd}é").unwrap();
         screen.styled("\u{1b}[1m").unwrap();
         screen.rewrite("\u{8}").unwrap();

@@ -197,7 +197,8 @@ mod tests {
                 ..Failure::default()
             })
         };
-        let (hostile, empty) = (page(&text, vec![step]), page(&String::new, Vec::new()));
+        let hostile = page(&text, vec![step]);
+        let empty = page(&String::new, Vec::new());
         for markup in ["<script", "</script", "<!--", "<img", "http:", "https:"] {
             assert_eq!(hostile.matches(markup).count(), empty.matches(markup).count(), "{markup}");
         }

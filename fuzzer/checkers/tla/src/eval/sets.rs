@@ -217,9 +217,11 @@ impl Context<'_> {
 
     #[inline(never)]
     pub(super) fn built_set(&self, node: &Node, env: Env<'_>) -> Fallible<Set> {
-        let (kids, span) = (&*node.kids, node.span);
+        let kids = &*node.kids;
+        let span = node.span;
         let both = |combine: fn(&Set, &Set) -> Set| {
-            let (a, b) = (self.set(&kids[0], env)?, self.set(&kids[1], env)?);
+            let a = self.set(&kids[0], env)?;
+            let b = self.set(&kids[1], env)?;
             self.machine.spend((a.len() + b.len()) / 8, span)?;
             if let (Some(a), Some(b)) = (a.last(), b.last())
                 && a.kind_name() != b.kind_name()

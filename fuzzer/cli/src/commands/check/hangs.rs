@@ -49,7 +49,8 @@ impl Hangs {
     /// Starts to watch. A test shares its process, and nodes that are processes have a limit of their own: neither is watched.
     pub(super) fn watch(arguments: &Arguments, session: &Session<'_>, target: &Target) -> Self {
         let (running, (watching, dropped)) = (Shared::default(), mpsc::channel());
-        let (shared, name) = (running.clone(), target.name);
+        let shared = running.clone();
+        let name = target.name;
         let Arguments { hang_after, json, fresh, .. } = *arguments;
         let watch = move || {
             while dropped.recv_timeout(LOOK_EVERY) == Err(RecvTimeoutError::Timeout) {

@@ -71,7 +71,8 @@ mod tests {
 
     fn export(log: &[&str]) -> Option<String> {
         let step = TraceStep { log: log.iter().map(ToString::to_string).collect(), ..TraceStep::default() };
-        let (mut out, mut err) = (std::io::sink(), std::io::sink());
+        let mut out = std::io::sink();
+        let mut err = std::io::sink();
         text(&[&step], &Vocabulary::default(), None, &mut Session::silent(&[], &mut out, &mut err)).ok()
     }
 

@@ -23,12 +23,17 @@ fn is_clogged(enabled: &Enabled) -> BTreeSet<usize> {
 
 #[test]
 fn a_swizzle_clogs_one_by_one_and_restores_in_another_order() {
-    let (mut run, mut report, mut pending) = (world(), Report::default(), Pending::default());
-    let (mut other_orders, mut waits) = (0, BTreeSet::new());
+    let mut run = world();
+    let mut report = Report::default();
+    let mut pending = Pending::default();
+    let mut other_orders = 0;
+    let mut waits = BTreeSet::new();
     for seed in 0..200 {
         let mut rng = Rng::new(seed);
         run.reset(1, Watch::default(), &mut report);
-        let (mut clogged, mut restored, mut wait) = (Vec::new(), Vec::new(), 0);
+        let mut clogged = Vec::new();
+        let mut restored = Vec::new();
+        let mut wait = 0;
         let mut next = clog(&swizzles(), run.enabled(), &mut rng, &mut pending);
         assert!(matches!(next, Some(Choice::Clog { .. })), "it begins at once");
         while !pending.stack.is_empty() || next.is_some() {
@@ -60,7 +65,9 @@ fn a_swizzle_clogs_one_by_one_and_restores_in_another_order() {
 
 #[test]
 fn another_macro_goes_in_front_and_the_swizzle_goes_on() {
-    let (mut run, mut report, mut pending) = (world(), Report::default(), Pending::default());
+    let mut run = world();
+    let mut report = Report::default();
+    let mut pending = Pending::default();
     let mut rng = Rng::new(3);
     let first = clog(&swizzles(), run.enabled(), &mut rng, &mut pending).unwrap();
     run.step(first, &mut report);
@@ -81,7 +88,9 @@ fn another_macro_goes_in_front_and_the_swizzle_goes_on() {
 
 #[test]
 fn slow_links_are_as_many_as_the_profile_says() {
-    let (run, mut slow, mut rng) = (world(), Vec::new(), Rng::new(1));
+    let run = world();
+    let mut slow = Vec::new();
+    let mut rng = Rng::new(1);
     let mut count = |part| {
         let faults = FaultWeights::default().with(FaultKind::Slow, part);
         (0..1_000).fold(0, |sum, _| {
@@ -97,7 +106,8 @@ fn slow_links_are_as_many_as_the_profile_says() {
 
 #[test]
 fn a_peer_is_another_node() {
-    let (run, mut rng) = (world(), Rng::new(1));
+    let run = world();
+    let mut rng = Rng::new(1);
     assert!(
         (0..100)
             .all(|at| peer(run.enabled(), at % run.enabled().nodes, &mut rng) != at % run.enabled().nodes)

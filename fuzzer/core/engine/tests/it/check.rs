@@ -89,7 +89,8 @@ fn a_deterministic_target_does_not_differ() {
         (two_phase_commit(), setup(&two_phase_commit(), &[], &["pairs@model", "waiting@impl"])),
         (leaky(false), plain(&leaky(false))),
     ] {
-        let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
+        let mut one = target.open(&setup).unwrap();
+        let mut other = target.open(&setup).unwrap();
         let first = check(&mut *one, &mut *other, 5, 50, 200, FaultProfile::Default).unwrap();
         let again = check(&mut *one, &mut *other, 5, 50, 200, FaultProfile::Default).unwrap();
         assert_eq!(first, again);
@@ -100,7 +101,8 @@ fn a_deterministic_target_does_not_differ() {
 fn a_leak_is_located() {
     let target = leaky(true);
     let setup = plain(&target);
-    let (mut one, mut other) = (target.open(&setup).unwrap(), target.open(&setup).unwrap());
+    let mut one = target.open(&setup).unwrap();
+    let mut other = target.open(&setup).unwrap();
     let difference = check(&mut *one, &mut *other, 5, 50, 200, FaultProfile::None).unwrap_err();
     assert_eq!(difference.execution, 1);
     // Only what differs is told: the message that the node sent, not the timer that fired.

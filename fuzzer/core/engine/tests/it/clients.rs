@@ -143,7 +143,8 @@ fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
 
 /// A walk of drawn choices, each of which applies.
 fn walk(run: &mut dyn Run, seed: u64, steps: usize) -> Vec<Choice> {
-    let (mut rng, mut report) = (Rng::new(seed), Report::default());
+    let mut rng = Rng::new(seed);
+    let mut report = Report::default();
     let mut drawer = Drawer::new(FaultProfile::None);
     run.reset(1, Watch::default(), &mut report);
     drawer.reset(run.enabled(), &mut rng);
@@ -162,7 +163,8 @@ fn what_clients_do_is_drawn_where_it_can_happen() {
     let mut run = open(&[]);
     let mut choices = walk(&mut *run, 1, 3_000);
     // What is still open was neither answered nor given up.
-    let (calls, open) = (run.about().calls, u64::from(run.enabled().clients_waiting.count_ones()));
+    let calls = run.about().calls;
+    let open = u64::from(run.enabled().clients_waiting.count_ones());
     assert_eq!(calls.asked, calls.answered + calls.abandoned + open);
     // Rates differ between walks.
     choices.extend((2..=32).flat_map(|seed| walk(&mut *run, seed, 3_000)));
@@ -170,7 +172,10 @@ fn what_clients_do_is_drawn_where_it_can_happen() {
     for kind in [ChoiceKind::Request, ChoiceKind::Retry, ChoiceKind::Abandon, ChoiceKind::Deliver] {
         assert!(count(kind) > 15, "{kind:?}: {}", count(kind));
     }
-    let (mut clients, mut keys, mut held, mut compared) = ([0; 4], [0; 2], 0, 0);
+    let mut clients = [0; 4];
+    let mut keys = [0; 2];
+    let mut held = 0;
+    let mut compared = 0;
     let mut last_put = [0; 2];
     for choice in choices {
         let Choice::Request { operation, argument, client, .. } = choice else { continue };

@@ -33,7 +33,8 @@ pub fn drawn(
 ) -> Execution {
     let schedule = Schedule { choices: choices.to_vec(), tail: Some(Tail { seed, steps, faults }) };
     let mut chooser = TailChooser::of(&schedule).unwrap();
-    let (mut execution, mut report) = (Execution::default(), Report::default());
+    let mut execution = Execution::default();
+    let mut report = Report::default();
     execute(run, MODE, choices, Some(&mut chooser), &mut Unwatched, &mut report, &mut execution);
     execution
 }

@@ -37,7 +37,9 @@ impl Store {
     fn recover(cx: &Context<()>) -> Result<(DiskFile, u64, bool), DiskError> {
         let file = cx.disk().open_or_create("log")?;
         cx.disk().sync_dir()?;
-        let (mut end, mut record, mut whole) = (0, [0; RECORD], true);
+        let mut end = 0;
+        let mut record = [0; RECORD];
+        let mut whole = true;
         while file.read_at(end, &mut record)? == RECORD {
             whole &= record.iter().all(|byte| *byte == record[0] && *byte > 0);
             end += RECORD as u64;
@@ -122,7 +124,8 @@ fn a_set_of_many_units_becomes_the_one_that_matters() {
         let mut execution = Execution::default();
         execute_explicit(&mut *run, MODE, &choices, &mut execution);
         let fingerprint = execution.fingerprint().expect("a torn record");
-        let (watch, budget) = (Watch::default(), Budget::default());
+        let watch = Watch::default();
+        let budget = Budget::default();
         let minimized = minimize(&mut *run, 1, watch, &choices, fingerprint, budget, &mut |_| true);
         let minimized = minimized.expect("fails");
         let crash = Choice::CrashAt { node: 0, at: 1, keep: Keep::only(2) };
@@ -192,7 +195,8 @@ fn only_states_that_the_contract_permits_are_recovered_from() {
 fn recoveries_are_crashed_too() {
     // Each of the 7 states that are recovered from has two crash points more: after the directory's sync, and
     // after the start. Nothing is pending at either.
-    let (once, twice) = (explore("posix-min,block=8", 1, 1), explore("posix-min,block=8", 1, 2));
+    let once = explore("posix-min,block=8", 1, 1);
+    let twice = explore("posix-min,block=8", 1, 2);
     let sound = once.counts.states - once.counts.failing;
     assert_eq!(twice.counts.states, once.counts.states + 2 * sound);
     assert_eq!(twice.broken, once.broken);

@@ -80,7 +80,9 @@ impl Checker<Leases> for OneHolder {
 
 fn leases() -> Target {
     target("leases", |_| {
-        let (kinds, timers, timer_ticks) = (vec!["Grant"], vec!["ends"], vec![100]);
+        let kinds = vec!["Grant"];
+        let timers = vec!["ends"];
+        let timer_ticks = vec![100];
         let vocabulary = Vocabulary { nodes: 3, kinds, timers, timer_ticks, ..Vocabulary::default() };
         Ok((Leases(vocabulary), OneHolder))
     })

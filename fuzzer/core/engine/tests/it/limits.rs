@@ -97,7 +97,8 @@ impl Checker<Counter> for Promise {
 
 impl Recovers<Counter> for Promise {
     fn policy(&self) -> Recovery {
-        let (rounds_max, timers) = (self.rounds_max, vec![1_000_000]);
+        let rounds_max = self.rounds_max;
+        let timers = vec![1_000_000];
         Recovery { rounds_max, steps_max: STEPS_MAX, timers, ..Recovery::default() }
     }
 

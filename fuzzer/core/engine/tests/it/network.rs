@@ -15,7 +15,8 @@ fn only(kind: FaultKind, weight: u16) -> FaultProfile {
 
 /// From how far behind the front of a link the choices take a message, counted from 1.
 fn farthest_position(run: &mut dyn Run, choices: &[Choice]) -> usize {
-    let (mut report, mut farthest) = (Report::default(), 0);
+    let mut report = Report::default();
+    let mut farthest = 0;
     run.reset(MODE.seed, Watch::default(), &mut report);
     for choice in choices {
         let position = choice.message().map(|id| run.enabled().links.position(id).unwrap() + 1);
@@ -59,7 +60,8 @@ fn executions_of_a_swarm_have_different_faults() {
             let tails = (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 2_000));
             tails.filter(|tail| tail.choices.iter().any(|choice| choice.kind() == kind)).count()
         };
-        let (swarm, default) = (with(FaultProfile::Swarm), with(FaultProfile::Default));
+        let swarm = with(FaultProfile::Swarm);
+        let default = with(FaultProfile::Default);
         assert!((20..80).contains(&swarm) && default > 80, "{kind:?}: {swarm} and {default} of 100");
     }
 }
@@ -113,8 +115,11 @@ fn elections(contract: &str, faults: FaultProfile) -> (usize, usize) {
     let mut setup = setup(&target, &[("trim", "off")], &[]);
     setup.contract = setup.contract.overridden(contract).unwrap();
     let mut run = target.open(&setup).unwrap();
-    let (mut report, mut rng, mut drawer) = (Report::default(), Rng::new(1), Drawer::new(faults));
-    let (mut elections, mut decided) = (0, 0);
+    let mut report = Report::default();
+    let mut rng = Rng::new(1);
+    let mut drawer = Drawer::new(faults);
+    let mut elections = 0;
+    let mut decided = 0;
     for step in 0..WALKS * 5_000 {
         if step % 5_000 == 0 {
             run.reset(1, Watch { trace: true, ..Watch::default() }, &mut report);

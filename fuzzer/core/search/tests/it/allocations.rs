@@ -69,7 +69,10 @@ impl Bench {
     /// Executes so many steps drawn from `seed`. Returns the executed steps and the new cells.
     fn execute(&mut self, seed: u64, conformance: bool) -> (u64, u64) {
         // Plans have a generator of their own: how often they draw depends on what ran before.
-        let (mut rng, mut planning, mut steps, mut new) = (Rng::new(seed), Rng::new(seed), 0, 0);
+        let mut rng = Rng::new(seed);
+        let mut planning = Rng::new(seed);
+        let mut steps = 0;
+        let mut new = 0;
         let watch = Watch { keys: true, model: true, conformance, trace: false };
         while steps < STEPS {
             let plan = self.guidance.plan(&self.archive, &mut planning);
@@ -123,7 +126,8 @@ fn two_phase_commit_with_every_lens() {
 
 /// Learns and picks as in a campaign; keys are made and shown to the strategy, but no archive grows.
 fn unarchived(bench: &mut Bench, rng: &mut Rng) -> u64 {
-    let (mut steps, mut planning) = (0, Rng::new(rng.next()));
+    let mut steps = 0;
+    let mut planning = Rng::new(rng.next());
     let watch = Watch { keys: true, ..Watch::default() };
     while steps < STEPS / 4 {
         let plan = bench.guidance.plan(&bench.archive, &mut planning);

@@ -140,7 +140,8 @@ fn a_schedule_is_told_what_the_contract_excludes() {
     let put = |node| Choice::Request { node, operation: 0, argument: 1, client: NO_CLIENT };
     let sent = MessageId::new(0, 1, 0, 1);
     let disk = Choice::Disk { node: 0, outcome: DiskOutcome::SyncFails, at: 1 };
-    let (none, one) = ("the contract excludes crashes", "the contract does not let more nodes be down");
+    let none = "the contract excludes crashes";
+    let one = "the contract does not let more nodes be down";
     for (contract, choices, drift) in [
         (
             "fifo",

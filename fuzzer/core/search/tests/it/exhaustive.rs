@@ -90,7 +90,8 @@ fn each_schedule_runs_once() {
     let setup = setup(&target, &[], &[]);
     let mut world = target.open(&setup).unwrap();
     let mut guidance = StrategyEntry::named("exhaustive").unwrap().make(FaultProfile::None, 100, 0);
-    let (archive, mut rng) = (Archive::new(0), misrule_world::Rng::new(1));
+    let archive = Archive::new(0);
+    let mut rng = misrule_world::Rng::new(1);
     let mut orders = BTreeSet::new();
     loop {
         let plan = guidance.plan(&archive, &mut rng);

@@ -125,7 +125,8 @@ fn mutants_ask_again_and_give_up() {
     for (clients, expected) in [(4, true), (0, false)] {
         let mut inserted = [0, 0];
         for seed in 0..400 {
-            let (contract, faults) = (run.enabled().contract, FaultProfile::Default);
+            let contract = run.enabled().contract;
+            let faults = FaultProfile::Default;
             let material = Material { nodes: 2, clients, contract, faults, cells: &[], other: (&[], &[]) };
             let mut mutant = choices.clone();
             if mutate(&mut mutant, &material, &mut Rng::new(seed)) {

@@ -97,6 +97,7 @@ fn a_long_backlog_is_no_stall() {
     let mode = Mode { seed: 1, watch: Watch::default(), misfit: Misfit::Skip };
     execute_explicit(&mut *world, mode, &choices, &mut execution);
     assert_eq!((execution.skipped, execution.violation), (0, None));
-    let (rounds, usual) = (execution.recovery.unwrap().rounds, world.recovery().unwrap().rounds_max);
+    let rounds = execution.recovery.unwrap().rounds;
+    let usual = world.recovery().unwrap().rounds_max;
     assert!(rounds > usual, "the backlog took only {rounds} rounds");
 }

@@ -14,8 +14,11 @@ use std::fmt::Display;
 /// Runs a strategy for so many steps, and returns its plans with their choices. Every choice must be possible.
 fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>)> {
     let mut strategy = StrategyEntry::named(name).unwrap().make(FaultProfile::Default, 30_000, 2);
-    let (archive, mut rng, mut report) = (Archive::new(1), Rng::new(1), Report::default());
-    let (mut all, mut done) = (Vec::new(), 0);
+    let archive = Archive::new(1);
+    let mut rng = Rng::new(1);
+    let mut report = Report::default();
+    let mut all = Vec::new();
+    let mut done = 0;
     while done < steps {
         let plan = strategy.plan(&archive, &mut rng);
         let mut execution = Execution::default();
@@ -172,7 +175,8 @@ fn nodes_reboot_between_deliveries_and_crash_together() {
 
 #[test]
 fn long_walks_never_exceed_their_share_of_mixed() {
-    let (mut walked, mut all) = (0, 0);
+    let mut walked = 0;
+    let mut all = 0;
     for (plan, choices) in sample("mixed", &mut *open(&small_raft(), ""), 300_000) {
         all += choices.len() * if plan.keys { 2 } else { 1 };
         // Rounds end by themselves; `random` and `pct` use up their plan.

@@ -86,7 +86,8 @@ fn failing(target: &Target) -> Setup {
 #[test]
 fn workers_and_kills_do_not_change_the_result() {
     let target = two_phase_commit();
-    let (setup, options) = (failing(&target), options(2_500));
+    let setup = failing(&target);
+    let options = options(2_500);
     let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
     let alone = run(&target, &setup, &options);
     assert!(!alone.failures.is_empty() && alone.summary.executions == 2_500, "{:?}", alone.summary);
@@ -107,7 +108,8 @@ fn workers_do_not_change_a_guided_campaign_with_or_without_snapshots() {
         let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
         let alone = run(&target, &setup, &options).summary;
         assert_eq!(alone.steps_returning > 0, replays, "{guidance}");
-        let (one, three) = (with_workers(&campaign, 1, 1, false), with_workers(&campaign, 3, 2, true));
+        let one = with_workers(&campaign, 1, 1, false);
+        let three = with_workers(&campaign, 3, 2, true);
         assert_eq!((one.0, &one), (alone.corpus_digest, &three), "{guidance}");
     }
 }
@@ -115,7 +117,8 @@ fn workers_do_not_change_a_guided_campaign_with_or_without_snapshots() {
 #[test]
 fn a_campaign_ends_with_the_first_failure_in_the_order_of_tasks() {
     let target = two_phase_commit();
-    let (setup, options) = (failing(&target), Options { stop_after_failures: 1, ..options(100_000) });
+    let setup = failing(&target);
+    let options = Options { stop_after_failures: 1, ..options(100_000) };
     let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
     let one = with_workers(&campaign, 1, 1, false);
     assert!(one.1 < 100_000 && one.2.len() == 1, "{one:?}");
@@ -127,7 +130,8 @@ fn a_campaign_ends_with_the_first_failure_in_the_order_of_tasks() {
 #[test]
 fn no_worker_waits_for_the_slowest() {
     let target = two_phase_commit();
-    let (setup, options) = (setup(&target, &[], &["pairs@model"]), options(100_000));
+    let setup = setup(&target, &[], &["pairs@model"]);
+    let options = options(100_000);
     let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
     let mut tasks = Tasks::new(campaign);
     let first: Vec<Work> = std::iter::from_fn(|| tasks.next_work()).collect();

@@ -377,7 +377,8 @@ fn a_disk_that_is_cleared_is_as_new() {
 fn pending_bytes_are_packed() {
     let mut node = Node::new("posix-min");
     node.call(|| {
-        let (large, small) = (DISK.create("large").unwrap(), DISK.create("small").unwrap());
+        let large = DISK.create("large").unwrap();
+        let small = DISK.create("small").unwrap();
         DISK.sync_dir().unwrap();
         for round in 0..100_u8 {
             small.append(&[round]).unwrap();

@@ -73,7 +73,8 @@ mod tests {
         for seed in 0..300 {
             let mut rng = Rng::new(seed);
             let mut pick = |all: &[&'static str]| all[rng.below(all.len() as u32) as usize];
-            let (name, gap) = (pick(&["a", "split vote", "true", "größe 1"]), pick(&[" ", "  ", "\t"]));
+            let name = pick(&["a", "split vote", "true", "größe 1"]);
+            let gap = pick(&[" ", "  ", "\t"]);
             let (word, value) =
                 (pick(&["sometimes", "always"]), pick(&["true", "True", "1", "false", "FALSE", "0"]));
             let text = format!(

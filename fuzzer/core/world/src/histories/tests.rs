@@ -65,7 +65,8 @@ fn a_history_in_a_file_says_what_clients_saw() {
 fn random(rng: &mut Rng, faulty: bool) -> Vec<ClientEvent> {
     let mut held = [0_u16; 2];
     let mut open: [Option<(Call, u8, Keyed)>; 3] = [None; 3];
-    let (mut events, mut number) = (Vec::new(), 0);
+    let mut events = Vec::new();
+    let mut number = 0;
     for _ in 0..30 {
         let client = rng.below(3) as u8;
         let Some((call, operation, Keyed { key, from, value })) = open[usize::from(client)] else {
@@ -111,7 +112,8 @@ fn random(rng: &mut Rng, faulty: bool) -> Vec<ClientEvent> {
 
 #[test]
 fn the_checker_agrees_with_the_checker_of_files_after_every_answer() {
-    let (vocabulary, mut rng) = (vocabulary(), Rng::new(5));
+    let vocabulary = vocabulary();
+    let mut rng = Rng::new(5);
     let mut checker = Linearizable::new(&vocabulary, Cell::key_value());
     let mut verdicts = [0, 0];
     for round in 0..2_000 {

@@ -103,7 +103,8 @@ fn any_text_parses_without_a_panic_and_deep_text_in_bounded_depth() {
         }
         Datum::parse(&format!("A({text})"));
     }
-    let (mut deep, mut depth) = (Datum::parse(&("[".repeat(9_000) + &"]".repeat(9_000))), 0);
+    let mut deep = Datum::parse(&("[".repeat(9_000) + &"]".repeat(9_000)));
+    let mut depth = 0;
     while let Datum::Sequence(mut items) = deep {
         (deep, depth) = (items.remove(0), depth + 1);
     }

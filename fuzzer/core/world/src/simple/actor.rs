@@ -58,7 +58,7 @@ pub fn cluster<A: Actor>(name: &'static str, nodes: NodeId) -> TargetBuilder<Act
     assert!((1..=64).contains(&nodes), "a cluster has 1 to 64 nodes, not {nodes}");
     let vocabulary = Vocabulary::of::<A::Message, A::Timer>(nodes);
     system(name, move |_| Actors { vocabulary: vocabulary.clone(), node: PhantomData })
-        .controls(Control::Disk)
+        .controls(&[Control::Disk])
 }
 
 /// The [`System`] that [`cluster`] makes.

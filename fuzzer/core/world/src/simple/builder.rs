@@ -74,8 +74,7 @@ pub fn system<S: System>(
     make: impl Fn(&Setup) -> S + Send + Sync + 'static,
 ) -> TargetBuilder<S> {
     assert_word(name);
-    let parts =
-        Parts { name, make: Box::new(make), invariants: Vec::new(), clone_node: None, controls: Vec::new() };
+    let parts = Parts { name, make: Box::new(make), invariants: Vec::new(), clone_node: None, controls: &[] };
     TargetBuilder { parts, checker: () }
 }
 
@@ -99,7 +98,7 @@ struct Parts<S: System> {
     make: Box<dyn Fn(&Setup) -> S + Send + Sync>,
     invariants: Vec<(&'static str, Arc<Holds<S>>)>,
     clone_node: Option<CloneNode<S>>,
-    controls: Vec<Control>,
+    controls: &'static [Control],
 }
 
 impl<S: System> TargetBuilder<S> {
@@ -139,8 +138,8 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         self
     }
 
-    pub(super) fn controls(mut self, control: Control) -> Self {
-        self.parts.controls.push(control);
+    pub(super) fn controls(mut self, controls: &'static [Control]) -> Self {
+        self.parts.controls = controls;
         self
     }
 
@@ -153,7 +152,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
             let checks = Checks { invariants: invariants.clone(), own: checker.clone() };
             Ok((make(setup), checks))
         };
-        target_with(name, make, clone_node).properties(&properties).controls(&controls)
+        target_with(name, make, clone_node).properties(&properties).controls(controls)
     }
 }
 

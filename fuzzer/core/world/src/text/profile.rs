@@ -131,7 +131,8 @@ mod tests {
         assert_eq!(one, [(String::new(), calm)]);
         let two = parse_profiles("\u{feff}[calm]\ndrop=40\ncrash =0\n[drops]\ndrop = 40\n[same]").unwrap();
         let named = |name: &str, profile| (name.to_owned(), profile);
-        let (drops, same) = (FaultProfile::Custom(drops), FaultProfile::Default);
+        let drops = FaultProfile::Custom(drops);
+        let same = FaultProfile::Default;
         assert_eq!(two, [named("calm", calm), named("drops", drops), named("same", same)]);
     }
 

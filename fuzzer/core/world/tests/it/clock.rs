@@ -146,7 +146,8 @@ const LATER: Result<(), &str> = Err("another timer or message comes first");
 
 /// Fires timers of all nodes, each of which is set again, and says whether none ran ahead of another.
 fn takes_turns(contract: &str) -> bool {
-    let (mut timed, mut rng) = (Timed::new(contract), Rng::new(1));
+    let mut timed = Timed::new(contract);
+    let mut rng = Rng::new(1);
     (0..3).for_each(|node| timed.ask(node, 0, REPEATS.into()));
     (0..200).all(|_| {
         let mut nodes: Vec<u8> = (0..3).map(|_| timed.fire_any(&mut rng).0).collect();
@@ -164,7 +165,8 @@ fn equal_timers_of_exact_clocks_fire_in_the_order_in_which_they_were_set() {
 
 /// How often of 500 times a timer of 300 ticks fires before one of 100 that was set at the same time.
 fn inversions(contract: &str) -> u32 {
-    let (mut timed, mut rng) = (Timed::new(contract), Rng::new(1));
+    let mut timed = Timed::new(contract);
+    let mut rng = Rng::new(1);
     (0..500).fold(0, |count, _| {
         timed.reset();
         timed.set(0, 0, 100);
@@ -272,7 +274,8 @@ fn messages_with_a_bounded_delay_come_before_timers_that_are_later() {
 #[test]
 fn something_may_always_fire_while_a_timer_is_set() {
     for contract in ["clock=within-0%", "clock=within-10%", "clock=within-90%", "clock=free"] {
-        let (mut timed, mut rng) = (Timed::new(contract), Rng::new(7));
+        let mut timed = Timed::new(contract);
+        let mut rng = Rng::new(7);
         timed.ask(0, 0, REPEATS.into());
         for _ in 0..2_000 {
             if rng.chance(1, 2) {

@@ -73,7 +73,8 @@ impl System for Teller {
 
     fn handle(&self, node: &mut Node, input: Input<&'static str>, cx: &mut Context<&'static str>) {
         let Input::Request { operation, .. } = input else { return };
-        let (disk, peer) = (cx.disk(), 1 - cx.me());
+        let disk = cx.disk();
+        let peer = 1 - cx.me();
         match operation {
             PUT => {
                 node.puts += 1;
@@ -297,7 +298,8 @@ fn what_was_executed_replays() {
     let mut rng = Rng::new(8);
     for round in 0..200 {
         fixture.run.reset(0, fixture.watch, &mut fixture.report);
-        let (mut executed, mut hash) = (Vec::new(), TraceHash::default());
+        let mut executed = Vec::new();
+        let mut hash = TraceHash::default();
         for _ in 0..60 {
             fixture.run.step(random(&mut rng), &mut fixture.report);
             if fixture.report.effect == Effect::Applied {

@@ -232,7 +232,8 @@ fn a_connection_loses_nothing_until_an_end_crashes() {
         assert_eq!(told.run.enabled().waiting, 2);
         told.step(Choice::Crash { node: crashes, keep: Keep::NONE }).unwrap();
         assert!(told.run.enabled().links.all().iter().all(Link::is_empty), "both directions are reset");
-        let (node, argument) = (1 - crashes, 4);
+        let node = 1 - crashes;
+        let argument = 4;
         told.step(Choice::Request { node, operation: 0, client: NO_CLIENT, argument }).unwrap();
         told.step(Choice::Restart { node: crashes }).unwrap();
         assert_eq!(told.run.enabled().waiting, 0, "nobody was there to connect to");
@@ -263,7 +264,8 @@ fn a_clog_that_holds_nothing_is_drawn_but_not_applied() {
 fn a_message_overtakes_no_more_than_the_contract_says() {
     let mut told = Told::new("reorder=3+loss+dup");
     (1..=5).for_each(|number| told.send(number));
-    let (fourth, fifth) = (told.at(4), told.at(5));
+    let fourth = told.at(4);
+    let fifth = told.at(5);
     for choice in [Choice::Deliver(fourth), Choice::Drop(fourth), Choice::Duplicate(fifth)] {
         assert_eq!(told.step(choice), Err("the contract does not let a message overtake so many"));
     }

@@ -25,7 +25,9 @@ fn choices_read_back_under_each_numbering() {
     let mut rng = Rng::new(1);
     for vocabulary in [Numbering::FromOne, Numbering::FromZero].map(vocabulary) {
         for _ in 0..50 {
-            let (from, to, core) = (rng.below(3) as u8, rng.below(3) as u8, 1 + rng.below(7));
+            let from = rng.below(3) as u8;
+            let to = rng.below(3) as u8;
+            let core = 1 + rng.below(7);
             let message = MessageId::new(from, to, vocabulary.kind("gossip").unwrap(), 1);
             let timer = Choice::Timer { node: to, timer: 0 };
             for choice in

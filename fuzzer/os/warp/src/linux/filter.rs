@@ -51,7 +51,8 @@ fn instruction(code: u32, value: u32, yes: u8, no: u8) -> [u8; 8] {
 pub(super) fn program(address: u64) -> Vec<u8> {
     // Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the arguments.
     let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, offset, 0, 0);
-    let (low, high) = (|at: u32| load(16 + 8 * at), |at: u32| load(20 + 8 * at));
+    let low = |at: u32| load(16 + 8 * at);
+    let high = |at: u32| load(20 + 8 * at);
     let equals = |value, yes, no| instruction(BPF_JMP | BPF_JEQ, value, yes, no);
     let is_negative = |yes| instruction(BPF_JMP | BPF_JSET, 1 << 31, yes, 0);
     let stop = instruction(BPF_RET, SECCOMP_RET_TRACE, 0, 0);

@@ -27,7 +27,9 @@ const PATHS_MAX: usize = 10_000;
 
 /// A hash of a file's content.
 pub(super) fn hash(path: &Path) -> io::Result<u64> {
-    let (mut file, mut hasher, mut buffer) = (File::open(path)?, Xxh3::new(), vec![0; 1 << 16]);
+    let mut file = File::open(path)?;
+    let mut hasher = Xxh3::new();
+    let mut buffer = vec![0; 1 << 16];
     loop {
         match file.read(&mut buffer)? {
             0 => return Ok(hasher.digest()),

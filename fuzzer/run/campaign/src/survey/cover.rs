@@ -44,7 +44,8 @@ fn count<'a>(schedules: impl Iterator<Item = &'a Reached>, points: usize) -> Vec
 fn greedy(schedules: &[&Reached], points: usize) -> Vec<usize> {
     let counts = count(schedules.iter().copied(), points);
     let is_needed = |at: usize| schedules[at].iter().any(|(_, point)| counts[*point as usize] == 1);
-    let (mut covered, mut kept) = (vec![false; points], Vec::new());
+    let mut covered = vec![false; points];
+    let mut kept = Vec::new();
     let worth = |at: usize, covered: &[bool]| {
         let new = schedules[at].iter().filter(|(_, point)| !covered[*point as usize]).count() as u64;
         (is_needed(at), (new << 24).div_ceil(steps(schedules[at]) + OVERHEAD), Reverse(at))
@@ -85,7 +86,8 @@ mod tests {
         for seed in 0..300 {
             let mut rng = Rng::new(seed);
             let mut schedule = |_| {
-                let (mut step, mut seen) = (0, BTreeSet::new());
+                let mut step = 0;
+                let mut seen = BTreeSet::new();
                 let drawn: Vec<_> = (0..rng.below(12)).map(|_| (rng.below(3) * 300, rng.below(30))).collect();
                 let timed = drawn.into_iter().filter(|(_, point)| seen.insert(*point)).map(|(gap, point)| {
                     step += gap;

@@ -78,7 +78,8 @@ mod tests {
     #[test]
     fn other_output_stays_above_the_block() {
         let size = Size { columns: 80, rows: 24 };
-        let (mut terminal, mut redraw) = (terminal(size), Redraw::default());
+        let mut terminal = terminal(size);
+        let mut redraw = Redraw::default();
         terminal.process(b"$ misrule fuzz kv\r\n");
         for cells in 1..=9 {
             terminal.process(redraw.draw(&status(cells), size, true).as_bytes());
@@ -99,7 +100,8 @@ mod tests {
     fn a_small_terminal_does_not_scroll() {
         for (columns, rows) in [(30, 5), (5, 3), (1, 1), (200, 2)] {
             let size = Size { columns, rows };
-            let (mut terminal, mut redraw) = (terminal(size), Redraw::default());
+            let mut terminal = terminal(size);
+            let mut redraw = Redraw::default();
             for cells in 0..20 {
                 terminal.process(redraw.draw(&status(cells), size, false).as_bytes());
             }

@@ -96,7 +96,8 @@ mod tests {
         };
         let rows = [ran(1, 1.0, 10), ran(2, 10.0, 20), ran(3, 10.0, 30), ran(4, 10.0, 40)];
         let points = points(&rows.iter().collect::<Vec<_>>());
-        let (first, last) = (points[0], points[points.len() - 1]);
+        let first = points[0];
+        let last = points[points.len() - 1];
         assert!((first.y - 1.0).abs() < 1e-9 && (first.x - 0.01).abs() < 1e-9, "{first:?}");
         assert!((last.y - 30.0).abs() < 1e-9 && (last.x - 10.0).abs() < 1e-6, "{last:?}");
         assert!((last.low - 20.0).abs() < 1e-9 && (last.high - 30.0).abs() < 1e-9, "{last:?}");

@@ -164,7 +164,8 @@ mod tests {
         let row = |at: u32| {
             let (arm, end) =
                 (["random", "frontier"][at as usize % 2], [End::Found, End::Censored][at as usize / 20]);
-            let (seconds, coverage) = (f64::from(at + 1), vec![(1, 30, 0.1, 2), (9, 300, 0.9, 5)]);
+            let seconds = f64::from(at + 1);
+            let coverage = vec![(1, 30, 0.1, 2), (9, 300, 0.9, 5)];
             Row { seconds, coverage, lens: vec!["pairs@impl".to_owned()], ..row("t", arm, at / 2 + 1, end) }
         };
         let rows = (0..24).map(|at| serde_json::to_string(&row(at)).unwrap());
@@ -186,7 +187,8 @@ mod tests {
     fn a_damaged_folder_is_told_or_refused() {
         let lines = folder();
         assert!(told(&lines));
-        let (mut rng, mut accepted) = (Rng::new(1), 0);
+        let mut rng = Rng::new(1);
+        let mut accepted = 0;
         for _ in 0..1_000 {
             let mut lines = lines.clone();
             let line = if rng.chance(1, 4) { 0 } else { rng.below(lines.len() as u32) as usize };

@@ -65,7 +65,8 @@ mod tests {
     fn sides_can_be_exchanged() {
         let fast = [Time::found(1.0), Time::found(2.0), Time::found(2.0), Time::found(4.0)];
         let slow = [Time::found(2.0), Time::found(9.0), Time::censored(10.0)];
-        let (one, other) = (log_rank(&fast, &slow), log_rank(&slow, &fast));
+        let one = log_rank(&fast, &slow);
+        let other = log_rank(&slow, &fast);
         assert!((one.p - other.p).abs() < 1e-12 && one.p < 0.2);
         assert!(one.hazard_ratio > 1.0 && (one.hazard_ratio * other.hazard_ratio - 1.0).abs() < 1e-12);
         let never = [Time::censored(10.0); 3];

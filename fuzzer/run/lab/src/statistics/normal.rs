@@ -65,7 +65,8 @@ mod tests {
             let rows = golden[name].as_array().unwrap();
             assert!(rows.len() >= 8);
             for row in rows {
-                let (x, expected) = (row[0].as_f64().unwrap(), row[1].as_f64().unwrap());
+                let x = row[0].as_f64().unwrap();
+                let expected = row[1].as_f64().unwrap();
                 let error = (function(x) - expected).abs() / expected;
                 assert!(error < 1e-12, "{name}({x}) is {}, expected {expected}", function(x));
             }

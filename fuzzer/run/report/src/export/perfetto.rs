@@ -100,7 +100,8 @@ mod tests {
         let events = value["traceEvents"].as_array().unwrap();
         let of = |phase: &str| events.iter().filter(|event| event["ph"] == phase).collect::<Vec<_>>();
         assert_eq!((of("M").len(), of("X").len(), of("i").len()), (3, 8, 1), "two nodes start");
-        let (starts, ends) = (of("s"), of("f"));
+        let starts = of("s");
+        let ends = of("f");
         assert_eq!(
             (starts.len(), ends.len()),
             (3, 3),

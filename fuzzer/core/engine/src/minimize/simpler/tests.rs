@@ -24,7 +24,9 @@ fn keep(rng: &mut Rng) -> Keep {
 
 /// A choice of the kind, whatever its numbers.
 fn random(kind: ChoiceKind, rng: &mut Rng) -> Choice {
-    let (node, other, small) = (rng.below(3) as u8, rng.below(3) as u8, rng.below(4) as u8);
+    let node = rng.below(3) as u8;
+    let other = rng.below(3) as u8;
+    let small = rng.below(4) as u8;
     let at = rng.below(5) as u16;
     let id = MessageId::new(node, other, small, 1 + u32::from(at));
     match kind {
@@ -36,7 +38,8 @@ fn random(kind: ChoiceKind, rng: &mut Rng) -> Choice {
         ChoiceKind::Request => {
             let operation = rng.below(3) as u8;
             let client = if rng.chance(1, 3) { NO_CLIENT } else { small };
-            let (from, value) = (rng.below(5) as u16, rng.below(5) as u16);
+            let from = rng.below(5) as u16;
+            let value = rng.below(5) as u16;
             let keyed = Keyed { key: rng.below(4) as u8, from, value }.argument();
             let argument = if operation == 2 { keyed } else { rng.below(9) };
             Choice::Request { node, operation, argument, client }
@@ -70,7 +73,8 @@ fn schedule(rng: &mut Rng) -> Vec<Item> {
 #[test]
 fn every_simpler_form_is_simpler() {
     use ChoiceKind::{Crash, Deliver, Disk, Draw, Drop, Duplicate, Jump, Request};
-    let (mut rng, mut simplified) = (Rng::new(3), [0; ChoiceKind::COUNT]);
+    let mut rng = Rng::new(3);
+    let mut simplified = [0; ChoiceKind::COUNT];
     for _ in 0..3_000 {
         let items = schedule(&mut rng);
         let again = renamed(&items, OPERATIONS);
@@ -96,7 +100,8 @@ fn every_simpler_form_is_simpler() {
 fn sets_are_simple_after_few_steps() {
     let mut rng = Rng::new(5);
     for _ in 0..2_000 {
-        let (mut steps, mut choice) = (0, Choice::CrashAt { node: 0, at: 63, keep: keep(&mut rng) });
+        let mut steps = 0;
+        let mut choice = Choice::CrashAt { node: 0, at: 63, keep: keep(&mut rng) };
         loop {
             let items = [Item::new(choice)];
             // The worst case: of all forms that help, the one that helps least.

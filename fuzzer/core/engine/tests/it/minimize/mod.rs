@@ -23,7 +23,8 @@ fn minimized(
     budget: Budget,
     goes_on: &mut GoesOn<'_>,
 ) -> Failure {
-    let (target, mut run) = (&relay(), open(settings));
+    let target = &relay();
+    let mut run = open(settings);
     let setup = &setup(target, settings, &[]);
     let found =
         (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
@@ -80,10 +81,12 @@ fn a_setting_stays_if_the_failure_would_need_other_faults() {
 
 #[test]
 fn every_limit_leaves_a_schedule_that_fits_its_settings() {
-    let (all, mut original) = (fully(&WIDE, FaultProfile::None).executions_minimize, open(&WIDE));
+    let all = fully(&WIDE, FaultProfile::None).executions_minimize;
+    let mut original = open(&WIDE);
     for limit in (2..all).step_by(all as usize / 5) {
         let budget = Budget { stop_after_executions: limit, ..Budget::default() };
-        let (mut best, mut asked) = (Vec::new(), 0);
+        let mut best = Vec::new();
+        let mut asked = 0;
         let mut goes_on = |attempts: &Attempts<'_>| {
             (best, asked) = (attempts.choices(), asked + 1);
             asked < limit
@@ -111,9 +114,11 @@ fn steps_that_only_shift_later_draws_are_deleted_quickly() {
 #[test]
 fn a_panic_names_the_requests_in_its_causal_past() {
     let add = |node, argument| Choice::Request { node, operation: 0, client: NO_CLIENT, argument };
-    let (batch, tick) = (Choice::Deliver(MessageId::new(0, 1, 0, 1)), Choice::Timer { node: 1, timer: 0 });
+    let batch = Choice::Deliver(MessageId::new(0, 1, 0, 1));
+    let tick = Choice::Timer { node: 1, timer: 0 };
     let choices = vec![add(0, 50), add(2, 1), add(0, 60), add(0, 2), batch, add(2, 3), tick];
-    let (mut run, schedule) = (open(&[("batch", "2")]), Schedule { choices, tail: None });
+    let mut run = open(&[("batch", "2")]);
+    let schedule = Schedule { choices, tail: None };
     let shown = replay(&mut *run, MODE.seed, &schedule, MODE.watch, true, &mut |_, _| {});
     let told = explain(&mut *run, MODE.seed, &shown);
     assert_eq!(told.requests, [1, 3]);

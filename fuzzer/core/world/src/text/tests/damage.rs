@@ -48,7 +48,8 @@ fn damage(bytes: &mut Vec<u8>, rng: &mut Rng) {
 
 #[test]
 fn damaged_text_is_refused_in_good_order() {
-    let (vocabulary, mut rng) = (vocabulary(), Rng::new(2));
+    let vocabulary = vocabulary();
+    let mut rng = Rng::new(2);
     let mut refused = 0;
     for _ in 0..30_000 {
         let mut bytes = SAMPLE.as_bytes().to_vec();

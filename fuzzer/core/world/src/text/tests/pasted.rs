@@ -41,7 +41,8 @@ const CHANGES: [fn(&str) -> String; 14] = [
 
 #[test]
 fn each_change_and_any_mix_of_them_reads_like_the_clean_text() {
-    let (clean, mut rng) = (read(SAMPLE), Rng::new(1));
+    let clean = read(SAMPLE);
+    let mut rng = Rng::new(1);
     for change in CHANGES {
         let text = change(SAMPLE);
         assert_ne!(text, SAMPLE);

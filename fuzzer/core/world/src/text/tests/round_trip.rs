@@ -179,7 +179,8 @@ fn random_vocabulary(rng: &mut Rng) -> Vocabulary {
 }
 
 fn random_message(rng: &mut Rng, vocabulary: &Vocabulary) -> MessageId {
-    let (from, to) = (rng.below(vocabulary.nodes.into()) as u8, rng.below(vocabulary.nodes.into()) as u8);
+    let from = rng.below(vocabulary.nodes.into()) as u8;
+    let to = rng.below(vocabulary.nodes.into()) as u8;
     let kind = rng.below(vocabulary.kinds.len() as u32) as u8;
     let copies = if rng.chance(1, 3) { MessageId::COPY } else { 0 };
     MessageId::new(from, to, kind, copies + 1 + rng.below(MessageId::COPY - 1))
@@ -195,7 +196,9 @@ fn client_or_none(rng: &mut Rng, vocabulary: &Vocabulary) -> u8 {
 
 fn random_choice(rng: &mut Rng, vocabulary: &Vocabulary) -> Choice {
     let id = random_message(rng, vocabulary);
-    let (from, to, node) = (id.from, id.to, id.from);
+    let from = id.from;
+    let to = id.to;
+    let node = id.from;
     let mut pick = |count: usize| rng.below(count as u32) as u8;
     match ChoiceKind::all().nth(pick(ChoiceKind::Recover as usize).into()).unwrap() {
         ChoiceKind::Deliver => Choice::Deliver(id),
@@ -211,7 +214,8 @@ fn random_choice(rng: &mut Rng, vocabulary: &Vocabulary) -> Choice {
                 Argument::Below(bound) => rng.below(bound),
                 Argument::Peer => u32::from((node + 1) % vocabulary.nodes),
                 Argument::Keyed { keys, values } => {
-                    let (key, mut value) = (rng.below(keys.into()) as u8, || 1 + rng.below(4095) as u16);
+                    let key = rng.below(keys.into()) as u8;
+                    let mut value = || 1 + rng.below(4095) as u16;
                     let (from, value) = match values {
                         KeyedValues::None => (0, 0),
                         KeyedValues::Fresh => (0, value()),
@@ -290,7 +294,8 @@ fn random_profile(rng: &mut Rng) -> FaultProfile {
 /// A random schedule over `vocabulary`.
 fn random_file(rng: &mut Rng, vocabulary: &Vocabulary) -> ScheduleFile {
     let mut hash = || format!("{:016x}", rng.next());
-    let (fingerprint, trace) = (hash(), hash());
+    let fingerprint = hash();
+    let trace = hash();
     let header = Header {
         target: WORDS[rng.below(12) as usize].to_owned(),
         version: WORDS[rng.below(12) as usize].to_owned(),

@@ -125,7 +125,8 @@ impl Store {
                 return Ok(());
             }
             Design::DataIndex => {
-                let (data, index) = (disk.open_or_create("data")?, disk.open_or_create("index")?);
+                let data = disk.open_or_create("data")?;
+                let index = disk.open_or_create("index")?;
                 node.files.extend([data, index]);
                 node.end = index.len()? / 8;
                 for at in 0..node.end {

@@ -102,7 +102,9 @@ fn violations(design: Design, contract: &str, executions: u32) -> u32 {
         .filter(|outcome| contract.disk.allows(*outcome))
         .collect();
     let mut run = World::new(Store::new(design), Durability::default(), contract);
-    let (mut report, mut rng, mut failed) = (Report::default(), Rng::new(4), 0);
+    let mut report = Report::default();
+    let mut rng = Rng::new(4);
+    let mut failed = 0;
     let watch = Watch { model: true, ..Watch::default() };
     for _ in 0..executions {
         run.reset(0, watch, &mut report);
