@@ -342,7 +342,7 @@ fn transitions_are_named_in_their_order() {
 /// Nodes, rules, bounds (terms, entries, crashes), states and edges.
 type Count = (NodeId, Rules, (u32, u32, u8), (u64, u64));
 
-/// With the history variables, so that there are more than `tests/raft_naive` counts.
+/// With the history variables, so that there are more than `tests/it/raft_naive` counts.
 const COUNTS: [Count; 4] = [
     (2, Rules::paper(), (1, 1, 0), (137, 934)),
     (2, Rules::paper(), (2, 1, 1), (45_204, 436_802)),

@@ -18,6 +18,9 @@ use misrule_world::observe::error_of;
 use misrule_world::{Choice, Expectation, Run, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
+/// After this many executions without a step, the empty schedule is taken to be the only one.
+const EMPTY_EXECUTIONS_MAX: u64 = 1_000;
+
 /// The cells of the campaign's goal, if it has one.
 fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
     let goal = campaign.options.goal.clone()?;
@@ -201,7 +204,11 @@ impl Running<'_> {
             && !reached(steps, self.progress.steps)
             && (failures == 0 || self.counted < failures)
         {
-            if self.fuzz.is_done() {
+            // Empty executions would never use up a budget of steps.
+            let is_stuck = steps.is_some()
+                && self.progress.steps == 0
+                && self.progress.executions >= EMPTY_EXECUTIONS_MAX;
+            if is_stuck || self.fuzz.is_done() {
                 self.result.summary.exhausted = true;
                 break;
             }

@@ -86,6 +86,10 @@ pub struct Target {
     pub modelled: fn(&Settings) -> bool,
     /// Whether nodes are processes of their own. Then a worker may start processes, and replays may differ.
     pub processes: bool,
+    /// Whether a campaign in which no node hears anything is inconclusive, and not only worth a warning. For
+    /// misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub must_talk: bool,
     system: SystemType,
     model: Option<Attached>,
     observed: Observed,
@@ -157,6 +161,7 @@ impl Target {
             steps_max: 30_000,
             modelled: |_| true,
             processes: false,
+            must_talk: false,
             system,
             model: None,
             observed: Observed::default(),

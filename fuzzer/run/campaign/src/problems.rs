@@ -97,16 +97,30 @@ pub(crate) fn decided_nothing(summary: &Summary, target: &Target) -> Option<Stri
     Some(format!("inconclusive: {why}"))
 }
 
-/// A cluster in which nobody ever sent or asked anything has tested nothing. Usually a node lacks its first timer.
+/// Whether no execution could take a step.
+fn is_stuck(summary: &Summary) -> bool {
+    summary.exhausted && summary.steps == 0
+}
+
+/// A cluster in which nobody ever sent or asked anything has tested little. Usually a node lacks its first timer.
 pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
+    const ADVICE: &str = "does a node send or set a timer when it starts?";
+    if is_stuck(summary) {
+        return Some(format!("no step was possible; {ADVICE}"));
+    }
     let happened = |kind: ChoiceKind| summary.choices[kind as usize].applied > 0;
     if summary.steps < STEPS_TO_HEAR || happened(ChoiceKind::Deliver) || happened(ChoiceKind::Request) {
         return None;
     }
     let vocabulary = plan.vocabulary().ok()?;
     let should_talk = vocabulary.nodes > 1 && !vocabulary.kinds.is_empty();
-    let steps = grouped(summary.steps);
-    should_talk.then(|| format!("inconclusive: no node got a message in {steps} steps; does one send or set a timer when it starts?"))
+    should_talk.then(|| format!("no node got a message in {} steps; {ADVICE}", grouped(summary.steps)))
+}
+
+/// Whether [`silence`] leaves the campaign without a verdict. Other targets may be silent on purpose, such as
+/// services that only use their files.
+pub(crate) fn must_talk(summary: &Summary, plan: &Plan<'_>) -> bool {
+    is_stuck(summary) || plan.target.must_talk || plan.options.strict
 }
 
 /// Lenses that have no room for new states: they guide nothing any more.

@@ -289,13 +289,13 @@ fn conclude<'a>(
     problems.extend(problems::never_succeeded([&traffic].into_iter().chain(steady_traffic)));
     problems.extend(steady.iter().flat_map(Steady::problems));
     let has_ended_early = outcome.interrupted || !outcome.failures.is_empty() || !saved.is_empty();
-    let idle = problems::decided_nothing(summary, plan.target)
-        .filter(|_| purpose == Purpose::Search && !has_ended_early);
-    let silence = problems::silence(summary, &plan).filter(|_| !has_ended_early);
+    let has_searched = purpose == Purpose::Search && !has_ended_early;
+    let idle = problems::decided_nothing(summary, plan.target).filter(|_| has_searched);
+    let silence = problems::silence(summary, &plan).filter(|_| has_searched);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
     // Other targets have always passed with the shortest `--time`, so for them it is a warning.
     let is_in_doubt = (idle.is_some() && (plan.target.processes || plan.options.strict))
-        || silence.is_some()
+        || (silence.is_some() && problems::must_talk(summary, &plan))
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)

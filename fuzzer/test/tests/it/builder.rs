@@ -226,6 +226,34 @@ fn a_cluster_that_never_sends_does_not_pass() {
 }
 
 #[test]
+fn other_targets_that_never_send_get_a_warning() {
+    let mut target = counters().target();
+    target.must_talk = false;
+    let result = Campaign::new(target).seed(1).steps(10_000).run();
+    assert!(result.is_ok() && result.to_string().contains("no node got a message"), "{result}");
+}
+
+#[test]
+fn a_campaign_without_a_possible_step_ends_and_does_not_pass() {
+    #[derive(Clone, Debug)]
+    struct Idle;
+
+    impl Actor for Idle {
+        type Message = ();
+        type Timer = ();
+
+        fn start(_: &mut Context<()>) -> Self {
+            Self
+        }
+
+        fn receive(&mut self, _: u8, (): (), _: &mut Context<()>) {}
+    }
+
+    let result = Campaign::new(cluster::<Idle>("idle", 1).target()).contract("no-crash").seed(1).run();
+    assert!(!result.is_ok() && result.to_string().contains("no step was possible"), "{result}");
+}
+
+#[test]
 fn a_timer_without_a_handler_is_a_failure() {
     #[derive(Clone, Debug)]
     struct Deaf;

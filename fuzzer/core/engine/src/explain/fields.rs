@@ -20,7 +20,8 @@ pub(super) fn is_digest(field: &str) -> bool {
 
 /// Whether a field tells what a node is doing rather than what it knows.
 pub(super) fn is_role(field: &str) -> bool {
-    ["role", "state", "phase", "status"].contains(&field)
+    let innermost = field.rsplit('.').next().unwrap_or(field);
+    ["role", "state", "phase", "status"].contains(&innermost)
 }
 
 /// The fields that tell what nodes are doing.
@@ -44,19 +45,26 @@ pub(super) fn named(trace: &Trace, violation: &Violation, numbering: Numbering) 
     if nodes.is_empty() {
         nodes.extend(last);
     }
+    let is_named = |field: &str| is_quoted(&text, field) || words.iter().any(|word| means(word, field));
     let mut found: Vec<FieldOf> = Vec::new();
     // The start sets every field. One that no later step changed cannot explain the failure.
     for step in trace.steps.iter().skip(1) {
         let Some(node) = step.told.node.filter(|node| nodes.contains(node)) else { continue };
         for change in step.told.changes.iter().filter(|change| !is_digest(&change.field)) {
             let field = (node, change.field.clone());
-            if !found.contains(&field) && words.iter().any(|word| means(word, &change.field)) {
+            if !found.contains(&field) && is_named(&change.field) {
                 found.push(field);
             }
         }
     }
     found.sort();
     found
+}
+
+/// Whether the text gives the field's value, as in `kv.n=3`. This finds names that are too short to be told from words.
+fn is_quoted(text: &str, field: &str) -> bool {
+    let quote = format!("{}=", field.to_lowercase());
+    text.match_indices(&quote).any(|(at, _)| text[..at].ends_with([' ', '(']))
 }
 
 /// Whether a word of a sentence names a field.
@@ -72,7 +80,14 @@ fn means(word: &str, field: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::means;
+    use super::{is_quoted, means};
+
+    #[test]
+    fn values_name_fields() {
+        let text = "false for n1 (kv.n=3 is_up=true)";
+        assert!(is_quoted(text, "kv.n") && is_quoted(text, "is_up"));
+        assert!(!is_quoted(text, "n") && !is_quoted(text, "up") && !is_quoted(text, "kv"));
+    }
 
     #[test]
     fn words_name_fields() {

@@ -4,6 +4,7 @@ use super::builder::{TargetBuilder, system};
 use super::debug_fields;
 use super::enums::{Kinds, Timers};
 use crate::context::Context;
+use crate::observe::Datum;
 use crate::system::{BootError, Input, System};
 use crate::target::Control;
 use crate::vocabulary::Vocabulary;
@@ -68,7 +69,7 @@ pub struct Actors<A> {
     node: PhantomData<A>,
 }
 
-/// A copy of a [`Actor`] after its last step. It dereferences to the node.
+/// A copy of an [`Actor`] after its last step. It dereferences to the node.
 #[derive(Clone, Debug)]
 pub struct ActorView<A>(Option<A>);
 
@@ -122,6 +123,10 @@ impl<A: Actor> System for Actors<A> {
             Some(copy) => copy.clone_from(node),
             None => out.0 = Some(node.clone()),
         }
+    }
+
+    fn view_datum(&self, view: &ActorView<A>) -> Datum {
+        Datum::fields(&debug_fields::Tagged(view))
     }
 
     fn kind(&self, message: &A::Message) -> u8 {

@@ -152,7 +152,9 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
             let checks = Checks { invariants: invariants.clone(), own: checker.clone() };
             Ok((make(setup), checks))
         };
-        target_with(name, make, clone_node).properties(&properties).controls(controls)
+        let mut target = target_with(name, make, clone_node).properties(&properties).controls(controls);
+        target.must_talk = true;
+        target
     }
 }
 

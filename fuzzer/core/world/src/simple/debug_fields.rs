@@ -1,5 +1,6 @@
 //! The fields of a value, taken from its `Debug` text.
 
+use misrule_models::Fields;
 use std::fmt::Display;
 
 /// Visits `a` and `b.c` of `Name { a: 1, b: Inner { c: 2 } }`, which a value of the type `type_name` has printed. Any
@@ -8,7 +9,8 @@ pub(super) fn visit(text: &str, type_name: &str, field: &mut dyn FnMut(&str, &dy
     let Some((name, fields)) = split(text) else { return field("state", &text) };
     // An enum prints the name of its variant.
     if type_name.split('<').next().and_then(|path| path.rsplit("::").next()) != Some(name) {
-        field("state", &name);
+        let is_taken = fields.iter().any(|(name, _)| *name == "state");
+        field(if is_taken { "tag" } else { "state" }, &name);
     }
     for (name, value) in fields {
         visit_nested(name, value, field);
@@ -22,6 +24,25 @@ fn visit_nested(path: &str, text: &str, field: &mut dyn FnMut(&str, &dyn Display
     field(path, &name);
     for (name, value) in fields {
         visit_nested(&format!("{path}.{name}"), value, field);
+    }
+}
+
+/// Fields as a specification reads them. There `raft` is a record if `raft.term` follows it, so its own value moves
+/// into that record, as `tag`.
+pub(super) struct Tagged<'a, F>(pub(super) &'a F);
+
+impl<F: Fields> Fields for Tagged<'_, F> {
+    fn fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
+        let mut fields = Vec::new();
+        self.0.fields(&mut |name, value| fields.push((name.to_owned(), value.to_string())));
+        for (at, (name, value)) in fields.iter().enumerate() {
+            let next = fields.get(at + 1).and_then(|(next, _)| next.strip_prefix(name));
+            if next.is_some_and(|rest| rest.starts_with('.')) {
+                visit(&format!("{name}.tag"), value);
+            } else {
+                visit(name, value);
+            }
+        }
     }
 }
 
@@ -65,7 +86,8 @@ fn parts(body: &str) -> Option<Vec<&str>> {
 
 #[cfg(test)]
 mod tests {
-    use super::{split, visit};
+    use super::*;
+    use crate::observe::Datum;
     use crate::rng::Rng;
     use std::collections::BTreeMap;
 
@@ -107,6 +129,22 @@ mod tests {
         let nested = "Peer { raft: Raft { role: Leader { next: [1, 2] } } }";
         assert_eq!(shown(nested), ["raft=Raft", "raft.role=Leader", "raft.role.next=[1, 2]"]);
         assert_eq!(shown("Leader { term: 2 }"), ["state=Leader", "term=2"]);
+        assert_eq!(shown("Leader { state: 2 }"), ["tag=Leader", "state=2"]);
+    }
+
+    #[test]
+    fn a_specification_reads_nested_fields_as_records() {
+        struct Printed(&'static str);
+
+        impl Fields for Printed {
+            fn fields(&self, field: &mut dyn FnMut(&str, &dyn Display)) {
+                visit(self.0, "Peer", field);
+            }
+        }
+
+        let read = Datum::fields(&Tagged(&Printed("Peer { raft: Raft { term: 2 }, rafts: 1 }")));
+        let raft = Datum::Record(vec![("tag".into(), "Raft".into()), ("term".into(), 2.into())]);
+        assert_eq!(read, Datum::Record(vec![("raft".into(), raft), ("rafts".into(), 1.into())]));
     }
 
     fn shown(text: &str) -> Vec<String> {
