@@ -59,17 +59,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let spec = arguments.spec.read(session)?;
     let mut loaded = schedules::load_with(session, &arguments.file, None, spec.as_ref())?;
     commands::announce(session, &loaded)?;
-    let out = arguments.out.clone().unwrap_or_else(|| beside(Path::new(&loaded.path)));
-    // What a campaign has minimized in part is minimized further. `found.schedule` beside it stays as it was.
-    let is_in_place = arguments.out.is_none() && out == Path::new(&loaded.path);
-    if is_in_place && spec.is_some() {
-        return Err(Error::Usage(
-            "--spec would replace the failure's own schedule; name a new file with --out".to_owned(),
-        ));
-    }
-    if !is_in_place {
-        folder::check_new(session, &out)?;
-    }
+    let (out, is_in_place) = destination(arguments, session, Path::new(&loaded.path), spec.is_some())?;
     if loaded.ends_process() && session.program.is_some() {
         return ends_process(arguments, session, &mut loaded, &out);
     }
@@ -130,6 +120,27 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         told.in_words(session, shown)?;
     }
     Ok(if same == Some(false) { DIVERGED } else { OK })
+}
+
+/// The file for the result, and whether that is `file` itself.
+fn destination(
+    arguments: &Arguments,
+    session: &Session<'_>,
+    file: &Path,
+    has_spec: bool,
+) -> Result<(PathBuf, bool), Error> {
+    let out = arguments.out.clone().unwrap_or_else(|| beside(file));
+    // What a campaign has minimized in part is minimized further. `found.schedule` beside it stays as it was.
+    let is_in_place = arguments.out.is_none() && out == file;
+    if is_in_place && has_spec {
+        return Err(Error::Usage(
+            "--spec would replace the failure's own schedule; name a new file with --out".to_owned(),
+        ));
+    }
+    if !is_in_place {
+        folder::check_new(session, &out)?;
+    }
+    Ok((out, is_in_place))
 }
 
 fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, Error> {

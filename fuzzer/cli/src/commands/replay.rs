@@ -102,12 +102,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         });
         let checked = checked.evaluated()?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
-        let last = checked.replay.steps();
-        for (option, step) in [("--until", arguments.until), ("--break", arguments.r#break)] {
-            if let Some(step) = step.filter(|step| *step > last) {
-                return Err(Error::Usage(format!("{option} {step}: {} has steps 0 to {last}", loaded.path)));
-            }
-        }
+        check_steps(arguments, &loaded.path, checked.replay.steps())?;
         failed += u32::from(checked.code == FOUND);
         diverged += u32::from(checked.code == DIVERGED);
         unknown += u32::from(checked.code == UNKNOWN);
@@ -143,6 +138,16 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (0, _, _) => DIVERGED,
         _ => FOUND,
     })
+}
+
+/// Refuses options that name a step beyond the `last`.
+fn check_steps(arguments: &Arguments, path: &str, last: u32) -> Result<(), Error> {
+    for (option, step) in [("--until", arguments.until), ("--break", arguments.r#break)] {
+        if let Some(step) = step.filter(|step| *step > last) {
+            return Err(Error::Usage(format!("{option} {step}: {path} has steps 0 to {last}")));
+        }
+    }
+    Ok(())
 }
 
 /// The goals whose counts have grown.

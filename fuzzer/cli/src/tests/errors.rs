@@ -13,6 +13,8 @@ fn unknown_names_exit_with_64_and_a_suggestion() {
         ("fuzz toy --guidance fronteir", "unknown strategy `fronteir` (did you mean `frontier`?)"),
         ("fuzz toy --lens happens-befor", "unknown lens `happens-befor` (did you mean `happens-before`?)"),
         ("fuzz toy --lens piars@impl", "unknown lens `piars@impl` (did you mean `pairs@impl`?)"),
+        ("fuzz toy --contract reorder+los+dup", "(did you mean `reorder+loss+dup`?)"),
+        ("fuzz toy --contract fifo+loss+no-crash", "(did you mean `fifo+loss,no-crash`?)"),
         ("fuzz toy --contract fifoo", "unknown contract word `fifoo` (did you mean `fifo`?)"),
         ("fuzz toy --set buond=3", "unknown setting `buond` (did you mean `bound`?)"),
         ("fuzz toy --set bound=1000", "setting `bound` does not take `1000`; it takes 1..100"),

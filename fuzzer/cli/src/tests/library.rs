@@ -112,3 +112,25 @@ fn a_strict_campaign_fails_if_a_saved_schedule_guards_nothing() {
     assert!(result.is_ok() && result.warnings()[0].contains("drift"), "{result}");
     assert!(!safe().strict().run().is_ok());
 }
+
+#[test]
+fn a_second_contract_overrides_only_what_it_names() {
+    let sandbox = Sandbox::new();
+    let safe = || campaign(&sandbox).set("safe", "on").seed(1).steps_max(50);
+    let chained = safe().contract("fifo,down=1").contract("no-crash").run();
+    assert_eq!(chained.corpus_digest(), safe().contract("fifo,no-crash").run().corpus_digest());
+    assert_ne!(chained.corpus_digest(), safe().contract("no-crash").run().corpus_digest());
+    assert!(safe().contract("fifoo").contract("no-crash").try_run().is_err());
+}
+
+#[test]
+fn a_saved_schedule_that_is_not_replayed_is_named_with_the_reason() {
+    let sandbox = Sandbox::new();
+    let schedule = campaign(&sandbox).seed(2).run().failures()[0].schedule.clone();
+    sandbox.write("saved/toy/a.schedule", &schedule);
+    let result = campaign(&sandbox).contract("capacity=7").seed(2).run().to_string();
+    assert!(result.contains("a.schedule: it has another contract"), "{result}");
+    sandbox.write("saved/toy/a.schedule", &schedule.replace(" Low ", " Renamed "));
+    let error = campaign(&sandbox).try_run().unwrap_err().to_string();
+    assert!(error.contains("`Renamed`") && error.ends_with("or delete it."), "{error}");
+}

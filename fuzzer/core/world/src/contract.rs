@@ -106,8 +106,19 @@ const NODE_WORDS: [(&str, &str); 3] = [
 ];
 
 fn suggestion(word: &str) -> String {
-    let words = Contract::words().map(|(word, _)| word);
-    nearest(word, words).map_or_else(String::new, |near| format!(" (did you mean `{near}`?)"))
+    let is_known = |word: &&str| Contract::default().put(word).is_some();
+    if let Some((links, last)) =
+        word.rsplit_once('+').filter(|(links, last)| [*links, *last].iter().all(is_known))
+    {
+        return format!(" (did you mean `{links},{last}`?)");
+    }
+    let words = || Contract::words().map(|(word, _)| word);
+    // Each part of `reorder+loss+dup` may be the misspelled one.
+    let parts = ["fifo", "reorder", "loss", "dup"];
+    let respelled: Vec<&str> = word.split('+').map(|part| nearest(part, parts).unwrap_or(part)).collect();
+    let respelled = respelled.join("+");
+    let near = Some(respelled.as_str()).filter(is_known).or_else(|| nearest(word, words()));
+    near.map_or_else(String::new, |near| format!(" (did you mean `{near}`?)"))
 }
 
 fn known() -> String {

@@ -24,7 +24,7 @@ const STACK: usize = 8 << 20;
 /// [`steps`](Self::steps), [`executions`](Self::executions) or [`time`](Self::time), the budget is a million steps.
 ///
 /// [`CampaignResult::assert_ok`] saves the schedule of a failure in `misrule-regressions/TARGET/`. Commit that file: a campaign
-/// with the same settings and contract replays it before it searches.
+/// with the same settings, contract and kinds of faults replays it before it searches.
 ///
 /// The target runs in this process. If it aborts, overflows its stack or never returns, so does the test; `misrule fuzz` runs
 /// it in worker processes and reports these as failures.
@@ -51,13 +51,19 @@ impl Campaign {
         self
     }
 
-    /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`.
+    /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`. A second call overrides only the
+    /// parts that it names.
     pub fn contract(mut self, words: &str) -> Self {
-        self.options.contract = Some(words.to_owned());
+        // Bad words stay, so that `run` reports them.
+        if let Ok(earlier) = self.target.contract.overridden(self.options.contract.as_deref().unwrap_or("")) {
+            self.target.contract = earlier;
+            self.options.contract = Some(words.to_owned());
+        }
         self
     }
 
     /// Picks the faults to inject: `"none"`, `"heavy"`, `"swarm"`, weights such as `"drop=0,crash=80"`, or a file.
+    /// A second call replaces the first.
     pub fn faults(mut self, profile: &str) -> Self {
         profile.clone_into(&mut self.options.faults);
         self

@@ -48,8 +48,10 @@ pub(crate) fn replay(
         if !recorded.as_ref().map_or(!plan.options.spec.only, is_own) {
             continue;
         }
-        let mut loaded = schedules::parse_of(name, &bytes, plan.target, recorded.and(own.cloned()))?;
-        if !is_possible(plan, &loaded) {
+        let mut loaded = schedules::parse_of(name, &bytes, plan.target, recorded.and(own.cloned()))
+            .map_err(with_remedy)?;
+        if let Some(why) = why_impossible(plan, &loaded) {
+            result.skipped.push(format!("{}: {why}", loaded.path));
             continue;
         }
         let replay = loaded.replay(true, &mut |_, _| {}).evaluated()?.replay;
@@ -83,14 +85,27 @@ fn is_same_test(one: &Settings, other: &Settings) -> bool {
     one.iter().zip(other.iter()).all(|(one, other)| one == other || one.0 == TOKIO_RULES)
 }
 
-/// Whether the campaign has the schedule's contract and draws all its kinds of choices.
-fn is_possible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> bool {
+/// A renamed message or timer makes a saved schedule unreadable.
+fn with_remedy(error: Error) -> Error {
+    match error {
+        Error::Input(text) => Error::Input(format!(
+            "{text}\nAn earlier run saved this file. Edit it to fit the code, or delete it."
+        )),
+        error => error,
+    }
+}
+
+/// Why the campaign could not have found the schedule, if so.
+fn why_impossible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> Option<String> {
+    if loaded.setup.contract != plan.setup.contract {
+        return Some(format!("it has another contract, {}", loaded.setup.contract));
+    }
     let is_drawn = |choice: &Choice| match choice {
         Choice::Recover { .. } => plan.options.recovery != RecoveryWhen::Never,
         _ => plan.search.faults.draws(choice.kind()),
     };
     // The minimizer may have added a fault.
     let is_own = loaded.file.comments.iter().any(|comment| comment.text == plan.found_with());
-    loaded.setup.contract == plan.setup.contract
-        && (is_own || loaded.file.schedule.choices.iter().all(is_drawn))
+    let undrawn = loaded.file.schedule.choices.iter().find(|choice| !is_own && !is_drawn(choice))?;
+    Some(format!("it has a `{}`, which this campaign leaves out", undrawn.kind().word()))
 }

@@ -7,9 +7,9 @@ use misrule_files::folder::{MINIMIZED, safe, write};
 use misrule_host::exit::Error;
 use misrule_report::terminal::{clean, grouped};
 use std::fmt::{self, Write};
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::{fs, io};
 use tempfile::TempDir;
 
 /// What a [`Campaign`](crate::Campaign) found. It prints as the reports of its failures.
@@ -18,6 +18,8 @@ use tempfile::TempDir;
 pub struct CampaignResult {
     pub(crate) failures: Vec<CampaignFailure>,
     pub(crate) warnings: Vec<String>,
+    /// Saved schedules that were not replayed, and why. They may belong to another test, so this is no warning.
+    pub(crate) skipped: Vec<String>,
     /// Whether the campaign tested nothing, a strict one missed something, or the goal was not reached.
     is_inconclusive: bool,
     is_strict: bool,
@@ -65,6 +67,7 @@ impl CampaignResult {
         Self {
             failures: Vec::new(),
             warnings: Vec::new(),
+            skipped: Vec::new(),
             is_inconclusive: false,
             is_strict: false,
             goals: Vec::new(),
@@ -184,7 +187,14 @@ impl CampaignResult {
     #[expect(clippy::print_stderr, reason = "test harnesses capture this stream")]
     pub fn assert_ok(&self) {
         if self.is_ok() {
-            return self.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+            for skipped in &self.skipped {
+                eprintln!("skipped {skipped}");
+            }
+            // `cargo test` hides what `eprintln!` prints in a test that passes, but not this.
+            for warning in &self.warnings {
+                let _ = io::Write::write_all(&mut io::stderr(), format!("warning: {warning}\n").as_bytes());
+            }
+            return;
         }
         self.is_reported.store(true, Ordering::Relaxed);
         let mut text = format!("\n{self}");
@@ -219,6 +229,9 @@ impl fmt::Display for CampaignResult {
         }
         for warning in &self.warnings {
             writeln!(f, "warning    {warning}")?;
+        }
+        for skipped in &self.skipped {
+            writeln!(f, "skipped    {skipped}")?;
         }
         if !self.unreached.is_empty() {
             writeln!(f, "unreached  {}", clean(&self.unreached.join(", ")))?;

@@ -273,3 +273,24 @@ fn a_timer_without_a_handler_is_a_failure() {
     let result = Campaign::new(cluster::<Deaf>("deaf", 1).target()).seed(1).executions(5).run();
     assert!(result.failures()[0].message.contains("does not implement `timeout`"), "{result}");
 }
+
+#[test]
+fn a_wrong_address_is_quoted() {
+    #[derive(Clone, Debug)]
+    struct Lost;
+
+    impl Actor for Lost {
+        type Message = ();
+        type Timer = ();
+
+        fn start(cx: &mut Context<()>) -> Self {
+            cx.send(cx.nodes(), ());
+            Self
+        }
+
+        fn receive(&mut self, _: u8, (): (), _: &mut Context<()>) {}
+    }
+
+    let (_, report) = started(&cluster::<Lost>("lost", 3).target(), Watch::default());
+    assert!(report.violation.unwrap().message.contains("(number 3, of 0 to 2)"));
+}

@@ -81,7 +81,13 @@ impl Environment {
         let name = self.vocabulary.kind_name(message.kind).unwrap_or("message");
         let sender = self.vocabulary.numbering().name(message.from);
         let content = contents.show(message.number);
-        let text = format!("{sender} sent {name} to a node that does not exist: {content:?}");
+        // The largest number stands for an address that fits no number.
+        let address = if message.to == NodeId::MAX {
+            String::new()
+        } else {
+            format!(" (number {}, of 0 to {})", message.to, self.vocabulary.nodes - 1)
+        };
+        let text = format!("{sender} sent {name} to a node that does not exist{address}: {content:?}");
         let mut violation = Violation::new("unknown-receiver", "receiver-exists", text);
         name.clone_into(&mut violation.detail);
         report.violation.get_or_insert(violation);

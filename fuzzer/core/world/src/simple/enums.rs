@@ -14,7 +14,8 @@ use misrule_models::NodeId;
 /// #[derive(Clone, Debug)]
 /// struct Wire(raft::Message);
 ///
-/// impl misrule_world::Kinds for Wire {
+/// # use misrule_world as misrule;
+/// impl misrule::Kinds for Wire {
 ///     const NAMES: &[&str] = &["Vote", "Append"];
 ///
 ///     fn number(&self) -> u8 {
