@@ -140,10 +140,8 @@ impl Mapping<Ring> for Changes {
 
 pub(crate) fn token_lock() -> Target {
     target("token-lock", |setup| {
-        let nodes = setup.settings.integer("nodes") as u8;
-        let vocabulary =
-            Vocabulary { nodes, kinds: vec!["Token"], timers: vec!["release"], ..Vocabulary::default() };
-        Ok((Ring(vocabulary), ()))
+        let names = Vocabulary { kinds: vec!["Token"], timers: vec!["release"], ..Vocabulary::default() };
+        Ok((Ring(Vocabulary { nodes: setup.settings.integer("nodes") as u8, ..names }), ()))
     })
     .version("0.1.0")
     .description("a lock that travels around a ring, and its model")
