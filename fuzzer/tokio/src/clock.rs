@@ -164,7 +164,10 @@ fn count_poll(host: &Host) {
     }
     let has_worked = host.machine.with(State::take_work);
     host.process().park.is_unfinished |= has_worked;
-    run_next(host);
+    // Elsewhere `parks` calls this, and gives a turn itself. A second turn would take the first away.
+    if IS_ACTIVE {
+        run_next(host);
+    }
     let mut ends = beyond >= BUSY_POLLS;
     if let Some((from, until)) = run {
         let slice =
