@@ -308,9 +308,13 @@ impl<S: Specification> Witness<S> {
             let Asked { call, looks, .. } = &self.operations[*at];
             !looks && call.as_ref().is_some_and(|call| specification.may_give(call, needed))
         };
-        self.waiting.iter().all(|at| match &self.operations[*at].needs {
-            Some(needed) => *needed == self.state || self.waiting.iter().any(|at| gives(at, needed)),
-            None => true,
+        // A search that has gone far back has thousands waiting. Both scans run backward: the newest answer is
+        // the likeliest to lack its state, and what gives a state mostly began just before it was seen.
+        self.waiting.iter().rev().all(|at| {
+            let Asked { needs, returned, .. } = &self.operations[*at];
+            let Some(needed) = needs.as_ref().filter(|needed| **needed != self.state) else { return true };
+            let in_time = self.waiting.partition_point(|other| self.operations[*other].invoked < *returned);
+            self.waiting[..in_time].iter().rev().any(|at| gives(at, needed))
         })
     }
 

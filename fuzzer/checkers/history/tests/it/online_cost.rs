@@ -147,3 +147,30 @@ fn events_rarely_backtrack_and_allocate_nothing() {
         }
     }
 }
+
+/// The search goes back through the whole history. Unoptimized, that would take minutes at cubic cost.
+#[test]
+fn a_wrong_read_at_the_end_of_a_long_history_is_refuted() {
+    for wrong in [-1, 1, 990] {
+        let mut online = Online::new(Cell::register(), CONFIGURATIONS_MAX);
+        let mut completed = |function: &'static str, argument: Value, result: Value| {
+            let mut operation = Operation {
+                process: 0,
+                function: function.into(),
+                key: None,
+                argument,
+                outcome: Outcome::Unknown,
+                invoked: 0,
+                returned: None,
+            };
+            let number = online.invoke(&operation).unwrap();
+            operation.outcome = Outcome::Ok(result);
+            online.answer(number, &operation).unwrap()
+        };
+        for value in 0..1_000 {
+            assert_eq!(completed("write", Value::Integer(value), Value::Nil), OnlineVerdict::Holds);
+            assert_eq!(completed("read", Value::Nil, Value::Integer(value)), OnlineVerdict::Holds);
+        }
+        assert_eq!(completed("read", Value::Nil, Value::Integer(wrong)), OnlineVerdict::Broken, "{wrong}");
+    }
+}
