@@ -5,7 +5,7 @@ use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
 use crate::words::{change, event, sentence, value, within, wrap};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 const WIDTH: usize = 79;
@@ -59,10 +59,14 @@ fn waits(failure: &Failure) -> (&str, Vec<&str>) {
 
 /// The steps that matter, with what each did. Returns how many there are.
 fn steps(failure: &Failure, style: Style, out: &mut String) -> usize {
-    let matter = &failure.explanation.steps;
-    let all: Vec<&Step> = failure.steps.iter().filter(|step| matter.contains(&step.number)).collect();
-    let all =
-        if all.is_empty() { failure.steps.iter().filter(|step| step.number > 0).collect() } else { all };
+    // Every fault matters, and a schedule that is not minimized may have a million.
+    let numbers: BTreeSet<usize> = failure.explanation.steps.iter().copied().collect();
+    let matter: Vec<&Step> = failure.steps.iter().filter(|step| numbers.contains(&step.number)).collect();
+    let all = if matter.is_empty() {
+        failure.steps.iter().filter(|step| step.number > 0).collect()
+    } else {
+        matter.clone()
+    };
     let left_out = all.len().saturating_sub(STEPS_MAX);
     // The end is where it breaks.
     let cut = STEPS_MAX / 3..STEPS_MAX / 3 + left_out;
@@ -79,18 +83,18 @@ fn steps(failure: &Failure, style: Style, out: &mut String) -> usize {
             let _ = writeln!(out, "{}", style.paint(DIM, &text));
         }
         next = step.number + 1;
-        row(step, failure, width, style, out);
+        row(step, failure, &matter, width, style, out);
     }
     shown.len()
 }
 
-fn row(step: &Step, failure: &Failure, width: usize, style: Style, out: &mut String) {
+fn row(step: &Step, failure: &Failure, matter: &[&Step], width: usize, style: Style, out: &mut String) {
     let is_last = failure.violates == Some(step.number);
     let mark = if is_last { style.paint(RED, ">") } else { " ".to_owned() };
     let event = clean(&event(step));
     let _ = write!(out, " {mark}{:>4}  {:<3} {event:<width$}", step.number, step.place());
     let indent = MARGIN + 1 + width + 2;
-    let effect = wrap(&effect(step, failure), WIDTH.saturating_sub(indent));
+    let effect = wrap(&effect(step, failure, matter), WIDTH.saturating_sub(indent));
     for (at, line) in effect.iter().enumerate().filter(|(_, line)| !line.is_empty()) {
         if at > 0 || event.chars().count() > width {
             let _ = write!(out, "\n{:indent$}{line}", "");
@@ -103,7 +107,7 @@ fn row(step: &Step, failure: &Failure, width: usize, style: Style, out: &mut Str
 }
 
 /// What a step did, as far as it matters for the failure.
-fn effect(step: &Step, failure: &Failure) -> String {
+fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
     // What matters at one node does at the others.
     let matters = |name: &str| failure.explanation.fields.iter().any(|field| within(field) == name);
     // The length of a log says less than the log.
@@ -113,7 +117,7 @@ fn effect(step: &Step, failure: &Failure) -> String {
     let changes: Vec<&Field> = step.changes.iter().filter(|field| !repeats(within(&field.name))).collect();
     let mut told: Vec<String> =
         changes.iter().filter(|field| matters(within(&field.name))).map(|field| change(field)).collect();
-    told.extend(sends(step, failure));
+    told.extend(sends(step, matter));
     if told.is_empty() {
         told.extend(changes.iter().take(2).map(|field| change(field)));
     }
@@ -130,12 +134,11 @@ fn effect(step: &Step, failure: &Failure) -> String {
 }
 
 /// The messages that a step sent to other steps that matter: `sends Vote to n1, n3`.
-fn sends(step: &Step, failure: &Failure) -> Vec<String> {
-    let matters = |taker: &&Step| failure.explanation.steps.contains(&taker.number);
+fn sends(step: &Step, matter: &[&Step]) -> Vec<String> {
     let mut told: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for sent in &step.sent {
-        let mut takers = failure.steps.iter().filter(matters);
-        if let Some(taker) = takers.find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent)) {
+        if let Some(taker) = matter.iter().find(|taker| taker.taken.is_some_and(|(taken, _)| taken == *sent))
+        {
             let kind = taker.message().map_or("a message", |sent| &sent.kind);
             told.entry(kind).or_default().push(step.name_of(sent.to));
         }
