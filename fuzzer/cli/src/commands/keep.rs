@@ -3,7 +3,7 @@
 use super::{SpecFlags, word, write_json};
 use crate::exit::Error;
 use crate::failures::Record;
-use crate::folder::{safe, write};
+use crate::folder::{SAFE_MAX, safe, write};
 use crate::schedules::{self, Loaded};
 use crate::session::Session;
 use crate::{named, shown};
@@ -49,9 +49,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Err(Error::Input(text));
     };
     let id: String = fingerprint.chars().take(8).collect();
-    let name = arguments.name.clone().unwrap_or_else(|| format!("{}-{id}", safe(property)));
+    let name = arguments.name.clone().unwrap_or_else(|| default_name(property, &id));
     if name.is_empty() || name != safe(&name) {
-        return Err(Error::Usage(format!("--name {name}: use letters, digits, `-` and `_`, at most 60")));
+        return Err(Error::Usage(format!(
+            "--name {name}: use letters, digits, `-` and `_`, at most {SAFE_MAX}"
+        )));
     }
     let kept = Path::new("corpus").join(loaded.target.name).join(format!("{name}.schedule"));
     let path = session.at(&kept);
@@ -80,6 +82,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         writeln!(session.out, "file={file} property={property} fingerprint={fingerprint}")?;
     }
     Ok(crate::exit::OK)
+}
+
+/// The property gives way, so that the ID always fits.
+fn default_name(property: &str, id: &str) -> String {
+    let room = SAFE_MAX - id.len() - 1;
+    safe(&format!("{:.room$}-{id}", safe(property)))
 }
 
 /// Makes the header name the specification from here. If that is not the recorded one, replays the schedule, records how it fails
@@ -112,4 +120,17 @@ fn follow(
 fn message(session: &Session<'_>, schedule: &Path) -> Option<String> {
     let record = Record::read(session.at(schedule).parent()?)?;
     Some(shown::split(&record.checker, &record.message).0.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{default_name, safe};
+
+    #[test]
+    fn every_default_name_is_accepted_and_has_the_id() {
+        for length in 0..=100 {
+            let name = default_name(&"é".repeat(length), "0123abcd");
+            assert!(name == safe(&name) && name.ends_with("-0123abcd"), "{name}");
+        }
+    }
 }

@@ -7,11 +7,11 @@ use crate::session::Session;
 use clap::Args;
 use misrule_campaign::regress::schedules_below;
 use misrule_files::upgrade::former_settings;
-use misrule_host::files::{read, write};
+use misrule_host::files::{read, rewrite};
 use misrule_world::Expectation;
 use misrule_world::text::{Dialect, FORMAT, parse_header, print, utf8};
 use serde_json::json;
-use std::fs;
+
 use std::path::{Path, PathBuf};
 
 /// Rewrites schedules of earlier releases in the newest format
@@ -122,7 +122,7 @@ fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome
         return Ok((Outcome::Left, vec![why]));
     }
     if !dry_run {
-        replace(&session.at(path), &print(&loaded.file, loaded.run.about().vocabulary))?;
+        rewrite(&session.at(path), &print(&loaded.file, loaded.run.about().vocabulary))?;
     }
     Ok((Outcome::Migrated, loaded.origin.changes))
 }
@@ -156,13 +156,4 @@ fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
         loaded.file.header.trace_hash = loaded.target.recorded(&replay.trace_hash);
     }
     Ok(())
-}
-
-/// Replaces a file's text in one step. A link stays a link, and the file keeps its permissions.
-fn replace(path: &Path, text: &str) -> Result<(), Error> {
-    let problem = |error: std::io::Error| Error::Write(format!("cannot write {}: {error}", path.display()));
-    let real = fs::canonicalize(path).map_err(problem)?;
-    let permissions = fs::metadata(&real).map_err(problem)?.permissions();
-    write(&real, text)?;
-    fs::set_permissions(&real, permissions).map_err(problem)
 }

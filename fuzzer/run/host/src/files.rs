@@ -60,6 +60,18 @@ pub fn write(path: &Path, text: &str) -> Result<(), Error> {
     replace(path, text, &mut File::sync_all).map_err(|error| unwritten(path, &error))
 }
 
+/// Like [`write()`], for a file that the user has already: a link stays a link, and the file keeps its permissions.
+///
+/// # Errors
+/// The file is gone, or writing failed.
+pub fn rewrite(path: &Path, text: &str) -> Result<(), Error> {
+    let problem = |error| unwritten(path, &error);
+    let real = fs::canonicalize(path).map_err(problem)?;
+    let permissions = fs::metadata(&real).map_err(problem)?.permissions();
+    write(&real, text)?;
+    fs::set_permissions(&real, permissions).map_err(problem)
+}
+
 /// Like [`write()`] without the syncs, for files that are rewritten every second. A power failure may leave the file empty.
 ///
 /// # Errors

@@ -9,12 +9,12 @@ mod states;
 pub use repair::Repairing;
 
 use misrule_engine::Fingerprint;
-use misrule_files::folder::{read, write};
 use misrule_files::schedules::{self, Checked, Loaded};
 use misrule_files::shown;
 use misrule_files::spec::Spec;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::{DIVERGED, Error, FOUND, INPUT, OK, UNKNOWN};
+use misrule_host::files::{read, rewrite};
 use misrule_host::session::Session;
 use misrule_world::text::{parse_header, utf8};
 use misrule_world::{Expectation, Violation};
@@ -138,7 +138,7 @@ fn conclude(
             let next = match (loaded.has_spec_changed(), update) {
                 (false, _) => String::new(),
                 (true, false) => "; it behaves as recorded, and --update records the new hash".to_owned(),
-                (true, true) => write(&session.at(path), &loaded.text()).map_or_else(
+                (true, true) => rewrite(&session.at(path), &loaded.text()).map_or_else(
                     |error| format!("; {error}"),
                     |()| "; the header has the new hash now".to_owned(),
                 ),
@@ -231,7 +231,7 @@ fn guard(
     header.expect = Expectation::Pass;
     header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
     loaded.target.version.clone_into(&mut header.version);
-    match write(&session.at(path), &loaded.text()) {
+    match rewrite(&session.at(path), &loaded.text()) {
         Ok(()) => (Outcome::Updated, format!("{}: passes now, and its header says so", loaded.path)),
         Err(error) => (Outcome::PassesNow, format!("{}: passes now, but {error}", loaded.path)),
     }

@@ -5,10 +5,10 @@ use super::states::{Recorder, States, record_states};
 use super::{Outcome, Tested, failing, test};
 use crate::coverage::is_asked;
 use misrule_engine::{Fingerprint, Script};
-use misrule_files::folder::{read, write};
 use misrule_files::schedules::{self, Loaded};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
+use misrule_host::files::{read, rewrite};
 use misrule_host::session::Session;
 use misrule_world::text::choice_line;
 use misrule_world::{Choice, Comment, CommentPlace, Expectation, Schedule, Vocabulary};
@@ -160,8 +160,7 @@ impl Subject<'_, '_> {
 
     /// Replaces the file, or the one that it links to.
     fn write(&self) -> Result<(), Error> {
-        let path = self.session.at(self.path);
-        write(&if path.is_symlink() { path.canonicalize()? } else { path }, &self.loaded.text())
+        rewrite(&self.session.at(self.path), &self.loaded.text())
     }
 
     /// The choices of the file, with those that its tail draws now.

@@ -48,10 +48,13 @@ pub fn id(fingerprint: Fingerprint) -> String {
     format!("{:08x}", fingerprint.0 >> 32)
 }
 
+/// The length of the longest [`safe`] name.
+pub const SAFE_MAX: usize = 60;
+
 /// A property as part of a file name.
 pub fn safe(property: &str) -> String {
     let safe = |c: char| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' };
-    property.chars().map(safe).take(60).collect()
+    property.chars().map(safe).take(SAFE_MAX).collect()
 }
 
 #[cfg(test)]

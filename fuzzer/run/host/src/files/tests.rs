@@ -1,4 +1,4 @@
-use super::{part, replace, write, write_unsynced};
+use super::{part, replace, rewrite, write, write_unsynced};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -67,4 +67,18 @@ fn concurrent_writers_never_mix_their_texts() {
         }
     });
     assert_eq!(directory.files(), 1);
+}
+
+#[test]
+fn rewriting_keeps_links_and_permissions() {
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
+    let (directory, file) = Directory::new();
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
+    let link = directory.0.join("link");
+    symlink(&file, &link).unwrap();
+    rewrite(&link, "new").unwrap();
+    assert!(link.is_symlink());
+    assert_eq!(fs::read_to_string(&file).unwrap(), "new");
+    assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
 }
