@@ -153,6 +153,10 @@ impl Lens<[View]> for Counts {
 }
 
 impl Checker<PingPong> for Bound {
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn reset(&mut self, seen: &Seen<'_, PingPong>, report: &mut Report) {
         self.after(seen, report);
     }

@@ -21,4 +21,8 @@ impl Checker<Kv> for DiskReadable {
     fn reads_input(&self) -> bool {
         false
     }
+
+    fn reads_io(&self) -> bool {
+        false
+    }
 }

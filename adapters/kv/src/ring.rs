@@ -28,4 +28,8 @@ impl Checker<Kv> for RingIntact {
     fn reads_input(&self) -> bool {
         false
     }
+
+    fn reads_io(&self) -> bool {
+        false
+    }
 }

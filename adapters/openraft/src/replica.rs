@@ -150,6 +150,10 @@ impl Checker<Openraft> for Own {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn tally(&self) -> Tally {
         let counted = SOMETIMES.into_iter().zip(self.executions).enumerate();
         let possible = counted.filter(|(at, _)| self.possible >> at & 1 != 0);

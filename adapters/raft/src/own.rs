@@ -54,6 +54,10 @@ impl Checker<Raft> for Own {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn tally(&self) -> Tally {
         let possible = (0..SOMETIMES.len()).filter(|at| self.possible >> at & 1 != 0);
         let sometimes = possible.map(|at| (SOMETIMES[at], self.executions[at])).collect();

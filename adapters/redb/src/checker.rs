@@ -194,4 +194,8 @@ impl Checker<Redb> for RedbChecker {
     fn reads_input(&self) -> bool {
         false
     }
+
+    fn reads_io(&self) -> bool {
+        false
+    }
 }

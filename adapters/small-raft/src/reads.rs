@@ -47,6 +47,10 @@ impl Checker<SmallRaft> for Reads {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         Some(Box::new(self.clone()))
     }

@@ -47,7 +47,7 @@ fn results_reach_a_server_that_hung_until_the_end() {
 
 #[test]
 #[ignore = "needs redis-server"]
-fn a_new_machine_does_the_rest_of_the_time_and_pull_misses_a_killed_one() {
+fn a_new_machine_does_the_rest_of_the_time_and_pull_misses_a_killed_one_until_it_is_resumed() {
     let folder = Folder::new("replaced");
     let server = Server::start(&folder);
     let line = format!("fuzz canary-passes --seed 1 --workers 1 --json --join {}", server.url("night"));
@@ -56,12 +56,14 @@ fn a_new_machine_does_the_rest_of_the_time_and_pull_misses_a_killed_one() {
     assert!(text(&late.stderr).contains("--time counts the whole campaign"), "{late:?}");
     let pull = || folder.run(&format!("pull {} --json", server.url("night")));
     assert_eq!(pull().status.code(), Some(0));
-    let mut killed = spawn(&folder, &line);
+    let mut killed = spawn(&folder, &format!("{line} --out killed"));
     wait_for(&server, &["hlen", "misrule:{night}:joined"], "3");
     killed.kill().unwrap();
     killed.wait().unwrap();
     let pulled = pull();
     assert_eq!((pulled.status.code(), &json(&pulled)["verdict"]), (Some(2), &"unknown".into()), "{pulled:?}");
+    folder.run(&format!("fuzz --resume killed --workers 1 --time 2s --join {}", server.url("night")));
+    assert_eq!(pull().status.code(), Some(0));
 }
 
 #[test]

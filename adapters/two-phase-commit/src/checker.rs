@@ -85,6 +85,10 @@ impl Checker<TwoPhaseCommit> for TwoPhaseChecker {
         self.look(seen, report);
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         Some(Box::new(Saved { checkers: self.checkers.clone(), projection: self.projection }))
     }

@@ -204,6 +204,10 @@ impl Checker<Nodes> for Promises {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn tally(&self) -> Tally {
         let play = self.play.borrow();
         let mut undecided = self.listener.undecided();

@@ -4,13 +4,16 @@ use rustix::process::Pid;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 /// Waits until its standard input ends, which Linux sees to whatever becomes of misrule. Then it ends all processes of its group,
 /// itself last, and removes the folder.
 const SCRIPT: &str = r#"trap "" HUP INT TERM; read -r _; kill -TERM 0; rm -rf -- "$1"; kill -KILL 0"#;
+
+/// A disk that cannot take this much more counts as full.
+const PROBE_BYTES: usize = 64 << 10;
 
 /// A folder for the nodes of a run, and a process group in which they run. Both go with this value, and also if this process is
 /// killed.
@@ -29,10 +32,7 @@ impl Guard {
                 Ok(()) => break folder,
                 // Of a process that had the same number, such as in a container that was killed.
                 Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-                Err(error) => {
-                    let text = format!("cannot make the folder {}: {error}", folder.display());
-                    return Err(io::Error::new(error.kind(), text));
-                }
+                Err(error) => return Err(unwritable(&folder, &error)),
             }
         };
         let process = Command::new("/bin/sh")
@@ -43,7 +43,13 @@ impl Guard {
             .stderr(Stdio::null())
             .process_group(0)
             .spawn();
-        let process = process.inspect_err(|_| drop(fs::remove_dir(&folder)))?;
+        let process = process.map_err(|error| {
+            let _ = fs::remove_dir(&folder);
+            io::Error::new(
+                error.kind(),
+                format!("/bin/sh, which cleans up after nodes, cannot be started: {error}"),
+            )
+        })?;
         Ok(Self { process, folder })
     }
 
@@ -60,10 +66,25 @@ impl Guard {
         let _ = fs::remove_file(log);
     }
 
+    /// Checks that the folder still takes data.
+    pub(crate) fn probe(&self) -> io::Result<()> {
+        let file = self.folder.join("probe");
+        let written = fs::write(&file, vec![1; PROBE_BYTES]);
+        let _ = fs::remove_file(file);
+        written.map_err(|error| unwritable(&self.folder, &error))
+    }
+
     /// The process group in which nodes must run.
     pub(crate) fn group(&self) -> Pid {
         Pid::from_child(&self.process)
     }
+}
+
+/// The error of a folder for nodes, with its place and the remedy.
+pub(crate) fn unwritable(folder: &Path, error: &io::Error) -> io::Error {
+    let text =
+        format!("cannot write to {}: {error}; TMPDIR says where nodes keep their files", folder.display());
+    io::Error::new(error.kind(), text)
 }
 
 impl Drop for Guard {

@@ -5,6 +5,7 @@ use rustix::fs::{Access, access};
 use std::cell::OnceCell;
 use std::fmt::{self, Display};
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -43,11 +44,13 @@ impl Program {
             let text = "which program is a node? Say so, e.g. --set node=\"python3 node.py\"";
             return Err(SetupError(text.to_owned()));
         };
-        let path = std::env::var_os("PATH").filter(|_| !program.contains('/')).unwrap_or_default();
-        // A path is looked for from here, as if `PATH` had one empty entry.
-        let mut places = std::env::split_paths(&path).map(|folder| folder.join(program));
-        let place = places.find(|place| place.is_file() && access(place, Access::EXEC_OK).is_ok());
-        let place = place.ok_or_else(|| wrong(&format!("there is no executable program `{program}`")))?;
+        let place = executable(program)
+            .ok_or_else(|| wrong(&format!("there is no executable program `{program}`")))?;
+        if let Some(missing) = interpreter(&place).filter(|interpreter| executable(interpreter).is_none()) {
+            return Err(wrong(&format!(
+                "its first line names the interpreter {missing:?}, which is not there"
+            )));
+        }
         // A missing script would end each node at once, which looks like a bug in the node.
         let script = words[1..].iter().find(|word| !word.starts_with('-'));
         let is_script =
@@ -89,6 +92,31 @@ impl Program {
         {
             let _ = self.behind.set(program);
         }
+    }
+}
+
+/// Where a shell would find the program.
+fn executable(program: &str) -> Option<PathBuf> {
+    let path = std::env::var_os("PATH").filter(|_| !program.contains('/')).unwrap_or_default();
+    // A path is looked for from here, as if `PATH` had one empty entry.
+    let mut places = std::env::split_paths(&path).map(|folder| folder.join(program));
+    places.find(|place| place.is_file() && access(place, Access::EXEC_OK).is_ok())
+}
+
+/// The program that a script's `#!` line names, also behind `env`.
+fn interpreter(script: &Path) -> Option<String> {
+    /// Linux reads no more of the line.
+    const LINE_MAX: u64 = 256;
+    let mut start = Vec::new();
+    fs::File::open(script).ok()?.take(LINE_MAX).read_to_end(&mut start).ok()?;
+    // A carriage return stays in the name, as it does for Linux.
+    let line = start.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?;
+    let words: Vec<&str> =
+        str::from_utf8(line).ok()?.split([' ', '\t']).filter(|word| !word.is_empty()).collect();
+    match words[..] {
+        [env, program] if env.ends_with("/env") && !program.starts_with('-') => Some(program.to_owned()),
+        [program, ..] => Some(program.to_owned()),
+        [] => None,
     }
 }
 
@@ -135,6 +163,28 @@ mod tests {
         fs::remove_dir_all(folder).unwrap();
         assert!(program.command(false).get_program().to_string_lossy().ends_with("/cat"));
         assert_ne!(program.command(false).get_program(), shim);
+    }
+
+    #[test]
+    fn a_missing_interpreter_is_named() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let script = std::env::temp_dir().join(format!("misrule-interpreter-{}", std::process::id()));
+        for (line, missing) in [
+            ("#!/no/such -u", Some(r#""/no/such""#)),
+            ("#! /usr/bin/env no-such", Some(r#""no-such""#)),
+            ("#!/bin/sh\r", Some(r#""/bin/sh\r""#)),
+            ("#!/usr/bin/env sh", None),
+            ("#!/usr/bin/env -S sh -u", None),
+            ("no such line", None),
+        ] {
+            std::fs::write(&script, format!("{line}\n")).unwrap();
+            std::fs::set_permissions(&script, std::fs::Permissions::from_mode(0o755)).unwrap();
+            let error = Program::parse(script.to_str().unwrap()).err().map(|error| error.to_string());
+            assert_eq!(error.is_some(), missing.is_some(), "{line}: {error:?}");
+            assert!(error.zip(missing).is_none_or(|(error, missing)| error.contains(missing)), "{line}");
+        }
+        std::fs::remove_file(script).unwrap();
     }
 
     #[test]

@@ -79,6 +79,11 @@ impl Starter {
         Ok(process)
     }
 
+    /// Checks that nodes can still write to their folders.
+    pub(crate) fn probe(&self) -> io::Result<()> {
+        self.guard.get().map_or(Ok(()), Guard::probe)
+    }
+
     /// Learns from a running node how to start others faster.
     pub(crate) fn learn(&self, process: &Process) {
         self.program.look_behind(process.id());

@@ -104,6 +104,10 @@ impl Checker<Cluster> for Watcher {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn tally(&self) -> Tally {
         Tally { undecided: self.clients.iter().map(Linearizable::undecided).collect(), ..Tally::default() }
     }

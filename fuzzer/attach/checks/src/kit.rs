@@ -175,6 +175,10 @@ impl<S: Replicated> Checker<S> for Replication<S> {
             || self.parts.iter().any(|part| part.reads_input())
     }
 
+    fn reads_io(&self) -> bool {
+        self.parts.iter().any(|part| part.reads_io())
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         let parts = self.parts.iter().map(|part| part.save()).collect::<Option<Vec<_>>>()?;
         Some(self.memory.save(parts))

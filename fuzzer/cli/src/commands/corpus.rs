@@ -39,8 +39,14 @@ enum Command {
     ///
     /// With --lens, it drops the coverage of other lenses. It leaves alone links, failing or unreadable
     /// files, and files with an `expect` line or your comments. Files with other settings or contracts are
-    /// minimized separately; delete those that you no longer test.
-    Minimize(Flags),
+    /// minimized separately; delete those that you no longer test. A file stays in its subdirectory.
+    Minimize {
+        #[command(flatten)]
+        flags: Flags,
+        /// Minimize even if this build reaches under half as many points as the files record
+        #[arg(long)]
+        force: bool,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -62,15 +68,17 @@ struct Flags {
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let (Command::Coverage(flags) | Command::Minimize(flags)) = &arguments.command;
+    let (Command::Coverage(flags) | Command::Minimize { flags, .. }) = &arguments.command;
     let watch = Stopwatch::start();
     let limits = flags.workers.limits();
-    let minimizes = matches!(arguments.command, Command::Minimize(_));
+    let minimizes = matches!(arguments.command, Command::Minimize { .. });
     let _lock = minimizes.then(|| survey::lock(session, &flags.directory)).transpose()?;
     let survey = Survey::of(session, &flags.directory, flags.lens.as_deref(), limits)?;
     let minimizes = minimizes && !interrupt::requested();
-    let minimized =
-        minimizes.then(|| survey::minimize(session, &flags.directory, &survey, limits)).transpose()?;
+    if minimizes && matches!(arguments.command, Command::Minimize { force: false, .. }) {
+        survey::check_losses(&flags.directory, &survey)?;
+    }
+    let minimized = minimizes.then(|| survey::minimize(session, &survey, limits)).transpose()?;
     if interrupt::requested() {
         session.warn("interrupted; the corpus has all its coverage")?;
         return Ok(INTERRUPTED);

@@ -72,6 +72,11 @@ fn merged_directories_are_minimized_to_a_fixed_point_with_equal_coverage() {
         (&after["points"], &after["schedules"]),
         (&before["points"], &minimized["after"]["schedules"])
     );
+    let is_directory = |entry: std::io::Result<fs::DirEntry>| entry.unwrap().path().is_dir();
+    assert!(
+        fs::read_dir(sandbox.0.join("all")).unwrap().all(is_directory),
+        "files stay in their directories"
+    );
     let lenses = after["groups"][0]["lenses"].as_array().unwrap();
     assert!(lenses.iter().all(|lens| lens["recorded"] == lens["points"]), "{after}");
     let again = sandbox.on(FIXED, "corpus minimize all --json").json();

@@ -66,10 +66,15 @@ pub struct Opened<'a> {
 impl Failure {
     /// The kinds of faults in its schedule. Once that is minimal, it does not fail without them.
     pub fn needs(&self) -> Vec<ChoiceKind> {
-        let needed = |kind: &ChoiceKind| {
-            kind.row().role == Role::Fault && self.minimized.iter().any(|choice| choice.kind() == *kind)
+        Self::faults_in(&self.minimized)
+    }
+
+    /// The kinds of faults in a schedule.
+    pub fn faults_in(choices: &[Choice]) -> Vec<ChoiceKind> {
+        let occurs = |kind: &ChoiceKind| {
+            kind.row().role == Role::Fault && choices.iter().any(|choice| choice.kind() == *kind)
         };
-        ChoiceKind::all().filter(needed).collect()
+        ChoiceKind::all().filter(occurs).collect()
     }
 
     /// A failure that is not minimized.

@@ -22,6 +22,9 @@ pub enum CampaignError {
     /// text says where.
     #[error("{0}")]
     Mapping(String),
+    /// The machine kept a node from running. The text names the cause.
+    #[error("{0}")]
+    Machine(String),
     /// A bug in misrule. The run's folder keeps what was found before.
     #[error("internal error, please report: {0}")]
     Internal(String),
@@ -165,15 +168,30 @@ pub struct Campaign<'a> {
 }
 
 impl Campaign<'_> {
-    /// Whether the regression corpus records the failure.
+    /// Whether the regression corpus records a failure with this fingerprint.
     pub fn knows(&self, fingerprint: Fingerprint) -> bool {
         self.corpus.iter().any(|entry| entry.records(fingerprint))
     }
 
-    /// Whether the failure is one of those that end the campaign.
+    /// Whether the regression corpus records this failure: its fingerprint, and the faults that it needs. Only a
+    /// minimal schedule tells those. For processes, each fingerprint is one failure.
+    pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
+        let is_comparable = failure.minimal && !self.target.processes;
+        let needs_the_same = |entry: &Entry| {
+            entry.schedule.tail.is_some() || Failure::faults_in(&entry.schedule.choices) == failure.needs()
+        };
+        let mut alike = self.corpus.iter().filter(|entry| entry.records(failure.fingerprint));
+        alike.any(|entry| !is_comparable || needs_the_same(entry))
+    }
+
+    /// Whether `--until` lets the failure end the campaign.
+    pub(crate) fn waits_for(&self, found: &Found) -> bool {
+        found.violation.is_one_of(&found.fingerprint.to_string(), &self.options.until)
+    }
+
+    /// Whether the failure ends the campaign, as far as that is known before minimizing.
     pub(crate) fn ends_with(&self, found: &Found) -> bool {
-        let fingerprint = found.fingerprint.to_string();
-        !self.knows(found.fingerprint) && found.violation.is_one_of(&fingerprint, &self.options.until)
+        !self.knows(found.fingerprint) && self.waits_for(found)
     }
 }
 

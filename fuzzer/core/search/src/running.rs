@@ -28,9 +28,12 @@ fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
     Some(Box::new(move |key| usize::from(key.lens) == lens && concerns_goal(key, &goal)))
 }
 
-/// Ends the campaign if the violation is an error of a mapping or of the simulation, and not a failure of the
-/// target.
+/// Ends the campaign if the violation is an error of a mapping, the simulation or the machine, and not a
+/// failure of the target.
 fn unless_error(violation: &Violation) -> Result<(), CampaignError> {
+    if let Some(cause) = misrule_world::machine::trouble_of(violation) {
+        return Err(CampaignError::Machine(cause.to_owned()));
+    }
     error_of(violation).map_or(Ok(()), |text| Err(CampaignError::Mapping(text.to_owned())))
 }
 

@@ -22,15 +22,15 @@ pub struct Seen<'a, S: System> {
     pub choice: Choice,
     /// The node that ran, stopped or started.
     pub node: Option<NodeId>,
-    /// The node's input. Filled in only if [`Watch::model`] is on, or if [`Watch::keys`] is on and the
-    /// checker [reads inputs](Checker::reads_input).
+    /// The node's input. It may be missing if the checker opts out of [`Checker::reads_io`].
     pub input: Option<&'a Input<S::Message>>,
-    /// The messages that the node sent, in order, lost ones included. Filled in only if [`Watch::model`] is
-    /// on.
+    /// The messages that the node sent, in order, lost ones included. It may be empty if the checker opts
+    /// out of [`Checker::reads_io`].
     pub sends: &'a [(NodeId, S::Message)],
     /// What clients did and saw, in order.
     pub clients: &'a [ClientEvent],
-    /// The node's disk operations in order. Filled in only if [`Watch::model`] is on.
+    /// The node's disk operations in order. It may be empty if the checker opts out of
+    /// [`Checker::reads_io`].
     pub operations: &'a [DiskOperation],
     /// The views of all nodes after the step. A node that is down keeps its last view.
     pub views: &'a [S::View],
@@ -59,8 +59,15 @@ pub trait Checker<S: System>: 'static {
         None
     }
 
-    /// Whether the checker makes keys from [`Seen::input`]. If so, the world clones each input in executions
-    /// that make keys. In executions with the model, it always does.
+    /// Whether a verdict depends on [`Seen::input`], [`Seen::sends`] or [`Seen::operations`]. If so, every step
+    /// has them, at the cost of a clone of each message. Return false for speed if the checker reads them only
+    /// for keys or for a model, or not at all. The world asks once.
+    fn reads_io(&self) -> bool {
+        true
+    }
+
+    /// Whether a checker that opts out of [`reads_io`](Self::reads_io) makes keys from [`Seen::input`]. If so,
+    /// the world clones each input in executions that make keys. In executions with the model, it always does.
     fn reads_input(&self) -> bool {
         true
     }
@@ -90,6 +97,10 @@ impl<S: System> Checker<S> for () {
     fn after(&mut self, _: &Seen<'_, S>, _: &mut Report) {}
 
     fn reads_input(&self) -> bool {
+        false
+    }
+
+    fn reads_io(&self) -> bool {
         false
     }
 }

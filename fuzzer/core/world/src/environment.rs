@@ -137,10 +137,12 @@ pub(crate) struct Environment {
     clock: Option<Box<Clock>>,
     observing: Option<Box<Observing>>,
     recorder: Recorder,
+    /// Whether the checker reads inputs, sent messages and disk operations in every execution.
+    pub(crate) checker_reads_io: bool,
 
     // About this execution.
     pub(crate) watch: Watch,
-    /// Whether a model or an observer reads each step's input and sent messages.
+    /// Whether the checker, a model or an observer reads each step's input and sent messages.
     pub(crate) keeps_messages: bool,
     /// Whether the checker is skipped from here on.
     pub(crate) is_silenced: bool,
@@ -184,6 +186,7 @@ impl Environment {
             clock: Clock::new(vocabulary.nodes, contract.clock),
             observing: None,
             recorder: Recorder::default(),
+            checker_reads_io: false,
             watch: Watch::default(),
             keeps_messages: false,
             is_silenced: false,

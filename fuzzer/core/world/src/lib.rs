@@ -30,6 +30,8 @@ mod last_step;
 mod links;
 mod locals;
 pub mod log;
+#[doc(hidden)]
+pub mod machine;
 mod names;
 mod numbering;
 pub mod observe;

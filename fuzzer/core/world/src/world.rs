@@ -48,7 +48,8 @@ impl<S: System, J: Checker<S>> World<S, J> {
     /// # Panics
     /// If the vocabulary has no nodes, more than 64 nodes, or more than 64 clients.
     pub fn new(system: S, checker: J, contract: Contract) -> Self {
-        let env = Environment::new(system.vocabulary(), contract, system.has_long_calls());
+        let mut env = Environment::new(system.vocabulary(), contract, system.has_long_calls());
+        env.checker_reads_io = checker.reads_io();
         let mut nodes = Vec::new();
         let mut views = Vec::new();
         for _ in 0..env.nodes() {
@@ -184,15 +185,16 @@ impl<S: System, J: Checker<S>> World<S, J> {
     fn check(&mut self, node: Option<NodeId>, is_first: bool, report: &mut Report) {
         let env = &self.env;
         let is_watched = env.watch.model || env.watch.keys;
+        let shows_io = env.shows_io();
         let seen = Seen {
             system: &self.system,
             watch: env.watch,
             choice: report.choice,
             node,
-            input: if is_watched { self.input.as_ref() } else { None },
-            sends: if env.watch.model { &self.sends } else { &[] },
+            input: if is_watched || shows_io { self.input.as_ref() } else { None },
+            sends: if shows_io { &self.sends } else { &[] },
             clients: &env.clients.events,
-            operations: if env.watch.model { env.disk_operations(node) } else { &[] },
+            operations: if shows_io { env.disk_operations(node) } else { &[] },
             views: &self.views,
             up: env.enabled.up,
             died: env.died,

@@ -6,7 +6,7 @@ use crate::process::Fault;
 use crate::protocol::{Address, shown};
 use crate::repeats::Situation;
 use crate::settings::has_former_rules;
-use misrule_world::{BootError, Context, cancel};
+use misrule_world::{BootError, Context, cancel, machine};
 use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -24,13 +24,14 @@ const EXCHANGES_MAX: usize = 200;
 impl Nodes {
     /// Starts a node and waits until it is ready. One that needs other nodes for that gets ready in later steps.
     pub(super) fn start(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
-        let refused = |error: std::io::Error| BootError(error.to_string());
         if cancel::requested() {
             return Err(BootError("the execution was called off".to_owned()));
         }
         if cx.me() == 0 && !cx.restarts() {
             let is_wanted = self.settings.word("time") == "simulated";
-            let clock = self.starter.begin(is_wanted && misrule_warp::is_available()).map_err(refused)?;
+            let clock = self.starter.begin(is_wanted && misrule_warp::is_available());
+            let clock =
+                clock.unwrap_or_else(|error| machine::fails(format_args!("no clock for the nodes: {error}")));
             let mut play = self.play.borrow_mut();
             if is_wanted && !clock.is_simulated() {
                 play.counts.real_time();
@@ -39,7 +40,10 @@ impl Nodes {
         }
         let clock = self.play.borrow().clock.clone();
         clock.advance_to(clock.now() + if cx.restarts() { RESTART } else { STAGGER });
-        let process = Rc::new(RefCell::new(self.starter.start(cx.me(), cx.restarts()).map_err(refused)?));
+        // None of the node's code has run yet, so an error here is not its fault.
+        let process =
+            self.starter.start(cx.me(), cx.restarts()).unwrap_or_else(|error| machine::fails(error));
+        let process = Rc::new(RefCell::new(process));
         self.running.borrow_mut().insert(cx.me(), Rc::downgrade(&process));
         let mut node = Node {
             process,

@@ -205,6 +205,12 @@ impl Node {
         if let Err(fault) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
             self.fault.get_or_insert(fault);
         }
+        // A node that cannot write its log or its files may end, through no fault of its own.
+        if matches!(self.fault, Some(Fault::Broke { .. }))
+            && let Err(error) = nodes.starter.probe()
+        {
+            misrule_world::machine::fails(error);
+        }
         nodes.play.borrow_mut().is_unwatched |= self.fault == Some(Fault::Unwatched);
         let mut process = self.process.borrow_mut();
         // A failure in a timer is still news after a step that has only moved a service's messages.

@@ -8,7 +8,7 @@ mod timers;
 pub(crate) use settle::Slice;
 
 use crate::clock::Clock;
-use crate::guard::Guard;
+use crate::guard::{Guard, unwritable};
 use crate::platform;
 use crate::program::Program;
 use misrule_warp::Traced;
@@ -90,10 +90,11 @@ impl Process {
         slice: &Slice,
     ) -> io::Result<Self> {
         let (folder, log) = guard.places(name);
-        fs::create_dir_all(&folder)?;
-        let writes = File::options().create(true).append(true).open(&log)?;
+        let unwritable = |error| unwritable(&folder, &error);
+        fs::create_dir_all(&folder).map_err(unwritable)?;
+        let writes = File::options().create(true).append(true).open(&log).map_err(unwritable)?;
         // Another place in the file than where the node writes.
-        let mut log = File::open(log)?;
+        let mut log = File::open(log).map_err(unwritable)?;
         log.seek(SeekFrom::End(0))?;
         let refused = |error: io::Error| {
             io::Error::new(error.kind(), format!("`{program}` cannot be started: {error}"))

@@ -173,7 +173,7 @@ impl Campaign {
         self
     }
 
-    /// Makes the campaign fail if it missed something, for example if no request ever succeeded.
+    /// Makes the campaign fail if it missed something, for example if one kind of request never succeeded.
     pub fn strict(mut self) -> Self {
         self.options.strict = true;
         self

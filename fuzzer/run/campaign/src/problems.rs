@@ -38,7 +38,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         ));
     }
     let calls = summary.calls;
-    if calls.asked >= CALLS_TO_TELL && calls.answered == calls.failed {
+    if no_call_succeeded(summary) {
         problems.push(format!(
             "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to nothing",
             grouped(calls.asked),
@@ -69,6 +69,17 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         }
     }
     problems
+}
+
+fn no_call_succeeded(summary: &Summary) -> bool {
+    summary.calls.asked >= CALLS_TO_TELL && summary.calls.answered == summary.calls.failed
+}
+
+/// Whether clients asked often and never had a success. Their checkers then had nothing to check.
+pub(crate) fn nothing_succeeded(summary: &Summary, traffic: &[&Traffic]) -> bool {
+    let requests = || traffic.iter().flat_map(|traffic| &traffic.requests);
+    let was_asked_often = requests().any(|requests| requests.asked >= REQUESTS_TO_TELL);
+    requests().all(|requests| requests.succeeded == 0) && (was_asked_often || no_call_succeeded(summary))
 }
 
 /// The kinds of requests that were asked often, and never succeeded.
@@ -238,7 +249,9 @@ mod tests {
             "{problems:?}"
         );
         assert_eq!((problems.len(), verdict, code), (1, "unknown", 2));
+        assert!(super::nothing_succeeded(&outcome.summary, &[]), "also without --strict");
         outcome.summary.calls.answered = 8;
+        assert!(!super::nothing_succeeded(&outcome.summary, &[]));
         assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0));
     }
 

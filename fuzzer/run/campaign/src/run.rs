@@ -285,8 +285,9 @@ fn conclude<'a>(
     let unreached = Unreached::of(&plan.attached, &plan.setup.settings, &summary.tally);
     let mut problems = problems::missed(summary, plan.search.faults, &unreached);
     problems.extend(followed.iter().flat_map(Followed::problems));
-    let steady_traffic = steady.iter().map(|it| &it.traffic);
-    problems.extend(problems::never_succeeded([&traffic].into_iter().chain(steady_traffic)));
+    let all_traffic: Vec<&Traffic> =
+        [&traffic].into_iter().chain(steady.iter().map(|it| &it.traffic)).collect();
+    problems.extend(problems::never_succeeded(all_traffic.iter().copied()));
     problems.extend(steady.iter().flat_map(Steady::problems));
     let has_ended_early = outcome.interrupted || !outcome.failures.is_empty() || !saved.is_empty();
     let has_searched = purpose == Purpose::Search && !has_ended_early;
@@ -296,6 +297,7 @@ fn conclude<'a>(
     // Other targets have always passed with the shortest `--time`, so for them it is a warning.
     let is_in_doubt = (idle.is_some() && (plan.target.processes || plan.options.strict))
         || (silence.is_some() && problems::must_talk(summary, &plan))
+        || (has_searched && problems::nothing_succeeded(summary, &all_traffic))
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)

@@ -36,7 +36,7 @@ Exit codes:
    64  bad command line
    65  bad input file, with position; or a node made a call that is not simulated
    70  internal error, please report it
-   74  a write failed; earlier results are kept
+   74  a write failed, or the machine ran out of something; earlier results are kept
   130  interrupted, results saved";
 
 /// Longer errors are cut.
@@ -49,7 +49,7 @@ pub enum Error {
     Usage(String),
     /// A file cannot be read; the message begins with the position. Nothing was run.
     Input(String),
-    /// Writing failed; earlier results are kept.
+    /// Writing failed, or the machine ran out of something; earlier results are kept.
     Write(String),
     /// A bug of misrule.
     Internal(String),
@@ -103,6 +103,7 @@ impl From<CampaignError> for Error {
         match error {
             CampaignError::Setup(_) | CampaignError::Strategy(_) => Self::Usage(error.to_string()),
             CampaignError::Mapping(text) => Self::Input(text),
+            CampaignError::Machine(text) => Self::Write(text),
             CampaignError::Internal(text) => Self::Internal(text),
         }
     }

@@ -294,3 +294,53 @@ fn a_wrong_address_is_quoted() {
     let (_, report) = started(&cluster::<Lost>("lost", 3).target(), Watch::default());
     assert!(report.violation.unwrap().message.contains("(number 3, of 0 to 2)"));
 }
+
+#[test]
+fn a_checker_sees_inputs_sends_and_disk_operations_under_every_watch() {
+    #[derive(Clone, Debug)]
+    struct Writer;
+
+    impl Actor for Writer {
+        type Message = Message;
+        type Timer = Timer;
+
+        fn start(cx: &mut Context<Message>) -> Self {
+            cx.set(Timer::Count);
+            Self
+        }
+
+        fn timeout(&mut self, _: Timer, cx: &mut Context<Message>) {
+            cx.disk().append(&[1]).unwrap();
+            cx.disk().sync().unwrap();
+            cx.send(1, Message::Unit);
+        }
+
+        fn receive(&mut self, _: u8, _: Message, _: &mut Context<Message>) {}
+    }
+
+    /// Fails with what it has seen.
+    #[derive(Clone)]
+    struct Spy;
+
+    impl Checker<Actors<Writer>> for Spy {
+        fn reset(&mut self, _: &Seen<'_, Actors<Writer>>, _: &mut Report) {}
+
+        fn after(&mut self, seen: &Seen<'_, Actors<Writer>>, report: &mut Report) {
+            let text = format!("{} {:?} {}", seen.input.is_some(), seen.sends, seen.operations.len());
+            report.violation = Some(Violation::new("spy", "sees-nothing", text));
+        }
+    }
+
+    let target = cluster::<Writer>("writers", 2).checker(Spy).snapshots().target();
+    for options in 0..32 {
+        let has = |bit: u32| options >> bit & 1 == 1;
+        let watch = Watch { keys: has(0), model: has(1), conformance: has(2), trace: has(3) };
+        let (mut run, mut report) = started(&target, watch);
+        if has(4) && !watch.trace {
+            let snapshot = run.save().unwrap();
+            assert!(run.restore(&snapshot, watch));
+        }
+        run.step(COUNT, &mut report);
+        assert_eq!(report.violation.unwrap().message, "true [(1, Unit)] 2", "{watch:?}");
+    }
+}

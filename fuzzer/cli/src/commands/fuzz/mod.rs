@@ -93,7 +93,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
     recovery: RecoveryWhen,
-    /// Exit with 2 instead of 0 if the campaign missed something, e.g. no request ever succeeded
+    /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal or a fault
     #[arg(long, help_heading = OUTPUT)]
     strict: bool,
     #[command(flatten)]

@@ -1,6 +1,7 @@
 //! How many tasks a generation has, and how long each may run.
 
 use super::Tasks;
+use crate::job::Work;
 use crate::strategy::{Division, StrategyEntry};
 use crate::task::Place;
 
@@ -20,7 +21,7 @@ impl Tasks<'_> {
     }
 
     /// The budget of the whole campaign, if it has one.
-    fn limit(&self) -> Option<u64> {
+    pub fn limit(&self) -> Option<u64> {
         let options = self.campaign.options;
         options.stop_after_executions.or(options.stop_after_steps)
     }
@@ -49,8 +50,18 @@ impl Tasks<'_> {
         let in_between = if generation > 1 { self.planned.get(&(generation - 1)) } else { None };
         let reserved = in_between.copied().unwrap_or(0);
         let left = limit.saturating_sub(done.saturating_add(reserved));
-        let wanted = self.length(generation).saturating_mul(u64::from(self.shards(generation)));
+        let length = self.length(generation);
+        let wanted = length.saturating_mul(u64::from(self.shards(generation)));
+        if left < wanted {
+            self.first_cut.get_or_insert(Place { generation, shard: (left / length) as u32 });
+        }
         self.planned.insert(generation, left.min(wanted));
+    }
+
+    /// The campaign's limit, if the job would give another result under a higher one.
+    pub fn limit_of(&self, work: Work) -> Option<u64> {
+        let Work::Task(place) = work else { return None };
+        self.limit().filter(|_| self.first_cut.is_some_and(|cut| cut <= place))
     }
 
     /// How many executions or steps the task may have; `None` for no limit.

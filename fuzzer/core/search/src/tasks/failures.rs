@@ -1,7 +1,7 @@
 //! Which failing executions are minimized, and which are reported as failures.
 //!
 //! Two bugs may fail with one fingerprint. So a fingerprint is minimized again now and then, and counts as
-//! another failure if its minimal schedule needs other faults.
+//! another failure if its minimal schedule needs other faults. That holds for those of the regression corpus too.
 
 use super::Tasks;
 use super::fold::Fold;
@@ -54,7 +54,7 @@ impl Tasks<'_> {
         // Another one pays only if it can be compared with minimal schedules, and starts no processes.
         alike.all(|known| {
             let is_minimal = self.minimized.get(&known.key).is_some_and(|failure| failure.minimal);
-            !self.campaign.target.processes && is_minimal && !self.campaign.knows(known.fingerprint)
+            !self.campaign.target.processes && is_minimal
         })
     }
 
@@ -63,6 +63,27 @@ impl Tasks<'_> {
         found.can_be_minimized()
             && !self.minimized.contains_key(&found.key)
             && self.is_worth_minimizing(found, self.found().take(at))
+    }
+
+    /// Counts the new failures in the front that have the fingerprint of a kept one. Returns false while one of
+    /// them has to be minimized. No result may merge until then, or the campaign's end would depend on how fast
+    /// that goes.
+    pub(super) fn count_lookalikes(&mut self) -> bool {
+        while let Some(found) = self.front.found.get(self.front.compared) {
+            let at = self.front.compared;
+            if self.campaign.knows(found.fingerprint) && !self.campaign.target.processes {
+                if self.is_unsettled(at, found) {
+                    return false;
+                }
+                let so_far: Vec<&Found> = self.front.found[..=at].iter().collect();
+                let is_its_own = |failure: &Failure| failure.execution_found == found.execution;
+                let failure = self.failures_of(&self.front, &so_far).pop().filter(is_its_own);
+                let ends = failure.is_some_and(|failure| !failure.known) && self.campaign.waits_for(found);
+                self.front.counted += usize::from(ends);
+            }
+            self.front.compared += 1;
+        }
+        true
     }
 
     pub(super) fn next_to_minimize(&self) -> Option<u64> {
@@ -102,7 +123,7 @@ impl Tasks<'_> {
             failures.push(Failure {
                 execution_found: found.execution,
                 steps_found: found.steps,
-                known: self.campaign.knows(found.fingerprint),
+                known: self.campaign.has_kept(&failure),
                 ..failure
             });
         }
@@ -121,5 +142,5 @@ impl Tasks<'_> {
 /// Whether a failure needs other faults than an `earlier` one with its fingerprint. Only minimal schedules
 /// show what they need.
 fn is_another_bug(failure: &Failure, earlier: &Failure) -> bool {
-    failure.minimal && earlier.minimal && !earlier.known && earlier.needs() != failure.needs()
+    failure.minimal && earlier.minimal && earlier.needs() != failure.needs()
 }

@@ -23,6 +23,8 @@ pub(super) struct Fold {
     pub(super) seen: BTreeMap<Fingerprint, u64>,
     /// Failures that count for the end of the campaign.
     pub(super) counted: usize,
+    /// How many of `found` have been compared with the regression corpus.
+    pub(super) compared: usize,
     /// The execution that met the last new cell.
     pub(super) last_new: u64,
 }

@@ -37,6 +37,8 @@ pub struct Tasks<'a> {
     folds: BTreeMap<u32, Fold>,
     /// The executions or steps that all tasks of a generation share, if the campaign has a limit.
     planned: BTreeMap<u32, u64>,
+    /// The first task that the campaign's limit shortens.
+    first_cut: Option<Place>,
     /// Results that wait for their turn to merge, or that the next task of their shard starts from.
     results: BTreeMap<Place, Arc<TaskResult>>,
     running: BTreeSet<Work>,
@@ -77,6 +79,7 @@ impl<'a> Tasks<'a> {
             next: Place::default(),
             folds: BTreeMap::new(),
             planned: BTreeMap::new(),
+            first_cut: None,
             results: BTreeMap::new(),
             running: BTreeSet::new(),
             minimized: BTreeMap::new(),
@@ -102,6 +105,7 @@ impl<'a> Tasks<'a> {
         tasks.next = Place { generation, shard: 0 };
         tasks.folds = BTreeMap::from([(finished, fold)]);
         tasks.planned = BTreeMap::from([(generation, planned)]);
+        tasks.first_cut = None;
         tasks.plan(generation + 1);
         for place in tasks.places(generation) {
             // A task without a budget never ran, so no result of it was stored.
@@ -112,9 +116,14 @@ impl<'a> Tasks<'a> {
         tasks
     }
 
-    /// The state to resume from if this process ends. It lacks the results of later generations.
+    /// The state to resume from if this process ends. It lacks the results of later generations. There is
+    /// none close to the campaign's limit.
     pub fn checkpoint(&self) -> Option<Checkpoint> {
         let (generation, fold) = self.folds.first_key_value()?;
+        // The campaign may be resumed with another limit.
+        if self.first_cut.is_some_and(|cut| cut.generation <= generation + 1) {
+            return None;
+        }
         let planned = self.planned.get(&(generation + 1)).copied().unwrap_or(u64::MAX);
         Some(Checkpoint { generation: *generation, fold: fold.clone(), planned })
     }
@@ -160,6 +169,7 @@ impl<'a> Tasks<'a> {
             }
             (Work::Minimize(key), Done::Minimize(failure)) => {
                 self.minimized.insert(key, *failure);
+                return self.advance();
             }
             // A result that comes twice, or of the wrong kind.
             _ => {}
@@ -170,7 +180,7 @@ impl<'a> Tasks<'a> {
     /// Merges results into the front until one is missing. Returns the last generation that this finished.
     fn advance(&mut self) -> Option<u32> {
         let mut finished = None;
-        while !self.is_over() {
+        while self.count_lookalikes() && !self.is_over() {
             let Place { generation, shard } = self.next;
             if shard >= self.shards(generation) {
                 self.finish_generation();

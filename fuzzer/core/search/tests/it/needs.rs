@@ -1,10 +1,10 @@
 //! Two bugs that fail with one fingerprint are two failures where they need different faults; duplicates are one.
 
 use crate::common::{run, setup};
-use misrule_search::Options;
+use misrule_search::{Campaign, Entry, Options};
 use misrule_world::{
-    Argument, BootError, Checker, ChoiceKind, Context, Fields, Input, Operation, Report, Seen, System,
-    Target, Violation, Vocabulary, target,
+    Argument, BootError, Checker, ChoiceKind, Context, Expectation, Fields, Input, Operation, Report,
+    Schedule, Seen, System, Target, Violation, Vocabulary, target,
 };
 use std::fmt::Display;
 
@@ -86,4 +86,35 @@ fn bugs_with_one_fingerprint_are_told_apart_by_the_faults_that_they_need() {
         2_000,
         "duplicates are counted"
     );
+}
+
+#[test]
+fn a_kept_failure_hides_no_other_bug_with_its_fingerprint() {
+    let target = counters();
+    let setup = setup(&target, &[], &[]);
+    let options =
+        Options { guidance: "random".to_owned(), stop_after_executions: Some(2_000), ..Options::default() };
+    let both = run(&target, &setup, &Options { stop_after_failures: 0, ..options.clone() }).failures;
+    let kept = |failure: &misrule_engine::Failure| Entry {
+        name: "kept".to_owned(),
+        setup: setup.clone(),
+        seed: 0,
+        schedule: Schedule { choices: failure.minimized.clone(), tail: None },
+        expect: Expectation::Fail {
+            property: "serves".to_owned(),
+            fingerprint: failure.fingerprint.to_string(),
+        },
+        target: None,
+    };
+    let entries: Vec<Entry> = both.iter().map(kept).collect();
+    // The faults that each new failure needs, and whether the campaign ended early.
+    let new_with = |corpus: &[Entry]| {
+        let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus };
+        let outcome = misrule_testing::campaign(&campaign, &mut ()).unwrap();
+        let new = outcome.failures.iter().filter(|failure| !failure.known);
+        (new.map(misrule_engine::Failure::needs).collect::<Vec<_>>(), outcome.summary.executions < 2_000)
+    };
+    assert_eq!(new_with(&entries[..1]), (vec![both[1].needs()], true));
+    assert_eq!(new_with(&entries[1..]), (vec![both[0].needs()], true));
+    assert_eq!(new_with(&entries), (Vec::new(), false));
 }

@@ -52,7 +52,7 @@ impl Environment {
     pub(super) fn begin_disk(&mut self, node: NodeId, turn: &mut Turn) {
         let watch = if self.watch.trace {
             DiskWatch::Lines
-        } else if self.watch.model {
+        } else if self.shows_io() {
             DiskWatch::Operations
         } else {
             DiskWatch::Nothing

@@ -76,9 +76,15 @@ impl Environment {
         Watch { model: watch.model && !self.is_alone(), ..watch }
     }
 
+    /// Whether the checker and the model see each step's input, sent messages and disk operations.
+    #[inline]
+    pub(crate) fn shows_io(&self) -> bool {
+        self.checker_reads_io || self.watch.model
+    }
+
     /// Decides whether the observer follows the execution that begins.
     pub(super) fn begin_observing(&mut self) {
-        self.keeps_messages = self.watch.model;
+        self.keeps_messages = self.shows_io();
         self.is_silenced = false;
         if let Some(observing) = &mut self.observing {
             observing.follows = observing.follows_under(self.watch);

@@ -1,6 +1,7 @@
 //! Turns a call that unwound into a violation.
 
 use crate::budget::Budget;
+use crate::machine::Trouble;
 use crate::panics::{Place, Unwound};
 use crate::report::{Report, Violation};
 use crate::system::BootError;
@@ -16,6 +17,8 @@ pub(super) fn node_violation(unwound: Unwound, node: NodeId, vocabulary: &Vocabu
     let node = vocabulary.numbering().name(node);
     if let Some(BootError(why)) = payload.downcast_ref() {
         Violation::new("boot", "node-starts", format!("{node} did not start: {why}"))
+    } else if let Some(trouble) = payload.downcast_ref::<Trouble>() {
+        trouble.violation()
     } else if let Some(budget) = payload.downcast_ref::<Budget>() {
         Violation::new("step-budget", budget.property(), format!("{node} exceeded its budget in one step"))
     } else {

@@ -72,6 +72,10 @@ impl<S: System, M: Mapping<S>> Checker<S> for Follower<S, M> {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         // A snapshot without the model is never restored into an execution with it.
         if !self.is_watched {

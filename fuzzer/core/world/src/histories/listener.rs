@@ -94,6 +94,10 @@ impl<S: System, P: Specification + 'static> Checker<S> for Listener<P> {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         let checker = self.checker.as_ref().map(|checker| checker.fork());
         Some(Box::new(Saved { checker, calls: self.calls, calls_before: self.calls_before }))

@@ -47,11 +47,12 @@ pub fn unsupported(text: String) -> Violation {
     Violation::new(UNSUPPORTED.0, UNSUPPORTED.1, text)
 }
 
-/// The text of a violation that is no failure of the target: an [`ERROR`], or a call that misrule cannot
-/// simulate.
+/// The text of a violation that is no failure of the target: an [`ERROR`], a call that misrule cannot
+/// simulate, or trouble of the machine.
 pub fn error_of(violation: &Violation) -> Option<&str> {
     let names = (violation.checker, violation.property.as_str());
-    [(ERROR, EVALUATES), UNSUPPORTED].contains(&names).then_some(&violation.message)
+    let is_error = [(ERROR, EVALUATES), UNSUPPORTED].contains(&names);
+    is_error.then_some(violation.message.as_str()).or_else(|| crate::machine::trouble_of(violation))
 }
 
 /// `view` for `view@spec`; `None` for a lens that is not the specification's.

@@ -220,6 +220,10 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
         self.own.reads_input()
     }
 
+    fn reads_io(&self) -> bool {
+        self.own.reads_io()
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         // A checker that counts over all executions must not go back whole, so its own way comes first.
         let saved = self.own.save().map_or_else(|| Saved::Whole(self.own.clone()), Saved::Own);

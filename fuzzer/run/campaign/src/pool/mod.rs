@@ -106,7 +106,7 @@ impl Pool {
     fn send(&mut self, worker: usize, open: Open) -> Result<(), Error> {
         let started = self.processes.start(worker, &open.bytes);
         self.open.insert(worker, open);
-        started.map_err(|error| Error::Internal(format!("a worker process cannot be started: {error}")))
+        started.map_err(|error| Error::Write(format!("a worker process cannot be started: {error}")))
     }
 
     /// Asks a worker to end its order early. It answers with what it has done so far.

@@ -89,6 +89,8 @@ pub(crate) enum Answer {
     Done { done: Done, was_stopped: bool },
     /// The job met an evaluation error of the specification, or a call that is not simulated.
     NotEvaluated(String),
+    /// The machine kept a node of the job from running.
+    MachineFailed(String),
     /// The failure's directory, or why none could be made.
     Saved(Result<Box<Saved>, String>),
     /// The schedule that reaches the goal, if it does so again, or why it could not be saved.

@@ -88,6 +88,7 @@ impl Worker<'_> {
                 let is_cut = matches!(&done, Ok(Done::Task(result)) if result.is_stopped);
                 match done {
                     Err(CampaignError::Mapping(text)) => Ok(Answer::NotEvaluated(text)),
+                    Err(CampaignError::Machine(cause)) => Ok(Answer::MachineFailed(cause)),
                     done => Ok(Answer::Done { done: done?, was_stopped: reporter.was_stopped || is_cut }),
                 }
             }

@@ -38,6 +38,9 @@ const MINIMIZED: &str = "minimized";
 /// The group of failures that were found by tasks that did not finish.
 const UNFINISHED: &str = "unfinished";
 
+/// In the name of a result that holds only under one limit of the campaign, that limit follows this.
+const UNDER: &str = "-under-";
+
 /// A checkpoint is kept after this many generations, and the last two stay. Results that both contain are removed.
 const CHECKPOINT_EVERY: u32 = 8;
 
@@ -75,12 +78,17 @@ fn name(work: Work) -> (String, String) {
     }
 }
 
-/// The job that a name stands for.
-fn work(group: &str, name: &str) -> Option<Work> {
+/// The job that a name stands for, in a campaign with this limit.
+fn work(group: &str, name: &str, limit: Option<u64>) -> Option<Work> {
     match group.strip_prefix("results-") {
         Some(generation) => {
             let generation = generation.parse().ok()?;
-            let shard = name.parse().ok()?;
+            let shard = match name.split_once(UNDER) {
+                Some((shard, under)) if under.parse().ok() == limit => shard,
+                Some(_) => return None,
+                None => name,
+            };
+            let shard = shard.parse().ok()?;
             Some(Work::Task(Place { generation, shard }))
         }
         None => u64::from_str_radix(name, 16).ok().map(Work::Minimize),
@@ -263,7 +271,9 @@ impl Store {
 
     fn read_group(&mut self, tasks: &mut Tasks<'_>, group: &str) {
         for name in self.names(group) {
-            let Some(work) = work(group, &name).filter(|work| !tasks.has(*work)) else { continue };
+            let Some(work) = work(group, &name, tasks.limit()).filter(|work| !tasks.has(*work)) else {
+                continue;
+            };
             if let Some(done) = self.load::<Done>(group, &name) {
                 tasks.put(work, done, Duration::ZERO);
             }
@@ -312,9 +322,11 @@ impl Store {
         differs
     }
 
-    /// Keeps the result of a job.
-    pub(crate) fn put(&mut self, work: Work, done: &Done) {
-        let ((group, name), target) = (name(work), self.target);
+    /// Keeps the result of a job. `limit` is the campaign's, if the result depends on it.
+    pub(crate) fn put(&mut self, work: Work, limit: Option<u64>, done: &Done) {
+        let (group, name) = name(work);
+        let name = limit.map_or_else(|| name.clone(), |limit| format!("{name}{UNDER}{limit}"));
+        let target = self.target;
         if self.save(&group, &name, done) {
             self.troubles.push(Trouble(format!(
                 "the same job gave two results ({group}, {name}): the target is not deterministic. Next: misrule check {target}"

@@ -5,6 +5,7 @@ use crate::exchange::{self, Exchange, Put, Trouble};
 use crate::options::Options;
 use misrule_engine::Failure;
 use misrule_files::failures::Saver;
+use misrule_files::folder::Name;
 use misrule_files::status::Status;
 use misrule_host::clock::{Stopwatch, pause};
 use misrule_host::exit::Error;
@@ -124,7 +125,21 @@ impl Store {
     /// Tells the server that this supervisor takes part.
     pub(super) fn join(&mut self) {
         let name = self.name.clone();
+        // The run directory remembers it too, so that a resumed campaign can upload in its name.
+        if let [directory, _] = &mut self.exchanges[..] {
+            self.troubles.extend(directory.put(JOINED, &name, &[]).err());
+        }
         self.on_server(|server| server.put(JOINED, &name, &[]));
+    }
+
+    /// This supervisor, and those that were killed in its run directory. All their results are uploaded with its own, but
+    /// for a failure that one had found and that has not come up again.
+    fn leaving(&mut self, saver: &Saver<'_>) -> BTreeSet<String> {
+        let is_pending = |name: &String| Name::parse(name).is_some_and(|name| name.is_pending());
+        let has_pending = saver.folder.failures().iter().any(is_pending);
+        let mut names = self.names_at(0, JOINED).filter(|_| !has_pending).unwrap_or_default();
+        names.insert(self.name.clone());
+        names
     }
 
     /// Tells the server how this supervisor stands, and how long the campaign has run.
@@ -175,8 +190,8 @@ impl Store {
             self.even_out(tasks.next_place().generation);
             self.announce(status);
             if self.troubles.len() == troubles {
-                let name = self.name.clone();
-                if self.on_server(|server| server.put(LEFT, &name, &[])).is_some() {
+                let names = self.leaving(saver);
+                if names.iter().all(|name| self.on_server(|server| server.put(LEFT, name, &[])).is_some()) {
                     break;
                 }
             }

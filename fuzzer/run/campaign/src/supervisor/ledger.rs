@@ -200,11 +200,15 @@ impl<'a> Ledger<'a> {
         tasks: &Tasks<'_>,
         knows: impl Fn(Fingerprint) -> bool,
     ) -> Vec<FailureStatus> {
+        let is_new = |fingerprint| {
+            let mut alike = self.entries.iter().filter(|entry| entry.fingerprint == fingerprint);
+            alike.any(|entry| entry.saved.as_ref().is_some_and(|saved| !saved.record.known))
+        };
         let status = |Sighting { found, steps, is_minimizing }: &Sighting| FailureStatus {
             id: id(found.fingerprint),
             property: found.violation.property.clone(),
             count: tasks.seen(found.fingerprint).max(1),
-            known: knows(found.fingerprint),
+            known: knows(found.fingerprint) && !is_new(found.fingerprint),
             seconds_found: self.moments.get(&found.key).map_or(0.0, |moment| moment.seconds),
             steps_found: found.choices.len() as u64,
             steps: *steps as u64,

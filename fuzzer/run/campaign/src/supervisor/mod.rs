@@ -246,7 +246,7 @@ impl<'m, 's> Supervisor<'m, 's> {
     /// Takes the result of a job. One that was stopped counts only in this process.
     fn take(&mut self, work: Work, done: Done, was_stopped: bool) {
         if !was_stopped {
-            self.store.put(work, &done);
+            self.store.put(work, self.tasks.limit_of(work), &done);
         }
         if self.tasks.put(work, done, self.elapsed()).is_some() {
             self.activity.learn(&self.tasks.outcome(false).summary, &self.campaign, self.plan);

@@ -160,6 +160,7 @@ impl Supervisor<'_, '_> {
                 }
                 self.take(work, done, was_stopped);
             }
+            (Some(Asked::Job(..)), Answer::MachineFailed(cause)) => self.check(Err(Error::Write(cause))),
             (Some(Asked::Job(work, _)), Answer::NotEvaluated(text)) => {
                 // A schedule of the corpus has a specification of its own.
                 let entry = match work {

@@ -82,13 +82,26 @@ pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Err
     }
 }
 
+/// Refuses a build that reaches under half as many points as some group records. It is probably broken, and minimizing
+/// would delete the schedules that reach them once it is fixed. A renamed message only trades old points for new ones.
+pub fn check_losses(directory: &Path, survey: &Survey) -> Result<(), Error> {
+    for reach in &survey.reaches {
+        let recorded: usize = reach.lenses.iter().map(|(_, _, recorded)| recorded).sum();
+        let reached = reach.points.len();
+        if 2 * reached < recorded {
+            return Err(Error::Input(format!(
+                "{}: this build of `{}` reaches {reached} points, and the files record {recorded}, so nothing was \
+                 changed. `corpus coverage` names the lost ones; if the loss is intended, pass --force",
+                directory.display(),
+                reach.group.target
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// Minimizes the files of a complete survey. Hold the [`lock`] from before the survey.
-pub fn minimize(
-    session: &Session<'_>,
-    directory: &Path,
-    survey: &Survey,
-    limits: Limits,
-) -> Result<Minimized, Error> {
+pub fn minimize(session: &Session<'_>, survey: &Survey, limits: Limits) -> Result<Minimized, Error> {
     let mut done = Minimized::default();
     let bytes = |path: &Path| session.at(path).metadata().map_or(0, |file| file.len());
     for reach in &survey.reaches {
@@ -118,7 +131,7 @@ pub fn minimize(
             let Kept { member, .. } = stale[at];
             // Nodes that are processes may do something else the second time.
             let text = if let Ok(Outcome::Measured(Ok(measured))) = outcome { measured.text } else { None };
-            match text.map(|text| replace(session, directory, &member.path, &text).map(|()| text.len())) {
+            match text.map(|text| replace(session, &member.path, &text).map(|()| text.len())) {
                 Some(Ok(length)) => done.after.add(stale[at].steps(), length as u64),
                 Some(Err(problem)) => {
                     done.problems.push(problem);
@@ -162,8 +175,9 @@ fn choose<'a>(reach: &Reach, members: &[&'a Member]) -> (Vec<Kept<'a>>, Vec<&'a 
     (kept, needless)
 }
 
-fn replace(session: &Session<'_>, directory: &Path, old: &Path, text: &str) -> Result<(), String> {
-    let new = directory.join(file::name(text));
+/// The new file stays in the directory of the old one, which a campaign may use as its corpus.
+fn replace(session: &Session<'_>, old: &Path, text: &str) -> Result<(), String> {
+    let new = old.with_file_name(file::name(text));
     write(&session.at(&new), text).map_err(|error| error.to_string())?;
     (new != old).then(|| remove(session, old)).flatten().map_or(Ok(()), Err)
 }

@@ -3,7 +3,7 @@
 mod cover;
 mod minimize;
 
-pub use minimize::{Minimized, Size, lock, minimize};
+pub use minimize::{Minimized, Size, check_losses, lock, minimize};
 
 use crate::coverage::{Group, Measure, Measured, file, group_of};
 use crate::goals;

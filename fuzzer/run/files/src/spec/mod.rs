@@ -217,8 +217,12 @@ impl Names {
     }
 }
 
-/// Refuses a violation that is no failure of the target: `spec` cannot be evaluated, or a node made a call that is not simulated.
+/// Refuses a violation that is no failure of the target: `spec` cannot be evaluated, a node made a call that is not simulated,
+/// or the machine failed.
 pub fn evaluated(spec: Option<&Spec>, violation: &Violation) -> Result<(), Error> {
+    if let Some(cause) = misrule_world::machine::trouble_of(violation) {
+        return Err(Error::Write(cause.to_owned()));
+    }
     observe::error_of(violation).map_or(Ok(()), |text| Err(error(spec, text)))
 }
 

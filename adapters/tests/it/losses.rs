@@ -1,0 +1,44 @@
+//! Commands that go on from earlier work, or rewrite it, lose none of it.
+
+use crate::common::{Folder, json, text};
+
+#[test]
+fn a_broken_build_does_not_minimize_a_corpus_unless_it_is_forced() {
+    let folder = Folder::new("broken-build");
+    let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom/echoes-unless-broken.py");
+    let seeds = folder.path().join("seeds");
+    std::fs::create_dir(&seeds).unwrap();
+    for value in 1..=5 {
+        let header = format!("misrule schedule 2\ntarget echo 0.2.0\nset node=python3 {node}\nset nodes=1");
+        let schedule = format!("{header}\ncontract reorder\nseed 1\n\nrequest 1 echo {value} client=1\n");
+        std::fs::write(seeds.join(format!("{value}.schedule")), schedule).unwrap();
+    }
+    let files = || seeds.read_dir().unwrap().count();
+    let line = "corpus minimize seeds --workers 1";
+    assert!(folder.run(line).status.success());
+    assert_eq!(files(), 5);
+    let refused = folder.command(line).env("BROKEN", "1").output().unwrap();
+    assert_eq!((refused.status.code(), files()), (Some(65), 5), "{refused:?}");
+    assert!(text(&refused.stderr).contains("--force"), "{refused:?}");
+    let forced = folder.command(line).arg("--force").env("BROKEN", "1").output().unwrap();
+    assert_eq!((forced.status.code(), files()), (Some(0), 1), "{forced:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn raising_a_budget_again_and_again_gives_the_campaign_of_the_last_one() {
+    for (flag, budgets) in [("--steps", [3_000, 20_000, 40_000, 90_000]), ("--executions", [1, 30, 200, 500])]
+    {
+        let folder = Folder::new("raised");
+        let start = "fuzz two-phase-commit --seed 1 --steps-max 300 --workers 1 --json";
+        let whole = json(&folder.run(&format!("{start} {flag} {}", budgets[3])));
+        let mut last = folder.run(&format!("{start} {flag} {} --out parts", budgets[0]));
+        for budget in &budgets[1..] {
+            last = folder.run(&format!("fuzz --resume parts --workers 1 --json {flag} {budget}"));
+            assert!(!text(&last.stderr).contains("warning"), "{last:?}");
+        }
+        for part in ["corpus_digest", "executions", "steps"] {
+            assert_eq!(json(&last)[part], whole[part], "{flag}: {part}");
+        }
+    }
+}
