@@ -3,7 +3,7 @@
 use super::{Ran, Sandbox};
 use std::path::Path;
 
-fn check(text: &str, flags: &str) -> Ran {
+pub(super) fn check(text: &str, flags: &str) -> Ran {
     let sandbox = Sandbox::new();
     sandbox.write("history", text);
     sandbox.run(&format!("history history --spec {flags}"))
@@ -11,7 +11,7 @@ fn check(text: &str, flags: &str) -> Ran {
 
 /// Asserts the exit code, and a part of standard error; if that is empty, nothing may be there.
 #[track_caller]
-fn expect(text: &str, flags: &str, code: u8, says: &str) {
+pub(super) fn expect(text: &str, flags: &str, code: u8, says: &str) {
     let ran = check(text, flags);
     assert!(ran.code == code && ran.err.contains(says) && ran.err.is_empty() == says.is_empty(), "{ran:?}");
 }
@@ -246,8 +246,12 @@ fn published_histories_get_their_verdicts() {
         cases.extend(files.map(|file| (file.unwrap().path(), flags, code)));
     }
     for (file, flags, code) in [
-        ("rw-register.edn", "rw-register", 0),
-        ("rw-register.json", "rw-register", 0),
+        // After its write of 2, a client reads 3, which nobody wrote, and then 2. Elle rejects that only if it is
+        // told that keys are linearizable.
+        ("rw-register.edn", "rw-register", 1),
+        ("rw-register.json", "rw-register", 1),
+        ("rw-register.edn", "rw-register --consistency-models serializable", 0),
+        ("rw-register.json", "rw-register --consistency-models serializable", 0),
         ("paper-example.edn", "list-append", 1),
         ("paper-example.json", "list-append", 1),
         ("list-append-gh-30.edn", "list-append --consistency-models serializable", 1),

@@ -145,6 +145,14 @@ fn reason(parts: &Parts<'_>, step: &Step, one: usize, other: usize) -> String {
         (Kind::RwRegister, Dependency::WriteRead) => {
             format!("T{one} wrote {first} at key {key}, and T{other} read it")
         }
+        (Kind::RwRegister, _) if !to.is_write => {
+            format!("T{one} read {first} at key {key}, and T{other} read {second}, {later}")
+        }
+        (Kind::RwRegister, _) if parts.is_unwritten(from) => {
+            format!(
+                "T{one} read {first} at key {key}, which nobody wrote, and T{other} wrote {second}, {later}"
+            )
+        }
         (Kind::RwRegister, _) => {
             format!("T{one} read {first} at key {key}, and T{other} wrote {second}, {later}")
         }

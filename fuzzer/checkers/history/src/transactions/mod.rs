@@ -55,7 +55,8 @@ type Txn = u32;
 pub enum Kind {
     /// Lists: `["append", key, element]` and `["r", key, list]`. A list that is null is empty.
     ListAppend,
-    /// Registers: `["w", key, value]` and `["r", key, value]`. A register holds null at first.
+    /// Registers: `["w", key, value]` and `["r", key, value]`. At first a register holds null, or a value that no
+    /// transaction writes.
     RwRegister,
 }
 
@@ -68,7 +69,8 @@ pub struct Checked {
     /// What the models forbid: one example of each anomaly that needs no cycle, then a cycle of the gravest kind.
     pub anomalies: Vec<Anomaly>,
     /// A `garbage-read` of a register: no transaction of the history wrote the value. As in Elle it does not fail the
-    /// history, since the value may have been there before. In a list, it is among the anomalies.
+    /// history, since the value may have been there before. Such a read can still be part of a cycle. In a list, it is
+    /// among the anomalies.
     pub unexplained: Option<Anomaly>,
     /// How many steps were taken.
     pub steps: u64,

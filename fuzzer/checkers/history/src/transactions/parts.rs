@@ -158,6 +158,11 @@ impl<'a> Parts<'a> {
         Some(write)
     }
 
+    /// Whether a register's read saw a value that no transaction even tried to write.
+    pub(super) fn is_unwritten(&self, read: Part<'a>) -> bool {
+        *read.value != Value::Nil && !self.writes.contains_key(&(read.slot, read.value))
+    }
+
     /// Whether a read saw the state that another transaction left. To see a state on the way there is a flaw.
     pub(super) fn is_installed(&self, read: Part<'a>, write: PartId, flaws: &mut Flaws) -> bool {
         let write = self.get(write);

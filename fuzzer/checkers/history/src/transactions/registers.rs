@@ -1,5 +1,9 @@
 //! What the reads of one register tell. Null precedes all versions, and a version that a transaction read precedes
 //! the one that it then wrote. Where a model keeps transactions in order, the versions that they saw follow it.
+//!
+//! A value that nobody wrote is the initial one, and precedes all versions as null does. That needs it to be the only
+//! candidate: if reads show two such values, or one and null, something outside the history wrote the register, at an
+//! unknown time. Then such a value is a version like any other, but for its missing writer.
 
 use super::flaw::{Flaw, Flaws};
 use super::graph::{End, Graph, Why};
@@ -10,9 +14,11 @@ use crate::Value;
 use crate::sort::sort_by_number;
 use rustc_hash::FxHashMap;
 
-/// A value that a transaction left in the register.
+/// A value that the register held.
+#[derive(Default)]
 struct Version {
-    write: End,
+    /// None if no transaction of the history wrote it.
+    write: Option<End>,
     readers: Vec<End>,
     /// The writes of those that read it first.
     updates: Vec<End>,
@@ -21,10 +27,13 @@ struct Version {
 }
 
 #[derive(Default)]
-struct Register {
+struct Register<'a> {
+    /// Those with a writer come first.
     versions: Vec<Version>,
     /// The position of each transaction's version.
     by_writer: FxHashMap<Txn, usize>,
+    /// The position of each value that nobody wrote.
+    unwritten: FxHashMap<&'a Value, usize>,
     null_readers: Vec<End>,
     /// The version that each process saw last.
     last_seen: FxHashMap<u64, usize>,
@@ -42,39 +51,51 @@ pub(super) fn infer(
     for (id, part) in key.iter().map(|id| (*id, parts.get(*id))) {
         if part.is_write && !part.is_intermediate {
             register.by_writer.insert(part.txn, register.versions.len());
-            let write = End { node: part.txn, part: id };
-            register.versions.push(Version { write, readers: vec![], updates: vec![], seen_next: vec![] });
+            let write = Some(End { node: part.txn, part: id });
+            register.versions.push(Version { write, ..Version::default() });
         }
     }
     for own in parts.by_txn(key) {
         check_internal(parts, own, flaws);
         register.follow(parts, own, graph, flaws);
     }
-    let writes: Vec<End> = register.versions.iter().map(|version| version.write).collect();
-    graph.link_readers(&register.null_readers, &writes, Precedence::None);
-    for version in &register.versions {
+    let writes: Vec<End> = register.versions.iter().filter_map(|version| version.write).collect();
+    let (written, unwritten) = register.versions.split_at(writes.len());
+    let versions = if let ([initial], []) = (unwritten, &register.null_readers[..]) {
+        graph.link_readers(&initial.readers, &writes, Precedence::None);
+        written
+    } else {
+        graph.link_readers(&register.null_readers, &writes, Precedence::None);
+        // The missing writer stands between those that read null and those that read its value.
+        let later: Vec<End> = unwritten.iter().flat_map(|version| &version.readers).copied().collect();
+        graph.link_readers(&register.null_readers, &later, Precedence::None);
+        &register.versions
+    };
+    for version in versions {
         version.precedes(&version.updates, Precedence::None, graph);
         if order >= Precedence::Process {
             version.precedes(&version.seen_next, Precedence::Process, graph);
         }
     }
     if order == Precedence::RealTime {
-        order_by_time(parts, &register.versions, graph);
+        order_by_time(parts, versions, graph);
     }
 }
 
 impl Version {
     fn precedes(&self, later: &[End], given: Precedence, graph: &mut Graph) {
-        for write in later {
-            graph.link(self.write, *write, Why { dependency: Dependency::WriteWrite, given });
+        if let Some(own) = self.write {
+            for write in later {
+                graph.link(own, *write, Why { dependency: Dependency::WriteWrite, given });
+            }
         }
         graph.link_readers(&self.readers, later, given);
     }
 }
 
-impl Register {
+impl<'a> Register<'a> {
     /// Notes what one transaction read and wrote.
-    fn follow(&mut self, parts: &Parts<'_>, own: &[PartId], graph: &mut Graph, flaws: &mut Flaws) {
+    fn follow(&mut self, parts: &Parts<'a>, own: &[PartId], graph: &mut Graph, flaws: &mut Flaws) {
         let txn = parts.get(own[0]).txn;
         let written = self.by_writer.get(&txn).copied();
         let mut has_written = false;
@@ -86,32 +107,45 @@ impl Register {
                 self.null_readers.extend((!has_written).then_some(reader));
                 continue;
             }
-            let Some(write) = parts.source(part, part.value, flaws) else { continue };
-            if parts.get(write).txn == txn && write > id {
-                let text = || format!("T1 read {} at key {} before it wrote it", part.value, part.key);
-                flaws.add(Flaw::Future, &[txn], text);
+            let Some(at) = self.find_version(parts, id, flaws) else { continue };
+            if let Some(write) = self.versions[at].write {
+                graph.link(write, reader, Dependency::WriteRead);
             }
-            if parts.is_installed(part, write, flaws) {
-                let at = self.by_writer[&parts.get(write).txn];
-                graph.link(self.versions[at].write, reader, Dependency::WriteRead);
-                self.versions[at].readers.extend((!has_written).then_some(reader));
-                first_read = first_read.or((id == own[0]).then_some(at));
-            }
+            self.versions[at].readers.extend((!has_written).then_some(reader));
+            first_read = first_read.or((id == own[0]).then_some(at));
         }
         if let (Some(read), Some(written)) = (first_read, written) {
             let write = self.versions[written].write;
-            self.versions[read].updates.push(write);
+            self.versions[read].updates.extend(write);
         }
         let operation = parts.operation(txn);
         if let (Some(before), Some(now)) = (self.last_seen.get(&operation.process), first_read.or(written))
             && *before != now
         {
             let write = self.versions[now].write;
-            self.versions[*before].seen_next.push(write);
+            self.versions[*before].seen_next.extend(write);
         }
         if let (Some(last), Some(_)) = (written.or(first_read), operation.returned) {
             self.last_seen.insert(operation.process, last);
         }
+    }
+
+    /// The version that a read saw, unless it is the reader's own or was never installed.
+    fn find_version(&mut self, parts: &Parts<'a>, id: PartId, flaws: &mut Flaws) -> Option<usize> {
+        let read = parts.get(id);
+        let Some(write) = parts.source(read, read.value, flaws) else {
+            return parts.is_unwritten(read).then(|| {
+                *self.unwritten.entry(read.value).or_insert_with(|| {
+                    self.versions.push(Version::default());
+                    self.versions.len() - 1
+                })
+            });
+        };
+        if parts.get(write).txn == read.txn && write > id {
+            let text = || format!("T1 read {} at key {} before it wrote it", read.value, read.key);
+            flaws.add(Flaw::Future, &[read.txn], text);
+        }
+        parts.is_installed(read, write, flaws).then(|| self.by_writer[&parts.get(write).txn])
     }
 }
 
@@ -119,7 +153,7 @@ impl Register {
 /// other.
 fn order_by_time(parts: &Parts<'_>, versions: &[Version], graph: &mut Graph) {
     let users = |version: &Version| {
-        let ends = version.readers.iter().chain([&version.write]);
+        let ends = version.readers.iter().chain(&version.write);
         let operations = ends.map(|end| parts.operation(end.node));
         operations.fold((u64::MAX, 0), |(ended, began), operation| {
             (ended.min(operation.returned.unwrap_or(u64::MAX)), began.max(operation.invoked))
@@ -127,16 +161,23 @@ fn order_by_time(parts: &Parts<'_>, versions: &[Version], graph: &mut Graph) {
     };
     let mut sorted: Vec<((u64, u64), &Version)> = versions.iter().map(|it| (users(it), it)).collect();
     sort_by_number(&mut sorted, |((_, began), _)| *began);
+    let writes: Vec<(u64, End)> =
+        sorted.iter().filter_map(|((_, began), version)| Some((*began, version.write?))).collect();
     let positions: FxHashMap<Txn, usize> =
-        sorted.iter().enumerate().map(|(at, (_, version))| (version.write.node, at)).collect();
-    let row = graph.row(sorted.iter().map(|(_, version)| version.write).collect());
+        writes.iter().enumerate().map(|(at, (_, write))| (write.node, at)).collect();
+    let row = graph.row(writes.iter().map(|(_, write)| *write).collect());
     let why = |dependency| Why { dependency, given: Precedence::RealTime };
-    for (at, ((ended, _), version)) in sorted.iter().enumerate() {
-        let start = sorted.partition_point(|((_, began), _)| began < ended);
-        graph.link_from(version.write, &row, start, &[at], why(Dependency::WriteWrite));
+    let mut except = Vec::new();
+    for ((ended, _), version) in &sorted {
+        let start = writes.partition_point(|(began, _)| began < ended);
+        let at = version.write.map(|write| positions[&write.node]);
+        if let Some(write) = version.write {
+            graph.link_from(write, &row, start, at.as_slice(), why(Dependency::WriteWrite));
+        }
         for reader in &version.readers {
-            let own = positions.get(&reader.node).copied().unwrap_or(at);
-            graph.link_from(*reader, &row, start, &[at, own], why(Dependency::ReadWrite));
+            except.clear();
+            except.extend(at.iter().chain(positions.get(&reader.node)).copied());
+            graph.link_from(*reader, &row, start, &except, why(Dependency::ReadWrite));
         }
     }
 }

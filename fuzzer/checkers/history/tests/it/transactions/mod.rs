@@ -2,6 +2,7 @@
 
 #![allow(clippy::cast_possible_wrap, clippy::unwrap_used, reason = "small numbers, and a test may panic")]
 
+mod preloaded;
 mod random;
 
 use misrule_history::transactions::{Checked, Kind, Model, check};
@@ -120,13 +121,6 @@ fn each_anomaly_of_registers_has_its_name_and_its_models() {
             ),
         ],
     );
-}
-
-#[test]
-fn a_register_may_hold_a_value_from_outside_the_history() {
-    let found = checked(&history(Kind::RwRegister, "wx2, rx3, rx2"), Kind::RwRegister, "strict-serializable");
-    assert_eq!(found.verdict, Verdict::Pass);
-    assert_eq!(found.unexplained.unwrap().summary, r#"T1 read 3 at key "x", which nobody wrote"#);
 }
 
 #[test]

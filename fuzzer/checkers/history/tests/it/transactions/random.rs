@@ -4,6 +4,7 @@ use super::checked;
 use crate::common::Draw;
 use misrule_history::transactions::{Kind, Model};
 use misrule_history::{History, Operation, Outcome, Value, Verdict};
+use std::collections::BTreeMap;
 
 /// The values that were written to each of two keys.
 type State = [Vec<Value>; 2];
@@ -152,6 +153,72 @@ fn a_database_passes_the_models_that_it_keeps() {
         }
         assert!(skews > 0);
     }
+}
+
+/// Adds operations to a history, with their events in the same order and each result changed.
+fn copy<'a>(to: &mut History, operations: impl Iterator<Item = &'a Operation>, change: fn(&Value) -> Value) {
+    let mut events = BTreeMap::new();
+    for operation in operations {
+        events.insert(operation.invoked, operation);
+        events.extend(operation.returned.map(|returned| (returned, operation)));
+    }
+    for (event, it) in events {
+        if event == it.invoked {
+            to.invoke(it.process, "txn", None, it.argument.clone()).unwrap();
+        }
+        if event == it.returned.unwrap_or(it.invoked) {
+            let outcome = if let Outcome::Ok(txn) = &it.outcome {
+                Outcome::Ok(change(txn))
+            } else {
+                it.outcome.clone()
+            };
+            to.complete(it.process, outcome).unwrap();
+        }
+    }
+}
+
+/// The result as if each key had held -1 at first.
+fn preloaded(value: &Value) -> Value {
+    match value {
+        Value::Nil => Value::Integer(-1),
+        Value::List(values) => Value::List(values.iter().map(preloaded).collect()),
+        other => other.clone(),
+    }
+}
+
+#[test]
+fn a_verdict_does_not_depend_on_what_registers_hold_at_first() {
+    let mut failures = 0;
+    for (seed, model) in (0..600).zip(Model::ALL.iter().cycle()) {
+        let reads = if seed % 2 == 0 { Reads::Any } else { Reads::Snapshot };
+        let history = generate(&mut Draw::new(seed), Kind::RwRegister, reads, 20);
+        let verdict = |history: &History| checked(history, Kind::RwRegister, model.name()).verdict;
+        let mut other = History::new();
+        copy(&mut other, history.operations().iter(), preloaded);
+        assert_eq!(verdict(&other), verdict(&history), "{seed} {model}");
+        failures += usize::from(verdict(&history) == Verdict::Fail);
+    }
+    assert!(failures > 30, "{failures}");
+}
+
+/// Without the transactions of some clients, a key has values that nobody wrote. Unless the key has just one candidate for
+/// its initial value, that must not look like an anomaly.
+#[test]
+fn writers_outside_the_history_cause_no_failure() {
+    let mut unexplained = 0;
+    for (seed, model) in (0..300).zip(Model::ALL.iter().cycle()) {
+        let whole = generate(&mut Draw::new(seed), Kind::RwRegister, Reads::Newest, 20);
+        let read = |key: i64| Value::List(vec!["r".into(), key.into(), Value::Nil]);
+        let nulls = Value::List(vec![read(0), read(1)]);
+        let mut history = History::new();
+        history.invoke(0, "txn", None, nulls.clone()).unwrap();
+        history.complete(0, Outcome::Ok(nulls)).unwrap();
+        copy(&mut history, whole.operations().iter().filter(|it| it.process != 0), Value::clone);
+        let found = checked(&history, Kind::RwRegister, model.name());
+        assert_eq!(found.anomalies, [], "{seed} {model}");
+        unexplained += usize::from(found.unexplained.is_some());
+    }
+    assert!(unexplained > 100, "{unexplained}");
 }
 
 #[test]
