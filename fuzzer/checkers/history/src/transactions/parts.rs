@@ -83,7 +83,12 @@ impl<'a> Parts<'a> {
         let write = if self.kind == Kind::ListAppend { "append" } else { "w" };
         let wrong = || format!(r#"expected ["r",key,value] or ["{write}",key,value], found {part}"#);
         let Value::List(fields) = part else { return Err(wrong()) };
-        let [Value::Text(function), key, value] = &fields[..] else { return Err(wrong()) };
+        let (function, key, value) = match &fields[..] {
+            [Value::Text(function), key, value] => (function, key, value),
+            // Elle takes a read without a value for one of null.
+            [Value::Text(function), key] if function == "r" => (function, key, &Value::Nil),
+            _ => return Err(wrong()),
+        };
         let is_write = function == write;
         match (self.kind, value) {
             _ if !is_write && function != "r" => return Err(wrong()),

@@ -5,6 +5,7 @@
 mod preloaded;
 mod random;
 
+use misrule_history::jepsen::Recorded;
 use misrule_history::transactions::{Checked, Kind, Model, check};
 use misrule_history::{History, Limits, Outcome, Value, Verdict};
 
@@ -156,6 +157,14 @@ fn what_is_no_transaction_is_refused_with_its_event() {
         let error = check(&history(kind, text), kind, &[], limits).unwrap_err().to_string();
         assert!(error.starts_with(expected), "{error}");
     }
+}
+
+#[test]
+fn a_read_without_a_value_is_one_of_null() {
+    let text = "0 :invoke :txn [[:append :x 1]]\n0 :ok :txn [[:append :x 1]]\n0 :invoke :txn [[:r :x]]\n0 :ok :txn [[:r :x]]";
+    let history = Recorded::read(text, None).unwrap().history;
+    assert_eq!(checked(&history, Kind::ListAppend, "serializable").verdict, Verdict::Pass);
+    assert_eq!(checked(&history, Kind::ListAppend, "strict-serializable").verdict, Verdict::Fail);
 }
 
 #[test]
