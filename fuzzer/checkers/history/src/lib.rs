@@ -3,7 +3,7 @@
 //!
 //! [`check`] decides whether a [`History`] is linearizable, or sequentially consistent, against a
 //! [`Specification`]; [`specifications`] come with it. [`read`] and [`print()`] know the text form, and [`jepsen`] knows
-//! Jepsen's. [`transactions`] checks isolation by cycles of dependencies.
+//! Jepsen's. [`transactions`] checks isolation by cycles of dependencies, and [`workloads`] the reads of banks, counters and sets.
 //! Two more checkers need no history: [`cycle`] and [`survival`].
 //!
 //! ```
@@ -40,6 +40,7 @@ pub mod survival;
 pub mod transactions;
 mod value;
 mod whole;
+pub mod workloads;
 
 pub use check::{Checked, Explanation, Order, Verdict, check};
 pub use history::{History, Operation, OrderError, Outcome};

@@ -1,7 +1,7 @@
 //! Turns Jepsen's events into a history, whatever their syntax.
 
 use super::event::{Event, Field, resembles};
-use super::{Format, Lines, Problem, edn, json, position};
+use super::{Collections, Format, Lines, Problem, edn, json, position};
 use crate::read::{function_name, short};
 use crate::{History, Outcome, Value};
 use rustc_hash::FxHashMap;
@@ -10,6 +10,7 @@ use std::borrow::Cow;
 pub(super) struct Builder<'a> {
     text: &'a str,
     format: Format,
+    collections: Collections,
     /// Its events are numbered in the order of the file.
     history: History,
     counter: Lines<'a>,
@@ -22,10 +23,11 @@ pub(super) struct Builder<'a> {
 }
 
 impl<'a> Builder<'a> {
-    pub(super) fn new(text: &'a str, format: Format) -> Self {
+    pub(super) fn new(text: &'a str, format: Format, collections: Collections) -> Self {
         Self {
             text,
             format,
+            collections,
             history: History::new(),
             counter: Lines::new(text),
             lines: Vec::new(),
@@ -46,8 +48,8 @@ impl<'a> Builder<'a> {
     fn value(&self, event: &Event<'a>, field: Field) -> Result<Value, Problem<'a>> {
         match (event.get(field), self.format) {
             (None, _) => Ok(Value::Nil),
-            (Some(text), Format::Edn | Format::Text) => edn::value(text),
-            (Some(text), Format::Json | Format::Misrule) => json::value(text),
+            (Some(text), Format::Edn | Format::Text) => edn::value(text, self.collections),
+            (Some(text), Format::Json | Format::Misrule) => json::value(text, self.collections),
         }
     }
 

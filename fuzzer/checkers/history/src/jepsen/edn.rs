@@ -4,7 +4,7 @@
 //! and become values only in the fields that matter.
 
 use super::event::Event;
-use super::{Problem, offset};
+use super::{Collections, Problem, offset};
 use crate::Value;
 
 /// Values are nested at most this deep.
@@ -170,15 +170,19 @@ pub(super) fn event<'a>(rest: &mut &'a str) -> Result<Event<'a>, Problem<'a>> {
 }
 
 /// The value of one form. A keyword is the text of its name, as in JSON. What [`Value`] has no kind for becomes a text that is
-/// equal for equal values: maps, sets, fractions, tagged values.
-pub(super) fn value(text: &str) -> Result<Value, Problem<'_>> {
+/// equal for equal values: fractions, tagged values, and maps and sets unless they are to be lists.
+pub(super) fn value(text: &str, collections: Collections) -> Result<Value, Problem<'_>> {
     let mut rest = text;
-    let value = next_value(&mut rest, 0)?.ok_or_else(|| Problem::expected("a value", text))?;
+    let value = next_value(&mut rest, 0, collections)?.ok_or_else(|| Problem::expected("a value", text))?;
     if blank(rest).is_empty() { Ok(value) } else { Err(Problem::expected("one value", text)) }
 }
 
 /// None at a closing bracket.
-fn next_value<'a>(rest: &mut &'a str, depth: usize) -> Result<Option<Value>, Problem<'a>> {
+fn next_value<'a>(
+    rest: &mut &'a str,
+    depth: usize,
+    collections: Collections,
+) -> Result<Option<Value>, Problem<'a>> {
     let (mut kind, mut text) = token(rest)?;
     while kind == Token::Discard {
         form(rest)?;
@@ -190,11 +194,11 @@ fn next_value<'a>(rest: &mut &'a str, depth: usize) -> Result<Option<Value>, Pro
     Ok(Some(match kind {
         Token::Close(_) | Token::Discard => return Ok(None),
         Token::Open(_) => {
-            let values = std::iter::from_fn(|| next_value(rest, depth + 1).transpose());
-            collection(text, values.collect::<Result<_, _>>()?)
+            let values = std::iter::from_fn(|| next_value(rest, depth + 1, collections).transpose());
+            collection(text, values.collect::<Result<_, _>>()?, collections)
         }
         Token::Tag => {
-            let value = next_value(rest, depth + 1)?
+            let value = next_value(rest, depth + 1, collections)?
                 .ok_or_else(|| Problem::expected("a value after the tag", text))?;
             Value::Text(format!("{text} {}", spelled(&value)))
         }
@@ -210,12 +214,20 @@ fn next_value<'a>(rest: &mut &'a str, depth: usize) -> Result<Option<Value>, Pro
     }))
 }
 
-fn collection(open: &str, values: Vec<Value>) -> Value {
+fn collection(open: &str, mut values: Vec<Value>, collections: Collections) -> Value {
     let size = match open {
         "{" => 2,
         "#{" => 1,
         _ => return Value::List(values),
     };
+    if collections == Collections::Lists {
+        if size == 2 {
+            values = values.chunks(size).map(|pair| Value::List(pair.to_vec())).collect();
+        }
+        // Equal maps and sets must be equal values, in whichever order they were printed.
+        values.sort_unstable();
+        return Value::List(values);
+    }
     let entry = |entry: &[Value]| entry.iter().map(spelled).collect::<Vec<_>>().join(" ");
     let mut entries: Vec<String> = values.chunks(size).map(entry).collect();
     entries.sort_unstable();

@@ -1,7 +1,7 @@
 //! Jepsen's events in JSON, as elle-cli reads them.
 
-use super::Problem;
 use super::event::{Event, Field, HARMLESS, resembles};
+use super::{Collections, Problem};
 use crate::Value;
 use crate::read::{Fields, reason};
 use serde_json::{Deserializer, Value as Json};
@@ -24,11 +24,18 @@ pub(super) fn event<'a>(rest: &mut &'a str) -> Result<Event<'a>, Problem<'a>> {
     Ok(event)
 }
 
-/// An object or a fraction becomes a text that is equal for equal values.
-pub(super) fn value(text: &str) -> Result<Value, Problem<'_>> {
-    fn convert(mut json: Json) -> Value {
+/// A fraction becomes a text that is equal for equal values. So does an object, unless it is to be a list.
+pub(super) fn value(text: &str, collections: Collections) -> Result<Value, Problem<'_>> {
+    fn convert(mut json: Json, collections: Collections) -> Value {
         match json {
-            Json::Array(values) => Value::List(values.into_iter().map(convert).collect()),
+            Json::Array(values) => {
+                values.into_iter().map(|it| convert(it, collections)).collect::<Vec<_>>().into()
+            }
+            Json::Object(mut fields) if collections == Collections::Lists => {
+                fields.sort_keys();
+                let pair = |(name, json)| Value::List(vec![Value::Text(name), convert(json, collections)]);
+                Value::List(fields.into_iter().map(pair).collect())
+            }
             Json::Object(_) => {
                 json.sort_all_objects();
                 json.to_string().into()
@@ -39,7 +46,14 @@ pub(super) fn value(text: &str) -> Result<Value, Problem<'_>> {
             Json::Null => Value::Nil,
         }
     }
-    serde_json::from_str(text).map(convert).map_err(|error| Problem { at: text, text: reason(&error) })
+    let json = serde_json::from_str(text).map_err(|error| Problem { at: text, text: reason(&error) })?;
+    Ok(convert(json, collections))
+}
+
+/// Whether the `value` of a line has an object, which misrule's own format refuses.
+pub(super) fn has_object(line: &str) -> bool {
+    let Ok(Fields(fields)) = serde_json::from_str(line.trim_start_matches('\u{feff}')) else { return false };
+    fields.iter().any(|(name, value)| name == "value" && value.get().contains('{'))
 }
 
 /// Whether a line that misrule's own format refuses comes from another tool. A misspelled field must stay an error: without

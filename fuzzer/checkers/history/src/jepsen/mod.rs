@@ -47,6 +47,13 @@ pub enum Format {
     Text,
 }
 
+/// What maps and sets become, for which [`Value`] has no kind.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Collections {
+    Texts,
+    Lists,
+}
+
 /// A history with the text that it was read from.
 #[derive(Debug)]
 pub struct Recorded<'a> {
@@ -69,6 +76,19 @@ impl<'a> Recorded<'a> {
     /// The first error, with its position. An unknown field is one if it looks like a misspelled `value` (in
     /// JSON also `key` or `error`), or if it is in the `ok` of a read that has no `value`.
     pub fn read(text: &'a str, given: Option<Format>) -> Result<Self, ReadError> {
+        Self::read_with(text, given, Collections::Texts)
+    }
+
+    /// Like [`read`](Self::read), for checkers that look into maps and sets, as [`workloads`](crate::workloads) do. A set
+    /// becomes a sorted list, and a map a sorted list of pairs. `read` makes each a text, which equals no list.
+    ///
+    /// # Errors
+    /// As for `read`.
+    pub fn read_collections(text: &'a str, given: Option<Format>) -> Result<Self, ReadError> {
+        Self::read_with(text, given, Collections::Lists)
+    }
+
+    fn read_with(text: &'a str, given: Option<Format>, collections: Collections) -> Result<Self, ReadError> {
         if text.len() > BYTES_MAX {
             let text = format!("expected at most {BYTES_MAX} bytes, found {}", text.len());
             return Err(ReadError { line: 1, column: 1, text });
@@ -76,15 +96,18 @@ impl<'a> Recorded<'a> {
         let mut format = given.unwrap_or_else(|| detect(text));
         let is_ambiguous = given.is_none() && format == Format::Misrule;
         if format == Format::Misrule {
+            let is_foreign = |line| {
+                json::is_foreign(line) || (collections == Collections::Lists && json::has_object(line))
+            };
             match read::of_any_size(text) {
                 Ok(history) => return Ok(Self { history, format, is_by_line: true, is_ambiguous, text }),
-                Err(error) if text.lines().nth(error.line - 1).is_some_and(json::is_foreign) => {
+                Err(error) if text.lines().nth(error.line - 1).is_some_and(is_foreign) => {
                     format = given.unwrap_or(Format::Json);
                 }
                 Err(error) => return Err(error),
             }
         }
-        let mut builder = Builder::new(text, format);
+        let mut builder = Builder::new(text, format, collections);
         each_event(text, format, &mut |event| builder.add(event)).map_err(|problem| {
             let (line, column) = position(text, problem.at);
             ReadError { line, column, text: problem.text }
@@ -123,7 +146,7 @@ impl<'a> Recorded<'a> {
 
 /// A value in JSON or EDN: `0`, `"a"`, `:a`, `nil`, `[1, 2]`. None if the text is neither.
 pub fn value(text: &str) -> Option<Value> {
-    json::value(text).or_else(|_| edn::value(text)).ok()
+    json::value(text, Collections::Texts).or_else(|_| edn::value(text, Collections::Texts)).ok()
 }
 
 /// What is wrong, at the start of a part of the text.

@@ -11,3 +11,4 @@ mod online_cost;
 mod operations;
 mod published;
 mod transactions;
+mod workloads;
