@@ -29,6 +29,7 @@ mod tla_check;
 #[cfg(feature = "tla")]
 mod tla_export;
 mod watching;
+mod workloads;
 
 use crate::session::{Screen, Session};
 use crate::toy::toy;

@@ -32,12 +32,16 @@ impl Reading<'_> {
         Err(input(self.file, self.recorded.position(operation.invoked, "value"), &text))
     }
 
-    /// The warnings. A failure becomes unknown if the file's own times deny it.
+    /// The warnings. A failure becomes unknown if the file's own times deny it. So does a pass without a committed
+    /// transaction, as in Elle.
     pub(super) fn review(&self, found: &mut Found) -> Result<Vec<String>, Error> {
         let history = &self.recorded.history;
         let mut warnings = Vec::new();
         let has_ok = history.operations().iter().any(|it| matches!(it.outcome, Outcome::Ok(_)));
-        if found.verdict == Verdict::Pass && !has_ok {
+        if found.verdict == Verdict::Pass && !has_ok && self.spec.has_anomalies() {
+            found.withdraw();
+            warnings.push("the verdict is unknown: no transaction is `ok`".to_owned());
+        } else if found.verdict == Verdict::Pass && !has_ok {
             warnings.push("no operation that was checked is `ok`, so the pass says little".to_owned());
         }
         if found.verdict != Verdict::Fail {

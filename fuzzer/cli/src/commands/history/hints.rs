@@ -3,6 +3,7 @@
 use super::spec::{Found, Spec};
 use super::{Arguments, Budget};
 use misrule_history::jepsen::{self, Format, Recorded};
+use misrule_history::workloads;
 use misrule_history::{History, Outcome, Value, Verdict};
 use misrule_host::files::quoted;
 
@@ -21,6 +22,9 @@ pub(super) fn find(
             "line {line}: {}; Elle accepts that, and --strict fails on it",
             anomaly.summary
         )];
+    }
+    if let Some(reads) = &found.reads {
+        return of_reads(reads, recorded);
     }
     if !spec.has_registers() || found.verdict == Verdict::Unknown {
         return Vec::new();
@@ -54,6 +58,19 @@ pub(super) fn find(
                 .to_owned(),
         );
     }
+    hints
+}
+
+/// What Jepsen accepts of a set, and why a verdict is unknown.
+fn of_reads(reads: &workloads::Checked, recorded: &Recorded<'_>) -> Vec<String> {
+    let mut hints = Vec::new();
+    for anomaly in &reads.excused {
+        let read = anomaly.operations.last().map(|at| &recorded.history.operations()[*at]);
+        let line = read.and_then(|it| it.returned).map_or(1, |event| recorded.position(event, "value").0);
+        hints.push(format!("line {line}: {anomaly}; Jepsen accepts that, and --strict fails on it"));
+    }
+    let unchecked = reads.unchecked.as_ref().filter(|_| reads.verdict == Verdict::Unknown);
+    hints.extend(unchecked.map(|why| format!("the verdict is unknown: {why}")));
     hints
 }
 

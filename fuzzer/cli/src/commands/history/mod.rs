@@ -23,18 +23,21 @@ use std::time::Duration;
 
 /// Checks that a history of client operations is linearizable, or that its transactions are isolated
 ///
-/// Exits with 0 if so, 1 if not, and 2 if steps or time ran out first. A failure names the operation that does not fit
-/// and the responses that would, or the cycle of transactions.
+/// Also checks the reads of Jepsen's bank, counter and sets. Exits with 0 on a pass, 1 on a failure, and 2 if steps or time
+/// ran out first, or there is nothing to check. A failure names the operation that does not fit and the responses
+/// that would, or the cycle of transactions.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  misrule history run.jsonl --spec cas-register\n  \
                   misrule history history.edn --spec cas-register --independent --initial 0\n  \
                   misrule history history.edn --spec list-append --consistency-models serializable\n  \
+                  misrule history history.edn --spec bank --total 100\n  \
                   misrule history run.jsonl --spec kv --sequential --steps 100M --time 5m --json")]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(super) struct Arguments {
     /// The history: JSON lines, or Jepsen's EDN, JSON or history.txt (see docs/histories.md)
     file: PathBuf,
-    /// The data type: register, cas-register, kv, queue, log, mutex, multi-register, list-append or rw-register
+    /// The data type: register, cas-register, kv, queue, log, mutex, multi-register, list-append, rw-register, bank, counter,
+    /// set or set-full
     #[arg(long, value_name = "NAME")]
     spec: String,
     /// The file's format [default: detected]
@@ -55,9 +58,18 @@ pub(super) struct Arguments {
     /// For list-append and rw-register: the models to check, with commas [default: strict-serializable]
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
     consistency_models: Vec<String>,
-    /// For rw-register: fail on a read of a value that nobody wrote, which Elle accepts
+    /// For rw-register, set and set-full: also fail on what Jepsen accepts, such as a value that nobody wrote
     #[arg(long)]
     strict: bool,
+    /// For bank: the sum of all balances [default: that of the first read]
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    total: Option<i64>,
+    /// For bank: the accounts that a read may have, with commas [default: any]
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    accounts: Vec<String>,
+    /// For bank: accept balances below 0
+    #[arg(long)]
+    negative_balances: bool,
     /// Stop after N search steps [default: 20M, plus 100 per operation]
     #[arg(long, value_name = "N", value_parser = numbers::some_count)]
     steps: Option<u64>,
@@ -68,7 +80,8 @@ pub(super) struct Arguments {
     ///
     /// `explanation` has the `misplaced` operation, the responses `allowed` there, and the `order` up to it.
     /// For transactions, each of the `anomalies` has the `edges` of its cycle, which name operations by
-    /// `invoked`. Only --strict fails on the `excused` ones.
+    /// `invoked`. Only --strict fails on the `excused` ones. For a bank, counter or set, each has a `count`, and
+    /// `unchecked` says why there was nothing to check.
     #[arg(long)]
     json: bool,
 }
@@ -93,7 +106,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let spec = Spec::new(arguments)?;
     let shown = arguments.file.display().to_string();
     let text = read_text_up_to(session, &arguments.file, jepsen::BYTES_MAX)?;
-    let mut recorded = parse(arguments, &shown, &text)?;
+    let mut recorded = parse(arguments, &spec, &shown, &text)?;
     let operations = recorded.history.operations().len() as u64;
     let budget = Budget {
         steps: arguments.steps.unwrap_or(20_000_000 + 100 * operations),
@@ -157,14 +170,15 @@ fn unfit(shown: &str, recorded: &Recorded<'_>, misfit: &Misfit) -> Error {
 }
 
 /// The history in a text, as the flags say to read it. A file without operations is an error: it would pass every check.
-fn parse<'a>(arguments: &Arguments, shown: &str, text: &'a str) -> Result<Recorded<'a>, Error> {
+fn parse<'a>(arguments: &Arguments, spec: &Spec, shown: &str, text: &'a str) -> Result<Recorded<'a>, Error> {
     let format = arguments.format.map(|name| match name {
         FormatName::Misrule => Format::Misrule,
         FormatName::Json => Format::Json,
         FormatName::Edn => Format::Edn,
         FormatName::Txt => Format::Text,
     });
-    let mut recorded = Recorded::read(text, format).map_err(|error| {
+    let read = if spec.is_workload() { Recorded::read_collections } else { Recorded::read };
+    let mut recorded = read(text, format).map_err(|error| {
         let is_json = |line: &&str| serde_json::from_str::<serde::de::IgnoredAny>(line).is_ok();
         let hint = text.lines().nth(error.line - 1).filter(|line| !is_json(line)).and_then(pasted);
         let is_unknown =

@@ -6,13 +6,16 @@ use crate::exit::Error;
 use crate::session::Session;
 use misrule_history::jepsen::Recorded;
 use misrule_history::transactions::Anomaly;
-use misrule_history::{Explanation, Operation, Value};
+use misrule_history::{Explanation, Operation, Value, workloads};
 use misrule_report::terminal;
 use serde_json::{Value as Json, json};
 use std::time::Duration;
 
 /// Only this many operations at the end of an explained order are shown.
 const SHOWN_MAX: usize = 20;
+
+/// Only this many characters of a wrong read are shown: a set may have millions of elements.
+const READ_CHARS_MAX: usize = 200;
 
 /// A check with its result.
 pub(super) struct Report<'a> {
@@ -46,6 +49,11 @@ impl Report<'_> {
             object["anomalies"] = anomalies.iter().map(|anomaly| self.anomaly(anomaly)).collect();
             object["excused"] = found.excused.iter().map(|anomaly| self.anomaly(anomaly)).collect();
         }
+        if let Some(reads) = &found.reads {
+            object["anomalies"] = reads.anomalies.iter().map(|anomaly| self.wrong_read(anomaly)).collect();
+            object["excused"] = reads.excused.iter().map(|anomaly| self.wrong_read(anomaly)).collect();
+            object["unchecked"] = json!(reads.unchecked);
+        }
         write_json(session, &object)
     }
 
@@ -69,6 +77,17 @@ impl Report<'_> {
         })
     }
 
+    /// With the fields of a transaction's anomaly, so that one reader of the JSON serves both.
+    fn wrong_read(&self, anomaly: &workloads::Anomaly) -> Json {
+        json!({
+            "name": anomaly.name,
+            "summary": anomaly.summary,
+            "operations": anomaly.operations.iter().map(|at| self.operation(*at)).collect::<Json>(),
+            "edges": [],
+            "count": anomaly.count,
+        })
+    }
+
     fn explanation(&self, explanation: &Explanation) -> Json {
         json!({
             "key": explanation.key.as_ref().map(Value::to_json),
@@ -88,6 +107,9 @@ impl Report<'_> {
             }
             writeln!(session.out)?;
         }
+        for anomaly in self.found.reads.iter().flat_map(|reads| &reads.anomalies) {
+            self.write_wrong_read(anomaly, session)?;
+        }
         writeln!(
             session.out,
             "file={} spec={} operations={} partitions={} steps={} verdict={}",
@@ -98,6 +120,19 @@ impl Report<'_> {
             self.found.steps,
             self.found.verdict.name()
         )?;
+        Ok(())
+    }
+
+    fn write_wrong_read(&self, anomaly: &workloads::Anomaly, session: &mut Session<'_>) -> Result<(), Error> {
+        writeln!(session.out, "{}", terminal::clean(&anomaly.to_string()))?;
+        for at in &anomaly.operations {
+            let line = self.numbered(*at);
+            match line.char_indices().nth(READ_CHARS_MAX) {
+                Some((end, _)) => writeln!(session.out, "  {}...", &line[..end])?,
+                None => writeln!(session.out, "  {line}")?,
+            }
+        }
+        writeln!(session.out)?;
         Ok(())
     }
 

@@ -4,23 +4,38 @@ use super::{Arguments, Budget};
 use crate::exit::Error;
 use misrule_history::specifications::{Cell, MultiRegister, Mutex, Named};
 use misrule_history::transactions::{self, Anomaly, Kind, Model};
+use misrule_history::workloads::{self, Bank, Workload};
 use misrule_history::{Explanation, History, Misfit, Order, Value, Verdict};
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 enum Type {
     Named(Named),
     Mutex,
     MultiRegister,
     Transactions(Kind),
+    Workload(Workload),
 }
 
-fn types() -> impl Iterator<Item = (&'static str, Type)> {
-    Named::ALL.into_iter().map(|named| (named.name(), Type::Named(named))).chain([
+fn types(arguments: &Arguments) -> Vec<(&'static str, Type)> {
+    let mut types = Vec::from(Named::ALL.map(|named| (named.name(), Type::Named(named))));
+    types.extend([
         ("mutex", Type::Mutex),
         ("multi-register", Type::MultiRegister),
         ("list-append", Type::Transactions(Kind::ListAppend)),
         ("rw-register", Type::Transactions(Kind::RwRegister)),
-    ])
+    ]);
+    let workloads = [Workload::Bank(bank(arguments)), Workload::Counter, Workload::Set, Workload::SetFull];
+    types.extend(workloads.map(|workload| (workload.name(), Type::Workload(workload))));
+    types
+}
+
+fn bank(arguments: &Arguments) -> Bank {
+    let mut bank = Bank::default();
+    bank.total = arguments.total;
+    bank.accounts =
+        arguments.accounts.iter().map(|name| name.trim().trim_start_matches(':').to_owned()).collect();
+    bank.allows_negative = arguments.negative_balances;
+    bank
 }
 
 #[derive(Clone)]
@@ -43,23 +58,30 @@ pub(super) struct Found {
     pub(super) anomalies: Option<Vec<Anomaly>>,
     /// An anomaly that counts only with `--strict`.
     pub(super) excused: Option<Anomaly>,
+    /// None unless the history is of a bank, a counter or a set.
+    pub(super) reads: Option<workloads::Checked>,
 }
 
 impl Found {
-    /// Takes a failure back.
+    /// Takes the verdict back.
     pub(super) fn withdraw(&mut self) {
         self.verdict = Verdict::Unknown;
         self.explanation = None;
         self.anomalies.iter_mut().for_each(Vec::clear);
+        if let Some(reads) = &mut self.reads {
+            reads.anomalies.clear();
+        }
     }
 }
 
 impl Spec {
     /// Refuses flags that mean nothing for the specification.
     pub(super) fn new(arguments: &Arguments) -> Result<Self, Error> {
-        let (name, kind) = types()
-            .find(|(name, _)| name.eq_ignore_ascii_case(&arguments.spec))
-            .ok_or_else(|| Error::unknown("specification", &arguments.spec, types().map(|(name, _)| name)))?;
+        let types = types(arguments);
+        let (name, kind) =
+            types.iter().find(|(name, _)| name.eq_ignore_ascii_case(&arguments.spec)).cloned().ok_or_else(
+                || Error::unknown("specification", &arguments.spec, types.iter().map(|(name, _)| *name)),
+            )?;
         let model = |name: &String| {
             Model::find(&name.trim().trim_start_matches(':').to_lowercase()).ok_or_else(|| {
                 Error::unknown("consistency model", name, Model::ALL.iter().map(|model| model.name()))
@@ -74,13 +96,21 @@ impl Spec {
             is_strict: arguments.strict,
         };
         let has_anomalies = spec.has_anomalies();
+        let is_bank = matches!(spec.kind, Type::Workload(Workload::Bank(_)));
+        let has_excuses = matches!(
+            spec.kind,
+            Type::Transactions(Kind::RwRegister) | Type::Workload(Workload::Set | Workload::SetFull)
+        );
         for (flag, is_given, applies) in [
             ("--initial", arguments.initial.is_some(), spec.has_registers()),
             ("--ignore-nil-reads", arguments.ignore_nil_reads, spec.has_registers()),
             ("--independent", arguments.independent, !has_anomalies),
-            ("--sequential", arguments.sequential, !has_anomalies),
+            ("--sequential", arguments.sequential, !has_anomalies && !spec.is_workload()),
             ("--consistency-models", !spec.models.is_empty(), has_anomalies),
-            ("--strict", arguments.strict, kind == Type::Transactions(Kind::RwRegister)),
+            ("--strict", arguments.strict, has_excuses),
+            ("--total", arguments.total.is_some(), is_bank),
+            ("--accounts", !arguments.accounts.is_empty(), is_bank),
+            ("--negative-balances", arguments.negative_balances, is_bank),
         ] {
             if is_given && !applies {
                 return Err(Error::Usage(format!("{flag} does not apply to --spec {name}")));
@@ -92,6 +122,11 @@ impl Spec {
     /// Whether it looks for cycles of transactions.
     pub(super) fn has_anomalies(&self) -> bool {
         matches!(self.kind, Type::Transactions(_))
+    }
+
+    /// Whether it checks the reads of a bank, a counter or a set.
+    pub(super) fn is_workload(&self) -> bool {
+        matches!(self.kind, Type::Workload(_))
     }
 
     /// Whether it searches for an order of reads and writes of registers.
@@ -121,6 +156,7 @@ impl Spec {
                 MultiRegister::starting_at(&self.initial).check_history(history, order, limits)
             }),
             Type::Transactions(kind) => return self.find_anomalies(kind, history, budget),
+            Type::Workload(ref workload) => return self.check_reads(workload, history, budget),
         }?;
         Ok(Found {
             verdict: checked.verdict,
@@ -129,6 +165,7 @@ impl Spec {
             explanation: checked.explanation,
             anomalies: None,
             excused: None,
+            reads: None,
         })
     }
 
@@ -139,6 +176,31 @@ impl Spec {
             anomalies.insert(0, anomaly);
             verdict = Verdict::Fail;
         }
-        Ok(Found { verdict, partitions: 1, steps, explanation: None, anomalies: Some(anomalies), excused })
+        Ok(Found {
+            verdict,
+            partitions: 1,
+            steps,
+            explanation: None,
+            anomalies: Some(anomalies),
+            excused,
+            reads: None,
+        })
+    }
+
+    fn check_reads(&self, workload: &Workload, history: &History, budget: &Budget) -> Result<Found, Misfit> {
+        let mut checked = budget.limit(|limits| workloads::check(history, workload, limits))?;
+        if self.is_strict && !checked.excused.is_empty() {
+            checked.anomalies.append(&mut checked.excused);
+            checked.verdict = Verdict::Fail;
+        }
+        Ok(Found {
+            verdict: checked.verdict,
+            partitions: checked.partitions,
+            steps: checked.steps,
+            explanation: None,
+            anomalies: None,
+            excused: None,
+            reads: Some(checked),
+        })
     }
 }
