@@ -18,6 +18,7 @@ mod lens;
 mod library;
 mod model;
 mod new;
+mod reads;
 mod recovery;
 mod regress;
 mod repair;

@@ -9,10 +9,12 @@
 
 mod linearizable;
 mod listener;
+mod reads;
 mod writes;
 
 pub use linearizable::{CONFIGURATIONS_MAX, Linearizable};
 pub use listener::Listener;
+pub use reads::Reads;
 pub use writes::{Repeats, Writes};
 
 use crate::clients::{Answer, Call, ClientEvent};
