@@ -169,6 +169,59 @@ class Database:
         return done
 
 
+class Bank:
+    """Eight accounts, which are never overdrawn."""
+
+    def __init__(self) -> None:
+        self.balances = [10] * 8
+
+    def draw(self, rng: random.Random, fresh: int) -> Call:
+        transfer = [rng.randrange(8), rng.randrange(8), rng.randint(1, 5)]
+        return Call("read") if rng.random() < 0.5 else Call("transfer", transfer)
+
+    def apply(self, call: Call) -> Any:
+        if call.f == "read":
+            return list(self.balances)
+        source, target, amount = call.value
+        if self.balances[source] < amount:
+            raise Refused
+        self.balances[source] -= amount
+        self.balances[target] += amount
+        return call.value
+
+
+class Counter:
+    """Only grows."""
+
+    def __init__(self) -> None:
+        self.count = 0
+
+    def draw(self, rng: random.Random, fresh: int) -> Call:
+        return Call("read") if rng.random() < 0.5 else Call("add", rng.randrange(5))
+
+    def apply(self, call: Call) -> Any:
+        if call.f == "read":
+            return self.count
+        self.count += call.value
+        return call.value
+
+
+class Set:
+    """Reads are rare, so that the file grows linearly."""
+
+    def __init__(self) -> None:
+        self.elements: list[int] = []
+
+    def draw(self, rng: random.Random, fresh: int) -> Call:
+        return Call("read") if fresh.bit_count() == 1 else Call("add", fresh)
+
+    def apply(self, call: Call) -> Any:
+        if call.f == "read":
+            return list(self.elements)
+        self.elements.append(call.value)
+        return call.value
+
+
 OBJECTS: dict[str, Callable[[], Object]] = {
     "register": Register,
     "cas-register": CasRegister,
@@ -179,6 +232,9 @@ OBJECTS: dict[str, Callable[[], Object]] = {
     "multi-register": lambda: Database("w", rotates=False),
     "list-append": lambda: Database("append", rotates=True),
     "rw-register": lambda: Database("w", rotates=True),
+    "bank": Bank,
+    "counter": Counter,
+    "set-full": Set,
 }
 
 
