@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A sound echo node with a goal for each value. It refuses every request if BROKEN is set."""
 
 import json
