@@ -25,6 +25,7 @@ use misrule_search::codec::{decode, encode};
 use misrule_search::{Campaign, Checkpoint, Done, Place, Tasks, Work};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -59,6 +60,8 @@ pub(crate) struct Store {
     troubles: Vec<Trouble>,
     /// Whether a value may have been missed.
     has_failed_to_read: bool,
+    /// `pull` has no limit, and takes the results of any.
+    is_pulling: bool,
 }
 
 fn results(generation: u32) -> String {
@@ -78,17 +81,17 @@ fn name(work: Work) -> (String, String) {
     }
 }
 
-/// The job that a name stands for, in a campaign with this limit.
-fn work(group: &str, name: &str, limit: Option<u64>) -> Option<Work> {
+/// The limit under which alone a result holds, if there is one.
+fn limit_in(name: &str) -> Option<u64> {
+    name.split_once(UNDER)?.1.parse().ok()
+}
+
+/// The job that a name stands for.
+fn work(group: &str, name: &str) -> Option<Work> {
     match group.strip_prefix("results-") {
         Some(generation) => {
             let generation = generation.parse().ok()?;
-            let shard = match name.split_once(UNDER) {
-                Some((shard, under)) if under.parse().ok() == limit => shard,
-                Some(_) => return None,
-                None => name,
-            };
-            let shard = shard.parse().ok()?;
+            let shard = name.split(UNDER).next()?.parse().ok()?;
             Some(Work::Task(Place { generation, shard }))
         }
         None => u64::from_str_radix(name, 16).ok().map(Work::Minimize),
@@ -114,6 +117,7 @@ impl Store {
             elsewhere: BTreeMap::new(),
             troubles: Vec::new(),
             has_failed_to_read: false,
+            is_pulling: purpose == Purpose::Pull,
         };
         if plan.workers == 0 {
             return Ok((store, Seeds::read(session, plan)?));
@@ -270,8 +274,14 @@ impl Store {
     }
 
     fn read_group(&mut self, tasks: &mut Tasks<'_>, group: &str) {
-        for name in self.names(group) {
-            let Some(work) = work(group, &name, tasks.limit()).filter(|work| !tasks.has(*work)) else {
+        let mut names = Vec::from_iter(self.names(group));
+        names.retain(|name| {
+            self.is_pulling || limit_in(name).is_none_or(|limit| tasks.limit() == Some(limit))
+        });
+        // Of two results of one task, the longer has all failures of the other.
+        names.sort_by_key(|name| Reverse(limit_in(name).unwrap_or(u64::MAX)));
+        for name in names {
+            let Some(work) = work(group, &name).filter(|work| !tasks.has(*work)) else {
                 continue;
             };
             if let Some(done) = self.load::<Done>(group, &name) {
