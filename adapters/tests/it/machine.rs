@@ -39,16 +39,19 @@ fn a_bad_temporary_directory_is_named() {
 #[ignore = "slow"]
 fn a_limit_on_descriptors_fails_no_sound_target() {
     let folder = Folder::new("descriptors");
+    // As a version manager's shim does, it waits for a child that must be watched too.
+    std::fs::write(folder.path().join("shim"), "sh -c 'sleep 0; :'; exec \"$@\"\n").unwrap();
     let mut codes = std::collections::BTreeSet::new();
-    for limit in (8..48).step_by(3) {
-        for workers in [0, 1] {
-            let output = run_after(&folder, &format!("ulimit -n {limit}"), &fuzz(workers));
-            let code = output.status.code();
-            assert!(matches!(code, Some(0 | 2 | 74)), "{limit} descriptors, {workers} workers: {output:?}");
-            codes.insert(code);
-        }
+    for limit in (8..32).chain([64]) {
+        let workers = limit % 2;
+        let line = fuzz(workers).replace("node=", "node=sh shim ");
+        let output = run_after(&folder, &format!("ulimit -n {limit}"), &line);
+        let code = output.status.code();
+        let is_named = code == Some(74) && text(&output.stderr).contains("Too many open files");
+        assert!(code == Some(0) || is_named, "{limit} descriptors, {workers} workers: {output:?}");
+        codes.insert(code);
     }
-    assert!(codes.contains(&Some(0)) && codes.contains(&Some(74)), "{codes:?}");
+    assert_eq!(codes, [Some(0), Some(74)].into());
 }
 
 #[test]

@@ -47,3 +47,8 @@ pub fn is_available() -> bool {
     };
     *IS_AVAILABLE.get_or_init(|| works().unwrap_or(false))
 }
+
+/// Whether the machine has run out of descriptors or memory.
+pub fn is_shortage(error: &std::io::Error) -> bool {
+    matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE | libc::ENOMEM))
+}

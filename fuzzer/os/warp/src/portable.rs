@@ -51,6 +51,10 @@ impl Traced {
         match *self {}
     }
 
+    pub fn shortage(&self) -> Option<io::Error> {
+        match *self {}
+    }
+
     pub fn has(&self, _thread: u32) -> bool {
         match *self {}
     }

@@ -2,11 +2,12 @@
 //! makes it wait.
 
 use super::{Fault, Process};
-use misrule_warp::Traced;
-use misrule_world::cancel;
+use misrule_warp::{Traced, is_shortage};
 use misrule_world::observe::is_followed;
+use misrule_world::{cancel, machine};
 use rustix::io::ioctl_fionread;
 use std::cell::Cell;
+use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -98,8 +99,11 @@ impl Process {
     /// As [`Threads::asleep`](super::Threads::asleep). A parent hears of a child's end only after the tracer, and sleeps until then.
     fn asleep(&mut self) -> Result<Option<u64>, Fault> {
         let ends = self.traced.as_ref().map(Traced::ends);
-        let asleep = self.threads.asleep().map_err(|_| Fault::Unwatched)?;
+        let asleep = self.threads.asleep().map_err(|error| unwatched(&error))?;
         let Some(traced) = &self.traced else { return Ok(asleep) };
+        if let Some(error) = traced.shortage() {
+            return Err(unwatched(&error));
+        }
         Ok(asleep.filter(|_| {
             !self.threads.ended().any(|process| traced.has(process)) && ends == Some(traced.ends())
         }))
@@ -154,4 +158,14 @@ impl Process {
         self.threads.awake().for_each(|thread| traced.park(thread));
         Ok(false)
     }
+}
+
+/// Gives up watching a node. If the machine has run short of something, the next execution would too, so the command ends.
+fn unwatched(error: &io::Error) -> Fault {
+    if is_shortage(error) {
+        machine::fails(format_args!(
+            "a node cannot be watched: {error}; each of its threads takes three descriptors"
+        ));
+    }
+    Fault::Unwatched
 }

@@ -148,12 +148,17 @@ impl Threads {
 
 impl Thread {
     fn open(process: u32, number: u32) -> io::Result<Self> {
+        // Any other error must not hide the children: a shell that waits for one would seem to hang.
+        let children = match open(process, number, "children") {
+            Err(error) if error.kind() == ErrorKind::NotFound => None,
+            file => Some((String::new(), file?)),
+        };
         Ok(Self {
             process,
             siblings: 0,
             stat: open(process, number, "stat")?,
             schedstat: open(process, number, "schedstat")?,
-            children: open(process, number, "children").ok().map(|file| (String::new(), file)),
+            children,
             syscall: OnceCell::new(),
             used: (0, 0),
             has_ended: false,

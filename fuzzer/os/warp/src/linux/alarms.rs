@@ -8,6 +8,7 @@ use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, Signal, kill_process, pi
 use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_settime};
 use std::collections::BTreeMap;
 use std::fs;
+use std::io;
 use std::time::Duration;
 
 /// No timer expires sooner, or time would hardly pass for a program that sets one again and again.
@@ -22,7 +23,12 @@ pub(super) struct Alarms(BTreeMap<Timer, (Duration, Duration)>);
 
 impl Alarms {
     /// Takes over the timer that a call sets, and returns the call that turns the kernel's timer off instead.
-    pub(super) fn set(&mut self, tid: Tid, registers: &Registers, clock: &Clock) -> Option<Registers> {
+    pub(super) fn set(
+        &mut self,
+        tid: Tid,
+        registers: &Registers,
+        clock: &Clock,
+    ) -> Option<io::Result<Registers>> {
         let Registers { rdi, rsi, rdx, .. } = *registers;
         // The period comes first.
         let both = |unit: Unit, address| Some((unit.read(tid, address + 16)?, unit.read(tid, address)?));
@@ -34,7 +40,10 @@ impl Alarms {
             libc::SYS_timerfd_settime => (Some(rdi as i32), both(Unit::Nanoseconds, rdx)?, (2, ZEROS)),
             _ => return None,
         };
-        let timer = (process_of(tid)?, file);
+        let timer = match process_of(tid) {
+            Ok(process) => (process, file),
+            Err(error) => return Some(Err(error)),
+        };
         if time.is_zero() {
             self.0.remove(&timer);
         } else {
@@ -45,7 +54,7 @@ impl Alarms {
         }
         let mut registers = *registers;
         *argument(&mut registers, at) = off;
-        Some(registers)
+        Some(Ok(registers))
     }
 
     pub(super) fn due(&self) -> Option<Duration> {
@@ -88,7 +97,8 @@ pub(super) fn ring((process, file): Timer) -> rustix::io::Result<()> {
     Ok(())
 }
 
-fn process_of(tid: Tid) -> Option<i32> {
-    let status = fs::read_to_string(format!("/proc/{}/status", tid.0)).ok()?;
-    status.lines().find_map(|line| line.strip_prefix("Tgid:"))?.trim().parse().ok()
+fn process_of(tid: Tid) -> io::Result<i32> {
+    let status = fs::read_to_string(format!("/proc/{}/status", tid.0))?;
+    let process = status.lines().find_map(|line| line.strip_prefix("Tgid:")?.trim().parse().ok());
+    process.ok_or_else(|| io::ErrorKind::InvalidData.into())
 }

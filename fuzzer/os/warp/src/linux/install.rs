@@ -103,19 +103,35 @@ fn redirect(tid: Tid) -> io::Result<()> {
     else {
         return Ok(());
     };
-    let patches = PATCHES.get_or_init(patches).as_ref().ok_or(io::ErrorKind::Unsupported)?;
+    let patches = if let Some(patches) = PATCHES.get() {
+        patches
+    } else {
+        let image = own_vdso()?;
+        PATCHES.get_or_init(|| patches(&image))
+    };
+    let patches = patches.as_ref().ok_or(io::ErrorKind::Unsupported)?;
     patches.iter().try_for_each(|(offset, code)| tid.write(start + offset, *code))
 }
 
-/// Offsets in the vDSO, which is the same in all processes, and what to write there.
-fn patches() -> Option<Vec<(u64, u64)>> {
-    let maps = fs::read_to_string("/proc/self/maps").ok()?;
-    let range = maps.lines().find(|line| line.ends_with("[vdso]"))?.split(' ').next()?.split_once('-')?;
-    let start = u64::from_str_radix(range.0, 16).ok()?;
-    let end = u64::from_str_radix(range.1, 16).ok()?;
-    let mut image = vec![0; usize::try_from(end - start).ok()?];
-    File::open("/proc/self/mem").ok()?.read_exact_at(&mut image, start).ok()?;
-    let elf = object::read::elf::ElfFile64::<object::Endianness>::parse(&*image).ok()?;
+/// The vDSO, which is the same in all processes.
+fn own_vdso() -> io::Result<Vec<u8>> {
+    let maps = fs::read_to_string("/proc/self/maps")?;
+    let (start, end) = vdso_in(&maps).ok_or(io::ErrorKind::Unsupported)?;
+    let mut image = vec![0; (end - start) as usize];
+    File::open("/proc/self/mem")?.read_exact_at(&mut image, start)?;
+    Ok(image)
+}
+
+/// Where the vDSO starts and ends.
+fn vdso_in(maps: &str) -> Option<(u64, u64)> {
+    let line = maps.lines().find(|line| line.ends_with("[vdso]"))?;
+    let (start, end) = line.split(' ').next()?.split_once('-')?;
+    Some((u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?))
+}
+
+/// Offsets in the vDSO, and what to write there.
+fn patches(image: &[u8]) -> Option<Vec<(u64, u64)>> {
+    let elf = object::read::elf::ElfFile64::<object::Endianness>::parse(image).ok()?;
     // mov eax, GET_TIME; jmp rax
     let [a, b, c, d, ..] = clock::GET_TIME.to_le_bytes();
     let functions = [

@@ -77,8 +77,10 @@ impl Traced {
         let now = state.clock.now();
         if let Some(timer) = state.alarms.take_expired(now) {
             drop(state);
-            if alarms::ring(timer).is_err() {
-                lock(&self.state).alarms.remove(timer);
+            if let Err(error) = alarms::ring(timer) {
+                let mut state = lock(&self.state);
+                state.alarms.remove(timer);
+                state.note(&error.into());
             }
             return true;
         }
@@ -137,6 +139,11 @@ impl Traced {
     /// Whether the program may wake in real time: it has connected a socket, or uses timers that are not simulated.
     pub fn needs_real_time(&self) -> bool {
         lock(&self.state).needs_real_time()
+    }
+
+    /// The [shortage](crate::is_shortage) that has cost the program its clock or a timer, if there was one.
+    pub fn shortage(&self) -> Option<io::Error> {
+        lock(&self.state).shortage.map(io::Error::from_raw_os_error)
     }
 
     /// Whether this thread is traced. One that has ended is, until the tracer has passed that on to its parent.

@@ -5,7 +5,7 @@ use super::calls::{Awaited, Unit, Wait, number, read_clock};
 use super::clock::{Clock, PAUSE};
 use super::install::install;
 use super::sys::{Registers, Stop, Tid, argument};
-use crate::POLL_INTERVAL;
+use crate::{POLL_INTERVAL, is_shortage};
 use libc::c_int;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -30,6 +30,8 @@ pub(super) struct State {
     /// Whether something else than its input and the simulated clock may wake the program.
     has_real_events: bool,
     has_filter: bool,
+    /// The number of the first error that was a shortage of the machine.
+    pub(super) shortage: Option<c_int>,
     /// How many threads have ended.
     pub(super) ends: u64,
     /// How the first process has ended.
@@ -81,6 +83,7 @@ impl State {
             real_timers: BTreeSet::new(),
             has_real_events: false,
             has_filter: false,
+            shortage: None,
             ends: 0,
             status: None,
             is_killed: false,
@@ -89,6 +92,13 @@ impl State {
 
     pub(super) fn needs_real_time(&self) -> bool {
         self.has_real_events || !self.real_timers.is_empty()
+    }
+
+    /// Remembers an error that the program is not to blame for.
+    pub(super) fn note(&mut self, error: &io::Error) {
+        if is_shortage(error) {
+            self.shortage = self.shortage.or(error.raw_os_error());
+        }
     }
 
     /// Handles a stop, and lets the thread go on. It fails only if the thread was killed meanwhile.
@@ -114,7 +124,10 @@ impl State {
                     Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
                         return self.handle(tid, Stop::Ended(libc::SIGKILL));
                     }
-                    Err(_) => self.has_real_events = true,
+                    Err(error) => {
+                        self.note(&error);
+                        self.has_real_events = true;
+                    }
                 }
                 tid.resume(0)
             }
@@ -149,9 +162,11 @@ impl State {
             _ => {}
         }
         match self.alarms.set(tid, &call, &self.clock) {
-            Some(off) => self.replace(tid, call, &off),
-            None => tid.resume(0),
+            Some(Ok(off)) => return self.replace(tid, call, &off),
+            Some(Err(error)) => self.note(&error),
+            None => {}
         }
+        tid.resume(0)
     }
 
     fn wait(&mut self, tid: Tid, call: Registers, wait: Wait, now: Duration) -> io::Result<()> {
