@@ -8,79 +8,50 @@ use std::fmt::Write;
 /// The commands for one task.
 pub(super) struct Group {
     pub(super) heading: &'static str,
-    /// The name of each, and its line in `-h`. If a group has no such lines, `-h` shows only its names.
-    commands: &'static [(&'static str, &'static str)],
+    commands: &'static [&'static str],
 }
 
-/// Every command, the common ones first. clap has no headings for commands, so this module lists them.
+/// Every command. clap has no headings for commands, so this module lists them.
 pub(super) const GROUPS: [Group; 7] = [
-    Group {
-        heading: "Start",
-        commands: &[
-            ("new", "Makes a project to start from"),
-            ("list", "Lists the targets, or what one of them offers"),
-            ("check", "Checks that a target is deterministic"),
-        ],
-    },
-    Group {
-        heading: "Run campaigns",
-        commands: &[
-            ("fuzz", "Searches schedules for one that breaks the target"),
-            ("maelstrom", "Does the same from Maelstrom's command line"),
-            ("status", "Shows how a campaign stands"),
-            ("plot", "Writes a campaign's HTML report"),
-            ("pull", "Saves the failures of a campaign on a Redis server"),
-        ],
-    },
+    Group { heading: "Start", commands: &["new", "list", "check"] },
+    Group { heading: "Run campaigns", commands: &["fuzz", "maelstrom", "status", "plot", "pull"] },
     Group {
         heading: "Study a failure",
-        commands: &[
-            ("replay", "Replays schedules"),
-            ("show", "Shows a schedule step by step, or why a step happened"),
-            ("compare", "Shows where two traces diverge"),
-            ("explore", "Steps through a target or a model in the browser"),
-            ("minimize", "Makes a failing schedule smaller"),
-            ("export", "Writes a trace for another tool"),
-        ],
+        commands: &["replay", "show", "compare", "explore", "minimize", "export"],
     },
-    Group {
-        heading: "Keep what you found",
-        commands: &[
-            ("keep", "Copies a failure into the corpus"),
-            ("regress", "Replays the corpus, and shows what has changed"),
-            ("corpus", "Measures and minimizes a coverage corpus"),
-            ("migrate", "Rewrites schedules of earlier releases"),
-        ],
-    },
+    Group { heading: "Keep what you found", commands: &["keep", "regress", "corpus", "migrate"] },
     Group {
         heading: "Check storage, models and histories",
-        commands: &[("crash-states", ""), ("audit", ""), ("model", ""), ("spec", ""), ("history", "")],
+        commands: &["crash-states", "audit", "model", "spec", "history"],
     },
-    Group { heading: "Compare searches", commands: &[("lens", ""), ("experiment", ""), ("report", "")] },
-    Group { heading: "Get help", commands: &[("generate", ""), ("help", "")] },
+    Group { heading: "Compare searches", commands: &["lens", "experiment", "report"] },
+    Group { heading: "Get help", commands: &["generate", "help"] },
+];
+
+/// The commands that `-h` describes. It only names the others.
+const COMMON: [(&str, &str); 8] = [
+    ("new", "Makes a project to start from"),
+    ("list", "Lists the targets, or what one of them offers"),
+    ("check", "Checks that a target is deterministic"),
+    ("fuzz", "Searches schedules for one that breaks the target"),
+    ("replay", "Replays schedules"),
+    ("show", "Shows a schedule step by step, or why a step happened"),
+    ("keep", "Copies a failure into the corpus"),
+    ("regress", "Replays the corpus, and shows what has changed"),
 ];
 
 /// The flags that `fuzz -h` shows, by their fields, each with a text that fits its line.
-const COMMON_OF_FUZZ: [(&str, &str); 19] = [
+const COMMON_OF_FUZZ: [(&str, &str); 10] = [
     ("target", "The target, or a campaign of misrule.toml"),
     ("contract", "Network and disk guarantees, e.g. `fifo,fsyncgate`"),
     ("faults", "Faults to inject, e.g. `heavy`"),
     ("set", "Setting of the target, e.g. `nodes=5`"),
-    ("executions", "Stop after N executions, e.g. 1e6 or 1M"),
-    ("steps", "Stop after N steps in total"),
+    ("steps", "Stop after N steps in total, e.g. 1e6 or 1M"),
     ("time", "Stop after TIME, e.g. 30s, 5m or 1h30m"),
     ("stop_after", "Stop after N new failures (0: never)"),
-    ("until", "Stop only for this property, fingerprint or goal"),
-    ("guidance", "Search strategy [default: mixed]"),
     ("seed", "Random seed [default: random, printed]"),
-    ("goal", "Concentrate on this goal"),
-    ("corpus", "Start from this coverage corpus, and add to it"),
-    ("spec", "Check executions against this TLA+ module"),
-    ("workers", "Worker processes [default: one for each core]"),
     ("out", "New directory for the results"),
     ("resume", "Resume the campaign in DIR"),
-    ("web", "Serve the campaign's page while it runs"),
-    ("json", "Print one JSON object"),
 ];
 
 /// Room for the longest name of a command, in `--help` and in `-h`.
@@ -89,7 +60,7 @@ const NAME_WIDTH: usize = 12;
 impl Group {
     /// Those of its commands that the program has.
     pub(super) fn commands<'a>(&self, program: &'a Command) -> impl Iterator<Item = &'a Command> {
-        self.commands.iter().filter_map(|(name, _)| program.find_subcommand(name))
+        self.commands.iter().filter_map(|name| program.find_subcommand(name))
     }
 }
 
@@ -105,18 +76,13 @@ pub(super) fn arranged(program: Command) -> Command {
 
 /// What `-h` says below the usage.
 fn common_commands() -> String {
-    let mut text = String::new();
+    let mut text = "Common commands:\n".to_owned();
+    for (name, line) in COMMON {
+        let _ = writeln!(text, "  {name:<NAME_WIDTH$}  {line}");
+    }
+    text.push('\n');
     for Group { heading, commands } in &GROUPS {
-        if commands.iter().all(|(_, line)| line.is_empty()) {
-            let names: Vec<&str> = commands.iter().map(|(name, _)| *name).collect();
-            let _ = writeln!(text, "{heading}: {}", names.join(", "));
-            continue;
-        }
-        let _ = writeln!(text, "{heading}:");
-        for (name, line) in *commands {
-            let _ = writeln!(text, "  {name:<NAME_WIDTH$}  {line}");
-        }
-        text.push('\n');
+        let _ = writeln!(text, "{heading}: {}", commands.join(", "));
     }
     text + "\n`--help` describes all commands and exit codes; `COMMAND -h` shows its flags."
 }
@@ -128,7 +94,7 @@ fn all_commands(program: &Command) -> String {
     let mut text = String::new();
     for Group { heading, commands } in &GROUPS {
         let _ = writeln!(text, "{heading}:");
-        for (name, _) in *commands {
+        for name in *commands {
             let command = program.find_subcommand(name).unwrap_or(&help);
             let about = command.get_about().unwrap_or_default();
             let _ = write!(text, "  {name:<NAME_WIDTH$}  {about}");
@@ -174,9 +140,7 @@ fn with_short_help(fuzz: Command) -> Command {
         .arg(help.help("Print help (see a summary with '-h')").help_heading(OUTPUT))
         .arg(version.help("Print version").help_heading(OUTPUT))
         .mut_args(shortened)
-        .after_help(
-            "Example: misrule fuzz omnipaxos --time 10m\n\n`--help` has all flags, and more examples.",
-        )
+        .after_help("`--help` has examples and all flags, such as --workers, --corpus and --spec.")
 }
 
 /// The flag with its short text if it is a common one, and else hidden from `-h`.

@@ -5,7 +5,8 @@ use crate::commands::Cli;
 use crate::commands::flags::HEADINGS;
 use clap::{Arg, Command, CommandFactory};
 
-const LINES_MAX: usize = 40;
+/// A terminal of 80 by 24, less the line of the next prompt.
+const LINES_MAX: usize = 23;
 const COLUMNS_MAX: usize = 80;
 
 fn help(line: &str) -> String {
@@ -85,7 +86,8 @@ fn every_flag_of_fuzz_stands_under_one_heading() {
         assert!(matches!(found[..], [one] if HEADINGS.contains(&one)), "give {flag} a help_heading\n{long}");
     }
     let short = help("fuzz -h");
-    assert_eq!(short.lines().filter_map(heading).collect::<Vec<_>>(), HEADINGS, "{short}");
+    let headings: Vec<&str> = short.lines().filter_map(heading).collect();
+    assert_eq!(headings, ["Target", "Budget", "Search", "Output"], "{short}");
 }
 
 #[test]
