@@ -84,7 +84,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     Ok(crate::exit::OK)
 }
 
-/// The property gives way, so that the ID always fits.
+/// `PROPERTY-ID`. A long property is cut, so that the ID always fits.
 fn default_name(property: &str, id: &str) -> String {
     let room = SAFE_MAX - id.len() - 1;
     safe(&format!("{:.room$}-{id}", safe(property)))

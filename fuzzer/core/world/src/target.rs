@@ -90,6 +90,9 @@ pub struct Target {
     /// misrule's other crates; it may change in any release.
     #[doc(hidden)]
     pub must_talk: bool,
+    /// Whether it was built without an invariant or a checker. For misrule's other crates, like `must_talk`.
+    #[doc(hidden)]
+    pub has_no_checker: bool,
     system: SystemType,
     model: Option<Attached>,
     observed: Observed,
@@ -162,6 +165,7 @@ impl Target {
             modelled: |_| true,
             processes: false,
             must_talk: false,
+            has_no_checker: false,
             system,
             model: None,
             observed: Observed::default(),

@@ -130,8 +130,14 @@ pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
 
 /// Whether [`silence`] leaves the campaign without a verdict. Other targets may be silent on purpose, such as
 /// services that only use their files.
-pub(crate) fn must_talk(summary: &Summary, plan: &Plan<'_>) -> bool {
-    is_stuck(summary) || plan.target.must_talk || plan.options.strict
+pub(crate) fn is_silence_inconclusive(summary: &Summary, target: &Target) -> bool {
+    is_stuck(summary) || target.must_talk
+}
+
+/// A target that has no property passes whatever its nodes do, short of a panic.
+pub(crate) fn unchecked(target: &Target) -> Option<String> {
+    let is_unchecked = target.has_no_checker && !target.has_model() && !target.has_observer();
+    is_unchecked.then(|| "the target has no invariant and no checker, so only a panic can fail it".to_owned())
 }
 
 /// Lenses that have no room for new states: they guide nothing any more.

@@ -5,7 +5,7 @@ use crate::run::Finished;
 use crate::verdict::Verdict;
 use misrule_files::folder::{MINIMIZED, safe, write};
 use misrule_host::exit::Error;
-use misrule_report::terminal::{clean, grouped};
+use misrule_report::terminal::{clean, counted};
 use std::fmt::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -246,9 +246,9 @@ impl fmt::Display for CampaignResult {
         if self.executions == 0 {
             return Ok(());
         }
-        let executions = grouped(self.executions);
-        let steps = grouped(self.steps);
-        writeln!(f, "campaign   seed {}, {executions} executions, {steps} steps", self.seed)
+        let executions = counted(self.executions, "execution");
+        let steps = counted(self.steps, "step");
+        writeln!(f, "campaign   seed {}, {executions}, {steps}", self.seed)
     }
 }
 

@@ -295,13 +295,13 @@ fn conclude<'a>(
     let silence = problems::silence(summary, &plan).filter(|_| has_searched);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
     // Other targets have always passed with the shortest `--time`, so for them it is a warning.
-    let is_in_doubt = (idle.is_some() && (plan.target.processes || plan.options.strict))
-        || (silence.is_some() && problems::must_talk(summary, &plan))
+    let is_in_doubt = (idle.is_some() && plan.target.processes)
+        || (silence.is_some() && problems::is_silence_inconclusive(summary, plan.target))
         || (has_searched && problems::nothing_succeeded(summary, &all_traffic))
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
-        || (plan.options.strict && !problems.is_empty())
+        || (plan.options.strict && (!problems.is_empty() || idle.is_some() || silence.is_some()))
         || !doubts.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {
@@ -311,6 +311,7 @@ fn conclude<'a>(
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
+    problems.extend(problems::unchecked(&plan.attached).filter(|_| has_searched));
     problems.extend(idle.into_iter().chain(silence).chain(doubts).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {

@@ -229,6 +229,12 @@ pub fn table(rows: &[Vec<String>], words: usize) -> String {
     out
 }
 
+/// A [`grouped`] number of things: `1 step`, `1,000 steps`.
+pub fn counted(number: u64, thing: &str) -> String {
+    let ending = if number == 1 { "" } else { "s" };
+    format!("{} {thing}{ending}", grouped(number))
+}
+
 /// A number with commas between groups of three digits.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();

@@ -234,6 +234,14 @@ fn other_targets_that_never_send_get_a_warning() {
 }
 
 #[test]
+fn a_pass_says_if_only_a_panic_could_have_failed_it() {
+    let warns =
+        |target| Campaign::new(target).seed(1).executions(1).run().to_string().contains("only a panic");
+    assert!(warns(counters().target()));
+    assert!(!warns(counters().invariant("always", |_| true).target()));
+}
+
+#[test]
 fn a_campaign_without_a_possible_step_ends_and_does_not_pass() {
     #[derive(Clone, Debug)]
     struct Idle;

@@ -10,7 +10,7 @@ use misrule_campaign::{Finished, Plan};
 use misrule_files::failures::Saved;
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
-use misrule_report::terminal::{clean, grouped};
+use misrule_report::terminal::{clean, counted, grouped};
 use misrule_search::{Sample, SeedCounts, Summary};
 use misrule_world::{Requests, Traffic};
 use serde_json::{Map, Value, json};
@@ -278,7 +278,7 @@ impl Done<'_> {
         let _ = match (self.0.goal(), &self.0.witness) {
             (Some((goal, 0)), _) => writeln!(out, "goal       {goal} was not reached"),
             (Some((goal, _)), Some(Witness { path, steps, minimal, .. })) => {
-                let steps = if *steps == 1 { "1 step".to_owned() } else { format!("{steps} steps") };
+                let steps = counted(*steps as u64, "step");
                 let steps = if *minimal { steps } else { format!("{steps}, not fully minimized") };
                 writeln!(out, "goal       {goal} is reached in {steps}: {program} replay {}", quoted(path))
             }

@@ -84,8 +84,8 @@ fn record(
         let schedule =
             Schedule { choices: Vec::new(), tail: Some(Tail { seed, steps: arguments.steps, faults }) };
         let recording = probe.record(arguments.seed, &schedule);
-        if let Some(text) = recording.violation.as_ref().and_then(misrule_world::observe::error_of) {
-            return Err(Error::Input(text.to_owned()));
+        if let Some(violation) = &recording.violation {
+            misrule_files::spec::evaluated(None, violation)?;
         }
         let violated =
             recording.violation.map(|violation| format!("the target violates {}", violation.property));

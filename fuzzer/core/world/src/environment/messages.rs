@@ -2,6 +2,7 @@
 
 use super::{Contents, Environment};
 use crate::choice::{ChoiceKind, MessageId};
+use crate::context::Context;
 use crate::contract::LinkOrder;
 use crate::report::{Effect, Report, Violation};
 use misrule_models::NodeId;
@@ -81,8 +82,7 @@ impl Environment {
         let name = self.vocabulary.kind_name(message.kind).unwrap_or("message");
         let sender = self.vocabulary.numbering().name(message.from);
         let content = contents.show(message.number);
-        // The largest number stands for an address that fits no number.
-        let address = if message.to == NodeId::MAX {
+        let address = if message.to == Context::<()>::NOBODY {
             String::new()
         } else {
             format!(" (number {}, of 0 to {})", message.to, self.vocabulary.nodes - 1)

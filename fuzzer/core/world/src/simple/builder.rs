@@ -9,7 +9,7 @@ use crate::tally::Tally;
 use crate::target::{Control, Target, target_with};
 use crate::world::CloneNode;
 use misrule_models::Fields;
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
@@ -154,6 +154,7 @@ impl<S: System, C: Checker<S> + Clone + Send + Sync> TargetBuilder<S, C> {
         };
         let mut target = target_with(name, make, clone_node).properties(&properties).controls(controls);
         target.must_talk = true;
+        target.has_no_checker = properties.is_empty() && TypeId::of::<C>() == TypeId::of::<()>();
         target
     }
 }

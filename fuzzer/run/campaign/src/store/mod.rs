@@ -81,7 +81,7 @@ fn name(work: Work) -> (String, String) {
     }
 }
 
-/// The limit under which alone a result holds, if there is one.
+/// The budget that cut a result short, from its name. Such a result is valid only under that budget.
 fn limit_in(name: &str) -> Option<u64> {
     name.split_once(UNDER)?.1.parse().ok()
 }

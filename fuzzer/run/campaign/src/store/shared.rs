@@ -122,7 +122,7 @@ impl Store {
         });
     }
 
-    /// Tells the server that this supervisor takes part.
+    /// Notes that this supervisor takes part.
     pub(super) fn join(&mut self) {
         let name = self.name.clone();
         // The run directory remembers it too, so that a resumed campaign can upload in its name.
@@ -132,8 +132,8 @@ impl Store {
         self.on_server(|server| server.put(JOINED, &name, &[]));
     }
 
-    /// This supervisor, and those that were killed in its run directory. All their results are uploaded with its own, but
-    /// for a failure that one had found and that has not come up again.
+    /// The supervisors whose results are all uploaded once this one's are: itself, and those that were killed in its run
+    /// directory. The killed ones do not count while a failure that they found is still unsaved.
     fn leaving(&mut self, saver: &Saver<'_>) -> BTreeSet<String> {
         let is_pending = |name: &String| Name::parse(name).is_some_and(|name| name.is_pending());
         let has_pending = saver.folder.failures().iter().any(is_pending);
@@ -144,8 +144,9 @@ impl Store {
 
     /// Tells the server how this supervisor stands, and how long the campaign has run.
     fn announce(&mut self, status: &Status) {
-        self.join();
         let name = self.name.clone();
+        // The server may have been down at the start.
+        self.on_server(|server| server.put(JOINED, &name, &[]));
         let note = serde_json::json!(status).to_string();
         self.on_server(|server| server.claim(&name, &note));
         let own = Duration::try_from_secs_f64(status.seconds).unwrap_or_default();
