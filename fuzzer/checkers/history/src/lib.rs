@@ -33,7 +33,8 @@ mod online;
 mod plan;
 mod read;
 mod search;
-mod sort;
+#[doc(hidden)]
+pub mod sort;
 mod specification;
 pub mod specifications;
 pub mod survival;

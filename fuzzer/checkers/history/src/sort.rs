@@ -1,10 +1,10 @@
 //! One sort for all types of items.
 //!
-//! The standard library compiles a whole sort for each type of item and each closure. This crate sorts in
-//! twenty places, and every user compiles it. So those places share the sort of `[(u64, u64)]`.
+//! The standard library compiles a whole sort for each type of item and each closure. This crate and the
+//! engine sort in many places, and every user compiles both. So those places share the sort of `[(u64, u64)]`.
 
 /// Sorts by a number, smallest first. Items with equal numbers keep their order.
-pub(crate) fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> u64) {
+pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> u64) {
     let mut keys = Vec::with_capacity(items.len());
     for item in &*items {
         keys.push((number(item), keys.len() as u64));

@@ -59,9 +59,9 @@ impl Resolver<'_> {
 
     /// Acts on `name = value` and `name <- other` for all that is a definition. `names` are those of the root module.
     pub(super) fn replace_definitions(&mut self) -> Fallible<()> {
-        let mut constants: Vec<_> = self.config.constants.iter().collect();
-        constants.sort_by_key(|constant| matches!(constant.meaning, Meaning::Operator(_)));
-        for constant @ Constant { name, module, meaning } in constants {
+        let is_operator = |constant: &&Constant| matches!(constant.meaning, Meaning::Operator(_));
+        let (operators, values): (Vec<_>, Vec<_>) = self.config.constants.iter().partition(is_operator);
+        for constant @ Constant { name, module, meaning } in values.into_iter().chain(operators) {
             let entries: Vec<_> = match module {
                 None => self.names.get(&name.text).into_iter().collect(),
                 Some(module) => {

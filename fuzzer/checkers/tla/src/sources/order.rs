@@ -21,8 +21,8 @@ impl Sources {
         let mut order = Vec::new();
         needed_first(trees, 0, &mut vec![false; trees.len()], &mut order);
         // The words of our own modules are not TLC's, so they come last.
-        order.sort_by_key(|&file| self.files[file].built_in);
-        words.extend(order.into_iter().flat_map(|file| &trees[file].words).map(String::as_str));
+        let (ours, others): (Vec<_>, Vec<_>) = order.into_iter().partition(|&file| self.files[file].built_in);
+        words.extend(others.into_iter().chain(ours).flat_map(|file| &trees[file].words).map(String::as_str));
         distinct(words.into_iter())
     }
 }

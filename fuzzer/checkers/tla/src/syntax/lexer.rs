@@ -14,11 +14,10 @@ static SYMBOLS: LazyLock<Vec<Vec<(&str, Tok)>>> = LazyLock::new(|| {
     let mut table = vec![Vec::new(); 256];
     for (kind, spellings) in MARKS.iter().copied().chain(operators) {
         for spelling in spellings.split_whitespace() {
-            table[usize::from(spelling.as_bytes()[0])].push((spelling, kind));
+            let row: &mut Vec<(&str, _)> = &mut table[usize::from(spelling.as_bytes()[0])];
+            let at = row.partition_point(|(known, _)| known.len() >= spelling.len());
+            row.insert(at, (spelling, kind));
         }
-    }
-    for row in &mut table {
-        row.sort_by_key(|(spelling, _)| std::cmp::Reverse(spelling.len()));
     }
     table
 });

@@ -14,6 +14,7 @@ pub use steps::causes;
 
 use crate::replay::Replay;
 use crate::source::Source;
+use misrule_history::sort::sort_by_number;
 use misrule_world::{NodeId, Run};
 
 /// A field of a node's view.
@@ -57,7 +58,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let is_panic = Source::of(violation) == Some(Source::Panic) || violation.property == NODE_RUNS;
     let requests = if is_panic { requests::before_last(trace) } else { Vec::new() };
     steps.extend(&requests);
-    steps.sort_unstable();
+    sort_by_number(&mut steps, |step| *step as u64);
     steps.dedup();
     debug_assert!(steps.contains(&last), "the violating step is always shown");
     let fields = fields.into_iter().chain(fields::roles(trace)).collect();

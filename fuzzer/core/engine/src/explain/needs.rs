@@ -5,6 +5,7 @@ use crate::execute::{Misfit, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::Replay;
 use crate::watch::{FULL, watches};
+use misrule_history::sort::sort_by_number;
 use misrule_world::{Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +27,7 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     // Reordering is no choice of its own, so only a replay in order can show that the failure needs it.
     if run.enabled().contract.order == LinkOrder::Reorder {
         let mut links: Vec<Link> = replay.choices.iter().filter_map(Choice::message).map(link).collect();
-        links.sort_unstable();
+        sort_by_number(&mut links, |(from, to)| u64::from(*from) << 8 | u64::from(*to));
         links.dedup();
         let watch = showing(run, seed, replay);
         links.retain(|link| !fails_in_order(run, seed, watch, replay, *link));

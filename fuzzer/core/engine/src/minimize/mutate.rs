@@ -4,6 +4,7 @@ use super::candidate::Repair;
 use super::item::{Item, faults};
 use super::nodes::renumbered;
 use crate::draw::Drawer;
+use misrule_history::sort::sort_by_number;
 use misrule_world::{
     Argument, Choice, ChoiceKind, Enabled, FaultProfile, Keep, Keyed, KeyedValues, NodeId, Rng,
 };
@@ -99,7 +100,7 @@ impl Mutant {
         for (at, _) in &mut mutant.gaps {
             *at = end.min(*at);
         }
-        mutant.gaps.sort_unstable();
+        sort_by_number(&mut mutant.gaps, |(at, steps)| (*at as u64) << 32 | *steps as u64);
         mutant.items.extend(recovery);
         mutant
     }

@@ -1,8 +1,8 @@
 //! Gives the nodes of a schedule other numbers.
 
 use super::item::Item;
+use misrule_history::sort::sort_by_number;
 use misrule_world::{Argument, Choice, Core, Enabled, NodeId};
-use std::cmp::Reverse;
 
 /// For each node its new number; none if its choices are dropped.
 pub(super) type Numbers = [Option<NodeId>];
@@ -11,10 +11,10 @@ pub(super) type Numbers = [Option<NodeId>];
 pub(super) fn busiest(items: &[Item], nodes: NodeId, count: NodeId) -> Vec<Option<NodeId>> {
     let calls = |node: NodeId| items.iter().filter(|item| item.choice.caller() == Some(node)).count();
     let mut kept: Vec<NodeId> = (0..nodes).collect();
-    kept.sort_by_key(|node| Reverse(calls(*node)));
     // The sort is stable, so a tie goes to the lower number.
+    sort_by_number(&mut kept, |node| (items.len() - calls(*node)) as u64);
     kept.truncate(count.into());
-    kept.sort_unstable();
+    sort_by_number(&mut kept, |node| u64::from(*node));
     (0..nodes).map(|node| kept.binary_search(&node).ok().map(|at| at as NodeId)).collect()
 }
 

@@ -1,6 +1,7 @@
 //! Reorders steps that do not depend on each other, so that each exchange of messages stands in one block.
 
 use super::item::Item;
+use misrule_history::sort::sort_by_number;
 use misrule_world::{ChoiceKind, Enabled, On, Rng};
 
 /// Steps that share a *lane* keep their order. Each node has a lane, all clients share this one, and all
@@ -25,7 +26,8 @@ pub(super) fn regrouped(items: &[Item], enabled: &Enabled, rng: &mut Rng) -> Vec
     }
     // The failing step stays last, whatever it depends on.
     let mut open: Vec<usize> = last.into_iter().flatten().chain(items.len().checked_sub(1)).collect();
-    open.sort_unstable_by(|one, other| other.cmp(one));
+    sort_by_number(&mut open, |at| *at as u64);
+    open.reverse();
     let mut is_placed = vec![false; items.len()];
     let mut placed = Vec::with_capacity(items.len());
     // A depth-first search places each step right after the steps that it needs.

@@ -17,6 +17,7 @@ use crate::classify::{Class, classify};
 use crate::replay::{Replay, Step, replay};
 use crate::target::settings_with;
 use crate::watch::PLAIN;
+use misrule_history::sort::sort_by_number;
 use misrule_world::{
     Choice, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, TOKIO_RULES, Tail, Target,
     Vocabulary, whole_core,
@@ -229,7 +230,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if let Some(Integer { min, default, value }) = self.integer(setting) {
             let mut lower: Vec<u64> = between(min, value).collect();
             lower.extend((default < value).then_some(default));
-            lower.sort_unstable();
+            sort_by_number(&mut lower, |value| *value);
             lower.dedup();
             return lower.iter().map(u64::to_string).collect();
         }

@@ -2,6 +2,7 @@
 //! it fails and is worth minimizing.
 
 use super::input::{Candidate, Sampler};
+use super::metadata::impl_metadata;
 use super::observer::{RunObserver, observed};
 use crate::archive::Exemplar;
 use crate::recipe::Recipe;
@@ -9,10 +10,9 @@ use libafl::corpus::Testcase;
 use libafl::executors::ExitKind;
 use libafl::feedbacks::{Feedback, StateInitializer};
 use libafl::{Error, HasMetadata};
+use libafl_bolts::Named;
 use libafl_bolts::tuples::{Handle, MatchName};
-use libafl_bolts::{Named, impl_serdeany};
 use misrule_engine::Fingerprint;
-use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -20,9 +20,9 @@ use std::collections::BTreeMap;
 const ENDING: u32 = 12;
 
 /// Metadata of a kept schedule: the cells that it is an exemplar of.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Exemplifies(pub(super) Vec<(u32, Exemplar)>);
-impl_serdeany!(Exemplifies);
+impl_metadata!(Exemplifies);
 
 /// Keeps the executions that reach a new cell, or a known one more cheaply or from another root.
 #[derive(Debug)]
@@ -76,9 +76,9 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
 }
 
 /// How often each failure was seen in the campaign, as far as this task knows.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Seen(pub(super) BTreeMap<Fingerprint, u64>);
-impl_serdeany!(Seen);
+impl_metadata!(Seen);
 
 impl Seen {
     /// Counts a failure, and returns whether it is worth minimizing.

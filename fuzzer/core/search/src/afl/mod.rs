@@ -7,6 +7,7 @@ mod context;
 mod executor;
 mod feedback;
 mod input;
+mod metadata;
 mod mutators;
 mod observer;
 mod scheduler;

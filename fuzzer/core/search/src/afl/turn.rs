@@ -1,9 +1,8 @@
 //! A turn: the branches that the search runs from one exemplar before it picks another cell.
 
+use super::metadata::impl_metadata;
 use crate::archive::Exemplar;
-use libafl_bolts::impl_serdeany;
 use misrule_world::FacetId;
-use serde::{Deserialize, Serialize};
 
 /// Branches in a turn. They start from one point, so they share its snapshot.
 pub(super) const BRANCHES: u32 = 6;
@@ -11,7 +10,7 @@ pub(super) const BRANCHES: u32 = 6;
 const COST_MAX: u32 = 4_000;
 
 /// The cell whose turn it is. The scheduler puts it into LibAFL's state, and mutators read it there.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Turn {
     pub(super) cell: u32,
     pub(super) facet: FacetId,
@@ -21,7 +20,7 @@ pub(super) struct Turn {
     branches: u32,
     cost: u32,
 }
-impl_serdeany!(Turn);
+impl_metadata!(Turn);
 
 impl Turn {
     pub(super) fn new(cell: u32, facet: FacetId, exemplar: Exemplar, seed: u64) -> Self {

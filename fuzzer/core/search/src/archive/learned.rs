@@ -1,8 +1,9 @@
 //! The difference between two archives: a task returns it, and the campaign merges it.
 
 use super::{Archive, Cell};
+use crate::codec::{impl_packed, packed};
 use crate::recipe::Recipe;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::sync::Arc;
 
 /// What executions have added to an archive, or all that an archive holds.
@@ -16,9 +17,18 @@ pub(crate) struct Learned {
     beyond: Vec<u64>,
 }
 
-impl From<Archive> for Learned {
-    fn from(archive: Archive) -> Self {
-        archive.learned_since(&Archive::new(archive.lenses()))
+impl_packed!(Learned);
+
+// As bytes, since an archive is also metadata of LibAFL, which would compile its own code for each nested type.
+impl Serialize for Archive {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        packed::serialize(&self.learned_since(&Self::new(self.lenses())), to)
+    }
+}
+
+impl<'de> Deserialize<'de> for Archive {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        packed::deserialize::<Learned, D>(from).map(Self::from)
     }
 }
 

@@ -10,7 +10,6 @@ pub(crate) use learned::Learned;
 use crate::recipe::{Point, Recipe};
 use misrule_world::{FacetId, Key, mix};
 use rustc_hash::{FxHashMap, FxHashSet};
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -38,8 +37,7 @@ pub enum Met {
 }
 
 /// The cells of all lenses. While a task runs it lives in LibAFL's state.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(from = "Learned", into = "Learned")]
+#[derive(Clone, Debug, Default)]
 pub struct Archive {
     /// The position of each key in `cells`.
     index: FxHashMap<Key, u32>,

@@ -1,4 +1,5 @@
-use super::{Archive, EXEMPLARS, Exemplar, Learned, Met};
+use super::{Archive, EXEMPLARS, Exemplar, Met};
+use crate::codec::{decode, encode};
 use crate::recipe::{Origin, Point, Recipe};
 use crate::step::Event;
 use misrule_world::{Choice, Key};
@@ -86,6 +87,6 @@ fn a_result_brings_the_ancestors_that_the_receiver_has_dropped() {
     assert_eq!(merged.learn(&second.learned_since(&start)), 1);
     assert!(merged.recipe(1).is_some() && merged.recipe(2).is_some());
     assert_eq!(merged.cells()[0].runs(), 11);
-    let sent = Archive::from(Learned::from(merged.clone()));
+    let sent = decode::<Archive>(&encode(&merged)).unwrap();
     assert_eq!((sent.digest(), kept(&sent)), (merged.digest(), kept(&merged)));
 }
