@@ -25,6 +25,22 @@
 //! in contradiction with what it had synced refuses to go on, and is a failure, unless the contract has media faults
 //! or lies. A node cannot stop its own process in this world, so that it stays up and does nothing.
 //!
+//! # Which disk exposes which bug
+//!
+//! A test checks this against every crash state of two short workloads, with 64-byte blocks.
+//!
+//! | bug | `immediate` | `explicit-sync` | `ordered` | `torn-prefix` | `reorder-writes` | `posix-min` | `no-powersafe-overwrite` | `fsync-keeps` | `fsyncgate` | `lying-disk` |
+//! | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
+//! | none | - | - | - | - | - | - | - | - | - | lost |
+//! | ack-before-sync | - | lost | lost | lost | lost | lost | lost | lost | lost | lost |
+//! | no-dir-sync | - | lost | lost | lost | lost | lost | lost | lost | lost | lost |
+//! | rename-before-data | - | lost | lost | lost | lost | lost | lost | lost | lost | lost |
+//! | vote-not-durable | - | lost | lost | lost | lost | lost | lost | lost | lost | lost |
+//! | torn-tail | - | - | - | lost | - | lost | lost | lost | lost | lost |
+//! | prefix-order | - | - | - | - | lost | lost | lost | lost | lost | lost |
+//! | atomic-multi-block | - | - | - | - | - | lost | lost | lost | lost | lost |
+//! | sync-error-ignored | - | - | - | - | - | - | - | lost | lost | lost |
+//!
 //! # What is left out
 //!
 //! There is no model, so nothing is compared with one. Left out of the protocol: changes of membership, leases,

@@ -44,11 +44,15 @@ fn a_limit_on_descriptors_fails_no_sound_target() {
     let mut codes = std::collections::BTreeSet::new();
     for limit in (8..32).chain([64]) {
         let workers = limit % 2;
-        let line = fuzz(workers).replace("node=", "node=sh shim ");
+        let time = if limit % 3 == 0 { "real" } else { "simulated" };
+        let line = fuzz(workers).replace("node=", "node=sh shim ") + " --set time=" + time;
         let output = run_after(&folder, &format!("ulimit -n {limit}"), &line);
         let code = output.status.code();
         let is_named = code == Some(74) && text(&output.stderr).contains("Too many open files");
-        assert!(code == Some(0) || is_named, "{limit} descriptors, {workers} workers: {output:?}");
+        assert!(
+            code == Some(0) || is_named,
+            "{limit} descriptors, {workers} workers, {time} time: {output:?}"
+        );
         codes.insert(code);
     }
     assert_eq!(codes, [Some(0), Some(74)].into());

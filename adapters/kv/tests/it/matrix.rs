@@ -5,7 +5,6 @@ use crate::common::{Exhaustive, small_blocks};
 use misrule_kv::Bug;
 use misrule_world::DiskPreset;
 use std::fmt::Write as _;
-use std::path::Path;
 
 /// The bugs of the storage engine, and that there is none.
 const BUGS: [&str; 9] = [
@@ -63,7 +62,6 @@ fn bugs_show_where_the_contract_permits_it() {
         }
     }
     assert!(wrong.is_empty(), "{matrix}\n{wrong:#?}");
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/targets.md");
-    let page = std::fs::read_to_string(page).expect("the page about the target");
-    assert!(page.contains(&matrix), "docs/targets.md has another matrix than\n{matrix}");
+    let page = include_str!("../../src/lib.rs").replace("//! ", "");
+    assert!(page.contains(&matrix), "src/lib.rs has another matrix than\n{matrix}");
 }

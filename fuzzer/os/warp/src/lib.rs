@@ -35,7 +35,10 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
 }
 
 /// Whether this system lets a program run on a simulated clock. It tries that once.
-pub fn is_available() -> bool {
+///
+/// # Errors
+/// A [shortage](is_shortage) kept it from trying.
+pub fn is_available() -> io::Result<bool> {
     static IS_AVAILABLE: OnceLock<bool> = OnceLock::new();
     let works = || -> io::Result<bool> {
         let clock = Clock::new()?;
@@ -43,12 +46,19 @@ pub fn is_available() -> bool {
         command.args(["-c", ":"]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         let mut traced = Traced::attach(&mut command.spawn()?, &clock)?;
         traced.join();
+        traced.shortage().map_or(Ok(()), Err)?;
         Ok(traced.status().is_some_and(|status| status.success()) && !traced.needs_real_time())
     };
-    *IS_AVAILABLE.get_or_init(|| works().unwrap_or(false))
+    if let Some(known) = IS_AVAILABLE.get() {
+        return Ok(*known);
+    }
+    match works() {
+        Err(error) if is_shortage(&error) => Err(error),
+        works => Ok(*IS_AVAILABLE.get_or_init(|| works.unwrap_or(false))),
+    }
 }
 
-/// Whether the machine has run out of descriptors or memory.
-pub fn is_shortage(error: &std::io::Error) -> bool {
-    matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE | libc::ENOMEM))
+/// Whether the machine has run out of descriptors, memory or processes.
+pub fn is_shortage(error: &io::Error) -> bool {
+    matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE | libc::ENOMEM | libc::EAGAIN))
 }

@@ -19,7 +19,7 @@ fn sleeps(process: &str) -> bool {
 
 #[test]
 fn every_wait_ends_at_its_simulated_deadline() {
-    assert!(misrule_warp::is_available());
+    assert!(misrule_warp::is_available().unwrap());
     let program = format!("{}/waits", env!("CARGO_TARGET_TMPDIR"));
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/waits.c");
     assert!(Command::new("gcc").args([source, "-pthread", "-o", &program]).status().unwrap().success());

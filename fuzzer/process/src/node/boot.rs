@@ -29,7 +29,8 @@ impl Nodes {
         }
         if cx.me() == 0 && !cx.restarts() {
             let is_wanted = self.settings.word("time") == "simulated";
-            let clock = self.starter.begin(is_wanted && misrule_warp::is_available());
+            let is_simulated = if is_wanted { misrule_warp::is_available() } else { Ok(false) };
+            let clock = is_simulated.and_then(|is_simulated| self.starter.begin(is_simulated));
             let clock =
                 clock.unwrap_or_else(|error| machine::fails(format_args!("no clock for the nodes: {error}")));
             let mut play = self.play.borrow_mut();

@@ -111,12 +111,14 @@ impl Threads {
         self.all.values().map(|thread| thread.process).filter(|process| *process != self.root)
     }
 
-    /// Finds the threads anew. It fails if there are too many to keep their files open.
+    /// Finds the threads anew. It fails if there are too many to keep their files open. It then knows none, so that the
+    /// next look lists them again.
     fn list(&mut self) -> io::Result<()> {
         let is_gone = |error: &io::Error| {
             error.kind() == ErrorKind::NotFound || error.raw_os_error() == Some(libc::ESRCH)
         };
         let mut known = std::mem::take(&mut self.all);
+        let mut all = BTreeMap::new();
         let mut processes = vec![self.root];
         while let Some(process) = processes.pop() {
             let entries = match fs::read_dir(format!("/proc/{process}/task")) {
@@ -138,9 +140,10 @@ impl Threads {
                     processes
                         .extend(children.split_whitespace().filter_map(|child| child.parse::<u32>().ok()));
                 }
-                self.all.insert(*number, thread);
+                all.insert(*number, thread);
             }
         }
+        self.all = all;
         self.busy = self.root;
         Ok(())
     }

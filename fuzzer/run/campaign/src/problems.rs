@@ -134,10 +134,13 @@ pub(crate) fn is_silence_inconclusive(summary: &Summary, target: &Target) -> boo
     is_stuck(summary) || target.must_talk
 }
 
-/// A target that has no property passes whatever its nodes do, short of a panic.
+/// A target that has no property passes almost whatever its nodes do. It may check with `assert!` and `always!`, so this
+/// does not fail `--strict`.
 pub(crate) fn unchecked(target: &Target) -> Option<String> {
     let is_unchecked = target.has_no_checker && !target.has_model() && !target.has_observer();
-    is_unchecked.then(|| "the target has no invariant and no checker, so only a panic can fail it".to_owned())
+    is_unchecked.then(|| {
+        "the target has no invariant and no checker, so it checks little but panics and `always!`".to_owned()
+    })
 }
 
 /// Lenses that have no room for new states: they guide nothing any more.

@@ -234,9 +234,9 @@ fn other_targets_that_never_send_get_a_warning() {
 }
 
 #[test]
-fn a_pass_says_if_only_a_panic_could_have_failed_it() {
+fn a_pass_says_if_the_target_has_no_property() {
     let warns =
-        |target| Campaign::new(target).seed(1).executions(1).run().to_string().contains("only a panic");
+        |target| Campaign::new(target).seed(1).executions(1).run().to_string().contains("no invariant");
     assert!(warns(counters().target()));
     assert!(!warns(counters().invariant("always", |_| true).target()));
 }
