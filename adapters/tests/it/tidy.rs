@@ -241,7 +241,7 @@ fn crates_depend_only_on_those_below_them_in_the_architecture() {
     let only = BTreeMap::from([
         ("world", "goals history interpose models"),
         ("checks", "history models world"),
-        ("engine", "interpose models world"),
+        ("engine", "history interpose models world"),
         ("search", "edges engine models world"),
         ("kernel", "interpose world"),
         ("models", ""),
