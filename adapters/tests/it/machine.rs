@@ -59,6 +59,15 @@ fn a_limit_on_descriptors_fails_no_sound_target() {
 }
 
 #[test]
+fn a_start_script_that_waits_for_an_orphan_does_not_hang() {
+    let folder = Folder::new("orphan");
+    let script = "( (i=0; while [ $i -lt 20000 ]; do i=$((i + 1)); done) & ) | cat; exec \"$@\"";
+    std::fs::write(folder.path().join("shim"), script).unwrap();
+    let output = run_after(&folder, ":", &fuzz(0).replace("node=", "node=sh shim "));
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+}
+
+#[test]
 fn a_campaign_in_which_every_request_is_refused_is_inconclusive() {
     let folder = Folder::new("refusals");
     let output = run_after(&folder, "export BROKEN=1", &fuzz(0).replace("--steps-max 20", "--steps-max 200"));

@@ -59,6 +59,10 @@ impl Traced {
         match *self {}
     }
 
+    pub fn threads(&self) -> Vec<u32> {
+        match *self {}
+    }
+
     pub fn ends(&self) -> u64 {
         match *self {}
     }

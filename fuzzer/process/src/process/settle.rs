@@ -104,6 +104,10 @@ impl Process {
         if let Some(error) = traced.shortage() {
             return Err(unwatched(&error));
         }
+        // A shell may wait for the output of a process whose parent has ended. Only the tracer knows that one.
+        if asleep.is_some() && traced.threads().into_iter().any(|thread| self.threads.adopt(thread)) {
+            return Ok(None);
+        }
         Ok(asleep.filter(|_| {
             !self.threads.ended().any(|process| traced.has(process)) && ends == Some(traced.ends())
         }))

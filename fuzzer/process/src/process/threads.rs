@@ -1,8 +1,8 @@
 //! Whether all threads of a process sleep, as Linux tells in `/proc`.
 
 use crate::platform::has_timeout;
-use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::cell::{Cell, OnceCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt;
@@ -11,6 +11,8 @@ use std::time::Duration;
 /// The threads of a process and of the processes that it has started.
 pub(super) struct Threads {
     root: u32,
+    /// Processes whose parent has ended, so that no thread lists them.
+    orphans: BTreeSet<u32>,
     all: BTreeMap<u32, Thread>,
     /// The thread that was last seen awake. It is looked at first.
     busy: u32,
@@ -27,6 +29,8 @@ struct Thread {
     children: Option<(String, File)>,
     /// The system call in which it sleeps; not everybody may read that.
     syscall: OnceCell<Option<File>>,
+    /// Whether it has children, or its process had some.
+    is_parent: Cell<bool>,
     /// What it had used when it was last seen asleep.
     used: Usage,
     has_ended: bool,
@@ -46,7 +50,7 @@ enum Seen {
 
 impl Threads {
     pub(super) fn of(process: u32) -> Self {
-        Self { root: process, all: BTreeMap::new(), busy: process }
+        Self { root: process, orphans: BTreeSet::new(), all: BTreeMap::new(), busy: process }
     }
 
     /// Whether all threads slept at one moment during this call. The result is how often they have run until then: it is the
@@ -62,8 +66,12 @@ impl Threads {
                 thread.used = thread.usage(&mut text).unwrap_or(thread.used);
             }
             for (number, thread) in &mut self.all {
-                seen = thread.look(&mut text);
-                thread.has_ended = matches!(seen, Seen::Ended);
+                seen = thread.look(*number, &mut text);
+                let had_ended = std::mem::replace(&mut thread.has_ended, matches!(seen, Seen::Ended));
+                if thread.has_ended && !had_ended {
+                    // Its end may have woken one that was looked at before.
+                    seen = Seen::Awake;
+                }
                 if matches!(seen, Seen::Awake | Seen::Changed) {
                     self.busy = *number;
                     break;
@@ -76,6 +84,16 @@ impl Threads {
             // Once the process is gone, nothing of it runs.
             Seen::Changed => self.list().map(|()| self.all.is_empty().then_some(0)),
         }
+    }
+
+    /// Watches a thread of the node from now on, with its process. Returns whether it was unknown.
+    pub(super) fn adopt(&mut self, thread: u32) -> bool {
+        let is_new = !self.all.contains_key(&thread) && self.orphans.insert(thread);
+        if is_new {
+            // The next look lists all threads again.
+            self.all.clear();
+        }
+        is_new
     }
 
     /// The processes all of whose threads had ended at the last look.
@@ -100,10 +118,7 @@ impl Threads {
     /// Whether some thread sleeps until a time that it has set itself, or has just woken; also where Linux does not tell.
     pub(super) fn has_timer(&self) -> bool {
         let mut text = [0; 256];
-        self.all.iter().any(|(number, thread)| {
-            let file = thread.syscall.get_or_init(|| open(thread.process, *number, "syscall").ok());
-            file.as_ref().and_then(|file| read(file, &mut text)).is_none_or(has_timeout)
-        })
+        self.all.iter().any(|(number, thread)| thread.call(*number, &mut text).is_none_or(has_timeout))
     }
 
     /// The processes that the first one has started, and those that they have.
@@ -119,8 +134,11 @@ impl Threads {
         };
         let mut known = std::mem::take(&mut self.all);
         let mut all = BTreeMap::new();
-        let mut processes = vec![self.root];
+        let mut processes: Vec<u32> = self.orphans.iter().copied().chain([self.root]).collect();
         while let Some(process) = processes.pop() {
+            if all.contains_key(&process) {
+                continue;
+            }
             let entries = match fs::read_dir(format!("/proc/{process}/task")) {
                 Err(error) if is_gone(&error) => continue,
                 entries => entries?,
@@ -163,17 +181,21 @@ impl Thread {
             schedstat: open(process, number, "schedstat")?,
             children,
             syscall: OnceCell::new(),
+            is_parent: Cell::new(false),
             used: (0, 0),
             has_ended: false,
         })
     }
 
     fn state(&self, buffer: &mut [u8]) -> Seen {
-        // `17 (name) S …`: the state is the third field, the number of threads the twentieth.
+        // `17 (name) S …`: the state is the third field, the page faults of the children that it has waited for the
+        // eleventh, and the number of threads the twentieth.
         let Some(stat) = read(&self.stat, buffer) else { return Seen::Changed };
         let mut fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
         let state = fields.next();
-        let threads = fields.nth(16).and_then(|field| field.parse().ok());
+        let has_waited = fields.nth(7) != Some("0");
+        let threads = fields.nth(8).and_then(|field| field.parse().ok());
+        self.is_parent.set(has_waited || self.children.as_ref().is_some_and(|(known, _)| !known.is_empty()));
         match state {
             Some("Z" | "X") => Seen::Ended,
             _ if threads != Some(self.siblings) => Seen::Changed,
@@ -183,8 +205,12 @@ impl Thread {
     }
 
     /// Whether it sleeps, and has not run since [`used`](Self::used) was read.
-    fn look(&self, buffer: &mut [u8]) -> Seen {
+    fn look(&self, number: u32, buffer: &mut [u8]) -> Seen {
         match self.state(buffer) {
+            // Linux shows a thread as asleep while `wait` cleans up an ended child. Its system call tells the truth.
+            Seen::Asleep if self.is_parent.get() && self.call(number, buffer).is_some_and(is_running) => {
+                Seen::Awake
+            }
             Seen::Asleep
                 if self.children.as_ref().is_some_and(|(known, file)| read(file, buffer) != Some(known)) =>
             {
@@ -195,11 +221,20 @@ impl Thread {
         }
     }
 
+    /// The system call in which it sleeps.
+    fn call<'a>(&self, number: u32, buffer: &'a mut [u8]) -> Option<&'a str> {
+        read(self.syscall.get_or_init(|| open(self.process, number, "syscall").ok()).as_ref()?, buffer)
+    }
+
     fn usage(&self, buffer: &mut [u8]) -> Option<Usage> {
         // Between the two stand the nanoseconds that it has waited for a processor.
         let mut fields = read(&self.schedstat, buffer)?.split_whitespace();
         Some((fields.next()?.parse().ok()?, fields.nth(1)?.parse().ok()?))
     }
+}
+
+fn is_running(call: &str) -> bool {
+    call.starts_with("running")
 }
 
 fn open(process: u32, thread: u32, name: &str) -> io::Result<File> {
@@ -244,5 +279,16 @@ mod tests {
         while settled() == before {}
         drop(child.stdin.take());
         assert_eq!(child.wait().unwrap().code(), Some(3));
+    }
+
+    #[test]
+    fn a_shell_that_starts_one_child_after_another_never_sleeps() {
+        let script = "while :; do output=$(exec true); done";
+        let mut child = Command::new("sh").args(["-c", script]).spawn().unwrap();
+        let mut threads = Threads::of(child.id());
+        let sleeps = (0..20_000).filter(|_| threads.asleep().unwrap().is_some()).count();
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert_eq!(sleeps, 0);
     }
 }

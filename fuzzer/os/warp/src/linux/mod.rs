@@ -151,6 +151,11 @@ impl Traced {
         lock(&self.state).threads.contains_key(&Tid(thread.cast_signed()))
     }
 
+    /// The threads of all its processes.
+    pub fn threads(&self) -> Vec<u32> {
+        lock(&self.state).threads.keys().map(|tid| tid.0.cast_unsigned()).collect()
+    }
+
     /// How many threads have ended.
     pub fn ends(&self) -> u64 {
         lock(&self.state).ends
