@@ -7,7 +7,7 @@ use misrule_models::{Key, stable_hash};
 use misrule_world::histories::Linearizable;
 use misrule_world::observe::error_of;
 use misrule_world::{
-    Checker, Choice, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally, Violation,
+    Checker, Choice, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally, Traffic, Violation,
 };
 use std::cell::Cell;
 use std::rc::Rc;
@@ -20,6 +20,7 @@ pub(crate) struct Watcher {
     lens: Option<u8>,
     /// Tells the nodes that a recovery goes on.
     recovers: Rc<Cell<Option<u32>>>,
+    has_written: Rc<Cell<bool>>,
 }
 
 impl Watcher {
@@ -38,6 +39,7 @@ impl Watcher {
             },
             lens,
             recovers: Rc::clone(&cluster.recovers),
+            has_written: Rc::clone(&cluster.has_written),
         }
     }
 
@@ -109,7 +111,12 @@ impl Checker<Cluster> for Watcher {
     }
 
     fn tally(&self) -> Tally {
-        Tally { undecided: self.clients.iter().map(Linearizable::undecided).collect(), ..Tally::default() }
+        let undecided = self.clients.iter().map(Linearizable::undecided).collect();
+        let mut tally = Tally { undecided, ..Tally::default() };
+        if self.has_written.get() {
+            Traffic::note_file_write(&mut tally);
+        }
+        tally
     }
 }
 

@@ -50,7 +50,7 @@ pub(crate) fn runtime(host: &Host, seed: u32) -> std::io::Result<Runtime> {
     }
     #[cfg(tokio_unstable)]
     builder.rng_seed(tokio::runtime::RngSeed::from_bytes(b"misrule"));
-    let is_v2 = host.machine.with(|state| state.rules()) == Rules::V2;
+    let is_v2 = host.machine.with(|state| state.rules()) >= Rules::V2;
     if is_v2 && runtime::is_controlled() {
         // So `polls` runs between any two tasks.
         builder.event_interval(1);

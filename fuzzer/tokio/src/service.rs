@@ -177,7 +177,7 @@ impl Service {
             Ok((cluster, watcher))
         })
         .contract("tcp")
-        .setting(Setting::integer(TOKIO_RULES, 1, 2, 2, "1 replays the schedules of earlier releases"))
+        .setting(Setting::integer(TOKIO_RULES, 1, 3, 3, "1 and 2 replay the schedules of earlier releases"))
         .lenses(if is_guided { &[REPORTED] } else { &[] })
         .properties(&[("service-runs", "The service does not end with an error unless its disk fails.")])
         .controls(&[Control::Disk, Control::Draws]);

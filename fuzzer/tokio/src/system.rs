@@ -49,6 +49,8 @@ pub(crate) struct Cluster {
     has_clock: bool,
     /// The nodes that take part in a recovery, while one goes on.
     pub(crate) recovers: Rc<Cell<Option<u32>>>,
+    /// Whether a node has written to a file, in any execution.
+    pub(crate) has_written: Rc<Cell<bool>>,
     running: RefCell<Vec<Weak<Host>>>,
     labels: RefCell<Labels>,
     /// The time at the start of an execution.
@@ -100,10 +102,15 @@ impl Cluster {
             clients,
             settings: Arc::new(setup.settings.clone()),
             shared,
-            rules: if setup.settings.integer(TOKIO_RULES) == 1 { Rules::V1 } else { Rules::V2 },
+            rules: match setup.settings.integer(TOKIO_RULES) {
+                1 => Rules::V1,
+                2 => Rules::V2,
+                _ => Rules::V3,
+            },
             labels: RefCell::default(),
             has_clock: setup.contract.clock.within.is_some(),
             recovers: Rc::default(),
+            has_written: Rc::default(),
             running: RefCell::new((0..nodes).map(|_| Weak::new()).collect()),
             first,
             latest: Cell::default(),
@@ -144,7 +151,7 @@ impl Cluster {
         }
         let waits =
             if waits.is_empty() { "clients, timers or its own tasks".to_owned() } else { waits.join(", ") };
-        match host.process().client_error.as_ref().filter(|_| self.rules == Rules::V2) {
+        match host.process().client_error.as_ref().filter(|_| self.rules >= Rules::V2) {
             Some(error) => format!("{waits}; its last client got: {error}"),
             None => waits,
         }
@@ -162,6 +169,11 @@ impl Cluster {
             // The service has ended. Its machine still refuses connections.
             None => act(host),
         });
+        // Stores to mapped files are in the page cache before anything leaves the node.
+        let _ = host.machine.with(State::write_back);
+        if let Some(trouble) = host.machine.with(State::take_trouble) {
+            misrule_world::machine::fails(trouble);
+        }
         let caught = caught_panic();
         let panic = host.machine.with(State::take_panic).or(caught);
         let has_returned = host.process().ended.is_some();
@@ -180,12 +192,25 @@ impl Cluster {
                 if is_enabled { cx.enable_local(step) } else { cx.disable_local(step) }
             }
             self.latest.set(self.latest.get().max(state.now()));
+            self.has_written.set(self.has_written.get() || state.has_written());
         });
+        self.answer_probes(&server.host, cx);
+    }
+
+    /// A node that has given up a connection tells nobody. Its peer finds out only if it probes the
+    /// connection, and the answer to that waits on the link until the partition ends.
+    fn answer_probes(&self, host: &Host, cx: &mut Context<Packet>) {
+        for (node, reset) in host.machine.with(State::take_given_up) {
+            let probes = |peer: Arc<Host>| peer.machine.with(|state| state.would_get(&reset));
+            if self.host(node).is_some_and(probes) {
+                cx.send(node, reset);
+            }
+        }
     }
 
     /// Names the request or reply in a packet, while a trace is recorded.
     fn labelled(&self, mut packet: Packet) -> Packet {
-        if log::wanted() && self.rules == Rules::V2 {
+        if log::wanted() && self.rules >= Rules::V2 {
             match &packet.body {
                 Body::Connect => self.labels.borrow_mut().forget(packet.from, packet.to),
                 Body::Data(bytes) => {
@@ -247,7 +272,7 @@ impl System for Cluster {
         let host = Host::new(setup, clock::polls);
         self.running.borrow_mut()[usize::from(number)] = Arc::downgrade(&host);
         // Tokio reads the clock when it makes a runtime.
-        if self.rules == Rules::V2 {
+        if self.rules >= Rules::V2 {
             misrule_world::set_time(now);
         }
         let runtime = host.enter(|| clock::runtime(&host, seed));
@@ -277,8 +302,10 @@ impl System for Cluster {
             }
             Input::Timer(_) => {
                 cx.set_timer(CLOCK);
-                if self.rules == Rules::V2 {
-                    server.host.machine.with(|state| state.lose_touch(|node| self.is_gone(node)));
+                if self.rules >= Rules::V2 {
+                    let is_cut_off = |node| self.rules >= Rules::V3 && cx.is_cut_off(node);
+                    let is_silent = |node| self.is_gone(node) || is_cut_off(node);
+                    server.host.machine.with(|state| state.lose_touch(is_silent));
                 }
                 let run = if self.recovers.get().is_some() {
                     // Timers of a recovery take more rounds the oftener they fire, and a round must not get

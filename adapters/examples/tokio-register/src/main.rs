@@ -19,6 +19,8 @@ pub(crate) fn tokio_register() -> Target {
         })
         .may_stay_down(1)
         .target()
+        // Connections, and a disk that tears and reorders unsynced writes.
+        .contract("tcp,posix-min")
         .version("0.1.0")
         .description("registers that a majority of three nodes keeps")
 }

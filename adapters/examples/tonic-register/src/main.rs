@@ -17,7 +17,8 @@ pub(crate) fn tonic_register() -> misrule::Target {
         let reply = per_node(connect).get(GetRequest { key }).await.map_err(Error::other)?;
         Ok(reply.into_inner().value.map_or(Answer::Nothing, Answer::Number))
     };
-    Service::new("tonic-register", 3, start).clients(3, &["get", "put"], ask).may_stay_down(1).target()
+    let service = Service::new("tonic-register", 3, start).clients(3, &["get", "put"], ask);
+    service.may_stay_down(1).target().contract("tcp,posix-min")
 }
 
 fn main() -> std::process::ExitCode {

@@ -44,6 +44,8 @@ pub(crate) struct Turn {
     pub(crate) has_crash_point: bool,
     /// Whether the node has run before in this execution.
     pub(crate) restarts: bool,
+    /// Bit set of the nodes to or from which a link is cut. Kept only at timers, for systems with long calls.
+    pub(crate) cut_off: u64,
 }
 
 impl<M> Context<M> {
@@ -63,6 +65,13 @@ impl<M> Context<M> {
     /// The number of nodes.
     pub fn nodes(&self) -> NodeId {
         self.turn.nodes
+    }
+
+    /// When a timer fires: whether a link to or from that node is cut. A simulated kernel needs this to time
+    /// connections out. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn is_cut_off(&self, node: NodeId) -> bool {
+        self.turn.cut_off >> node & 1 == 1
     }
 
     /// The node's disk.
@@ -151,6 +160,7 @@ impl Turn {
             draws: Draws::new(vocabulary),
             has_crash_point: false,
             restarts: false,
+            cut_off: 0,
         }
     }
 

@@ -5,6 +5,7 @@ use crate::names::kept;
 use crate::tally::Tally;
 
 const MARK: &str = "@traffic";
+const WRITES_FILES: &str = "writes-files@traffic";
 
 /// Requests and messages of all executions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,6 +47,18 @@ impl Traffic {
         counts.extend(self.stable_after.iter().map(|(millis, values)| (format!("stable {millis}"), *values)));
         let transitions = counts.into_iter().map(|(name, count)| (kept(&(name + MARK)), count)).collect();
         tally.add(&Tally { transitions, ..Tally::default() });
+    }
+
+    /// Notes in a tally that a service has written to a file. For misrule's other crates.
+    #[doc(hidden)]
+    pub fn note_file_write(tally: &mut Tally) {
+        tally.transitions.push((WRITES_FILES, 1));
+    }
+
+    /// Whether a tally has that note. [`take`](Self::take) removes it.
+    #[doc(hidden)]
+    pub fn has_file_write(tally: &Tally) -> bool {
+        tally.transitions.iter().any(|(name, _)| *name == WRITES_FILES)
     }
 
     /// Takes the counts out of a tally.

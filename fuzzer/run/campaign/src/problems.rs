@@ -5,7 +5,9 @@ use crate::plan::Plan;
 use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Summary};
-use misrule_world::{ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Target, Traffic};
+use misrule_world::{
+    ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
+};
 use std::collections::BTreeMap;
 
 /// Campaigns of fewer steps are too short to say that something was never seen.
@@ -140,6 +142,20 @@ pub(crate) fn unchecked(target: &Target) -> Option<String> {
     let is_unchecked = target.has_no_checker && !target.has_model() && !target.has_observer();
     is_unchecked.then(|| {
         "the target has no invariant and no checker, so it checks little but panics and `always!`".to_owned()
+    })
+}
+
+/// For a service that writes files: says so if its default disk never tears or reorders a write. Whoever has
+/// named another disk has chosen it.
+pub(crate) fn kind_disk(plan: &Plan<'_>) -> Option<String> {
+    let contract = &plan.setup.contract;
+    let is_default = contract.disk == plan.target.contract.disk;
+    let is_kind = contract.disk.survive == Survive::None;
+    (is_default && is_kind && contract.allows(ChoiceKind::Crash)).then(|| {
+        format!(
+            "the service writes files, and under `{}` a crash never tears or reorders a write; run `--contract posix-min` too",
+            contract.disk.preset.word()
+        )
     })
 }
 

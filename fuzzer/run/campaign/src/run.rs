@@ -278,6 +278,7 @@ fn conclude<'a>(
     purpose: Purpose,
 ) -> Finished<'a> {
     let Ended { mut outcome, mut saved, witness, moment, growth, can_resume, error, missing, doubts } = ended;
+    let writes_files = Traffic::has_file_write(&outcome.summary.tally);
     let traffic = Traffic::take(&mut outcome.summary.tally);
     let followed = Followed::take(&mut outcome.summary, &plan);
     outcome.summary.tally.sometimes = goals::counted(&plan.attached, &outcome.summary.tally);
@@ -312,6 +313,7 @@ fn conclude<'a>(
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
     problems.extend(problems::unchecked(&plan.attached).filter(|_| has_searched));
+    problems.extend(problems::kind_disk(&plan).filter(|_| has_searched && writes_files));
     problems.extend(idle.into_iter().chain(silence).chain(doubts).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {

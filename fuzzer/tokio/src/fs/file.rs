@@ -172,7 +172,7 @@ impl AsyncRead for File {
 impl AsyncWrite for File {
     fn poll_write(mut self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         self.failed_write.take().map_or(Ok(()), Err)?;
-        let is_deferred = host::call(|state| Ok(state.rules()))? == Rules::V2;
+        let is_deferred = host::call(|state| Ok(state.rules()))? >= Rules::V2;
         let mut rest = bytes;
         while !rest.is_empty() {
             match host::call(|state| state.write(self.id, rest, None)) {

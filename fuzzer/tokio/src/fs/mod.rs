@@ -23,7 +23,7 @@ fn place(path: &Path) -> Place<'_> {
 
 /// Makes a call. The schedule may let other tasks run first, as they do while tokio's blocking pool works.
 async fn call<R>(act: impl FnOnce(&mut State) -> Result<R, Errno>) -> io::Result<R> {
-    if host::kernel(|state| state.rules() == Rules::V2 && state.disorder.below(2) == 1) == Some(true) {
+    if host::kernel(|state| state.rules() >= Rules::V2 && state.disorder.below(2) == 1) == Some(true) {
         tokio::task::yield_now().await;
     }
     host::call(act)

@@ -48,7 +48,7 @@ impl TcpStream {
         let connected = poll_fn(|cx| socket.poll(cx, connect));
         match socket.call(|state, _| Ok(state.rules()))? {
             Rules::V1 => timeout(CONNECTS_WITHIN, connected).await??,
-            Rules::V2 => connected.await?,
+            Rules::V2 | Rules::V3 => connected.await?,
         }
         Ok(Self(socket))
     }

@@ -7,7 +7,7 @@
 mod calls;
 
 use crate::state::threads::{Until, Waiting};
-use crate::state::{Setup, State};
+use crate::state::{Rules, Setup, State};
 use misrule_interpose::kernel::{self, Call, Error, Kernel, OnThread};
 use misrule_interpose::timeless;
 use misrule_world::{Locals, caught_panic};
@@ -130,6 +130,12 @@ impl Machine {
         self.with(|state| state.threads.running.is_none())
     }
 
+    /// Whether this thread holds a mutex of C code. Another thread would wait for that inside libc, where the
+    /// holder never gets its turn back. It may even be one of another node, since nodes share their statics.
+    fn must_keep_turn(&self) -> bool {
+        kernel::holds_c_mutex() && self.with(|state| state.rules >= Rules::V3)
+    }
+
     /// Holds the current thread.
     fn wait(&self, until: Until, timeout: Option<Duration>) -> Waited {
         let (running, now) = self.with(|state| (state.threads.running.clone(), state.now));
@@ -162,6 +168,9 @@ impl Machine {
 
     /// Lets the schedule run something else before the current thread continues.
     fn preempt(&self) {
+        if self.must_keep_turn() {
+            return;
+        }
         match self.with(|state| if state.threads.running.is_some() { state.disorder.below(4) } else { 0 }) {
             1 => self.wait(Until::Now, None),
             2 => self.wait(Until::Late, None),
@@ -269,6 +278,10 @@ impl Kernel for Machine {
 
     fn refuse(&self, text: String) {
         self.with(|state| _ = state.refused.get_or_insert(text));
+    }
+
+    fn lacks(&self, what: String) {
+        self.with(|state| _ = state.trouble.get_or_insert(what));
     }
 
     fn unwound(&self) {

@@ -42,14 +42,17 @@ pub(crate) fn fail<T>(number: i32) -> Result<T> {
 }
 
 /// Which rules a node follows: the setting `tokio-rules`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rules {
     /// Schedules that were stored under these rules must give the same trace. So a directory is only a part
     /// of its files' names, a connection takes any number of bytes, and tokio's queue keeps its own order of
     /// tasks.
     V1,
-    /// Those of Linux.
+    /// As `V3`, but a partition never breaks a connection, `fdatasync` makes no name durable, all nodes have
+    /// one device number, and threads switch while they hold a mutex of C code.
     V2,
+    /// Those of Linux.
+    V3,
 }
 
 /// What a node starts with.
@@ -91,6 +94,8 @@ pub struct State {
     /// Whether a file was used or bytes were sent since [`State::take_work`].
     pub(crate) has_worked: bool,
     pub(crate) refused: Option<String>,
+    /// What the real machine has denied the node.
+    pub(crate) trouble: Option<String>,
     /// The place and message of a panic inside a call.
     pub(crate) panic: Option<(String, String)>,
 }
@@ -105,7 +110,7 @@ impl State {
             now,
             disorder: Disorder::default(),
             net: Network::new(seed),
-            files: Files::new(disk, shared),
+            files: Files::new(disk, shared, rules),
             threads: Threads::default(),
             #[cfg(target_os = "linux")]
             descriptors: Descriptors::new(me, seed),
@@ -113,6 +118,7 @@ impl State {
             is_dead: false,
             has_worked: false,
             refused: None,
+            trouble: None,
             panic: None,
         }
     }
@@ -192,6 +198,12 @@ impl State {
     /// The first call that was not simulated, with its caller.
     pub fn refused(&self) -> Option<&str> {
         self.refused.as_deref()
+    }
+
+    /// Takes what the real machine has denied the node, such as a thread. Whatever follows from it is no
+    /// failure of the service.
+    pub fn take_trouble(&mut self) -> Option<String> {
+        self.trouble.take()
     }
 
     /// Takes the place and message of a panic inside a call, such as that of a step's budget.

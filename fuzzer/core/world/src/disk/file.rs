@@ -2,7 +2,7 @@
 
 use super::class::Class;
 use super::error::DiskError;
-use super::files::{Files, Landing, Place, block_off};
+use super::files::{Files, Landing, Metadata, Place, block_off};
 use super::op::Op;
 use super::{Disk, DiskHandle, DiskOperation, operate};
 use crate::budget::Budget;
@@ -270,27 +270,20 @@ impl DiskFile {
         self.sync(Metadata::Include)
     }
 
-    fn sync(self, metadata: Metadata) -> Result<(), DiskError> {
+    pub(super) fn sync(self, metadata: Metadata) -> Result<(), DiskError> {
         operate(Class::Sync, |disk, outcome| {
             disk.files.content(self.place)?;
             let inode = self.place.0;
-            let with_metadata = metadata == Metadata::Include;
+
             let contract = disk.contract;
             let durable =
-                disk.settle(outcome, |files, durable| files.sync(inode, durable, with_metadata, &contract))?;
+                disk.settle(outcome, |files, durable| files.sync(inode, durable, metadata, &contract))?;
             disk.note_with(DiskOperation::SyncFile { file: inode, durable }, |files| {
                 format!("sync {}: {durable} durable", files.name(inode))
             });
             Ok(())
         })
     }
-}
-
-/// Whether a sync of a file covers its metadata.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Metadata {
-    Leave,
-    Include,
 }
 
 impl Disk {

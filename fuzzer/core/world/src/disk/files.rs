@@ -76,6 +76,15 @@ pub(super) enum Landing {
     Nowhere,
 }
 
+/// How much of its metadata a sync of a file covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Metadata {
+    Leave,
+    /// Its creation, if the contract has a journal.
+    Creation,
+    Include,
+}
+
 /// An inode and its generation.
 pub(super) type Place = (u32, u32);
 
@@ -305,14 +314,21 @@ impl Files {
         &mut self,
         inode: u32,
         durable: bool,
-        metadata: bool,
+        metadata: Metadata,
         contract: &StorageContract,
     ) -> usize {
         let names = contract.names;
+        let includes = metadata == Metadata::Include;
+        let is_creation = |op: &&Op| op.inode == inode && matches!(op.kind, OpKind::Create(_));
+        let created = match metadata {
+            Metadata::Creation => self.ops.iter().find(is_creation).map(|op| op.number),
+            Metadata::Leave | Metadata::Include => None,
+        };
         self.settle(durable, |op| match (op.is_name(), names) {
             (false, _) => op.inode == inode,
-            (true, Namespace::WithFile) => metadata && op.inode == inode,
-            (true, Namespace::Journalled) => metadata,
+            (true, Namespace::WithFile) => includes && op.inode == inode,
+            // A journal commits in order, so the names before the new one come with it.
+            (true, Namespace::Journalled) => includes || created.is_some_and(|created| op.number <= created),
             (true, Namespace::DirSync) => false,
         })
     }

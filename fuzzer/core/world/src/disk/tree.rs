@@ -3,6 +3,7 @@
 
 use super::class::Class;
 use super::error::DiskError;
+use super::files::Metadata;
 use super::op::{Op, OpKind};
 use super::{CURRENT, DiskFile, DiskHandle, DiskOperation, operate};
 use crate::storage::Namespace;
@@ -46,6 +47,15 @@ impl DiskHandle {
 
 #[doc(hidden)]
 impl DiskFile {
+    /// Like [`sync_data`](Self::sync_data). Under `names=journalled` it also makes a new file's name durable,
+    /// as `fdatasync` does on ext4, which commits the transaction that created the file.
+    ///
+    /// # Errors
+    /// As for [`sync_data`](Self::sync_data).
+    pub fn sync_data_and_creation(self) -> Result<(), DiskError> {
+        self.sync(Metadata::Creation)
+    }
+
     /// Says whether the file outlives its names, until the node stops.
     pub fn hold(self, is_held: bool) {
         CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.hold(self.place, is_held)));

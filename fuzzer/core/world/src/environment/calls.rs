@@ -36,10 +36,23 @@ impl Environment {
         self.begin_call(node, turn);
         // Timers and local steps happen once. The node may ask for them again during the call.
         match *input {
-            Input::Timer(timer) => turn.timers &= !(1 << timer),
+            Input::Timer(timer) => {
+                turn.timers &= !(1 << timer);
+                if self.enabled.links.has_long_calls {
+                    turn.cut_off = self.cut_off_from(node);
+                }
+            }
             Input::Local(step) => turn.locals &= !(1 << step),
             Input::Message { .. } | Input::Request { .. } => {}
         }
+    }
+
+    #[inline(never)]
+    fn cut_off_from(&self, node: NodeId) -> u64 {
+        let is_cut = |from, to| self.enabled.links.get(from, to).cut.on;
+        let others = (0..self.nodes()).filter(|&other| other != node);
+        let cut_off = others.filter(|&other| is_cut(node, other) || is_cut(other, node));
+        cut_off.fold(0, |set, other| set | 1 << other)
     }
 
     #[inline]

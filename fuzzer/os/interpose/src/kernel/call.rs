@@ -49,6 +49,8 @@ pub enum Call<'a> {
     Addresses { name: &'a str, out: &'a mut Vec<IpAddr> },
     /// `gethostname`.
     HostName(&'a mut String),
+    /// `msync`, for all mappings.
+    SyncMappings,
 }
 
 /// A call on a descriptor of any kind.
@@ -72,6 +74,8 @@ pub enum OnDescriptor<'a> {
     SetLen(u64),
     /// `fallocate`.
     Extend(u64),
+    /// `mmap`. It returns a real descriptor to map instead.
+    Map { is_writable: bool },
     /// `flock`.
     Lock(i32),
     /// `fstat`.
@@ -180,6 +184,8 @@ pub struct Status {
     pub mode: u32,
     /// Bytes.
     pub len: u64,
+    /// The minor number of the device.
+    pub device: u32,
     /// The inode number.
     pub inode: u64,
     /// How many names it has.

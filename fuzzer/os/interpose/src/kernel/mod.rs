@@ -23,6 +23,9 @@ pub trait Kernel: Send + Sync {
     /// The node has made a call that is not simulated. The text names it and its caller.
     fn refuse(&self, text: String);
 
+    /// The real machine has denied the node something. The text names the cause.
+    fn lacks(&self, what: String);
+
     /// A call has unwound, which a C function must not. It fails with `EIO` instead.
     fn unwound(&self);
 
@@ -37,6 +40,33 @@ pub trait Kernel: Send + Sync {
 thread_local! {
     /// Without a destructor: `write` and `close` are called while thread-locals are dropped.
     static KERNEL: Cell<Option<NonNull<Arc<dyn Kernel>>>> = const { Cell::new(None) };
+    /// How many mutexes of C code this thread holds.
+    pub(crate) static C_MUTEXES: Cell<u32> = const { Cell::new(0) };
+}
+
+/// Whether this thread holds a `pthread_mutex_t`. Rust's own mutexes are not of that kind.
+pub fn holds_c_mutex() -> bool {
+    C_MUTEXES.get() > 0
+}
+
+/// A new real file that lives only in memory.
+///
+/// # Errors
+/// Those of `memfd_create`.
+pub fn memory_file() -> std::io::Result<std::fs::File> {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    {
+        use std::os::fd::FromRawFd;
+        // SAFETY: the name ends with a null byte.
+        let fd = crate::outside(|| unsafe { libc::memfd_create(c"mapped".as_ptr(), libc::MFD_CLOEXEC) });
+        if fd < 0 {
+            return Err(std::io::Error::last_os_error());
+        }
+        // SAFETY: the descriptor is new, so nothing else owns it.
+        Ok(unsafe { std::fs::File::from_raw_fd(fd) })
+    }
+    #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+    Err(std::io::ErrorKind::Unsupported.into())
 }
 
 /// Runs code whose calls go to `kernel` wherever it is [`inside`](crate::inside) a node.

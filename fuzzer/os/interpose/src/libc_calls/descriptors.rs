@@ -2,7 +2,7 @@
 
 use super::parts::{gather, scatter};
 use super::sockets::{check_own, is_kept_in};
-use super::{answer, ask, bytes, is_simulated, room};
+use super::{Returned, answer, ask, bytes, is_simulated, room};
 use crate::here::Here;
 use crate::kernel::{self, Call, Error, Event, OnDescriptor, Polled, Status};
 use libc::{c_int, c_long, c_uint, c_ulong, c_void, epoll_event, iovec, off_t, size_t, ssize_t};
@@ -45,6 +45,12 @@ simulate! {
     fcntl | fcntl64: (fd: c_int, command: c_int, value: c_long) -> c_int, {
         if is_simulated(fd) => match command {
             libc::F_GETFD => Ok(libc::FD_CLOEXEC as usize),
+            libc::F_GETLK => {
+                on(fd, OnDescriptor::Control { command, value: 0 })?;
+                // Only another process could hold a lock that is in the way, and a node has none.
+                (*std::ptr::with_exposed_provenance_mut::<libc::flock>(value.cast_unsigned() as usize)).l_type = libc::F_UNLCK as _;
+                Ok(0)
+            }
             _ => on(fd, OnDescriptor::Control { command, value: value as c_int }),
         }
     }
@@ -85,7 +91,7 @@ simulate! {
     posix_fadvise | posix_fadvise64 | sync_file_range: (fd: c_int, at: off_t, len: off_t, how: c_int) -> c_int, {
         if is_simulated(fd) => Ok(0)
     }
-    fchmod | fchown | futimens: (fd: c_int, first: size_t, second: size_t) -> c_int, {
+    fchmod | fchown | futimens | futimes: (fd: c_int, first: size_t, second: size_t) -> c_int, {
         if is_simulated(fd) || kernel::is_present() => {
             if is_simulated(fd) { Ok(0) } else { Err(Error::Code(libc::EROFS)) }
         }
@@ -119,13 +125,21 @@ simulate! {
         if is_simulated(epoll) => events(epoll, room(out.cast(), offset(count.into())? as usize), timeout)
     }
 
+    // Its result is a number here, since it fails with -1 and not with null.
     mmap | mmap64: (
         at: *mut c_void, len: size_t, protection: c_int, flags: c_int, fd: c_int, offset: off_t
-    ) -> *mut c_void, {
-        if is_simulated(fd) => {
-            super::refuse("mmap", "files mapped into memory");
-            Err(Error::Real(None))
+    ) -> ssize_t, {
+        if is_simulated(fd) && flags & libc::MAP_ANONYMOUS == 0 => {
+            let is_writable = protection & libc::PROT_WRITE != 0 && flags & libc::MAP_SHARED != 0;
+            let copy = c_int::of(on(fd, OnDescriptor::Map { is_writable })?);
+            match mmap(at, len, protection, flags, copy, offset) {
+                -1 => Err(Error::Code(super::error())),
+                mapped => Ok(mapped.cast_unsigned()),
+            }
         }
+    }
+    msync: (at: *mut c_void, len: size_t, flags: c_int) -> c_int, {
+        if kernel::is_present() && flags & libc::MS_SYNC != 0 => ask(Call::SyncMappings)
     }
 }
 

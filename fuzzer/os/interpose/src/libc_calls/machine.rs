@@ -13,6 +13,12 @@ const PROCESS: pid_t = 1_000;
 /// The processors that a node with a kernel sees, as a mask.
 const PROCESSORS: u8 = 0b11;
 
+/// The release of Linux that a node with a kernel sees. Libraries choose their system calls by it.
+const RELEASE: &str = "6.1.0";
+
+/// C's name for the wall clock.
+const TIME_UTC: c_int = 1;
+
 replace! {
     fn getrandom(buffer: *mut c_void, length: size_t, flags: c_uint) -> ssize_t, |here, next| {
         // SAFETY: the caller says that this many bytes are there.
@@ -54,6 +60,51 @@ replace! {
             unsafe { time.write(now) };
         }
         now
+    };
+    fn timespec_get(time: *mut timespec, base: c_int) -> c_int, |here, next| {
+        if !here.is_inside() || base != TIME_UTC {
+            return next();
+        }
+        // SAFETY: the caller says that there is room for it.
+        unsafe { clock_gettime(libc::CLOCK_REALTIME, time) };
+        base
+    };
+    // As `CLOCK_PROCESS_CPUTIME_ID`, it shows the node's clock. POSIX counts it in microseconds.
+    fn clock() -> libc::clock_t, |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        note(Kind::Clock, "clock", "clock");
+        here.clock(false).as_micros() as _
+    };
+    fn getrusage(who: c_int, usage: *mut libc::rusage) -> c_int, |_here, next| {
+        if !kernel::is_present() {
+            return next();
+        }
+        // SAFETY: the caller says that there is room for it, and zeros are valid in every field.
+        unsafe { usage.write_bytes(0, 1) };
+        0
+    };
+    // A node sees the limits of misrule's process, and cannot change them.
+    fn prlimit(process: pid_t, kind: c_int, new: *const c_void, old: *mut c_void) -> c_int, |_here, next| {
+        // SAFETY: these are the caller's arguments, or null.
+        if kernel::is_present() && !new.is_null() { unsafe { prlimit(process, kind, ptr::null(), old) } } else { next() }
+    };
+    fn prlimit64(process: pid_t, kind: c_int, new: *const c_void, old: *mut c_void) -> c_int, |_here, next| {
+        // SAFETY: these are the caller's arguments, or null.
+        if kernel::is_present() && !new.is_null() { unsafe { prlimit64(process, kind, ptr::null(), old) } } else { next() }
+    };
+    fn uname(names: *mut libc::utsname) -> c_int, |here, next| {
+        if !kernel::is_present() {
+            watch(here, Kind::Machine, "uname", "uname");
+            return next();
+        }
+        // SAFETY: the caller says that there is room for it, and zeros are valid in every field.
+        let names = unsafe {
+            names.write_bytes(0, 1);
+            &mut *names
+        };
+        answer("uname", || system_names(names)).unwrap_or(-1)
     };
     fn getpid() -> pid_t, |here, next| {
         if !here.is_inside() {
@@ -121,6 +172,23 @@ fn host_name(out: &mut [u8]) -> Result<usize, Error> {
     ask(Call::HostName(&mut name))?;
     name.push('\0');
     out.get_mut(..name.len()).ok_or(Error::Code(libc::ENAMETOOLONG))?.copy_from_slice(name.as_bytes());
+    Ok(0)
+}
+
+fn system_names(names: &mut libc::utsname) -> Result<usize, Error> {
+    let mut host = String::new();
+    ask(Call::HostName(&mut host))?;
+    let fields = [
+        (&mut names.sysname, "Linux"),
+        (&mut names.nodename, &host),
+        (&mut names.release, RELEASE),
+        (&mut names.version, "#1"),
+        (&mut names.machine, std::env::consts::ARCH),
+        (&mut names.domainname, "(none)"),
+    ];
+    for (field, text) in fields {
+        field.iter_mut().zip(text.bytes()).for_each(|(out, byte)| *out = c_char::from_ne_bytes([byte]));
+    }
     Ok(0)
 }
 

@@ -20,6 +20,8 @@ use std::sync::atomic::{AtomicPtr, Ordering};
 static BEFORE_MAIN: extern "C" fn() = {
     extern "C" fn install() {
         crate::generators::install();
+        #[cfg(target_arch = "x86_64")]
+        diverted::install();
         // A signal handler may be the first to call these, and `dlsym` is not safe there.
         // SAFETY: no descriptor has this number, so nothing is read.
         unsafe { (libc::write(-1, ptr::null(), 0), libc::send(-1, ptr::null(), 0, 0)) };
@@ -120,6 +122,8 @@ macro_rules! simulate {
 }
 
 mod descriptors;
+#[cfg(target_arch = "x86_64")]
+mod diverted;
 mod machine;
 mod parts;
 mod paths;

@@ -36,11 +36,17 @@ simulate! {
     fstat | fstat64: (fd: c_int, out: *mut libc::stat) -> c_int, {
         else libc::syscall(libc::SYS_fstat, fd, out) as c_int, if is_simulated(fd) => put_stat(status(fd)?, out)
     }
-    access: (path: *const c_char, mode: c_int) -> c_int, {
+    access | eaccess | euidaccess: (path: *const c_char, mode: c_int) -> c_int, {
         reads path as "access", if kernel::is_present() => status_at(AT_FDCWD, path).map(|_| 0)
     }
     readlink: (path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
         reads path as "fs::read_link", if kernel::is_present() => status_at(AT_FDCWD, path).and(Err(Error::Code(libc::EINVAL)))
+    }
+    faccessat: (folder: c_int, path: *const c_char, mode: c_int, flags: c_int) -> c_int, {
+        reads path as "access", if kernel::is_present() => status_at(folder, path).map(|_| 0)
+    }
+    readlinkat: (folder: c_int, path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
+        reads path as "fs::read_link", if kernel::is_present() => status_at(folder, path).and(Err(Error::Code(libc::EINVAL)))
     }
     // Before libc 2.36, `dlsym` finds an old `realpath` that takes no null.
     realpath: (path: *const c_char, out: *mut c_char) -> *mut c_char, {
@@ -89,7 +95,7 @@ simulate! {
         if Listing::is(folder) => Err(Error::Unsupported("this way to read a directory"))
     }
 
-    chown | lchown | utimes | utime: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
+    chown | lchown | utimes | lutimes | utime | lchmod: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
     }
     utimensat | fchmodat | fchownat: (folder: c_int, path: *const c_char, third: size_t, fourth: size_t, fifth: size_t) -> c_int, {
@@ -167,6 +173,7 @@ unsafe fn put_stat(status: Status, out: *mut libc::stat) -> Result<usize, Error>
         &mut *out
     };
     out.st_mode = status.mode;
+    out.st_dev = libc::makedev(0, status.device);
     out.st_ino = status.inode;
     out.st_nlink = status.links.into();
     out.st_size = status.len.cast_signed();
@@ -188,6 +195,7 @@ unsafe fn put_statx(status: Status, out: *mut libc::statx) -> Result<usize, Erro
     out.stx_mask = libc::STATX_BASIC_STATS | libc::STATX_BTIME;
     out.stx_blksize = BLOCK;
     out.stx_mode = status.mode as u16;
+    out.stx_dev_minor = status.device;
     out.stx_ino = status.inode;
     out.stx_nlink = status.links;
     out.stx_size = status.len;

@@ -49,7 +49,15 @@ unsafe fn by_number(here: &Here, number: c_long, all: [c_long; 6]) -> Option<c_l
         if !kernel::is_present() {
             return None;
         }
+        // Unlike libc's function, the system call returns the size of the mask.
+        if number == libc::SYS_sched_getaffinity {
+            libc::sched_getaffinity(all[0] as _, all[1] as _, all[2] as _);
+            return Some(all[1]);
+        }
         forward! { number, all;
+            SYS_uname => uname(0), SYS_gettimeofday => gettimeofday(0 1), SYS_getpid => getpid(),
+            SYS_getrusage => getrusage(0 1), SYS_prlimit64 => prlimit64(0 1 2 3), SYS_msync => msync(0 1 2),
+            SYS_nanosleep => nanosleep(0 1), SYS_readlinkat => readlinkat(0 1 2 3),
             SYS_read => read(0 1 2), SYS_pread64 => pread(0 1 2 3), SYS_readv => readv(0 1 2),
             SYS_write => write(0 1 2), SYS_pwrite64 => pwrite(0 1 2 3), SYS_writev => writev(0 1 2),
             SYS_close => close(0), SYS_fcntl => fcntl(0 1; 2), SYS_ioctl => ioctl(0 1; 2), SYS_lseek => lseek(0 1 2),
@@ -65,6 +73,7 @@ unsafe fn by_number(here: &Here, number: c_long, all: [c_long; 6]) -> Option<c_l
             SYS_sendto => sendto(0 1 2 3 4 5), SYS_recvfrom => recvfrom(0 1 2 3 4 5), SYS_socketpair => socketpair(0 1 2 3),
             SYS_eventfd2 => eventfd(0 1), SYS_epoll_create1 => epoll_create1(0), SYS_epoll_ctl => epoll_ctl(0 1 2 3),
             SYS_epoll_pwait => epoll_pwait(0 1 2 3 4), SYS_timerfd_create => timerfd_create(0 1), SYS_pipe2 => pipe2(0 1),
+            #[cfg(target_arch = "x86_64")] SYS_time => time(0),
             #[cfg(target_arch = "x86_64")] SYS_open => open(0 1; 2),
             #[cfg(target_arch = "x86_64")] SYS_renameat => renameat(0 1 2 3),
         }
@@ -72,22 +81,16 @@ unsafe fn by_number(here: &Here, number: c_long, all: [c_long; 6]) -> Option<c_l
     // These concern only the thread or its memory.
     let is_harmless = [
         libc::SYS_gettid,
-        libc::SYS_getpid,
         libc::SYS_getuid,
         libc::SYS_geteuid,
         libc::SYS_getgid,
         libc::SYS_getegid,
         libc::SYS_getcpu,
-        libc::SYS_uname,
         libc::SYS_prctl,
-        libc::SYS_prlimit64,
-        libc::SYS_getrusage,
         libc::SYS_sysinfo,
         libc::SYS_sched_yield,
-        libc::SYS_sched_getaffinity,
         libc::SYS_rt_sigprocmask,
         libc::SYS_clock_getres,
-        libc::SYS_gettimeofday,
         libc::SYS_membarrier,
         libc::SYS_munmap,
         libc::SYS_mremap,

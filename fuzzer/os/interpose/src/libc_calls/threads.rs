@@ -8,7 +8,7 @@ use crate::here::{Here, outside};
 use crate::kernel::threads::{Thread, Turn};
 use crate::kernel::{self, Call, Kernel, OnThread};
 use crate::record::{Kind, caller};
-use libc::{c_char, c_int, c_long, c_void, clockid_t, pid_t, pthread_attr_t, pthread_t, timespec};
+use libc::{c_char, c_int, c_long, c_uint, c_void, clockid_t, pid_t, pthread_attr_t, pthread_t, timespec};
 use std::cell::Cell;
 use std::io::Write;
 use std::ptr;
@@ -42,6 +42,9 @@ replace! {
         let join = || answer::<c_int>("pthread_join", || ask(Call::Thread(OnThread::Join(id as usize))));
         if kernel::is_present() && join() == Ok(-1) && super::error() == libc::EDEADLK { libc::EDEADLK } else { next() }
     };
+    fn pthread_mutex_lock(mutex: *mut c_void) -> c_int, |_here, next| counted(next(), 1);
+    fn pthread_mutex_trylock(mutex: *mut c_void) -> c_int, |_here, next| counted(next(), 1);
+    fn pthread_mutex_unlock(mutex: *mut c_void) -> c_int, |_here, next| counted(next(), -1);
     fn sched_yield() -> c_int, |_here, next| {
         if !kernel::is_present() {
             return next();
@@ -80,7 +83,22 @@ replace! {
         }
         note(Kind::Sleep, "nanosleep", "thread::sleep");
         // SAFETY: the caller passes a time.
-        sleep(here, duration(unsafe { time.read() }))
+        pause(here, duration(unsafe { time.read() }))
+    };
+    fn usleep(microseconds: c_uint) -> c_int, |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        note(Kind::Sleep, "usleep", "usleep");
+        pause(here, Duration::from_micros(microseconds.into()))
+    };
+    fn sleep(seconds: c_uint) -> c_uint, |here, next| {
+        if !here.is_inside() {
+            return next();
+        }
+        note(Kind::Sleep, "sleep", "sleep");
+        pause(here, Duration::from_secs(seconds.into()));
+        0
     };
     fn clock_nanosleep(
         clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec
@@ -92,8 +110,16 @@ replace! {
         note(Kind::Sleep, "clock_nanosleep", if is_length { "thread::sleep" } else { "thread::sleep_until" });
         let now = if is_length { Duration::ZERO } else { here.clock(clock == libc::CLOCK_REALTIME) };
         // SAFETY: the caller passes a time.
-        if sleep(here, duration(unsafe { time.read() }).saturating_sub(now)) == 0 { 0 } else { libc::EINVAL }
+        if pause(here, duration(unsafe { time.read() }).saturating_sub(now)) == 0 { 0 } else { libc::EINVAL }
     };
+}
+
+/// Counts a mutex as taken or released, if the call with this result succeeded.
+fn counted(result: c_int, change: i32) -> c_int {
+    if result == 0 {
+        kernel::C_MUTEXES.set(kernel::C_MUTEXES.get().saturating_add_signed(change));
+    }
+    result
 }
 
 fn refused(function: &'static str, call: &'static str, what: &str) -> c_int {
@@ -140,7 +166,8 @@ unsafe fn spawn(
         let error = outside(|| pthread_create(id, attributes, begin, held.cast()));
         if error != 0 {
             drop(Box::from_raw(held));
-            refuse("pthread_create", "more threads than this process may have");
+            let cause = std::io::Error::from_raw_os_error(error);
+            kernel::current(|kernel| kernel.lacks(format!("cannot start a thread for a node: {cause}")));
             return error;
         }
         let started = OnThread::Started(Thread { id: id.read() as usize, turn });
@@ -161,7 +188,7 @@ pub(super) fn wait(here: &Here, function: &str, timeout: Option<Duration>, call:
     result
 }
 
-fn sleep(here: &Here, time: Duration) -> c_int {
+fn pause(here: &Here, time: Duration) -> c_int {
     match wait(here, "nanosleep", Some(time), Call::Thread(OnThread::Sleep(time))) {
         Some(-1) if super::error() != libc::ETIMEDOUT => -1,
         _ => 0,

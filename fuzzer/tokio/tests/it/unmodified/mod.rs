@@ -3,6 +3,9 @@
 #![expect(clippy::disallowed_methods, reason = "services have clocks and threads")]
 
 mod files;
+mod machine;
+mod mappings;
+mod partitions;
 mod sockets;
 mod tasks;
 

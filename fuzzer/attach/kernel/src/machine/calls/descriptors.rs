@@ -7,7 +7,7 @@ use crate::state::files::{FileId, Lock};
 use crate::state::threads::Until;
 use crate::state::{Errno, State};
 use libc::{EINVAL, ENOTDIR, ESPIPE};
-use misrule_interpose::kernel::{Error, Fd, OnDescriptor, OnSocket, Status};
+use misrule_interpose::kernel::{self, Error, Fd, OnDescriptor, OnSocket, Status};
 use misrule_world::DISK_BYTES_MAX;
 use std::io::SeekFrom;
 use std::task::{Poll, Waker};
@@ -67,6 +67,7 @@ impl Machine {
             (_, OnDescriptor::Seek { .. } | OnDescriptor::Read { .. } | OnDescriptor::Write { .. }) => {
                 Err(Error::Code(ESPIPE))
             }
+            (_, OnDescriptor::Map { .. }) => Err(Error::Code(libc::ENODEV)),
             (_, OnDescriptor::List(_)) => Err(Error::Code(ENOTDIR)),
             _ => Err(Error::Code(EINVAL)),
         }
@@ -105,6 +106,10 @@ impl Machine {
                     |state| if state.file_status(id)?.len < len { state.set_len(id, len) } else { Ok(()) },
                 )?;
             }
+            OnDescriptor::Map { is_writable } => {
+                let memory = self.with(|state| state.map(id, is_writable, kernel::memory_file))?;
+                return Ok(memory.unsigned_abs() as usize);
+            }
             OnDescriptor::Lock(operation) => self.lock(id, operation)?,
             OnDescriptor::Status(out) => *out = self.with(|state| state.file_status(id))?,
             OnDescriptor::List(out) => *out = self.with(|state| state.list(id))?,
@@ -115,7 +120,7 @@ impl Machine {
 
     /// The main thread cannot wait for a later step, so its syncs are done at once.
     fn sync(&self, id: FileId, with_metadata: bool) -> Result<(), Errno> {
-        if self.is_on_main_thread() {
+        if self.is_on_main_thread() || self.must_keep_turn() {
             return self.with(|state| state.sync(id, with_metadata));
         }
         let ticket = self.with(|state| state.ask_for_sync(id, with_metadata))?;
@@ -173,7 +178,7 @@ fn control(state: &mut State, fd: Fd, object: Object, command: i32, value: i32) 
             Ok(0)
         }
         // These locks keep other processes out, and a node has one.
-        libc::F_SETFD | libc::F_SETLK | libc::F_SETLKW => Ok(0),
+        libc::F_SETFD | libc::F_GETLK | libc::F_SETLK | libc::F_SETLKW => Ok(0),
         _ => Err(Error::Unsupported("this command of `fcntl`")),
     }
 }

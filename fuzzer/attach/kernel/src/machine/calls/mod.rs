@@ -55,6 +55,7 @@ impl Machine {
                 *out = self.with(|state| state.addresses(name));
                 Ok(0)
             }
+            Call::SyncMappings => Ok(self.with(State::sync_mappings).map(|()| 0)?),
             Call::HostName(name) => {
                 *name = self.with(|state| format!("n{}", state.me + 1));
                 Ok(0)

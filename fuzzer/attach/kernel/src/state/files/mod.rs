@@ -1,5 +1,6 @@
 //! Files and directories on the node's disk. There are no links, owners, permissions or times.
 
+mod mapped;
 mod names;
 mod open;
 mod paths;
@@ -7,7 +8,8 @@ mod shared;
 mod syncs;
 mod tree;
 
-use crate::state::{Errno, Result, State, fail};
+use crate::state::{Errno, Result, Rules, State, fail};
+use mapped::Mirror;
 use misrule_interpose::kernel::Status;
 use misrule_world::{DiskError, DiskHandle};
 use open::Open;
@@ -16,6 +18,7 @@ pub use paths::Place;
 pub use shared::Shared;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use syncs::Syncs;
 pub use syncs::Ticket;
 use tree::{Inode, Tree};
@@ -35,28 +38,37 @@ pub fn is_directory(status: Status) -> bool {
 
 pub(crate) struct Files {
     disk: DiskHandle,
+    device: u32,
     #[cfg_attr(not(target_os = "linux"), expect(dead_code, reason = "only calls from libc read real files"))]
     pub(crate) shared: Arc<Shared>,
     tree: Option<Tree>,
     open: BTreeMap<FileId, Open>,
+    mirrors: BTreeMap<Inode, Mirror>,
     count: u32,
     syncs: Syncs,
     has_failed: bool,
+    has_written: bool,
     pretended: u32,
     /// The last path that was opened in this step and was not there.
     pub(crate) missing: Option<String>,
 }
 
 impl Files {
-    pub(crate) fn new(disk: DiskHandle, shared: Arc<Shared>) -> Self {
+    pub(crate) fn new(disk: DiskHandle, shared: Arc<Shared>, rules: Rules) -> Self {
+        // All nodes of all worlds share their statics, and SQLite keeps its locks in one, by device and inode.
+        // So each start of a node gets a device of its own. As on Linux, the number itself means nothing.
+        static DEVICES: AtomicU32 = AtomicU32::new(1);
         Self {
             disk: disk.with_any_name(),
+            device: if rules >= Rules::V3 { DEVICES.fetch_add(1, Ordering::Relaxed) } else { 0 },
             shared,
             tree: None,
             open: BTreeMap::new(),
+            mirrors: BTreeMap::new(),
             count: 0,
             syncs: Syncs::default(),
             has_failed: false,
+            has_written: false,
             pretended: 0,
             missing: None,
         }
@@ -67,6 +79,11 @@ impl State {
     /// Whether a file operation has failed: a service that gives up after that does right.
     pub fn has_disk_failed(&self) -> bool {
         self.files.has_failed
+    }
+
+    /// Whether the node has written to a file since it started.
+    pub fn has_written(&self) -> bool {
+        self.files.has_written
     }
 
     /// The last path that was opened in this step and was not there.
@@ -124,6 +141,7 @@ impl State {
         Ok(Status {
             mode: if file.is_some() { FILE } else { DIRECTORY },
             len,
+            device: self.files.device,
             inode: inode as u64 + 1,
             links,
         })

@@ -79,7 +79,7 @@ impl State {
         }
     }
 
-    fn content(&mut self, id: FileId) -> Result<DiskFile> {
+    pub(super) fn content(&mut self, id: FileId) -> Result<DiskFile> {
         let inode = self.opened(id)?.inode;
         let item = &self.tree()?.items[inode];
         item.file.filter(|_| item.directory.is_none()).ok_or(Errno(EISDIR))
@@ -91,6 +91,7 @@ impl State {
             return fail(EBADF);
         };
         let file = self.content(id)?;
+        self.write_back()?;
         let count = self.on_disk(|_| file.read_at(at.unwrap_or(position), out))?;
         self.opened(id)?.position += if at.is_none() { count as u64 } else { 0 };
         Ok(count)
@@ -98,13 +99,14 @@ impl State {
 
     /// `write`, or `pwrite` at a place.
     pub fn write(&mut self, id: FileId, bytes: &[u8], at: Option<u64>) -> Result<usize> {
-        let Open { mode: Mode { writes: true, appends, .. }, position, .. } = *self.opened(id)? else {
+        let Open { mode: Mode { writes: true, appends, .. }, position, inode, .. } = *self.opened(id)? else {
             return fail(EBADF);
         };
         if bytes.is_empty() {
             return Ok(0);
         }
         let file = self.content(id)?;
+        self.write_back()?;
         let mut start = at.unwrap_or(position);
         let mut count = bytes.len();
         self.change(|_| {
@@ -116,6 +118,8 @@ impl State {
             Ok(())
         })?;
         self.files.has_failed |= count < bytes.len();
+        self.files.has_written = true;
+        self.mirror_write(inode, start, &bytes[..count])?;
         self.opened(id)?.position = if at.is_none() { start + count as u64 } else { position };
         Ok(count)
     }
@@ -138,7 +142,10 @@ impl State {
             return fail(EINVAL);
         }
         let file = self.content(id)?;
-        self.change(|_| file.set_len(len))
+        let inode = self.opened(id)?.inode;
+        self.write_back()?;
+        self.change(|_| file.set_len(len))?;
+        self.mirror_len(inode, len)
     }
 
     /// `fstat`.

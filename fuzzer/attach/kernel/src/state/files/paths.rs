@@ -77,6 +77,7 @@ impl State {
             (false, _) if mode.is_directory => return fail(ENOTDIR),
             (false, Some(file)) if mode.truncates => {
                 self.change(|_| if file.is_empty()? { Ok(()) } else { file.set_len(0) })?;
+                self.mirror_len(inode, 0)?;
             }
             _ => {}
         }

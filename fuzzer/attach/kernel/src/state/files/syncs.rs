@@ -75,7 +75,8 @@ impl State {
         true
     }
 
-    fn sync_inode(&mut self, inode: Inode, with_metadata: bool) -> Result<()> {
+    pub(super) fn sync_inode(&mut self, inode: Inode, with_metadata: bool) -> Result<()> {
+        self.write_back()?;
         let rules = self.rules;
         let tree = self.tree()?;
         let file = tree.items[inode].file;
@@ -84,8 +85,9 @@ impl State {
         self.change(|disk| {
             let synced = match (id, file) {
                 (None, Some(file)) if with_metadata => file.sync_all(),
+                (None, Some(file)) if rules >= Rules::V3 => file.sync_data_and_creation(),
                 (None, Some(file)) => file.sync_data(),
-                (Some(id), _) if rules == Rules::V2 => {
+                (Some(id), _) if rules >= Rules::V2 => {
                     disk.sync_names(&shown, file, |name| Entry::parse(name).parent == id)
                 }
                 _ => disk.sync_dir(),

@@ -169,7 +169,7 @@ impl Tree {
         match self.rules {
             Rules::V1 if parent.is_empty() => String::from_utf8_lossy(name).into_owned(),
             Rules::V1 => format!("{parent}{FLAT}{}", String::from_utf8_lossy(name)),
-            Rules::V2 => Entry { parent, name: &escape(name), id }.print(),
+            Rules::V2 | Rules::V3 => Entry { parent, name: &escape(name), id }.print(),
         }
     }
 
@@ -191,7 +191,7 @@ impl Tree {
                 b"tmp"
                     if path[0] == b'/'
                         && found.parent == ROOT
-                        && self.rules == Rules::V2
+                        && self.rules >= Rules::V2
                         && !directory.entries.contains_key(name) =>
                 {
                     (None, Some(TEMPORARY))

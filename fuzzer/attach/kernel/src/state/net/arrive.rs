@@ -12,7 +12,7 @@ impl State {
     pub fn arrive(&mut self, node: NodeId, packet: Packet) {
         let ends = (packet.to, packet.from);
         match (&packet.body, self.net.connections.get(&ends).copied()) {
-            (Body::Datagram { .. }, _) if node == self.me && self.rules == Rules::V2 => {
+            (Body::Datagram { .. }, _) if node == self.me && self.rules >= Rules::V2 => {
                 self.take_datagram(packet);
             }
             (Body::Datagram { .. }, _) => self.arrive_datagram(packet),
@@ -82,6 +82,7 @@ impl State {
             }
             (Phase::Connecting, Body::Reset) => self.abort(id, ECONNREFUSED),
             (Phase::Closed, Body::Accept) => self.transmit(ends, Body::Reset),
+            (Phase::Closed, Body::Data(_)) if self.rules >= Rules::V3 => self.transmit(ends, Body::Reset),
             (Phase::Open, Body::Reset) if stream.has_ended => self.abort(id, EPIPE),
             (Phase::Open, Body::Reset) => self.abort(id, ECONNRESET),
             (Phase::Open, Body::Data(_)) if socket.is_read_shut && socket.is_write_shut => {
@@ -134,15 +135,25 @@ impl State {
     /// The resets with which a peer that has started again answers this node: it still resends what was lost,
     /// probes a full window, or sends keepalives.
     pub fn resets_from(&self, peer: NodeId) -> Vec<Packet> {
-        let is_heard = |socket: &Socket| match &socket.role {
+        let to_peer = self.net.connections.iter().filter(|((_, to), _)| self.node_at(to.ip()) == Some(peer));
+        let heard = to_peer.filter(|(_, id)| self.is_heard(**id));
+        heard.map(|((local, remote), _)| Packet::new(*remote, *local, Body::Reset)).collect()
+    }
+
+    /// Whether this node would provoke that reset without its service doing anything.
+    pub fn would_get(&self, reset: &Packet) -> bool {
+        self.net.connections.get(&(reset.to, reset.from)).is_some_and(|id| self.is_heard(*id))
+    }
+
+    /// Whether a socket sends packets by itself.
+    fn is_heard(&self, id: SocketId) -> bool {
+        let socket = &self.net.sockets[&id];
+        match &socket.role {
             Role::Stream(stream) if stream.phase == Phase::Open => {
                 stream.unacknowledged > 0 || socket.options.keeps_alive || self.room(socket, stream) == 0
             }
             Role::Stream(stream) => stream.phase == Phase::Connecting,
             _ => false,
-        };
-        let to_peer = self.net.connections.iter().filter(|((_, to), _)| self.node_at(to.ip()) == Some(peer));
-        let heard = to_peer.filter(|(_, id)| is_heard(&self.net.sockets[id]));
-        heard.map(|((local, remote), _)| Packet::new(*remote, *local, Body::Reset)).collect()
+        }
     }
 }

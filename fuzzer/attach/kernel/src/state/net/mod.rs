@@ -44,6 +44,8 @@ pub(crate) struct Network {
     connections: BTreeMap<Ends, SocketId>,
     /// When connections that hear nothing time out.
     deadlines: BTreeMap<SocketId, Duration>,
+    /// Connections that have timed out in this step.
+    given_up: Vec<Ends>,
     /// Connections with bytes that have arrived and cannot be read yet.
     late_streams: BTreeSet<Ends>,
     /// Datagrams that have arrived and wait for later ones.

@@ -2,7 +2,7 @@
 
 use super::socket::{Role, Socket};
 use super::stream::{Phase, Stream};
-use super::{Body, Ends, SocketId};
+use super::{Body, Ends, Packet, SocketId};
 use crate::state::{Errno, Result, Rules, State, fail};
 use libc::{
     EAGAIN, EALREADY, ECONNABORTED, EHOSTUNREACH, EINPROGRESS, EINVAL, EISCONN, ENOTCONN, EOPNOTSUPP, EPIPE,
@@ -105,22 +105,26 @@ impl State {
         socket.is_read_shut = false;
         socket.is_write_shut = false;
         self.net.connections.insert(ends, id);
-        if self.rules == Rules::V2 {
+        if self.rules >= Rules::V2 {
             self.net.deadlines.insert(id, self.now + CONNECTS_WITHIN);
         }
         self.transmit(ends, Body::Connect);
         fail(EINPROGRESS)
     }
 
-    /// Nothing will come from these nodes any more. Connections to them time out as Linux's retransmissions
-    /// and keepalives would.
-    pub fn lose_touch(&mut self, is_gone: impl Fn(NodeId) -> bool) {
+    /// Nothing comes from these nodes for now. Connections to them time out as Linux's retransmissions and
+    /// keepalives would, unless the nodes are heard again in time.
+    pub fn lose_touch(&mut self, is_silent: impl Fn(NodeId) -> bool) {
         for ((_, peer), id) in &self.net.connections {
             let Socket { role: Role::Stream(stream), options, .. } = &self.net.sockets[id] else { continue };
-            let timeout =
-                options.silence_max(stream.unacknowledged > 0).filter(|_| stream.phase == Phase::Open);
-            if let Some(timeout) = timeout.filter(|_| self.node_at(peer.ip()).is_some_and(&is_gone)) {
+            if stream.phase != Phase::Open {
+                continue;
+            }
+            let timeout = options.silence_max(stream.unacknowledged > 0);
+            if let Some(timeout) = timeout.filter(|_| self.node_at(peer.ip()).is_some_and(&is_silent)) {
                 self.net.deadlines.entry(*id).or_insert(self.now + timeout);
+            } else if self.rules >= Rules::V3 {
+                self.net.deadlines.remove(id);
             }
         }
     }
@@ -130,7 +134,19 @@ impl State {
         let expired: Vec<_> = self.net.deadlines.extract_if(.., |_, deadline| *deadline <= now).collect();
         for (id, _) in expired {
             self.abort(id, libc::ETIMEDOUT);
+            if self.rules >= Rules::V3 {
+                let ends = self.net.sockets.get(&id).and_then(|socket| socket.local.zip(socket.peer));
+                self.net.given_up.extend(ends);
+            }
         }
+    }
+
+    /// For each connection that has timed out since the last call: its peer, and the reset that a packet of
+    /// that peer would get.
+    pub fn take_given_up(&mut self) -> Vec<(NodeId, Packet)> {
+        let given_up = std::mem::take(&mut self.net.given_up);
+        let reset = |(from, to): Ends| Some((self.node_at(to.ip())?, Packet::new(from, to, Body::Reset)));
+        given_up.into_iter().filter_map(reset).filter(|(peer, _)| *peer != self.me).collect()
     }
 
     /// Ends a connection with an error. What has arrived can still be read, except under `Rules::V1`.
@@ -171,7 +187,7 @@ impl State {
     pub(super) fn room(&self, socket: &Socket, stream: &Stream) -> usize {
         match self.rules {
             Rules::V1 => usize::MAX,
-            Rules::V2 => (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW)
+            Rules::V2 | Rules::V3 => (socket.options.send_buffer.unwrap_or(SEND_BUFFER) + RECEIVE_WINDOW)
                 .saturating_sub(stream.in_flight),
         }
     }
@@ -220,7 +236,7 @@ impl State {
         stream.received.drain(..count);
         stream.untold += count;
         let tells = stream.untold >= RECEIVE_WINDOW / 2 && stream.phase == Phase::Open && !stream.has_ended;
-        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| tells && self.rules == Rules::V2) {
+        if let Some(ends) = socket.local.zip(socket.peer).filter(|_| tells && self.rules >= Rules::V2) {
             let read = std::mem::take(&mut stream.untold);
             self.transmit(ends, Body::Window(read));
         }

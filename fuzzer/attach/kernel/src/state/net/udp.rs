@@ -40,7 +40,7 @@ impl State {
         let is_connected = socket.peer == Some(to);
         let broadcasts = socket.options.broadcasts;
         let body =
-            Body::Datagram { bytes: bytes.to_vec(), is_connected: is_connected && self.rules == Rules::V2 };
+            Body::Datagram { bytes: bytes.to_vec(), is_connected: is_connected && self.rules >= Rules::V2 };
         if !is_broadcast(to.ip()) {
             self.transmit((from, to), body);
         } else if broadcasts {

@@ -1,0 +1,88 @@
+//! A node neither sees nor changes the real machine.
+
+#![expect(unsafe_code, reason = "C code calls libc like this")]
+
+use crate::world::watched;
+use std::ffi::CStr;
+use std::mem::zeroed;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+unsafe extern "C" {
+    fn timespec_get(time: *mut libc::timespec, base: i32) -> i32;
+}
+
+#[test]
+fn each_way_to_ask_gives_the_name_of_the_node() {
+    let (_world, seen) = watched(2, |_, seen| async move {
+        let mut names: [libc::utsname; 2] = unsafe { zeroed() };
+        unsafe { libc::uname(&raw mut names[0]) };
+        unsafe { libc::syscall(libc::SYS_uname, &raw mut names[1]) };
+        seen.add_all(
+            names.map(|it| unsafe { CStr::from_ptr(it.nodename.as_ptr()) }.to_string_lossy().into()),
+        );
+    });
+    assert_eq!(seen.take(), ["n1", "n1", "n2", "n2"]);
+}
+
+#[test]
+fn each_way_to_ask_gives_the_time_of_the_node() {
+    let (_world, seen) = watched(1, |_, seen| async move {
+        let mut precise: libc::timespec = unsafe { zeroed() };
+        let mut raw: libc::timeval = unsafe { zeroed() };
+        unsafe { timespec_get(&raw mut precise, 1) };
+        unsafe { libc::syscall(libc::SYS_gettimeofday, &raw mut raw, 0) };
+        seen.add_all([precise.tv_sec, raw.tv_sec].map(|seconds| seconds.to_string()));
+        // A day of real time would end the test.
+        unsafe { libc::sleep(86_400) };
+        seen.add((SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() - 86_400).to_string());
+    });
+    assert_eq!(seen.take(), vec![misrule_interpose::DATE.to_string(); 3]);
+}
+
+#[cfg(target_arch = "x86_64")]
+mod diverted {
+    use crate::unmodified::error;
+    use crate::world::start;
+    use std::ffi::CString;
+
+    #[test]
+    fn a_node_cannot_make_a_real_file_and_other_code_can() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("pipe");
+        let name = CString::new(path.to_str().unwrap()).unwrap();
+        let make = move || unsafe { libc::mknod(name.as_ptr(), libc::S_IFIFO | 0o600, 0) };
+        let in_node = make.clone();
+        let world = start(1, move |_| {
+            let make = in_node.clone();
+            async move { assert_eq!(make(), -1) }
+        });
+        assert!(
+            error(&world).starts_with("n1 calls `mknod` in tokio/tests/it/unmodified/"),
+            "{}",
+            error(&world)
+        );
+        assert!(!path.exists());
+        assert_eq!(make(), 0);
+        assert!(path.exists());
+    }
+
+    #[test]
+    fn a_node_cannot_change_the_process() {
+        let before = unsafe { libc::umask(0o22) };
+        let world = start(1, |_| async { _ = unsafe { libc::umask(0o777) } });
+        assert_eq!((error(&world), unsafe { libc::umask(before) }), ("no error", 0o22));
+    }
+
+    #[test]
+    fn arguments_on_the_stack_reach_libc() {
+        use std::os::unix::process::CommandExt;
+        let mut command = std::process::Command::new("false");
+        let replace = || {
+            let [a, b, c, d, e, f, g] =
+                [c"a", c"b", c"c", c"d", c"e", c"f", c"g"].map(std::ffi::CStr::as_ptr);
+            unsafe { libc::execlp(c"echo".as_ptr(), a, a, b, c, d, e, f, g, std::ptr::null::<u8>()) };
+            Ok(())
+        };
+        assert_eq!(unsafe { command.pre_exec(replace) }.output().unwrap().stdout, b"a b c d e f g\n");
+    }
+}
