@@ -146,6 +146,7 @@ pub fn kv() -> Target {
             6,
             "applied entries that are due for a snapshot",
         ))
+        .survives("snapshot-every", &["1", "2", "3", "6", "20"])
         // Larger than a block, so that a single record may be torn.
         .setting(Setting::integer("value", 4, 8_192, 600, "bytes of a value"))
         .setting(Setting::words(

@@ -28,8 +28,8 @@ use std::time::Duration;
 /// schedule does not fail and nothing was written.
 ///
 /// A smaller quorum or timeout could fail for another reason, so a change of a setting must leave every step
-/// as it is. There are two exceptions: fewer nodes, and a return to the defaults. Those must keep the cause
-/// and the kinds of faults, and add no steps.
+/// as it is. There are three exceptions: fewer nodes, a return to the defaults, and values that the target
+/// promises to survive. Those must keep the cause, and add no steps and no kind of fault.
 ///
 /// It never changes `bug`, `tokio-rules`, text, lists, or switches that only a checker notices. It changes no
 /// setting for processes, under a specification, or for a failure that kills its process.

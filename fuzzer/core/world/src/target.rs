@@ -67,6 +67,8 @@ pub struct Target {
     pub description: &'static str,
     /// Settings with type, range and default.
     pub settings: Vec<Setting>,
+    /// Settings with values under which the system must be correct; see [`Target::survives`].
+    pub survives: Vec<(&'static str, Vec<&'static str>)>,
     /// The contract that campaigns start from.
     pub contract: Contract,
     /// Lenses that the checker can compute, by full name.
@@ -164,6 +166,7 @@ impl Target {
             steps_max: 30_000,
             modelled: |_| true,
             processes: false,
+            survives: Vec::new(),
             must_talk: false,
             has_no_checker: false,
             system,
@@ -193,6 +196,27 @@ impl Target {
     #[must_use]
     pub fn setting(mut self, setting: Setting) -> Self {
         self.settings.push(setting);
+        self
+    }
+
+    /// Promises that the system is correct with each of these values of a setting, whatever the other settings
+    /// are. The minimizer may then lower a number to one of them, even below its default.
+    ///
+    /// Name small intervals, batches and log sizes: a failure that needs 20 entries between snapshots is ten
+    /// times shorter with 2. Do not name a quorum or a timeout that may be too small.
+    ///
+    /// # Panics
+    /// If the target has no such setting yet, or the setting no such value.
+    #[must_use]
+    pub fn survives(mut self, setting: &'static str, values: &[&'static str]) -> Self {
+        for value in values {
+            if let Err(error) =
+                Settings::resolve(&self.settings, &[(setting.to_owned(), (*value).to_owned())])
+            {
+                panic!("target {}: {error}", self.name);
+            }
+        }
+        self.survives.push((setting, values.to_vec()));
         self
     }
 

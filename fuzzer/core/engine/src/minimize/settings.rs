@@ -1,13 +1,13 @@
 //! Shrinks the settings of a minimized schedule.
 //!
 //! The engine does not know what a setting means, and a smaller quorum or timeout may fail with the same
-//! fingerprint for another reason. So only two kinds of changes may change the steps:
+//! fingerprint for another reason. So only three kinds of changes may change the steps:
 //! - fewer nodes;
+//! - a lower number that the target promises to [survive](Target::survives);
 //! - a move of all settings, or all but one, to the target's defaults.
 //!
-//! The result must need the same kinds of faults, and have the same class. Any other change must leave all
-//! steps the same, and the failure must still need each of them. That is the only way for a setting other
-//! than a count of nodes to go below its default.
+//! The result must have the same class, and need the same kinds of faults (fewer, after such a promise). Any other change must leave all
+//! steps the same, and the failure must still need each of them.
 
 use super::item::{Item, choices_of, faults};
 use super::nodes::{busiest, renumbered};
@@ -43,6 +43,15 @@ struct Integer {
     min: u64,
     default: u64,
     value: u64,
+}
+
+/// What is known of the settings that a schedule moves to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Trust {
+    /// A correct system might fail under them.
+    None,
+    /// The target promises to survive them.
+    Survived,
 }
 
 /// A target that is open with some settings.
@@ -103,12 +112,12 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 
     /// Each change lowers a number or resets a word, so this ends.
     fn shrink(&mut self) {
-        while self.drop_nodes() || self.approach_defaults() {}
+        while self.drop_nodes() || self.approach_defaults() || self.lower_survived() {}
         // Those searches were hasty, so the final settings get one with full patience.
         if self.now.settings != self.setup.settings
             && let Some(same) = self.with(&[])
         {
-            self.carry_over(same, 1);
+            self.carry_over(same, 1, Trust::None);
         }
         for setting in &self.target.settings {
             while self.trim(setting) {}
@@ -157,7 +166,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
                 if variant.run.enabled().nodes >= self.nodes() {
                     break;
                 }
-                if self.carry_over(variant, HASTE) {
+                if self.carry_over(variant, HASTE, Trust::None) {
                     return true;
                 }
             }
@@ -199,9 +208,28 @@ impl<'s, 'a> Shrinker<'s, 'a> {
                 candidates.push(changes);
             }
         }
-        candidates
-            .iter()
-            .any(|changes| self.with(changes).is_some_and(|variant| self.carry_over(variant, HASTE)))
+        candidates.iter().any(|changes| {
+            self.with(changes).is_some_and(|variant| self.carry_over(variant, HASTE, Trust::None))
+        })
+    }
+
+    /// Lowers a number to the next value that the target survives and that makes the schedule shorter. Small
+    /// moves keep the shape of the failure, and each gives the search another chance.
+    fn lower_survived(&mut self) -> bool {
+        for (name, values) in &self.target.survives {
+            let setting = self.target.settings.iter().find(|setting| setting.name == *name);
+            let Some(now) = setting.and_then(|setting| self.integer(setting)) else { continue };
+            let numbers = values.iter().filter_map(|value| value.parse().ok());
+            let mut lower: Vec<u64> = numbers.filter(|value| *value < now.value).collect();
+            sort_by_number(&mut lower, |value| *value);
+            for value in lower.into_iter().rev() {
+                let variant = self.with(&[(name, value.to_string())]);
+                if variant.is_some_and(|variant| self.carry_over(variant, HASTE, Trust::Survived)) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 
     /// Shrinks a setting, if all steps then stay the same.
@@ -333,7 +361,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     }
 
     /// Moves to `variant` if the schedule can be repaired for it, and then minimizes to the same failure.
-    fn carry_over(&mut self, mut variant: Variant, haste: u64) -> bool {
+    fn carry_over(&mut self, mut variant: Variant, haste: u64, trust: Trust) -> bool {
         let enabled = self.now.run.enabled();
         let numbers = busiest(&self.items, enabled.nodes, variant.run.enabled().nodes);
         let items: Vec<Item> =
@@ -346,8 +374,15 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             (other.seek(&items, self.items.len()) && other.reduce_fully()).then(|| other.best.clone())
         });
         let Some(items) = minimal else { return false };
-        // Other kinds of faults point to another bug.
-        if items.len() > self.items.len() || faults(choices_of(&items)) != faults(choices_of(&self.items)) {
+        let needed = faults(choices_of(&items));
+        let needed_before = faults(choices_of(&self.items));
+        let is_gain = match trust {
+            // Other kinds of faults point to another bug.
+            Trust::None => items.len() <= self.items.len() && needed == needed_before,
+            // A value below the default is harder to believe, so it must save steps.
+            Trust::Survived => items.len() < self.items.len() && needed & !needed_before == 0,
+        };
+        if !is_gain {
             return false;
         }
         let shown = show(self.search, &mut variant, self.wanted, &items);

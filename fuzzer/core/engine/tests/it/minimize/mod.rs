@@ -9,7 +9,9 @@ use misrule_engine::explain::explain;
 use misrule_engine::{
     Attempts, Budget, Execution, Failure, GoesOn, Opened, execute_explicit, replay, settings_with,
 };
-use misrule_world::{Choice, ChoiceKind, FaultProfile, MessageId, NO_CLIENT, Run, Schedule, Setup};
+use misrule_world::{
+    Choice, ChoiceKind, FaultProfile, MessageId, NO_CLIENT, Run, Schedule, Setting, Setup, Target,
+};
 use relay::{LARGE, relay};
 
 fn open(settings: &[(&str, &str)]) -> Box<dyn Run> {
@@ -23,9 +25,18 @@ fn minimized(
     budget: Budget,
     goes_on: &mut GoesOn<'_>,
 ) -> Failure {
-    let target = &relay();
-    let mut run = open(settings);
+    minimized_on(&relay(), settings, faults, budget, goes_on)
+}
+
+fn minimized_on(
+    target: &Target,
+    settings: &[(&str, &str)],
+    faults: FaultProfile,
+    budget: Budget,
+    goes_on: &mut GoesOn<'_>,
+) -> Failure {
     let setup = &setup(target, settings, &[]);
+    let mut run = target.open(setup).unwrap();
     let found =
         (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
     let Execution { violation, choices, .. } = found.unwrap();
@@ -70,6 +81,23 @@ fn nodes_clients_batches_and_payloads_shrink_and_other_settings_stay() {
     assert_eq!(failure.minimized.iter().filter_map(size).collect::<Vec<_>>(), [LARGE; 2]);
     assert_eq!((failure.minimized.len(), failure.minimal), (4, true));
     assert_eq!(failure, fully(&WIDE, FaultProfile::None));
+}
+
+#[test]
+fn a_number_goes_below_its_default_only_where_the_target_promises_to_survive_that() {
+    let large_batches = || {
+        let mut target = relay();
+        target.settings.retain(|setting| setting.name != "batch");
+        target.setting(Setting::integer("batch", 1, 16, 8, "sizes in a batch"))
+    };
+    let length = |target: &Target| {
+        let failure =
+            minimized_on(target, &[("clients", "9")], FaultProfile::None, Budget::default(), &mut |_| true);
+        (failure.minimized.len(), shrunk(&failure).contains("batch 8->3"))
+    };
+    assert_eq!(length(&large_batches()), (10, false));
+    // The failure does not show with batches of 1.
+    assert_eq!(length(&large_batches().survives("batch", &["1", "3", "5", "12"])), (5, true));
 }
 
 #[test]
