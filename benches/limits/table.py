@@ -6,7 +6,8 @@ usage: table.py MISRULE [PATTERN]
 PATTERN is a regular expression for the commands. It needs Linux and root: each command runs as the user `nobody`,
 whom limits bind, in a small file system of its own.
 
-A command may do its work, or exit with 74 and say why. It must not fail a sound target, panic, hang, die of a signal, or
+A command may do its work, or exit with 74 and say why; an output path that is read-only is a bad command line, 64.
+It must not fail a sound target, panic, hang, die of a signal, or
 lose a file. The script names each such case, and then exits with 1.
 """
 
@@ -25,6 +26,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 NOBODY = 65534
+USAGE_ERROR = 64
 MACHINE_ERROR = 74
 SECONDS_MAX = 60
 SHORT = "--seed 1 --executions 20 --steps-max 200"
@@ -49,8 +51,8 @@ guidance = "mixed"
 SETUP = [
     "fuzz canary-fails --seed 1 --out failed",
     f"fuzz small-raft {SHORT} --out passed --corpus coverage",
-    "keep failed --name kept",
     "experiment experiment.toml --out results",
+    "keep failure --name kept",
 ]
 COMMANDS = [
     "new project",
@@ -63,22 +65,22 @@ COMMANDS = [
     f"fuzz echo {NODE} --workers 0",
     f"fuzz echo {NODE} --workers 1",
     "fuzz --resume passed --executions 40",
-    "fuzz canary-fails --seed 2",
+    "fuzz small-raft --set bug=vote-ignores-log --seed 1 --steps 1e5",
     "maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 1",
     "status passed",
     "plot passed",
     "replay found.schedule",
     "show found.schedule",
     "compare found.schedule old.schedule",
-    "minimize found.schedule --out old.schedule",
+    "minimize found.schedule --out short.schedule",
     "export found.schedule --as itf --out trace.json",
-    "keep failed --name other",
+    "keep failure --name other",
     "regress",
     "regress --repair --update",
     "corpus minimize coverage",
     "migrate old.schedule",
     "crash-states kv --schedule append.schedule",
-    "audit kv --set bug=torn-tail --seed 1 --steps 1000",
+    "audit kv --seed 1 --steps 100",
     "model check two-phase-commit",
     "history --spec bank bank.edn",
     "lens passed",
@@ -107,6 +109,7 @@ MACHINES = [
     Machine("descriptors-10", limit=(resource.RLIMIT_NOFILE, 10)),
     Machine("processes-1", limit=(resource.RLIMIT_NPROC, 1)),
     Machine("processes-4", limit=(resource.RLIMIT_NPROC, 4)),
+    Machine("processes-7", limit=(resource.RLIMIT_NPROC, 7)),
     Machine("memory-100MiB", limit=(resource.RLIMIT_AS, 100 << 20)),
 ]
 
@@ -157,7 +160,8 @@ def prepare(misrule: Path, directory: Path) -> None:
         code, error = run(misrule, command, directory, MACHINES[0])
         if code not in (0, 1):
             sys.exit(f"{command}: exit {code}\n{error}")
-    found = next(directory.glob("failed/failures/*/found.schedule")).read_text()
+        shutil.copytree(next(directory.glob("failed/failures/*")), directory / "failure", dirs_exist_ok=True)
+    found = (directory / "failure/found.schedule").read_text()
     (directory / "found.schedule").write_text(found)
     (directory / "old.schedule").write_text(found.replace("misrule schedule 2", "misrule schedule 1"))
 
@@ -210,7 +214,8 @@ def table(misrule: Path, pattern: str, scratch: Path) -> list[str]:
                 after = contents(directory)
             codes.append(code)
             usual = usual or after
-            is_fine = code in (0, 1, 3) if len(codes) == 1 else code in (codes[0], MACHINE_ERROR)
+            errors = (MACHINE_ERROR, USAGE_ERROR) if machine.is_read_only else (MACHINE_ERROR,)
+            is_fine = code in (0, 1) if len(codes) == 1 else code in (codes[0], *errors)
             if not is_fine or "panicked" in error:
                 wrong.append(f"{command}, {machine.name}: exit {code}: {error.strip()[-300:]}")
             wrong += [f"{command}, {machine.name}: lost {path}" for path in lost(before, after, usual)]

@@ -19,9 +19,9 @@ A ratio divides a minimized length by the shortest known one for that bug and pr
 Contracts with a clock or `fifo` count separately. The shortest known length is not the optimum: most bugs have
 only one schedule here. Means are geometric.
 
-The minimizer does badly on three bugs of kv. With `snapshot-without-calls`, no large chunk can be deleted.
-`snapshot-cuts-newer` and `snapshot-ahead` are found with `snapshot-every=20`, but their shortest schedules need
-2, which is below the default.
+Three snapshot bugs of kv need the most work. With `snapshot-without-calls`, no large chunk can be deleted, and a dev
+build runs out of time. `snapshot-cuts-newer` and `snapshot-ahead` are found with `snapshot-every=20`, and their
+shortest schedules need 2, which is below the default: kv promises to survive that.
 """
 
 import csv

@@ -93,7 +93,11 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
     let is_worker = pool::is_worker();
     let code =
         catch_unwind(AssertUnwindSafe(|| if is_worker { work(&mut session) } else { command(&mut session) }));
-    ExitCode::from(code.unwrap_or_else(|_| {
+    ExitCode::from(code.unwrap_or_else(|payload| {
+        if let Some(cause) = payload.downcast_ref::<misrule_world::machine::NoThread>() {
+            let _ = writeln!(session.err, "error: {cause}");
+            return exit::UNWRITTEN;
+        }
         let _ = writeln!(session.err, "error: internal error, please report it with the message above");
         exit::INTERNAL
     }))

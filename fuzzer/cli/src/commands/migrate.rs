@@ -64,7 +64,7 @@ impl Outcome {
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     for path in &arguments.paths {
-        session.at(path).metadata().map_err(|error| Error::Input(format!("{}: {error}", path.display())))?;
+        session.at(path).metadata().map_err(|error| Error::unreadable(path, &error))?;
     }
     let mut files = schedules_below(session, &arguments.paths)?;
     files.dedup();

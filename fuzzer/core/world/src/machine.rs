@@ -1,6 +1,8 @@
 //! Trouble of the machine, such as a full disk. It ends the command, and is no failure of the target.
 
 use crate::report::Violation;
+#[doc(hidden)]
+pub use misrule_interpose::NoThread;
 
 const CHECKER: &str = "machine";
 const PROPERTY: &str = "machine-works";

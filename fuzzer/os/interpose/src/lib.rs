@@ -48,7 +48,7 @@ mod thread;
 
 pub use here::{CHECKER, DATE, in_execution, inside, outside, set_time, timeless, with_any_entropy};
 pub use record::{Asked, Kind, normalized, record, recorded};
-pub use thread::{KeepAlive, aside, execution, has_answered, lend, seed};
+pub use thread::{KeepAlive, NoThread, aside, execution, has_answered, lend, seed};
 
 /// Whether this program has functions in place of libc's.
 pub const IS_ACTIVE: bool = cfg!(all(

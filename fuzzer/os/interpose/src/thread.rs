@@ -163,6 +163,21 @@ fn here<R>(run: impl FnOnce() -> R) -> R {
     run()
 }
 
+/// What an execution unwinds with if the machine has no thread for it.
+#[derive(Debug)]
+pub struct NoThread(std::io::Error);
+
+impl NoThread {
+    /// How its message begins.
+    pub const TEXT: &str = "cannot start a thread for an execution";
+}
+
+impl std::fmt::Display for NoThread {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}: {}", Self::TEXT, self.0)
+    }
+}
+
 /// A pointer to a `&mut dyn FnMut()` on the stack of a blocked thread.
 struct Job(*mut ());
 
@@ -198,7 +213,7 @@ unsafe fn on_new_thread(mut job: &mut dyn FnMut()) -> Arc<Parked> {
         drop(running);
         let _ = released.recv();
     });
-    let thread = thread.unwrap_or_else(|error| panic!("an execution needs a thread: {error}"));
+    let thread = thread.unwrap_or_else(|error| std::panic::resume_unwind(Box::new(NoThread(error))));
     // Nothing is ever sent: the call returns when the sender is dropped.
     let _ = finished.recv();
     let _ = parked.thread.set(thread);

@@ -221,9 +221,14 @@ impl Campaign {
         thread::scope(|scope| {
             let thread =
                 thread::Builder::new().name(name).stack_size(STACK).spawn_scoped(scope, || self.search());
-            let thread =
-                thread.map_err(|error| Error::Internal(format!("no thread for the campaign: {error}")))?;
-            thread.join().unwrap_or_else(|payload| panic::resume_unwind(payload))
+            let thread = thread
+                .map_err(|error| Error::Write(format!("cannot start a thread for the campaign: {error}")))?;
+            thread.join().unwrap_or_else(|payload| {
+                match payload.downcast::<misrule_world::machine::NoThread>() {
+                    Ok(cause) => Err(Error::Write(cause.to_string())),
+                    Err(payload) => panic::resume_unwind(payload),
+                }
+            })
         })
     }
 

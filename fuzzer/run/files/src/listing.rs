@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 /// The schedules directly in a directory, in the order of names; none if it does not exist.
 pub fn schedules_in(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
-    let unreadable = |error| Error::Input(format!("{}: {error}", directory.display()));
+    let unreadable = |error| Error::unreadable(directory, &error);
     let entries = match std::fs::read_dir(session.at(directory)) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries.map_err(unreadable)?,
@@ -34,7 +34,7 @@ pub fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathB
             }
         };
         for entry in entries {
-            let entry = entry.map_err(|error| Error::Input(format!("{}: {error}", folder.display())))?;
+            let entry = entry.map_err(|error| Error::unreadable(&folder, &error))?;
             let path = folder.join(entry.file_name());
             if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 open.push(path);

@@ -3,7 +3,8 @@
 use misrule_search::CampaignError;
 use misrule_world::text::ParseError;
 use std::fmt;
-use std::io;
+use std::io::{self, ErrorKind};
+use std::path::Path;
 
 /// Finished, nothing found.
 pub const OK: u8 = 0;
@@ -66,6 +67,19 @@ impl Error {
         }
     }
 
+    /// This error, or a [`Write`](Self::Write) with its text if `cause` is a [shortage](is_shortage). Then nothing is
+    /// wrong with the command line, the input or misrule.
+    #[must_use]
+    pub fn caused_by(self, cause: &io::Error) -> Self {
+        let (Self::Usage(text) | Self::Input(text) | Self::Write(text) | Self::Internal(text)) = &self;
+        if is_shortage(cause) { Self::Write(text.clone()) } else { self }
+    }
+
+    /// The error for an input file or directory that cannot be read.
+    pub fn unreadable(shown: &Path, cause: &io::Error) -> Self {
+        Self::Input(format!("{}: {cause}", shown.display())).caused_by(cause)
+    }
+
     /// A parse error as `FILE:LINE:COLUMN: PROBLEM`.
     pub fn parse(file: &str, error: &ParseError) -> Self {
         let text = error.to_string();
@@ -81,6 +95,16 @@ impl Error {
         let list = if known.is_empty() { "there are none".to_owned() } else { known.join(", ") };
         Self::Usage(format!("unknown {thing} `{name}`{near}; known: {list}"))
     }
+}
+
+/// Whether the machine has run out of space, descriptors, processes or memory.
+pub fn is_shortage(error: &io::Error) -> bool {
+    // `ENFILE` and `EMFILE` have no kind, and the same numbers on every Unix.
+    let lacks_descriptors = matches!(error.raw_os_error(), Some(23 | 24));
+    // `fork` and `pthread_create` fail with `EAGAIN`, which is `WouldBlock`.
+    let kinds =
+        [ErrorKind::StorageFull, ErrorKind::QuotaExceeded, ErrorKind::OutOfMemory, ErrorKind::WouldBlock];
+    lacks_descriptors || kinds.contains(&error.kind())
 }
 
 impl fmt::Display for Error {

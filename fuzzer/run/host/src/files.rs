@@ -37,7 +37,7 @@ pub fn read_text_up_to(session: &Session<'_>, shown: &Path, bytes_max: usize) ->
 fn decoded(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<String, Error> {
     let problem = |text: String| Error::Input(format!("{}: {text}", shown.display()));
     let too_large = || problem(format!("larger than {} MiB", bytes_max >> 20));
-    let file = File::open(session.at(shown)).map_err(|error| problem(error.to_string()))?;
+    let file = File::open(session.at(shown)).map_err(|error| Error::unreadable(shown, &error))?;
     // A pipe has no length, so the limit also applies while reading.
     let length = file.metadata().map_or(0, |metadata| metadata.len());
     if length > bytes_max as u64 {
@@ -45,7 +45,7 @@ fn decoded(session: &Session<'_>, shown: &Path, bytes_max: usize) -> Result<Stri
     }
     let mut bytes = Vec::with_capacity(length as usize);
     let read = file.take(bytes_max as u64 + 1).read_to_end(&mut bytes);
-    read.map_err(|error| problem(error.to_string()))?;
+    read.map_err(|error| Error::unreadable(shown, &error))?;
     if bytes.len() > bytes_max {
         return Err(too_large());
     }
@@ -136,7 +136,9 @@ pub fn check_new(session: &Session<'_>, shown: &Path) -> Result<(), Error> {
     if fs::symlink_metadata(&path).is_ok() {
         return Err(problem("it exists; name another file with --out".to_owned()));
     }
-    create_part(&path).and_then(|(part, _)| fs::remove_file(part)).map_err(|error| problem(error.to_string()))
+    create_part(&path)
+        .and_then(|(part, _)| fs::remove_file(part))
+        .map_err(|error| problem(error.to_string()).caused_by(&error))
 }
 
 /// A path quoted for a shell.

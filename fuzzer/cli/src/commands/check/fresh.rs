@@ -69,7 +69,9 @@ fn ask(
     command.args(arguments.spec.given().words());
     command.arg(format!("--hang-after={}ms", arguments.hang_after.as_millis()));
     command.args(arguments.json.then_some("--json"));
-    let output = command.output().map_err(|error| Error::Internal(format!("a fresh process: {error}")))?;
+    let output = command
+        .output()
+        .map_err(|error| Error::Internal(format!("a fresh process: {error}")).caused_by(&error))?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
         if let Some(report) = hangs::told_in(&text).filter(|_| output.status.code() == Some(FOUND.into())) {

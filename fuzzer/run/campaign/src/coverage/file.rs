@@ -103,7 +103,7 @@ pub(super) fn points(file: &ScheduleFile, lenses: &[String]) -> Vec<(u32, Point)
 pub(crate) fn list(session: &Session<'_>, directory: &Path) -> Result<Vec<PathBuf>, Error> {
     match std::fs::read_dir(session.at(directory)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-        Err(error) => Err(Error::Input(format!("{}: {error}", directory.display()))),
+        Err(error) => Err(Error::unreadable(directory, &error)),
         Ok(_) => any_below(session, &[directory.to_owned()]),
     }
 }

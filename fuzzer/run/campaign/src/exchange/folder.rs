@@ -133,7 +133,10 @@ impl Exchange for Folder {
 }
 
 fn cannot(what: &str, path: &Path, error: &io::Error) -> Trouble {
-    Trouble(format!("cannot {what} {}: {error}", path.display()))
+    Trouble {
+        text: format!("cannot {what} {}: {error}", path.display()),
+        is_shortage: misrule_host::exit::is_shortage(error),
+    }
 }
 
 fn lock(folder: &Path) -> Result<File, Trouble> {
@@ -151,7 +154,7 @@ fn lock(folder: &Path) -> Result<File, Trouble> {
             let _ = file.take(20).read_to_string(&mut text);
             let process = text.parse::<u32>().map_or(String::new(), |number| format!(" (process {number})"));
             let folder = folder.display();
-            Err(Trouble(format!(
+            Err(Trouble::new(format!(
                 "{folder} is in use by another misrule{process}; stop it or name another folder"
             )))
         }
@@ -203,7 +206,7 @@ fn move_away(path: &Path, problem: &io::Error) -> Trouble {
     let moved = fs::rename(path, &place);
     let path = path.display();
     let place = place.display();
-    Trouble(match moved {
+    Trouble::new(match moved {
         Ok(()) => format!("{path} is damaged ({problem}): it is computed again; the old file is now {place}"),
         Err(error) => format!("{path} is damaged ({problem}) and cannot be renamed ({error}): remove it"),
     })

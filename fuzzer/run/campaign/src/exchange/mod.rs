@@ -71,7 +71,7 @@ pub(crate) fn connect(address: &str) -> Result<Box<dyn Exchange>, Trouble> {
 /// An error that names the missing feature.
 #[cfg(not(feature = "redis"))]
 pub(crate) fn connect(_address: &str) -> Result<Box<dyn Exchange>, Trouble> {
-    Err(Trouble(
+    Err(Trouble::new(
         "this program cannot talk to Redis: enable the feature `redis` of its dependency `misrule`"
             .to_owned(),
     ))
@@ -90,12 +90,22 @@ pub enum Put {
 
 /// Why an exchange failed, and what is lost by it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Trouble(pub String);
+#[error("{text}")]
+pub struct Trouble {
+    text: String,
+    /// Whether this machine has run out of something.
+    is_shortage: bool,
+}
+
+impl Trouble {
+    pub(crate) fn new(text: String) -> Self {
+        Self { text, is_shortage: false }
+    }
+}
 
 impl From<Trouble> for Error {
     fn from(trouble: Trouble) -> Self {
-        Self::Usage(trouble.0)
+        if trouble.is_shortage { Self::Write(trouble.text) } else { Self::Usage(trouble.text) }
     }
 }
 
@@ -115,7 +125,7 @@ fn is_name(text: &str) -> bool {
 fn check_names(names: &[&str]) -> Result<(), Trouble> {
     match names.iter().find(|name| !is_name(name)) {
         Some(name) => {
-            Err(Trouble(format!("{name:?} is no name: use up to 100 letters, digits, `-` and `_`")))
+            Err(Trouble::new(format!("{name:?} is no name: use up to 100 letters, digits, `-` and `_`")))
         }
         None => Ok(()),
     }

@@ -116,7 +116,7 @@ impl Redis {
         let server = self.client.get_connection_info().addr();
         let refused = error.kind() == ErrorKind::AuthenticationFailed;
         // A server that does not know the command for passwords repeats it with the password.
-        Trouble(if refused || error.code() == Some("NOAUTH") {
+        Trouble::new(if refused || error.code() == Some("NOAUTH") {
             format!("Redis at {server} refuses the password, or wants one: redis://:PASSWORD@HOST/CAMPAIGN")
         } else if error.is_timeout() {
             format!("Redis at {server} does not answer within {:?}", self.patience)
@@ -212,7 +212,7 @@ impl Exchange for Redis {
 /// anywhere.
 fn parse(address: &str) -> Result<(Client, String), Trouble> {
     let wrong = |what: &str| {
-        Trouble(format!("{what}: write redis://HOST/CAMPAIGN or redis://:PASSWORD@HOST:PORT/CAMPAIGN"))
+        Trouble::new(format!("{what}: write redis://HOST/CAMPAIGN or redis://:PASSWORD@HOST:PORT/CAMPAIGN"))
     };
     let url = redis::parse_redis_url(address).filter(|url| !url.scheme().ends_with("unix"));
     let mut url = url.ok_or_else(|| wrong("this is not the address of a Redis server"))?;
@@ -223,7 +223,7 @@ fn parse(address: &str) -> Result<(Client, String), Trouble> {
     }
     if matches!(url.scheme(), "rediss" | "valkeys") && !cfg!(feature = "tls") {
         let how = "build it with `--features misrule/tls`";
-        return Err(Trouble(format!("this misrule cannot encrypt its connection to Redis: {how}")));
+        return Err(Trouble::new(format!("this misrule cannot encrypt its connection to Redis: {how}")));
     }
     // They would choose a database, and a protocol whose errors repeat the password.
     url.set_path("");

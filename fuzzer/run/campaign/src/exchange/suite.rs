@@ -71,7 +71,7 @@ fn refuses_names_that_are_paths(exchange: &mut dyn Exchange) {
     for name in ["", ".", "..", "../x", "a/b", "/x", "a:b", "a b", "a\0", "ä", "x".repeat(101).as_str()] {
         for (group, value) in [(name, "0"), ("results-1", name)] {
             let trouble = exchange.put(group, value, b"x").unwrap_err();
-            assert!(trouble.0.contains(&format!("{name:?}")), "{trouble}");
+            assert!(trouble.text.contains(&format!("{name:?}")), "{trouble}");
             assert!(exchange.get(group, value).is_err(), "{name:?}");
         }
         assert!(exchange.names(name).is_err(), "{name:?}");

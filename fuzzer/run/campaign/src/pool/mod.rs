@@ -22,9 +22,11 @@ use crate::options::Limits;
 use misrule_engine::Source;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
+use misrule_host::exit::UNWRITTEN;
 use misrule_host::session::Session;
 use misrule_search::codec::{decode, encode};
 use misrule_world::Violation;
+use misrule_world::machine::NoThread;
 use processes::{Death, How, Processes};
 use protocol::Greeting;
 use std::collections::BTreeMap;
@@ -163,15 +165,26 @@ impl Pool {
                     Event::Lost
                 } else if is_killed && open.kills < KILLS_MAX {
                     return self.send(worker, Open { kills: open.kills + 1, ..open }).map(|()| None);
+                } else if let Some(cause) = shortage(&death) {
+                    return Err(Error::Write(format!("{CANNOT_WORK}{cause}")));
                 } else if death.was_ready {
                     Event::Died(violation(&death))
                 } else {
-                    return Err(Error::Internal(format!("a worker cannot work: {}", death.errors)));
+                    return Err(Error::Internal(format!("{CANNOT_WORK}{}", death.errors)));
                 }
             }
         };
         Ok(Some((worker, event)))
     }
+}
+
+const CANNOT_WORK: &str = "a worker cannot work: ";
+
+/// What the machine lacked, if a worker ended for that. The code alone does not tell, since a target may exit with it too.
+fn shortage(death: &processes::Death) -> Option<&str> {
+    let last = death.errors.lines().last().filter(|_| death.how == processes::How::Exit(UNWRITTEN.into()))?;
+    let cause = last.strip_prefix("error: ")?;
+    (!death.was_ready || cause.starts_with(NoThread::TEXT)).then_some(cause)
 }
 
 /// Whether a worker was killed for its silence. With nodes that are processes, that says nothing about them.

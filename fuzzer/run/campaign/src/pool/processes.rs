@@ -55,9 +55,8 @@ fn now() -> Instant {
 }
 
 /// Starts a thread of the supervisor, which runs no execution.
-#[expect(clippy::disallowed_methods, reason = "each stream of a worker is read by a thread")]
-fn listen(reader: impl FnOnce() + Send + 'static) -> JoinHandle<()> {
-    thread::spawn(reader)
+fn listen(reader: impl FnOnce() + Send + 'static) -> io::Result<JoinHandle<()>> {
+    thread::Builder::new().spawn(reader)
 }
 
 /// Processes that work for this one.
@@ -248,14 +247,21 @@ impl Processes {
                 kept.drain(..beyond);
             }
         });
-        listen(move || {
-            while let Ok(frame) = read_frame(&mut stdout) {
-                let _ = sender.send(Heard { place, number, frame: Some(frame) });
-            }
-            // Its last words are part of how it died.
-            let _ = listener.join();
-            let _ = sender.send(Heard { place, number, frame: None });
+        let listening = listener.and_then(|listener| {
+            listen(move || {
+                while let Ok(frame) = read_frame(&mut stdout) {
+                    let _ = sender.send(Heard { place, number, frame: Some(frame) });
+                }
+                // Its last words are part of how it died.
+                let _ = listener.join();
+                let _ = sender.send(Heard { place, number, frame: None });
+            })
         });
+        if let Err(error) = listening {
+            let _ = child.kill();
+            let _ = child.wait();
+            return Err(error);
+        }
         // If it has died already, `next` reports that.
         let _ = write_frame(&mut stdin, Kind::Order, &self.greeting);
         Ok(Worker {

@@ -175,8 +175,8 @@ pub fn is_worker() -> bool {
 
 /// Does orders until the supervisor is gone; then the process exits. Returns only what keeps it from starting.
 pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
-    let mut pipes =
-        Pipes::open().map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")))?;
+    let mut pipes = Pipes::open()
+        .map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")).caused_by(&error))?;
     let Greeting { memory, campaign } = decode(&pipes.order()).ok_or_else(wrong_order)?;
     let mut process = Process { session, pipes, memory: Some(memory << 20), opened: None };
     let Some(Brief { target, options, corpus, seeds, folder, program, is_colored }) = campaign else {

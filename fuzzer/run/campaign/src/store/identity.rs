@@ -43,8 +43,7 @@ impl Identity {
                 strict: false,
                 ..plan.options.clone()
             },
-            executable: executable
-                .map_err(|error| Error::Input(format!("{}: {error}", program.display())))?,
+            executable: executable.map_err(|error| Error::unreadable(&program, &error))?,
             programs: programs::files(session, &commands::of(plan.target, &plan.options.set)),
             corpus: corpus::hash(corpus),
             seeds: None,

@@ -306,7 +306,7 @@ impl Store {
         };
         let value = bytes.split_last_chunk().filter(is_ours).and_then(|(value, _)| decode(value));
         if value.is_none() {
-            self.checked::<()>(Err(Trouble(format!(
+            self.checked::<()>(Err(Trouble::new(format!(
                 "{group}/{name} is damaged or of another campaign: it is computed again"
             ))));
             self.troubles
@@ -338,7 +338,7 @@ impl Store {
         let name = limit.map_or_else(|| name.clone(), |limit| format!("{name}{UNDER}{limit}"));
         let target = self.target;
         if self.save(&group, &name, done) {
-            self.troubles.push(Trouble(format!(
+            self.troubles.push(Trouble::new(format!(
                 "the same job gave two results ({group}, {name}): the target is not deterministic. Next: misrule check {target}"
             )));
         }

@@ -165,7 +165,7 @@ impl Store {
         if self.on_server(|server| server.put(IDENTITY.0, IDENTITY.1, &identity)) == Some(Put::Different) {
             self.exchanges.truncate(1);
             let text = "another campaign has taken the name on the server: this one continues alone";
-            self.troubles.push(Trouble(text.to_owned()));
+            self.troubles.push(Trouble::new(text.to_owned()));
         }
     }
 

@@ -332,7 +332,8 @@ impl<'m, 's> Supervisor<'m, 's> {
     }
 
     fn warn_of_store(&mut self) {
-        let warned = self.store.take_troubles().iter().try_for_each(|trouble| self.view.warn(&trouble.0));
+        let warned =
+            self.store.take_troubles().iter().try_for_each(|trouble| self.view.warn(&trouble.to_string()));
         self.check(warned);
     }
 }

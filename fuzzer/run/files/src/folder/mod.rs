@@ -67,15 +67,15 @@ impl Folder {
 
     fn make(session: &Session<'_>, shown: &Path, given: bool) -> Result<Self, Error> {
         let path = session.at(shown);
-        let problem = |text: String| unusable(shown, &text);
+        let problem = |error: io::Error| unusable(shown, &error.to_string()).caused_by(&error);
         if let Some(parent) = path.parent() {
-            fs::create_dir_all(parent).map_err(|error| problem(error.to_string()))?;
+            fs::create_dir_all(parent).map_err(problem)?;
         }
         fs::create_dir(&path).map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists => exists(shown),
-            _ => problem(error.to_string()),
+            _ => problem(error),
         })?;
-        fs::create_dir(path.join(FAILURES)).map_err(|error| problem(error.to_string()))?;
+        fs::create_dir(path.join(FAILURES)).map_err(problem)?;
         // Without it, only `--trust` is needed more often.
         let _ = origin(&path).and_then(|origin| fs::write(path.join(ORIGIN), origin));
         Ok(Self { shown: shown.to_owned(), path, given })

@@ -90,7 +90,7 @@ impl ExperimentFolder {
         let bytes = match fs::read(self.path.join(name)) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-            Err(error) => return Err(Error::Input(format!("{}: {error}", self.shown.join(name).display()))),
+            Err(error) => return Err(Error::unreadable(&self.shown.join(name), &error)),
         };
         // The torn line may end inside a character.
         let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);

@@ -70,7 +70,9 @@ impl Pool<'_> {
         slots: &mut [Option<Running<'p>>],
         ended: &mut Ended<'_>,
     ) -> Result<bool, Error> {
-        let problem = |error: std::io::Error| Error::Internal(format!("a campaign cannot be run: {error}"));
+        let problem = |error: std::io::Error| {
+            Error::Internal(format!("a campaign cannot be run: {error}")).caused_by(&error)
+        };
         loop {
             if interrupt::requested() {
                 return Ok(false);

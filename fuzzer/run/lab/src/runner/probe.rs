@@ -4,7 +4,7 @@
 use crate::experiment::Cell;
 use crate::experiment::file::File;
 use crate::experiment::spec::Flags;
-use misrule_host::exit::Error;
+use misrule_host::exit::{Error, UNWRITTEN};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -56,10 +56,14 @@ fn one<'a>(
         .args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"])
         .arg(&out);
     let output = probe.current_dir(scratch).stdin(Stdio::null()).output();
-    let output = output.map_err(|error| file.error(&bug.at, &format!("bug `{}`: {error}", bug.name)))?;
+    let output = output
+        .map_err(|error| file.error(&bug.at, &format!("bug `{}`: {error}", bug.name)).caused_by(&error))?;
     let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     if said["target_version"].is_null() {
         let text = said["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
+        if output.status.code() == Some(UNWRITTEN.into()) {
+            return Err(Error::Write(text));
+        }
         let of_arm = ["strategy", "guidance", "lens", "view"].iter().any(|word| text.contains(word));
         let at = if of_arm { &arm.at } else { &bug.at };
         return Err(file.error(at, &format!("bug `{}`, arm `{}`: {text}", bug.name, arm.name)));

@@ -17,7 +17,7 @@ fn one_process_uses_a_folder_and_the_next_finds_its_values() {
     first.put("results-1", "0", b"kept").unwrap();
     let Err(trouble) = Folder::open(&scratch.0) else { panic!("two have it") };
     let wanted = format!("is in use by another misrule (process {})", std::process::id());
-    assert!(trouble.0.contains(&wanted), "{trouble}");
+    assert!(trouble.text.contains(&wanted), "{trouble}");
     drop(first);
     assert_eq!(Folder::open(&scratch.0).unwrap().get("results-1", "0"), Ok(Some(b"kept".to_vec())));
 }
@@ -46,8 +46,8 @@ fn a_file_in_the_place_of_a_group_is_moved_away() {
     for group in ["listed", "read"] {
         fs::write(scratch.0.join(group), "foreign").unwrap();
     }
-    assert!(folder.names("listed").unwrap_err().0.contains("listed is damaged"));
-    assert!(folder.get("read", "0").unwrap_err().0.contains("read is damaged"));
+    assert!(folder.names("listed").unwrap_err().text.contains("listed is damaged"));
+    assert!(folder.get("read", "0").unwrap_err().text.contains("read is damaged"));
     for group in ["listed", "read"] {
         assert_eq!(folder.put(group, "0", b"value"), Ok(Put::First));
         assert_eq!(fs::read(scratch.0.join(group).with_extension("damaged-1")).unwrap(), b"foreign");
@@ -100,8 +100,8 @@ fn damaged_files_are_named_and_can_be_put_again() {
                 Ok(read) => assert_eq!(read.as_ref(), Some(&value), "{dice}"),
                 Err(trouble) => {
                     named += 1;
-                    assert!(trouble.0.contains(path.to_str().unwrap()), "{trouble}");
-                    assert!(trouble.0.contains("it is computed again"), "{trouble}");
+                    assert!(trouble.text.contains(path.to_str().unwrap()), "{trouble}");
+                    assert!(trouble.text.contains("it is computed again"), "{trouble}");
                 }
             }
         }
@@ -131,7 +131,7 @@ fn a_full_disk_loses_nothing() {
     let mut folder = Folder::open(Path::new(&path)).unwrap();
     assert_eq!(folder.put("results-1", "0", b"small"), Ok(Put::First));
     let trouble = folder.put("results-1", "1", &vec![1; 100_000]).unwrap_err();
-    assert!(trouble.0.starts_with("cannot write ") && trouble.0.contains("results-1/1: "), "{trouble}");
+    assert!(trouble.text.starts_with("cannot write ") && trouble.text.contains("results-1/1: "), "{trouble}");
     assert_eq!(folder.get("results-1", "1"), Ok(None));
     assert_eq!(folder.put("results-1", "1", b"smaller"), Ok(Put::First), "nothing is in the way");
     assert_eq!(folder.get("results-1", "0"), Ok(Some(b"small".to_vec())));

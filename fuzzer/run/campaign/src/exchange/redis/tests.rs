@@ -80,7 +80,7 @@ fn hurry(redis: &mut Redis) {
 }
 
 fn error<T>(result: Result<T, Trouble>) -> String {
-    result.err().expect("an error").0
+    result.err().expect("an error").text
 }
 
 #[test]
