@@ -3,6 +3,8 @@
 //! An exported function reaches the machine if direct calls and jumps lead from it to a system call that is
 //! not [`HARMLESS`]. Each such function must be replaced, or be listed with its reason in `exports.txt`.
 
+#![expect(clippy::unwrap_used, reason = "helpers of a test")]
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
@@ -66,9 +68,9 @@ impl Code {
         let mut words = instruction.split_whitespace();
         match (words.next().unwrap_or_default(), words.next().unwrap_or_default()) {
             ("syscall", _) => {
-                if !constants.get("%eax").is_some_and(|number| HARMLESS.contains(&number.cast_signed())) {
-                    self.harmful.insert(function);
-                }
+                let number = constants.get("%eax").map(|number| number.cast_signed());
+                let is_harmless = number.is_some_and(|number| HARMLESS.contains(&number));
+                self.harmful.extend((!is_harmless).then_some(function));
             }
             ("xor", "%eax,%eax") => _ = constants.insert("%eax".to_owned(), 0),
             ("mov", operands) => {
@@ -106,7 +108,7 @@ impl Code {
 #[test]
 #[ignore = "needs objdump"]
 fn every_function_of_libc_that_reaches_the_machine_is_replaced_or_has_a_reason() {
-    assert!(misrule_interpose::IS_ACTIVE);
+    assert!(std::hint::black_box(misrule_interpose::IS_ACTIVE));
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap();
     let library = maps.split_whitespace().find(|word| word.ends_with("/libc.so.6")).unwrap();
     let code = Code::read(library);

@@ -78,9 +78,9 @@ mod diverted {
         use std::os::unix::process::CommandExt;
         let mut command = std::process::Command::new("false");
         let replace = || {
-            let [a, b, c, d, e, f, g] =
-                [c"a", c"b", c"c", c"d", c"e", c"f", c"g"].map(std::ffi::CStr::as_ptr);
-            unsafe { libc::execlp(c"echo".as_ptr(), a, a, b, c, d, e, f, g, std::ptr::null::<u8>()) };
+            let at = [c"echo", c"a", c"b", c"c", c"d", c"e", c"f", c"g"].map(std::ffi::CStr::as_ptr);
+            let end = std::ptr::null::<u8>();
+            unsafe { libc::execlp(at[0], at[0], at[1], at[2], at[3], at[4], at[5], at[6], at[7], end) };
             Ok(())
         };
         assert_eq!(unsafe { command.pre_exec(replace) }.output().unwrap().stdout, b"a b c d e f g\n");

@@ -1,4 +1,4 @@
-//! Files in memory, and what else SQLite needs.
+//! Files in memory, and what else an embedded database needs.
 
 #![expect(unsafe_code, reason = "C code calls libc like this")]
 
