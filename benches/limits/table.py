@@ -111,6 +111,7 @@ MACHINES = [
     Machine("processes-4", limit=(resource.RLIMIT_NPROC, 4)),
     Machine("processes-7", limit=(resource.RLIMIT_NPROC, 7)),
     Machine("memory-100MiB", limit=(resource.RLIMIT_AS, 100 << 20)),
+    Machine("memory-200MiB", limit=(resource.RLIMIT_AS, 200 << 20)),
 ]
 
 

@@ -1,7 +1,9 @@
 //! The verdict of a schedule depends on the target, the contract and the checks, and on no other option.
 
+use crate::common::{Folder, json};
 use misrule_testing::{Drive, Driver, open};
 use misrule_world::{Choice, FaultProfile, Report, Rng, Run, Target, Violation, Watch};
+use serde_json::Value;
 
 const STEPS: u64 = 250;
 
@@ -67,18 +69,22 @@ fn compare(target: &Target, settings: &[(&str, &str)], seed: u64) -> bool {
     expected.is_some()
 }
 
-#[test]
-#[ignore = "slow"]
-fn lenses_snapshots_and_tracing_change_no_verdict() {
-    let mut failing = 0;
-    let mut all = 0;
-    for target in [
+fn targets() -> [Target; 5] {
+    [
         misrule_kv::kv(),
         misrule_omnipaxos::omnipaxos(),
         misrule_raft::raft(),
         misrule_small_raft::small_raft(),
         misrule_two_phase_commit::two_phase_commit(),
-    ] {
+    ]
+}
+
+#[test]
+#[ignore = "slow"]
+fn lenses_snapshots_and_tracing_change_no_verdict() {
+    let mut failing = 0;
+    let mut all = 0;
+    for target in targets() {
         let bugs = target.bugs.iter().map(|(bug, _)| vec![("bug", *bug)]);
         for settings in bugs.chain([Vec::new()]) {
             for _ in 0..3 {
@@ -88,4 +94,44 @@ fn lenses_snapshots_and_tracing_change_no_verdict() {
         }
     }
     assert!((5..all).contains(&failing), "{failing} of {all} schedules fail");
+}
+
+/// What a campaign executed, and how it judged that.
+fn judged(told: &Value) -> Vec<Value> {
+    let failures = told["failures"].as_array().into_iter().flatten();
+    let failures = failures.flat_map(|failure| [&failure["fingerprint"], &failure["count"]]);
+    [&told["verdict"], &told["steps"], &told["corpus_digest"]].into_iter().chain(failures).cloned().collect()
+}
+
+#[test]
+#[ignore = "slow"]
+fn workers_change_no_verdict() {
+    let folder = Folder::new("verdicts");
+    let mut rng = Rng::new(1);
+    let mut failing = 0;
+    let mut all = 0;
+    for target in targets() {
+        for _ in 0..4 {
+            let bug = target.bugs.get(rng.below(target.bugs.len() as u32 + 1) as usize);
+            let bug = bug.map(|(bug, _)| format!("--set bug={bug}")).unwrap_or_default();
+            let guidance = ["mixed", "rounds", "frontier"][rng.below(3) as usize];
+            let line = format!(
+                "fuzz {} {bug} --seed {all} --guidance {guidance} --faults heavy --executions 60 --steps-max 250 \
+                 --stop-after 0 --no-minimize --json",
+                target.name
+            );
+            let alone = json(&folder.run(&format!("{line} --workers 0")));
+            let shared = json(&folder.run(&format!("{line} --workers {}", 1 + rng.below(3))));
+            assert_eq!(judged(&alone), judged(&shared), "{line}");
+            // A worker has judged this schedule, from a snapshot and with lenses. A replay has none of them.
+            for failure in shared["failures"].as_array().unwrap() {
+                let replayed =
+                    json(&folder.run(&format!("replay --json {}", failure["path"].as_str().unwrap())));
+                assert_eq!(replayed["fingerprint"], failure["fingerprint"], "{line}");
+            }
+            all += 1;
+            failing += u64::from(shared["verdict"] == "fail");
+        }
+    }
+    assert!((3..all).contains(&failing), "{failing} of {all} campaigns fail");
 }

@@ -24,7 +24,8 @@ use std::time::Duration;
 
 /// Minimizes a failing schedule: fewer and simpler choices and smaller settings that fail in the same way
 ///
-/// Ctrl-C and `--time` end the search; the best schedule so far is kept. Exits with 0 if the file was written, or if the
+/// Ctrl-C and `--time` end the search; the best schedule so far is kept. misrule then replays it a few times, and
+/// with `--time` explains it for at most 3 s. Exits with 0 if the file was written, or if the
 /// schedule does not fail and nothing was written.
 ///
 /// A smaller quorum or timeout could fail for another reason, so a change of a setting must leave every step
@@ -98,7 +99,9 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
     let replay = replay_recorded(&mut *run, seed, &schedule, Some(&fingerprint), true, &mut |_, _| {});
     let same = (!brake.has_cut()).then(|| replay.fingerprint() == Some(failure.fingerprint));
-    let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest)?;
+    let is_timed = target.processes || arguments.time.is_some();
+    brake.arm(is_timed.then_some(Duration::MAX));
+    let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest, &brake)?;
     (loaded.setup, loaded.run) = (smallest.clone(), open(&loaded.attached, &smallest)?);
     if !is_replaced {
         let hash = target.recorded(&replay.trace_hash);
@@ -116,7 +119,10 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         let captured = failure
             .capture()
             .map(|it| it.as_replay(run.about().vocabulary, &schedule.choices, &failure.violation));
-        let shown = shown::failure(&mut loaded, captured.as_ref().unwrap_or(&replay), &session.name);
+        let replay = captured.as_ref().unwrap_or(&replay);
+        let verdict = (failure.class, failure.evidence.clone());
+        brake.arm(is_timed.then_some(EXPLAIN_FOR));
+        let shown = shown::classified(&mut loaded, replay, verdict, &session.name, &brake);
         told.in_words(session, shown)?;
     }
     Ok(if same == Some(false) { DIVERGED } else { OK })

@@ -200,7 +200,7 @@ fn no_event_is_dropped_silently() {
 
 #[test]
 fn a_history_without_results_does_not_pass_silently() {
-    expect("0 :invoke :write 1\n0 :fail :write 1\n0 :invoke :read nil", "register", 0, "no operation");
+    expect("0 :invoke :write 1\n0 :fail :write 1\n0 :invoke :read nil", "register", 2, "no operation");
     expect("0 :invoke :txn [[:w :x 1]]\n0 :fail :txn nil", "rw-register", 2, "no transaction is `ok`");
     expect("0 :invoke :txn [[:r :x nil]]\n0 :ok :txn nil", "rw-register", 65, "history:2:12: ");
     expect("0 :invoke :txn [[:w :x 1]]\n0 :ok :txn nil", "rw-register", 0, "");

@@ -16,9 +16,12 @@ pub fn schedule(session: &Session<'_>, given: &Path) -> Result<PathBuf, Error> {
         Err(_) => return Ok(numbered(session, given).unwrap_or_else(|| given.to_owned())),
         Ok(_) => return Ok(given.to_owned()),
     };
-    let minimized = directory.join(MINIMIZED);
-    // A campaign that was killed may not have got that far.
-    Ok(if session.at(&minimized).exists() { minimized } else { directory.join(AS_FOUND) })
+    // A campaign that was killed may not have minimized it.
+    let mut files = [MINIMIZED, AS_FOUND].into_iter().map(|name| directory.join(name));
+    files.find(|file| session.at(file).exists()).ok_or_else(|| {
+        let advice = "name a schedule, or a directory in a run's failures/";
+        Error::Input(format!("{}: this directory has no {AS_FOUND}; {advice}", directory.display()))
+    })
 }
 
 /// Where the file of a pending failure is, now that the failure has its number.

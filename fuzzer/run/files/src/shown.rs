@@ -2,7 +2,7 @@
 
 use crate::schedules::Loaded;
 use misrule_engine::explain::{self, Change as Differs};
-use misrule_engine::{Replay, Source, Trace, classify};
+use misrule_engine::{Class, Replay, Source, Trace, classify};
 use misrule_host::brake::{Brake, EXPLAIN_FOR};
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Fate, Field, Message, Step, words};
@@ -136,11 +136,24 @@ pub fn replayed(
 /// The failure that the replay of a schedule shows.
 pub fn failure(loaded: &mut Loaded<'_>, replay: &Replay, program: &str) -> Option<report::Failure> {
     let violation = replay.violation.as_ref()?;
-    let seed = loaded.file.header.seed;
-    let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
     let brake = Brake::for_processes(loaded.target, EXPLAIN_FOR);
     let mut run = brake.hold(&mut *loaded.run, loaded.target.processes);
-    let (class, evidence) = classify(&mut run, seed, violation, &replay.choices);
+    let verdict = classify(&mut run, loaded.file.header.seed, violation, &replay.choices);
+    classified(loaded, replay, verdict, program, &brake)
+}
+
+/// Like [`failure`], if the class is known. The explanation leaves out what `brake` gives no time for.
+pub fn classified(
+    loaded: &mut Loaded<'_>,
+    replay: &Replay,
+    (class, evidence): (Class, String),
+    program: &str,
+    brake: &Brake,
+) -> Option<report::Failure> {
+    let violation = replay.violation.as_ref()?;
+    let seed = loaded.file.header.seed;
+    let shown = replayed(&loaded.attached, &loaded.setup, &*loaded.run, seed, replay);
+    let mut run = brake.hold(&mut *loaded.run, loaded.target.processes);
     Some(report::Failure {
         meaning: meaning(&loaded.attached, &violation.property).to_owned(),
         class: class.name().to_owned(),

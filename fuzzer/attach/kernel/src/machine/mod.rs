@@ -284,6 +284,10 @@ impl Kernel for Machine {
         self.with(|state| _ = state.trouble.get_or_insert(what));
     }
 
+    fn has_former_libc(&self) -> bool {
+        self.with(|state| state.rules < Rules::V3)
+    }
+
     fn unwound(&self) {
         let panic = caught_panic();
         self.with(|state| {

@@ -49,7 +49,7 @@ pub enum Rules {
     /// tasks.
     V1,
     /// As `V3`, but a partition never breaks a connection, `fdatasync` makes no name durable, all nodes have
-    /// one device number, and threads switch while they hold a mutex of C code.
+    /// one device number, threads switch while they hold a mutex of C code, and libc's rarer functions are real.
     V2,
     /// Those of Linux.
     V3,

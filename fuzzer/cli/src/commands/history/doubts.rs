@@ -32,17 +32,16 @@ impl Reading<'_> {
         Err(input(self.file, self.recorded.position(operation.invoked, "value"), &text))
     }
 
-    /// The warnings. A failure becomes unknown if the file's own times deny it. So does a pass without a committed
-    /// transaction, as in Elle.
+    /// The warnings. A failure becomes unknown if the file's own times deny it. So does a pass in which nothing
+    /// succeeded.
     pub(super) fn review(&self, found: &mut Found) -> Result<Vec<String>, Error> {
         let history = &self.recorded.history;
         let mut warnings = Vec::new();
         let has_ok = history.operations().iter().any(|it| matches!(it.outcome, Outcome::Ok(_)));
-        if found.verdict == Verdict::Pass && !has_ok && self.spec.has_anomalies() {
+        if found.verdict == Verdict::Pass && !has_ok {
             found.withdraw();
-            warnings.push("the verdict is unknown: no transaction is `ok`".to_owned());
-        } else if found.verdict == Verdict::Pass && !has_ok {
-            warnings.push("no operation that was checked is `ok`, so the pass says little".to_owned());
+            let what = if self.spec.has_anomalies() { "transaction" } else { "operation" };
+            warnings.push(format!("the verdict is unknown: no {what} is `ok`"));
         }
         if found.verdict != Verdict::Fail {
             return Ok(warnings);

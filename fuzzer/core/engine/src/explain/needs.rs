@@ -85,6 +85,10 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     let mut execution = Execution::default();
     let mode = Mode { seed, watch, misfit: Misfit::Skip };
     execute_explicit(run, mode, &choices, &mut execution);
+    // An execution that was cut short shows no need.
+    if execution.disk_full {
+        return true;
+    }
     // Extra deliveries may change the details, so fingerprints would be too strict.
     let property = |violation: &misrule_world::Violation| violation.property.clone();
     execution.violation.as_ref().map(property) == replay.violation.as_ref().map(property)

@@ -172,6 +172,10 @@ impl<S: System> Checker<S> for Reads {
         false
     }
 
+    fn reads_io(&self) -> bool {
+        false
+    }
+
     fn save(&self) -> Option<Box<dyn Any>> {
         Some(Box::new((self.history.clone(), self.processes.clone())))
     }

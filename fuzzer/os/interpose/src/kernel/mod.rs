@@ -26,6 +26,9 @@ pub trait Kernel: Send + Sync {
     /// The real machine has denied the node something. The text names the cause.
     fn lacks(&self, what: String);
 
+    /// Whether the schedule was recorded when libc's rarer functions still reached the real machine.
+    fn has_former_libc(&self) -> bool;
+
     /// A call has unwound, which a C function must not. It fails with `EIO` instead.
     fn unwound(&self);
 
@@ -91,6 +94,11 @@ fn set(kernel: Option<NonNull<Arc<dyn Kernel>>>) {
 /// Whether code of a node runs that has a kernel.
 pub(crate) fn is_present() -> bool {
     KERNEL.get().is_some() && HERE.with(Here::is_inside)
+}
+
+/// See [`Kernel::has_former_libc`].
+pub(crate) fn has_former_libc() -> bool {
+    current(|kernel| kernel.has_former_libc()) == Some(true)
 }
 
 /// Asks the kernel of the node whose code runs; `None` if there is none.

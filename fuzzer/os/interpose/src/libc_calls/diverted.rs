@@ -2,8 +2,8 @@
 //!
 //! There are hundreds, with all kinds of arguments, and outside of nodes they must work as ever. So each is
 //! two instructions that jump to one trampoline. That saves the registers, asks [`target`] where the call
-//! goes, and jumps there with the caller's arguments and stack. The symbols are weak, since a C library in
-//! the program may have a `daemon` or a `login` of its own.
+//! goes, and jumps there with the caller's arguments and stack. The symbols are weak, so a program with a
+//! `daemon` or a `login` of its own still links. If that is in a static library, the linker may prefer ours.
 //!
 //! The test `exports` checks these lists against the machine code of libc.
 
@@ -103,7 +103,11 @@ divert! {
     pthread_setaffinity_np pthread_setschedparam pthread_setschedprio
     profil sprofil moncontrol monstartup __monstartup _mcleanup openlog syslog vsyslog __syslog_chk __vsyslog_chk fmtmsg => "{ignored}";
 
+    // A node is the only process on its disk, so it gets every lock.
+    lockf lockf64 => "{ignored}";
+
     // Files.
+    eventfd_read eventfd_write
     mknod mknodat mkfifoat __xmknod __xmknodat __xstat __xstat64 __lxstat __lxstat64 __statfs __pipe
     mkstemps mkstemps64 mkostemps mkostemps64 futimesat sync syncfs tee vmsplice
     fstatfs fstatfs64 fstatvfs fstatvfs64 pathconf fpathconf name_to_handle_at open_by_handle_at
@@ -138,7 +142,7 @@ divert! {
     sethostname setdomainname sethostid acct klogctl quotactl reboot swapon swapoff init_module delete_module
     mount umount umount2 pivot_root mount_setattr move_mount open_tree fsopen fsconfig fsmount fspick => "{refused}";
 
-    tmpfile tmpfile64 tmpnam tmpnam_r tempnam mktemp _IO_fopen _IO_popen setmntent __setmntent sem_open
+    fdopen tmpfile tmpfile64 tmpnam tmpnam_r tempnam mktemp _IO_fopen _IO_popen setmntent __setmntent sem_open
     canonicalize_file_name get_current_dir_name getwd __getwd_chk fts_open fts64_open fts_read fts64_read
     fts_children fts64_children if_nameindex if_indextoname if_nametoindex getnetbyaddr getnetbyname
     _IO_file_fopen _IO_file_open _IO_proc_open strfry pututline pututxline getpass getdate => "{refused_with_null}";
@@ -167,7 +171,7 @@ impl Entry {
         let mut real = self.real.load(Ordering::Relaxed);
         if real.is_null() {
             // SAFETY: the name ends with a null byte.
-            let found = unsafe { libc::dlsym(libc::RTLD_NEXT, self.name) };
+            let found = look_up(unsafe { CStr::from_ptr(self.name) });
             // Code that asks whether an older libc has the function now finds ours.
             real = if found.is_null() { missing as *mut c_void } else { found };
             self.real.store(real, Ordering::Relaxed);
@@ -176,9 +180,27 @@ impl Entry {
     }
 }
 
+/// Libc's current version of a function. Before glibc 2.36, `dlsym` finds the oldest, which may take other arguments.
+fn look_up(name: &CStr) -> *mut c_void {
+    let version = match name.to_bytes() {
+        b"sched_setaffinity" | b"pthread_setaffinity_np" => Some(c"GLIBC_2.3.4"),
+        b"nftw" | b"nftw64" | [b't', b'i', b'm', b'e', b'r', b'_', ..] => Some(c"GLIBC_2.3.3"),
+        b"lio_listio" | b"lio_listio64" => Some(c"GLIBC_2.4"),
+        b"glob" | b"glob64" => Some(c"GLIBC_2.27"),
+        _ => None,
+    };
+    // SAFETY: both texts end with a null byte.
+    let found =
+        version.map(|version| unsafe { libc::dlvsym(libc::RTLD_NEXT, name.as_ptr(), version.as_ptr()) });
+    // SAFETY: so does the name.
+    found
+        .filter(|found| !found.is_null())
+        .unwrap_or_else(|| unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr()) })
+}
+
 /// Where a call goes. A function that refuses gets the name in place of the first argument.
 extern "C" fn target(entry: &Entry, first_argument: &mut *const c_char) -> *const c_void {
-    if !kernel::is_present() {
+    if !kernel::is_present() || kernel::has_former_libc() {
         return entry.real();
     }
     if [refused as *const c_void, refused_with_null as *const c_void].contains(&entry.instead) {

@@ -86,14 +86,14 @@ replace! {
         pause(here, duration(unsafe { time.read() }))
     };
     fn usleep(microseconds: c_uint) -> c_int, |here, next| {
-        if !here.is_inside() {
+        if !here.is_inside() || crate::kernel::has_former_libc() {
             return next();
         }
         note(Kind::Sleep, "usleep", "usleep");
         pause(here, Duration::from_micros(microseconds.into()))
     };
     fn sleep(seconds: c_uint) -> c_uint, |here, next| {
-        if !here.is_inside() {
+        if !here.is_inside() || crate::kernel::has_former_libc() {
             return next();
         }
         note(Kind::Sleep, "sleep", "sleep");

@@ -214,6 +214,10 @@ impl Process<'_, '_> {
             // Panics of the target are caught inside executions. This one is ours, and must not pass for a failure.
             let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker, &mut snapshots))) {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
+                // The worker ends with the cause as its last line, where the supervisor looks for it.
+                Err(payload) if payload.is::<misrule_world::machine::NoThread>() => {
+                    std::panic::resume_unwind(payload)
+                }
                 Err(payload) => {
                     let text = payload.downcast_ref::<String>().map(String::as_str);
                     Err(format!(

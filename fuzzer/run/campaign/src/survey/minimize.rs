@@ -85,6 +85,11 @@ pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Err
 /// Refuses a build that reaches under half as many points as some group records. It is probably broken, and minimizing
 /// would delete the schedules that reach them once it is fixed. A renamed message only trades old points for new ones.
 pub fn check_losses(directory: &Path, survey: &Survey) -> Result<(), Error> {
+    // The points of a lens that is gone are on neither side of the comparison below.
+    if let Some(note) = survey.notes.first() {
+        let advice = "nothing was changed; if the loss is intended, pass --force";
+        return Err(Error::Input(format!("{}: {note}, so {advice}", directory.display())));
+    }
     for reach in &survey.reaches {
         let recorded: usize = reach.lenses.iter().map(|(_, _, recorded)| recorded).sum();
         let reached = reach.points.len();

@@ -10,7 +10,6 @@ use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::Setup;
 use std::path::Path;
-use std::time::Duration;
 
 /// If `loaded` is the minimized schedule of a failure in a run, writes all files of that failure again, for `shorter`.
 /// Returns whether it is. `smallest` is what `shorter` runs on.
@@ -19,6 +18,7 @@ pub fn replace(
     loaded: &Loaded<'_>,
     shorter: &Failure,
     smallest: &Setup,
+    brake: &Brake,
 ) -> Result<bool, Error> {
     let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
     let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
@@ -50,8 +50,7 @@ pub fn replace(
         program: Some(&session.name),
         style: session.style,
     };
-    let mut saved =
-        saver.save(&failure, saver.slot(&name), &Brake::for_processes(loaded.target, Duration::MAX))?;
+    let mut saved = saver.save(&failure, saver.slot(&name), brake)?;
     saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
     saved.record.seconds_found = before.seconds_found;
     saved.record.cpu_seconds_found = before.cpu_seconds_found;

@@ -56,14 +56,37 @@ mod diverted {
             let make = in_node.clone();
             async move { assert_eq!(make(), -1) }
         });
-        assert!(
-            error(&world).starts_with("n1 calls `mknod` in tokio/tests/it/unmodified/"),
-            "{}",
-            error(&world)
-        );
+        // The caller is a file or, without debug information, a function.
+        let told = error(&world);
+        assert!(told.starts_with("n1 calls `mknod` in ") && told.contains("unmodified"), "{told}");
         assert!(!path.exists());
         assert_eq!(make(), 0);
         assert!(path.exists());
+    }
+
+    #[test]
+    fn a_node_gets_its_lock_through_lockf() {
+        use std::os::fd::AsRawFd;
+        let (_world, seen) = crate::world::watched(1, |_, seen| async move {
+            let file = std::fs::File::create("LOCK").unwrap();
+            seen.add(unsafe { libc::lockf(file.as_raw_fd(), libc::F_TLOCK, 0) }.to_string());
+        });
+        assert_eq!(seen.take(), ["0"]);
+    }
+
+    #[test]
+    fn a_schedule_of_former_rules_still_reaches_libc() {
+        use misrule_tokio::Service;
+        for (rules, is_refused) in [("2", false), ("3", true)] {
+            let service = Service::new("test", 1, |_| async {
+                unsafe { libc::pathconf(c"/".as_ptr(), libc::_PC_NAME_MAX) };
+                std::future::pending::<()>().await;
+            });
+            let run = misrule_testing::open(&service.target(), &[("tokio-rules", rules)], "", &[]);
+            let mut world = crate::world::World { run, report: misrule_world::Report::default() };
+            world.reset(1);
+            assert_eq!(error(&world).contains("pathconf"), is_refused, "{}", error(&world));
+        }
     }
 
     #[test]

@@ -122,7 +122,11 @@ impl State {
             }
             let timeout = options.silence_max(stream.unacknowledged > 0);
             if let Some(timeout) = timeout.filter(|_| self.node_at(peer.ip()).is_some_and(&is_silent)) {
-                self.net.deadlines.entry(*id).or_insert(self.now + timeout);
+                let deadline = self.net.deadlines.entry(*id).or_insert(self.now + timeout);
+                // A write times out long before a keepalive would.
+                if self.rules >= Rules::V3 {
+                    *deadline = (self.now + timeout).min(*deadline);
+                }
             } else if self.rules >= Rules::V3 {
                 self.net.deadlines.remove(id);
             }
