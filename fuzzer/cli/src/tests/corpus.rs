@@ -239,9 +239,9 @@ fn minimizing_relies_on_no_link_and_spares_what_people_wrote() {
     held.lock().unwrap();
     assert_eq!(sandbox.on(FIXED, "corpus minimize seeds").code, 64);
     drop(held);
-    let before = sandbox.files("seeds");
+    let untouched = sandbox.files("seeds");
     let refused = sandbox.on(FIXED, "corpus minimize seeds");
-    assert_eq!((refused.code, sandbox.files("seeds")), (65, before), "{refused:?}");
+    assert_eq!((refused.code, sandbox.files("seeds")), (65, untouched), "{refused:?}");
     let ran = sandbox.on(FIXED, "corpus minimize seeds --force");
     assert!(ran.code == 0 && ran.err.contains("no lens `gone@impl`"), "{ran:?}");
     assert!(sandbox.read("seeds/story.schedule") == noted && !sandbox.0.join("seeds/copy.schedule").exists());
