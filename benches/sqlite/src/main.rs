@@ -50,7 +50,17 @@ fn main() -> std::process::ExitCode {
         .clients(3, &["get", "put"], ask)
         .target()
         .contract("tcp,posix-min")
-        .setting(Setting::words("journal", vec!["wal", "delete", "truncate"], "wal", "the pragma `journal_mode`"))
-        .setting(Setting::words("synchronous", vec!["full", "extra", "off"], "full", "the pragma `synchronous`"));
+        .setting(Setting::words(
+            "journal",
+            vec!["wal", "delete", "truncate"],
+            "wal",
+            "the pragma `journal_mode`",
+        ))
+        .setting(Setting::words(
+            "synchronous",
+            vec!["full", "extra", "off"],
+            "full",
+            "the pragma `synchronous`",
+        ));
     misrule::main(vec![target])
 }

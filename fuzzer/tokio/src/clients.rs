@@ -24,7 +24,7 @@ pub struct Request {
     pub node: String,
     /// `get`, `put`, `cas` or `delete`.
     pub operation: &'static str,
-    /// The key: `k0`, `k1` or `k2`.
+    /// The key: `k0`, `k1` or `k2`; in a recovery, `k3`.
     pub key: String,
     /// What `put` and `cas` write; no other request writes the same.
     pub value: u32,

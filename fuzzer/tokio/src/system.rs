@@ -170,7 +170,7 @@ impl Cluster {
             None => act(host),
         });
         // Stores to mapped files are in the page cache before anything leaves the node.
-        let _ = host.machine.with(State::write_back);
+        host.machine.with(State::write_back);
         if let Some(trouble) = host.machine.with(State::take_trouble) {
             misrule_world::machine::fails(trouble);
         }

@@ -49,8 +49,8 @@ pub enum Call<'a> {
     Addresses { name: &'a str, out: &'a mut Vec<IpAddr> },
     /// `gethostname`.
     HostName(&'a mut String),
-    /// `msync`, for all mappings.
-    SyncMappings,
+    /// `msync`, of these addresses.
+    SyncMappings(std::ops::Range<usize>),
 }
 
 /// A call on a descriptor of any kind.

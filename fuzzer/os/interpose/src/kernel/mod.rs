@@ -72,6 +72,24 @@ pub fn memory_file() -> std::io::Result<std::fs::File> {
     Err(std::io::ErrorKind::Unsupported.into())
 }
 
+/// The inode numbers of the [`memory_file`]s that have a shared mapping at some of these addresses. Linux is
+/// asked, since `munmap` and `mremap` do not pass through a node's kernel.
+///
+/// # Errors
+/// If `/proc` cannot be read.
+pub fn memory_files_at(addresses: &std::ops::Range<usize>) -> std::io::Result<Vec<u64>> {
+    let maps = crate::outside(|| std::fs::read("/proc/self/maps"))?;
+    let inode = |line: &str| {
+        let fields: Vec<&str> = line.split_ascii_whitespace().collect();
+        let [range, permissions, _, _, inode, "/memfd:mapped", ..] = fields[..] else { return None };
+        let (start, end) = range.split_once('-')?;
+        let start = usize::from_str_radix(start, 16).ok()?.max(addresses.start);
+        let end = usize::from_str_radix(end, 16).ok()?.min(addresses.end);
+        inode.parse().ok().filter(|_| start < end && permissions.ends_with('s'))
+    };
+    Ok(String::from_utf8_lossy(&maps).lines().filter_map(inode).collect())
+}
+
 /// Runs code whose calls go to `kernel` wherever it is [`inside`](crate::inside) a node.
 pub fn with<R>(kernel: &Arc<dyn Kernel>, run: impl FnOnce() -> R) -> R {
     struct Restore(Option<NonNull<Arc<dyn Kernel>>>);
@@ -99,6 +117,11 @@ pub(crate) fn is_present() -> bool {
 /// See [`Kernel::has_former_libc`].
 pub(crate) fn has_former_libc() -> bool {
     current(|kernel| kernel.has_former_libc()) == Some(true)
+}
+
+/// Whether the node whose code runs has a kernel that answers libc's rarer functions too.
+pub(crate) fn has_whole_libc() -> bool {
+    current(|kernel| kernel.has_former_libc()) == Some(false)
 }
 
 /// Asks the kernel of the node whose code runs; `None` if there is none.

@@ -139,7 +139,7 @@ simulate! {
         }
     }
     msync: (at: *mut c_void, len: size_t, flags: c_int) -> c_int, {
-        if kernel::is_present() && flags & libc::MS_SYNC != 0 => ask(Call::SyncMappings)
+        if kernel::is_present() && flags & libc::MS_SYNC != 0 => ask(Call::SyncMappings(at.addr()..at.addr().saturating_add(len)))
     }
 }
 

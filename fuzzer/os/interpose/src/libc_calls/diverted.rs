@@ -10,7 +10,7 @@
 use super::{machine, refuse, set_error};
 use crate::here::HERE;
 use crate::kernel;
-use libc::{c_char, c_void};
+use libc::{c_char, c_int, c_void};
 use std::arch::global_asm;
 use std::ffi::CStr;
 use std::sync::atomic::{AtomicPtr, Ordering};
@@ -64,6 +64,8 @@ macro_rules! divert {
             refused = sym refused,
             refused_with_null = sym refused_with_null,
             ignored = sym ignored,
+            checked_recv = sym checked_recv,
+            checked_recvfrom = sym checked_recvfrom,
             random = sym random,
             random_below = sym random_below,
             random_bytes = sym random_bytes,
@@ -91,6 +93,8 @@ divert! {
     __nanosleep thrd_sleep => "nanosleep";
     __sigaction => "sigaction";
     __fork _Fork vfork __vfork => "fork";
+    __recv_chk => "{checked_recv}";
+    __recvfrom_chk => "{checked_recvfrom}";
 
     arc4random => "{random}";
     arc4random_uniform => "{random_below}";
@@ -122,7 +126,7 @@ divert! {
     sigwait sigwaitinfo sigtimedwait signalfd timer_create timer_delete timer_settime timer_gettime timer_getoverrun
     timerfd_settime timerfd_gettime
     // The network.
-    __recv_chk __recvfrom_chk bindresvport rresvport rresvport_af rcmd rcmd_af rexec rexec_af ruserpass
+    bindresvport rresvport rresvport_af rcmd rcmd_af rexec rexec_af ruserpass
     ruserok ruserok_af iruserok iruserok_af __ivaliduser gethostbyaddr_r gethostbyname2_r getaddrinfo_a gai_suspend
     getnetbyaddr_r getnetbyname_r getipv4sourcefilter setipv4sourcefilter getsourcefilter setsourcefilter
     res_query res_querydomain res_search res_send res_mkquery res_nquery res_nquerydomain res_nsearch res_nsend res_nmkquery
@@ -200,7 +204,7 @@ fn look_up(name: &CStr) -> *mut c_void {
 
 /// Where a call goes. A function that refuses gets the name in place of the first argument.
 extern "C" fn target(entry: &Entry, first_argument: &mut *const c_char) -> *const c_void {
-    if !kernel::is_present() || kernel::has_former_libc() {
+    if !kernel::has_whole_libc() {
         return entry.real();
     }
     if [refused as *const c_void, refused_with_null as *const c_void].contains(&entry.instead) {
@@ -228,6 +232,34 @@ extern "C" fn ignored() -> isize {
 extern "C" fn missing() -> isize {
     set_error(libc::ENOSYS);
     -1
+}
+
+/// # Safety
+/// As for `recv`.
+unsafe extern "C" fn checked_recv(
+    fd: c_int,
+    buffer: *mut c_void,
+    length: usize,
+    room: usize,
+    flags: c_int,
+) -> isize {
+    // SAFETY: as the caller says.
+    unsafe { libc::recv(fd, buffer, length.min(room), flags) }
+}
+
+/// # Safety
+/// As for `recvfrom`.
+unsafe extern "C" fn checked_recvfrom(
+    fd: c_int,
+    buffer: *mut c_void,
+    length: usize,
+    room: usize,
+    flags: c_int,
+    from: *mut libc::sockaddr,
+    from_length: *mut libc::socklen_t,
+) -> isize {
+    // SAFETY: as the caller says.
+    unsafe { libc::recvfrom(fd, buffer, length.min(room), flags, from, from_length) }
 }
 
 extern "C" fn random() -> u32 {

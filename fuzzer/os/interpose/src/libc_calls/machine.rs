@@ -95,7 +95,7 @@ replace! {
         if kernel::is_present() && !new.is_null() { unsafe { prlimit64(process, kind, ptr::null(), old) } } else { next() }
     };
     fn uname(names: *mut libc::utsname) -> c_int, |here, next| {
-        if !kernel::is_present() || kernel::has_former_libc() {
+        if !kernel::has_whole_libc() {
             watch(here, Kind::Machine, "uname", "uname");
             return next();
         }

@@ -36,17 +36,20 @@ simulate! {
     fstat | fstat64: (fd: c_int, out: *mut libc::stat) -> c_int, {
         else libc::syscall(libc::SYS_fstat, fd, out) as c_int, if is_simulated(fd) => put_stat(status(fd)?, out)
     }
-    access | eaccess | euidaccess: (path: *const c_char, mode: c_int) -> c_int, {
+    eaccess | euidaccess: (path: *const c_char, mode: c_int) -> c_int, {
+        reads path as "access", if kernel::has_whole_libc() => status_at(AT_FDCWD, path).map(|_| 0)
+    }
+    access: (path: *const c_char, mode: c_int) -> c_int, {
         reads path as "access", if kernel::is_present() => status_at(AT_FDCWD, path).map(|_| 0)
     }
     readlink: (path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
         reads path as "fs::read_link", if kernel::is_present() => status_at(AT_FDCWD, path).and(Err(Error::Code(libc::EINVAL)))
     }
     faccessat: (folder: c_int, path: *const c_char, mode: c_int, flags: c_int) -> c_int, {
-        reads path as "access", if kernel::is_present() => status_at(folder, path).map(|_| 0)
+        reads path as "access", if kernel::has_whole_libc() => status_at(folder, path).map(|_| 0)
     }
     readlinkat: (folder: c_int, path: *const c_char, out: *mut c_char, count: size_t) -> ssize_t, {
-        reads path as "fs::read_link", if kernel::is_present() => status_at(folder, path).and(Err(Error::Code(libc::EINVAL)))
+        reads path as "fs::read_link", if kernel::has_whole_libc() => status_at(folder, path).and(Err(Error::Code(libc::EINVAL)))
     }
     // Before libc 2.36, `dlsym` finds an old `realpath` that takes no null.
     realpath: (path: *const c_char, out: *mut c_char) -> *mut c_char, {
@@ -95,7 +98,10 @@ simulate! {
         if Listing::is(folder) => Err(Error::Unsupported("this way to read a directory"))
     }
 
-    chown | lchown | utimes | lutimes | utime | lchmod: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
+    lutimes | lchmod: (path: *const c_char, second: size_t) -> c_int, {
+        if kernel::has_whole_libc() => at(AT_FDCWD, path, OnPath::Touch)
+    }
+    chown | lchown | utimes | utime: (path: *const c_char, second: size_t, third: size_t) -> c_int, {
         if kernel::is_present() => at(AT_FDCWD, path, OnPath::Touch)
     }
     utimensat | fchmodat | fchownat: (folder: c_int, path: *const c_char, third: size_t, fourth: size_t, fifth: size_t) -> c_int, {

@@ -75,6 +75,33 @@ mod diverted {
     }
 
     #[test]
+    fn fortified_c_code_receives() {
+        use std::os::fd::AsRawFd;
+        unsafe extern "C" {
+            fn __recv_chk(fd: i32, out: *mut u8, len: usize, room: usize, flags: i32) -> isize;
+            fn __recvfrom_chk(
+                fd: i32,
+                out: *mut u8,
+                len: usize,
+                room: usize,
+                flags: i32,
+                from: usize,
+                from_len: usize,
+            ) -> isize;
+        }
+        let (_world, seen) = crate::world::watched(1, |_, seen| async move {
+            let socket = tokio::net::UdpSocket::bind("127.0.0.1:7").await.unwrap();
+            socket.send_to(b"x", "127.0.0.1:7").await.unwrap();
+            socket.readable().await.unwrap();
+            let mut out = [0; 2];
+            unsafe { __recv_chk(socket.as_raw_fd(), &raw mut out[0], 1, 1, libc::MSG_PEEK) };
+            unsafe { __recvfrom_chk(socket.as_raw_fd(), &raw mut out[1], 1, 1, 0, 0, 0) };
+            seen.add(out.escape_ascii().to_string());
+        });
+        assert_eq!(seen.take(), ["xx"]);
+    }
+
+    #[test]
     fn a_schedule_of_former_rules_still_reaches_libc() {
         use misrule_tokio::Service;
         for (rules, is_refused) in [("2", false), ("3", true)] {

@@ -84,6 +84,25 @@ fn a_store_is_an_unsynced_write_until_msync() {
 }
 
 #[test]
+fn msync_syncs_only_the_file_that_is_mapped_there() {
+    let (mut world, seen) = watched_under("posix-min", 1, |_, seen| async move {
+        let [index, _] = ["index", "log"].map(|name| {
+            let file = create(name);
+            file.sync_all().unwrap();
+            File::open(".").unwrap().sync_all().unwrap();
+            let at = map(&file, libc::MAP_SHARED).unwrap();
+            seen.add(unsafe { at.replace(7) }.to_string());
+            at
+        });
+        let moved = unsafe { libc::mremap(index.cast(), LEN, 1_000 * LEN, libc::MREMAP_MAYMOVE) };
+        assert_eq!(unsafe { libc::msync(moved, LEN, libc::MS_SYNC) }, 0);
+        pending::<()>().await;
+    });
+    world.restart(0);
+    assert_eq!(seen.take(), ["0", "0", "7", "0"]);
+}
+
+#[test]
 fn no_other_process_holds_a_lock() {
     let world = start(1, |_| async {
         let mut lock: libc::flock = unsafe { std::mem::zeroed() };

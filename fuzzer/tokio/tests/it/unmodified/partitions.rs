@@ -1,6 +1,6 @@
 //! What a partition does to a connection between nodes that both run.
 
-use crate::world::{Seen, World};
+use crate::world::{Seen, World, watched};
 use misrule_testing::open;
 use misrule_tokio::{Node, Service};
 use misrule_world::{Choice, Report};
@@ -101,4 +101,32 @@ fn a_peer_that_sends_or_probes_is_reset_after_the_partition() {
         let said = seen.take();
         assert!(said.len() == 1 && said[0].starts_with("n1: connection reset"), "{said:?}");
     }
+}
+
+#[test]
+fn short_partitions_do_not_add_up() {
+    let (mut world, seen) = watched(2, |node, seen| async move {
+        if node.number() == 0 {
+            let _stream = TcpListener::bind("0.0.0.0:7").await.unwrap().accept().await;
+            return pending().await;
+        }
+        let mut stream = TcpStream::connect("n1:7").await.unwrap();
+        SockRef::from(&stream).set_tcp_user_timeout(Some(Duration::from_secs(10))).unwrap();
+        SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new()).unwrap();
+        for _ in 0..40 {
+            stream.write_all(b"x").await.unwrap();
+            sleep(Duration::from_millis(500)).await;
+        }
+        seen.add("done");
+    });
+    world.settle();
+    // Time passes only while the link is cut.
+    for _ in 0..40 {
+        world.step(CUT);
+        world.tick(1);
+        world.tick(1);
+        world.step(HEAL);
+        world.settle();
+    }
+    assert_eq!((world.said(), seen.take()), ("nothing", vec!["done".to_owned()]));
 }

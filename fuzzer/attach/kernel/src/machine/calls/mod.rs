@@ -55,7 +55,11 @@ impl Machine {
                 *out = self.with(|state| state.addresses(name));
                 Ok(0)
             }
-            Call::SyncMappings => Ok(self.with(State::sync_mappings).map(|()| 0)?),
+            Call::SyncMappings(addresses) => {
+                let copies = misrule_interpose::kernel::memory_files_at(&addresses);
+                self.with(|state| state.sync_mappings(copies))?;
+                Ok(0)
+            }
             Call::HostName(name) => {
                 *name = self.with(|state| format!("n{}", state.me + 1));
                 Ok(0)

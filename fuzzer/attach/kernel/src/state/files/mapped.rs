@@ -2,7 +2,8 @@
 //!
 //! The node really maps a copy of the file that lives in memory. So protection, private mappings and several
 //! mappings of one file all work as on Linux. A write to the file goes to the copy too. A store to the copy
-//! becomes a write to the disk before the node's next read, write or sync, and at the end of the step.
+//! becomes a write to the disk before the node's next write or sync, before a read of that file, and at the
+//! end of the step.
 
 use super::open::FileId;
 use super::tree::Inode;
@@ -11,7 +12,7 @@ use misrule_world::{DiskFile, PAGE};
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsRawFd, RawFd};
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 
 /// The copy of a mapped file.
 pub(super) struct Mirror {
@@ -84,25 +85,45 @@ impl State {
     }
 
     /// Writes what the node has stored to mapped files. What the disk refuses is tried again next time.
-    pub fn write_back(&mut self) -> Result<()> {
-        if self.files.mirrors.is_empty() || self.is_dead {
-            return Ok(());
-        }
+    pub fn write_back(&mut self) {
         for inode in self.writable_mirrors() {
-            let mirror = &self.files.mirrors[&inode];
-            let file = mirror.file;
-            for (start, bytes) in self.on_machine(mirror.stores())? {
-                self.change(|_| file.write_at(start as u64, &bytes))?;
-                self.files.has_written = true;
-                self.mirror_write(inode, start as u64, &bytes)?;
-            }
+            let _ = self.write_stores(inode);
+        }
+    }
+
+    /// The same before a change of this file, so that the disk sees the node's order. Only an error of this
+    /// file fails the change.
+    pub(super) fn write_back_before(&mut self, changed: Inode) -> Result<()> {
+        for inode in self.writable_mirrors().into_iter().filter(|inode| *inode != changed) {
+            let _ = self.write_stores(inode);
+        }
+        self.write_stores(changed)
+    }
+
+    /// Writes what the node has stored to one file, if that is mapped.
+    pub(super) fn write_stores(&mut self, inode: Inode) -> Result<()> {
+        let mirror = self.files.mirrors.get(&inode).filter(|mirror| mirror.is_writable && !self.is_dead);
+        let Some(mirror) = mirror else { return Ok(()) };
+        let file = mirror.file;
+        for (start, bytes) in self.on_machine(mirror.stores())? {
+            self.change(|_| file.write_at(start as u64, &bytes))?;
+            self.files.has_written = true;
+            self.mirror_write(inode, start as u64, &bytes)?;
         }
         Ok(())
     }
 
-    /// `msync`, but for all files that the node may store to.
-    pub fn sync_mappings(&mut self) -> Result<()> {
-        self.writable_mirrors().into_iter().try_for_each(|inode| self.sync_inode(inode, false))
+    /// `msync`, for the whole files whose copies have these real inode numbers.
+    pub fn sync_mappings(&mut self, copies: io::Result<Vec<u64>>) -> Result<()> {
+        let copies = self.on_machine(copies)?;
+        for inode in self.writable_mirrors() {
+            let copy = misrule_interpose::outside(|| self.files.mirrors[&inode].memory.metadata());
+            let copy = self.on_machine(copy)?;
+            if copies.contains(&copy.ino()) {
+                self.sync_inode(inode, false)?;
+            }
+        }
+        Ok(())
     }
 
     /// Forgets the copies of files that nobody can open or read any more, and lists the writable ones.
@@ -129,7 +150,7 @@ impl State {
     /// An error of a copy is the real machine's, and must not look like a fault of the node's disk.
     fn on_machine<R>(&mut self, result: io::Result<R>) -> Result<R> {
         result.map_err(|error| {
-            self.trouble.get_or_insert_with(|| format!("cannot copy a mapped file into memory: {error}"));
+            self.trouble.get_or_insert_with(|| format!("cannot keep a mapped file in memory: {error}"));
             Errno(libc::ENOMEM)
         })
     }

@@ -91,7 +91,8 @@ impl State {
             return fail(EBADF);
         };
         let file = self.content(id)?;
-        self.write_back()?;
+        let inode = self.opened(id)?.inode;
+        self.write_stores(inode)?;
         let count = self.on_disk(|_| file.read_at(at.unwrap_or(position), out))?;
         self.opened(id)?.position += if at.is_none() { count as u64 } else { 0 };
         Ok(count)
@@ -106,7 +107,7 @@ impl State {
             return Ok(0);
         }
         let file = self.content(id)?;
-        self.write_back()?;
+        self.write_back_before(inode)?;
         let mut start = at.unwrap_or(position);
         let mut count = bytes.len();
         self.change(|_| {
@@ -143,7 +144,7 @@ impl State {
         }
         let file = self.content(id)?;
         let inode = self.opened(id)?.inode;
-        self.write_back()?;
+        self.write_back_before(inode)?;
         self.change(|_| file.set_len(len))?;
         self.mirror_len(inode, len)
     }

@@ -76,7 +76,7 @@ impl State {
     }
 
     pub(super) fn sync_inode(&mut self, inode: Inode, with_metadata: bool) -> Result<()> {
-        self.write_back()?;
+        self.write_back_before(inode)?;
         let rules = self.rules;
         let tree = self.tree()?;
         let file = tree.items[inode].file;

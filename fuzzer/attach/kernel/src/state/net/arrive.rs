@@ -71,6 +71,10 @@ impl State {
     fn arrive_at(&mut self, id: SocketId, ends: Ends, body: Body) {
         let Some(socket) = self.net.sockets.get_mut(&id) else { return };
         let Role::Stream(stream) = &mut socket.role else { return };
+        // Any packet restarts the keepalive timer. Only an acknowledgment ends retransmissions.
+        if stream.phase == Phase::Open && stream.unacknowledged == 0 && self.rules >= Rules::V3 {
+            self.net.deadlines.remove(&id);
+        }
         if !matches!(body, Body::Window(_)) {
             stream.received.extend(stream.late.drain(..));
             self.net.late_streams.remove(&ends);
@@ -127,8 +131,12 @@ impl State {
 
     /// A packet of this node has reached the machine of its peer, whatever the service there does with it.
     pub fn acknowledge(&mut self, packet: &Packet) {
-        if let Some(stream) = self.stream_at((packet.from, packet.to)) {
-            stream.unacknowledged = stream.unacknowledged.saturating_sub(1);
+        let ends = (packet.from, packet.to);
+        let Some(stream) = self.stream_at(ends) else { return };
+        stream.unacknowledged = stream.unacknowledged.saturating_sub(1);
+        // The peer was heard, so the next silence counts from its own start.
+        if stream.phase == Phase::Open && self.rules >= Rules::V3 {
+            self.net.deadlines.remove(&self.net.connections[&ends]);
         }
     }
 
