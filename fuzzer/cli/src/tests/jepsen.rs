@@ -270,3 +270,26 @@ fn published_histories_get_their_verdicts() {
         assert_eq!(ran.code, code, "{}: {ran:?}", path.display());
     }
 }
+
+#[test]
+fn writes_alone_check_nothing() {
+    for (spec, write, read) in [
+        ("register", ":write 1", ":read nil"),
+        ("queue", ":enqueue 1", ":dequeue nil"),
+        ("log", ":append 1", ":read nil"),
+        ("multi-register", ":txn [[:write :x 1]]", ":txn [[:read :x nil]]"),
+        ("list-append", ":txn [[:append :x 1]]", ":txn [[:r :x nil]]"),
+        ("rw-register", ":txn [[:w :x 1]]", ":txn [[:r :x nil]]"),
+    ] {
+        let written = format!("0 :invoke {write}\n0 :ok {write}\n");
+        expect(&(written.replace('1', "2") + &written), spec, 0, "only writes");
+        for end in ["fail", "info"] {
+            expect(&format!("{written}0 :invoke {read}\n0 :{end} {read}\n"), spec, 2, "no read succeeded");
+        }
+    }
+    let early_read = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :add 1\n0 :ok :add 1\n";
+    expect(early_read, "counter", 2, "after the first add");
+    let no_money = "0 :invoke :read nil\n0 :ok :read {0 0, 1 0}\n".repeat(2);
+    expect(&no_money, "bank", 2, "no read has a balance");
+    expect(&no_money, "bank --accounts 0-1", 64, "name each account");
+}

@@ -45,6 +45,9 @@ use crate::{Misfit, Operation, Outcome, Specification, Value};
 use rustc_hash::FxHashMap;
 use witness::{Ended, Found, Witness};
 
+/// A search asks whether it is stopped each time that it has given up this many configurations.
+const ASK_EVERY: usize = 256;
+
 /// Whether the answers so far can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnlineVerdict {
@@ -63,6 +66,7 @@ pub enum OnlineVerdict {
 pub struct Online<S: Specification> {
     specification: S,
     limit: usize,
+    is_stopped: fn() -> bool,
     now: OnlineState<S>,
 }
 
@@ -99,7 +103,13 @@ impl<S: Specification> Online<S> {
             operations: Vec::new(),
             misplaced: None,
         };
-        Self { specification, limit: limit_of_configurations, now }
+        Self { specification, limit: limit_of_configurations, is_stopped: || false, now }
+    }
+
+    /// A long search asks this now and then. Once it says yes, all is unknown.
+    #[must_use]
+    pub fn stopped_by(self, is_stopped: fn() -> bool) -> Self {
+        Self { is_stopped, ..self }
     }
 
     /// A copy of all that depends on the history so far.
@@ -188,15 +198,20 @@ impl<S: Specification> Online<S> {
         let call = self.specification.call(operation)?;
         self.now.events += 1;
         let ended = Ended { operation: at, call, event: self.now.events };
-        self.now.verdict =
-            match self.now.objects[object].answer(&self.specification, ended, &mut self.now.left) {
-                Found::Order => OnlineVerdict::Holds,
-                Found::Nothing => {
-                    self.now.misplaced = Some((object, at));
-                    OnlineVerdict::Broken
-                }
-                Found::Unknown => OnlineVerdict::Unknown,
-            };
+        let mut may_give_up = || {
+            let left = self.now.left;
+            self.now.left = left.saturating_sub(1);
+            left > 0 && !(left.is_multiple_of(ASK_EVERY) && (self.is_stopped)())
+        };
+        self.now.verdict = match self.now.objects[object].answer(&self.specification, ended, &mut may_give_up)
+        {
+            Found::Order => OnlineVerdict::Holds,
+            Found::Nothing => {
+                self.now.misplaced = Some((object, at));
+                OnlineVerdict::Broken
+            }
+            Found::Unknown => OnlineVerdict::Unknown,
+        };
         Ok(self.now.verdict)
     }
 

@@ -160,8 +160,13 @@ impl<S: Specification> Witness<S> {
         at
     }
 
-    /// Whether there is an order that explains this answer too. At most `left` configurations are given up.
-    pub(super) fn answer(&mut self, specification: &S, ended: Ended<S::Call>, left: &mut usize) -> Found {
+    /// Whether there is an order that explains this answer too. `goes_on` is asked before a configuration is given up.
+    pub(super) fn answer(
+        &mut self,
+        specification: &S,
+        ended: Ended<S::Call>,
+        goes_on: &mut dyn FnMut() -> bool,
+    ) -> Found {
         let Ended { operation: at, call, event } = ended;
         if self.operations[at].answered() {
             return Found::Order;
@@ -196,7 +201,7 @@ impl<S: Specification> Witness<S> {
         if self.operations[at].call.is_some() && !self.insert_look(specification, at) {
             self.wait(at);
         }
-        self.search(specification, at, left)
+        self.search(specification, at, goes_on)
     }
 
     /// What the operation could have been answered, where the last search began.
@@ -254,16 +259,15 @@ impl<S: Specification> Witness<S> {
 
     /// Looks for an order, from the kept one on, after the operation was answered. Depth first; nothing that was
     /// given up is tried again.
-    fn search(&mut self, specification: &S, answered: usize, left: &mut usize) -> Found {
+    fn search(&mut self, specification: &S, answered: usize, goes_on: &mut dyn FnMut() -> bool) -> Found {
         while self.owed > 0 {
             self.settle(specification);
             if self.owed == 0 || (self.alive(specification) && self.descend(specification)) {
                 continue;
             }
-            if *left == 0 {
+            if !goes_on() {
                 return Found::Unknown;
             }
-            *left -= 1;
             if self.seen.is_empty() {
                 self.look_back(answered);
             }

@@ -28,7 +28,7 @@ pub struct Edge {
 pub struct Anomaly {
     /// Elle's name. A cycle is `G0`, `G1c`, `G-single`, `G-nonadjacent` or `G2-item`, with `-process` or `-realtime`
     /// where it rests on that order. The others are `garbage-read`, `duplicate-elements`, `G1a`, `G1b`,
-    /// `future-read`, `internal`, `incompatible-order` and `lost-update`.
+    /// `future-read`, `internal`, `incompatible-order` and `lost-update`. `fractured-read` is our own.
     pub name: String,
     /// What is wrong, in one line.
     pub summary: String,

@@ -13,6 +13,7 @@ pub(super) enum Flaw {
     Internal,
     Incompatible,
     LostUpdate,
+    Fractured,
 }
 
 impl Flaw {
@@ -26,6 +27,7 @@ impl Flaw {
             Self::Internal => "internal",
             Self::Incompatible => "incompatible-order",
             Self::LostUpdate => "lost-update",
+            Self::Fractured => "fractured-read",
         }
     }
 }

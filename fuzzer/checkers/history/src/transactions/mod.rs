@@ -31,6 +31,7 @@ mod anomaly;
 mod cycles;
 mod dependency;
 mod flaw;
+mod fractures;
 mod graph;
 mod lists;
 mod model;
@@ -44,7 +45,7 @@ pub use model::Model;
 use crate::{History, Limits, Misfit, Verdict};
 use flaw::{Flaw, Flaws};
 use graph::Graph;
-use model::Precedence;
+use model::{Level, Precedence};
 use parts::Parts;
 
 /// The position of a transaction in the history.
@@ -133,6 +134,17 @@ pub fn check(history: &History, kind: Kind, models: &[Model], limits: Limits<'_>
             anomalies.push(Anomaly::of_cycle(&parts, &cycle));
             break;
         }
+    }
+    drop(graph);
+    // In lists, each fractured read is a `G-single` too.
+    let are_fractures_cycles =
+        kind == Kind::ListAppend && models.iter().any(|model| model.level >= Level::Single);
+    if anomalies.is_empty()
+        && !are_fractures_cycles
+        && models.iter().any(|model| model.forbids(Flaw::Fractured))
+    {
+        anomalies
+            .extend(fractures::find(&parts, &mut meter).map(|example| Anomaly::of_flaw(history, example)));
     }
     let verdict = match (anomalies.is_empty(), meter.is_over) {
         (false, _) => Verdict::Fail,

@@ -35,7 +35,7 @@ pub struct Model {
     name: &'static str,
     pub(super) level: Level,
     pub(super) precedence: Precedence,
-    /// A transaction's reads of a key agree with its own reads and writes.
+    /// A transaction's reads of a key agree with its own reads and writes, and it sees all writes of another or none.
     is_internal: bool,
     keeps_updates: bool,
 }
@@ -120,7 +120,7 @@ impl Model {
             Flaw::Aborted | Flaw::Intermediate | Flaw::Future | Flaw::Incompatible => {
                 self.level >= Level::Flow
             }
-            Flaw::Internal => self.is_internal,
+            Flaw::Internal | Flaw::Fractured => self.is_internal,
             Flaw::LostUpdate => self.keeps_updates,
         }
     }

@@ -163,6 +163,11 @@ impl<'a> Parts<'a> {
         Some(write)
     }
 
+    /// The transaction that wrote this value to the key of a read.
+    pub(super) fn writer(&self, read: Part<'a>, value: &'a Value) -> Option<Txn> {
+        self.writes.get(&(read.slot, value)).map(|write| self.get(*write).txn)
+    }
+
     /// Whether a register's read saw a value that no transaction even tried to write.
     pub(super) fn is_unwritten(&self, read: Part<'a>) -> bool {
         *read.value != Value::Nil && !self.writes.contains_key(&(read.slot, read.value))

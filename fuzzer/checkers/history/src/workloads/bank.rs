@@ -39,7 +39,9 @@ impl Bank {
         for read in object.reads.iter().take_while(|_| budget.step()) {
             let balances = balances(read)?;
             let Some(sum) = self.sum(read, &balances, found) else { continue };
-            has_compared |= expected.is_some() && !balances.is_empty();
+            // A bank that has lost all its money agrees with itself.
+            let tells = |(_, balance): &Balance| self.total.is_some() || *balance != Some(0);
+            has_compared |= expected.is_some() && balances.iter().any(tells);
             let (total, source) = *expected.get_or_insert((sum, Some(read.at)));
             if sum != total {
                 let operations: Vec<usize> = source.into_iter().chain([read.at]).collect();

@@ -63,5 +63,7 @@ pub(super) fn check(
             });
         }
     }
-    Ok(Support::given(!object.reads.is_empty(), NO_READ))
+    let Some(last) = object.reads.last() else { return Ok(Support::Lacking(NO_READ)) };
+    let may_see_an_add = begun.0.first().is_none_or(|(first, _)| *first < last.returned);
+    Ok(Support::given(may_see_an_add, "no read succeeded after the first add"))
 }

@@ -150,9 +150,13 @@ fn events_rarely_backtrack_and_allocate_nothing() {
 
 /// The search goes back through the whole history. Unoptimized, that would take minutes at cubic cost.
 #[test]
-fn a_wrong_read_at_the_end_of_a_long_history_is_refuted() {
-    for wrong in [-1, 1, 990] {
-        let mut online = Online::new(Cell::register(), CONFIGURATIONS_MAX);
+fn a_wrong_read_at_the_end_of_a_long_history_is_refuted_unless_the_search_is_stopped() {
+    use OnlineVerdict::{Broken, Unknown};
+    for (wrong, verdict, work_max) in
+        [(-1, Broken, 2_000), (1, Broken, 2_000), (990, Broken, 2_000), (1, Unknown, 256)]
+    {
+        let is_stopped = if verdict == Unknown { || true } else { || false };
+        let mut online = Online::new(Cell::register(), CONFIGURATIONS_MAX).stopped_by(is_stopped);
         let mut completed = |function: &'static str, argument: Value, result: Value| {
             let mut operation = Operation {
                 process: 0,
@@ -171,6 +175,7 @@ fn a_wrong_read_at_the_end_of_a_long_history_is_refuted() {
             assert_eq!(completed("write", Value::Integer(value), Value::Nil), OnlineVerdict::Holds);
             assert_eq!(completed("read", Value::Nil, Value::Integer(value)), OnlineVerdict::Holds);
         }
-        assert_eq!(completed("read", Value::Nil, Value::Integer(wrong)), OnlineVerdict::Broken, "{wrong}");
+        assert_eq!(completed("read", Value::Nil, Value::Integer(wrong)), verdict, "{wrong}");
+        assert!(online.given_up() <= work_max, "{wrong}: {}", online.given_up());
     }
 }

@@ -4,7 +4,7 @@ use super::spec::{Found, Spec};
 use super::{Arguments, Budget, input};
 use crate::exit::Error;
 use misrule_history::jepsen::{self, Format, Recorded};
-use misrule_history::{History, Outcome, Verdict};
+use misrule_history::{History, Operation, Outcome, Value, Verdict};
 
 /// A file that was checked, and how.
 pub(super) struct Reading<'a> {
@@ -33,15 +33,25 @@ impl Reading<'_> {
     }
 
     /// The warnings. A failure becomes unknown if the file's own times deny it. So does a pass in which nothing
-    /// succeeded.
+    /// succeeded, or none of the reads.
     pub(super) fn review(&self, found: &mut Found) -> Result<Vec<String>, Error> {
         let history = &self.recorded.history;
         let mut warnings = Vec::new();
-        let has_ok = history.operations().iter().any(|it| matches!(it.outcome, Outcome::Ok(_)));
-        if found.verdict == Verdict::Pass && !has_ok {
+        let successes = history.operations().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count();
+        if found.verdict == Verdict::Pass && successes == 0 {
             found.withdraw();
             let what = if self.spec.has_anomalies() { "transaction" } else { "operation" };
             warnings.push(format!("the verdict is unknown: no {what} is `ok`"));
+        }
+        let observers = || history.operations().iter().filter(|it| observes(it));
+        if found.verdict == Verdict::Pass && !observers().any(|it| self.has_result(it)) {
+            // A `cas` may fail for good reasons, and `--ignore-nil-reads` drops results on purpose.
+            if observers().any(|it| it.function != "cas") && !self.arguments.ignore_nil_reads {
+                found.withdraw();
+                warnings.push("the verdict is unknown: no read succeeded".to_owned());
+            } else if successes > 1 {
+                warnings.push("only writes succeeded, so nothing has checked their order".to_owned());
+            }
         }
         if found.verdict != Verdict::Fail {
             return Ok(warnings);
@@ -77,6 +87,17 @@ impl Reading<'_> {
         Ok(warnings)
     }
 
+    fn has_result(&self, operation: &Operation) -> bool {
+        match operation.outcome {
+            Outcome::Ok(_) => true,
+            // Such a `cas` has found another value.
+            Outcome::Failed { error: None } => {
+                operation.function == "cas" && self.recorded.format == Format::Misrule
+            }
+            _ => false,
+        }
+    }
+
     fn verdict(&self, history: &History) -> Option<Verdict> {
         self.spec.check(history, &self.budget.for_second_check(history)).ok().map(|found| found.verdict)
     }
@@ -90,5 +111,20 @@ impl Reading<'_> {
         let mut split = self.recorded.history.clone();
         jepsen::split_pairs(&mut split).ok()?;
         self.verdict(&split)
+    }
+}
+
+/// Whether the result of an operation depends on the state.
+fn observes(operation: &Operation) -> bool {
+    let is_read = |part: &Value| {
+        let Value::List(fields) = part else { return false };
+        matches!(fields.first(), Some(Value::Text(function)) if function == "r" || function == "read")
+    };
+    match (&*operation.function, &operation.argument) {
+        ("write" | "put" | "delete" | "enqueue" | "add" | "transfer", _) => false,
+        // A log may answer with the position.
+        ("append", _) => matches!(operation.outcome, Outcome::Ok(Value::List(_))),
+        ("txn", Value::List(parts)) => parts.iter().any(is_read),
+        _ => true,
     }
 }

@@ -18,10 +18,12 @@ pub(super) fn find(
     if let Some(anomaly) = &found.excused {
         let reader = anomaly.operations.first().map(|at| &recorded.history.operations()[*at]);
         let line = reader.and_then(|it| it.returned).map_or(1, |event| recorded.position(event, "value").0);
-        return vec![format!(
-            "line {line}: {}; Elle accepts that, and --strict fails on it",
-            anomaly.summary
-        )];
+        let consequence = if found.verdict == Verdict::Fail {
+            "misrule takes it for a value from outside the history"
+        } else {
+            "Elle accepts that, and --strict fails on it"
+        };
+        return vec![format!("line {line}: {}; {consequence}", anomaly.summary)];
     }
     if let Some(reads) = &found.reads {
         return of_reads(reads, recorded);

@@ -116,6 +116,12 @@ impl Spec {
                 return Err(Error::Usage(format!("{flag} does not apply to --spec {name}")));
             }
         }
+        // Taken for a name, a range such as 0-7 would fail every read.
+        if let [name] = &arguments.accounts[..]
+            && name.trim().contains(['-', '.', ' '])
+        {
+            return Err(Error::Usage(format!("--accounts {name}: name each account, as in 0,1,2")));
+        }
         Ok(spec)
     }
 

@@ -133,7 +133,7 @@ impl<S: Specification> Linearizable<S> {
     pub fn within(vocabulary: &Vocabulary, specification: S, configurations_max: usize) -> Self {
         Self {
             vocabulary: vocabulary.clone(),
-            online: Online::new(specification, configurations_max),
+            online: Online::new(specification, configurations_max).stopped_by(crate::cancel::requested),
             calls: Calls::new(vocabulary),
             undecided: 0,
         }

@@ -70,7 +70,8 @@ pub(super) struct Searched {
 
 impl Searched {
     pub(super) fn new(requests: Requests) -> Self {
-        Self { requests, online: Online::new(Database, CONFIGURATIONS_MAX), open: BTreeMap::new() }
+        let online = Online::new(Database, CONFIGURATIONS_MAX).stopped_by(misrule_world::cancel::requested);
+        Self { requests, online, open: BTreeMap::new() }
     }
 
     /// The transaction as it begins, without an outcome, or as it ends.

@@ -1,0 +1,137 @@
+//! Fractured reads: a transaction sees one write of another, and misses a second one.
+//!
+//! Models from `read-atomic` up forbid them (Cerone, Bernardi and Gotsman, "A Framework for Transactional Consistency
+//! Models with Atomic Visibility", 2015). Cycles do not show them where the model allows `G-single`, or where both
+//! writers of a register are blind.
+
+use super::flaw::{Example, Flaw};
+use super::parts::{Part, Parts};
+use super::{Kind, Meter, Txn};
+use crate::Value;
+use crate::sort::sort_by_number;
+
+/// So many reads from one writer are compared with the writes of another.
+const OTHERS_MAX: usize = 16;
+
+/// What other transactions can know of one transaction and one key.
+#[derive(Clone, Copy)]
+struct Access<'a> {
+    /// The key's position in [`Parts::by_key`].
+    slot: usize,
+    /// Its first micro-operation there.
+    first: Part<'a>,
+    /// What it wrote last.
+    written: Option<&'a Value>,
+}
+
+struct Accesses<'p, 'a> {
+    parts: &'p Parts<'a>,
+    /// By transaction, and then by key.
+    all: Vec<Access<'a>>,
+    /// Where the accesses of each transaction begin, and where the last ones end.
+    starts: Vec<usize>,
+}
+
+/// The first fractured read. None also when the meter runs out.
+pub(super) fn find(parts: &Parts<'_>, meter: &mut Meter<'_>) -> Option<Example> {
+    let accesses = Accesses::of(parts);
+    let mut seen = Vec::new();
+    for own in accesses.all.chunk_by(|one, other| one.first.txn == other.first.txn) {
+        seen.clear();
+        seen.extend(own.iter().filter_map(|access| Some((accesses.source(access)?, access))));
+        sort_by_number(&mut seen, |(writer, _)| (*writer).into());
+        for reads in seen.chunk_by(|one, other| one.0 == other.0) {
+            let (writer, _) = reads[0];
+            // Either one may touch every key, so the shorter one names the keys that they share.
+            let shorter = std::cmp::min_by_key(own, accesses.of_txn(writer), |accesses| accesses.len());
+            if !meter.spend(shorter.len()) {
+                return None;
+            }
+            if let Some(example) = shorter.iter().find_map(|access| accesses.fracture(reads, access.slot)) {
+                return Some(example);
+            }
+        }
+    }
+    None
+}
+
+impl<'p, 'a> Accesses<'p, 'a> {
+    fn of(parts: &'p Parts<'a>) -> Self {
+        let mut all = Vec::new();
+        for (slot, key) in parts.by_key.iter().enumerate() {
+            for own in parts.by_txn(key) {
+                let last_write = own.iter().map(|id| parts.get(*id)).rfind(|part| part.is_write);
+                all.push(Access {
+                    slot,
+                    first: parts.get(own[0]),
+                    written: last_write.map(|part| part.value),
+                });
+            }
+        }
+        sort_by_number(&mut all, |access| u64::from(access.first.txn) << 32 | access.slot as u64);
+        let txns = 0..=parts.history.operations().len() as Txn;
+        let starts = txns.map(|txn| all.partition_point(|access| access.first.txn < txn)).collect();
+        Self { parts, all, starts }
+    }
+
+    fn of_txn(&self, txn: Txn) -> &[Access<'a>] {
+        &self.all[self.starts[txn as usize]..self.starts[txn as usize + 1]]
+    }
+
+    fn at(&self, txn: Txn, slot: usize) -> Option<&Access<'a>> {
+        let own = self.of_txn(txn);
+        own.binary_search_by_key(&slot, |access| access.slot).ok().map(|at| &own[at])
+    }
+
+    /// The other transaction whose version an access has read.
+    fn source(&self, access: &Access<'a>) -> Option<Txn> {
+        let read = Some(access.first).filter(|part| !part.is_write)?;
+        let newest = if self.parts.kind == Kind::ListAppend { read.list().last()? } else { read.value };
+        self.parts.writer(read, newest).filter(|writer| *writer != read.txn)
+    }
+
+    /// The fracture, if the transaction with these `reads` from one writer misses that writer at another key.
+    fn fracture(&self, reads: &[(Txn, &Access<'a>)], slot: usize) -> Option<Example> {
+        let (writer, seen) = reads[0];
+        let reader = seen.first.txn;
+        let read = self.at(reader, slot).filter(|read| !read.first.is_write)?;
+        let write = self.at(writer, slot)?;
+        let written = write.written?;
+        let example = |txns, seen: &Access<'a>, more| {
+            let text = format!(
+                "T1 read {} at key {} from T2, but {} at key {}, where T2 wrote {written}{more}",
+                seen.first.value, seen.first.key, read.first.value, read.first.key
+            );
+            Example { flaw: Flaw::Fractured, txns, text }
+        };
+        if self.is_older(read, write, written) {
+            return Some(example(vec![reader, writer], seen, ""));
+        }
+        let (rival, seen) = self.rival(read, reads)?;
+        Some(example(vec![reader, writer, rival], seen, "; T3 wrote both keys too, so one read is stale"))
+    }
+
+    /// Whether a read saw a version from before a write to its key.
+    fn is_older(&self, read: &Access<'a>, write: &Access<'a>, written: &Value) -> bool {
+        let value = read.first.value;
+        match self.parts.kind {
+            Kind::ListAppend => !read.first.list().iter().rev().any(|element| element == written),
+            Kind::RwRegister => *value == Value::Nil || (!write.first.is_write && write.first.value == value),
+        }
+    }
+
+    /// The writer of what `read` saw, if it also wrote a register that one of the `others` read from their one
+    /// writer. Each of the two writers would then have to come last.
+    fn rival<'r>(
+        &self,
+        read: &Access<'a>,
+        others: &[(Txn, &'r Access<'a>)],
+    ) -> Option<(Txn, &'r Access<'a>)> {
+        let rival =
+            self.source(read).filter(|rival| self.parts.kind == Kind::RwRegister && *rival != others[0].0)?;
+        let is_shared =
+            |other: &&Access<'a>| self.at(rival, other.slot).is_some_and(|it| it.written.is_some());
+        // A limit keeps large transactions linear.
+        Some((rival, others.iter().take(OTHERS_MAX).map(|(_, other)| *other).find(is_shared)?))
+    }
+}
