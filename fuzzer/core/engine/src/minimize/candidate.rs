@@ -25,6 +25,9 @@ pub(super) enum Repair {
     /// time pass until a timer may fire. Targets count ticks, and an early change shifts the tick at which
     /// they act.
     Pull,
+    /// Also keep timeouts where they are: skip each timer that sent nothing, and repeat each other one until
+    /// it sends. A deleted step changes all later draws of its node, and with them the ticks of each timeout.
+    Retime,
 }
 
 /// What to execute.
@@ -42,7 +45,9 @@ pub(super) struct Candidate<'a> {
 
 impl<'a> Candidate<'a> {
     pub(super) fn of(items: &'a [Item], repair: Repair, limit: usize) -> Self {
-        Self { items, repair, limit, efforts: Effort::ALWAYS_REPEAT, gaps: &[] }
+        // `Pull` has had its try by then, and the timers that it repeats would move the timeouts.
+        let efforts = if repair == Repair::Retime { Effort::NEVER } else { Effort::ALWAYS_REPEAT };
+        Self { items, repair, limit, efforts, gaps: &[] }
     }
 }
 
@@ -50,6 +55,7 @@ impl<'a> Candidate<'a> {
 pub(super) type Pick<'a> = dyn FnMut(&Enabled) -> Option<Choice> + 'a;
 
 /// Executes items and keeps what was executed.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts about the last execution")]
 #[derive(Default)]
 pub(super) struct ItemRun {
     /// For each step of the execution that the items come from, the step that has taken its place.
@@ -67,6 +73,8 @@ pub(super) struct ItemRun {
     wants_similar: bool,
     /// The same for [`Repair::Pull`].
     wants_pull: bool,
+    /// The same for [`Repair::Retime`].
+    wants_retime: bool,
     /// The steps of the recovery that ended the last execution.
     pub(super) recovering: u32,
     /// What was executed.
@@ -80,6 +88,9 @@ const NEVER: u32 = u32::MAX;
 
 /// A repair adds at most this many steps for one choice.
 const PULLS_MAX: usize = 10;
+
+/// A timeout takes at most this many ticks.
+const TICKS_MAX: usize = 20;
 
 /// The world's answer to a timer that is set but not due yet.
 const NOT_DUE: Effect = Effect::Skipped("another timer or message comes first");
@@ -104,6 +115,7 @@ impl ItemRun {
         self.efforts = efforts;
         self.wants_similar = false;
         self.wants_pull = false;
+        self.wants_retime = false;
         self.is_cut = !start(run, wanted.seed, wanted.watch, &mut self.report);
         self.capturing.record(0, &self.report, false);
         self.locals.clear();
@@ -125,10 +137,12 @@ impl ItemRun {
 
     /// The next repair after this one that may change the last execution.
     pub(super) fn next_repair(&self, after: Repair) -> Option<Repair> {
-        if self.wants_similar && after < Repair::Similar {
-            return Some(Repair::Similar);
-        }
-        (self.wants_pull && after < Repair::Pull).then_some(Repair::Pull)
+        let wanted = [
+            (Repair::Similar, self.wants_similar),
+            (Repair::Pull, self.wants_pull),
+            (Repair::Retime, self.wants_retime),
+        ];
+        wanted.into_iter().find(|(repair, is_wanted)| *is_wanted && *repair > after).map(|(repair, _)| repair)
     }
 
     fn is_over(&self) -> bool {
@@ -160,7 +174,8 @@ impl ItemRun {
             }
             *before = now;
         }
-        self.executed.push(Item { choice: self.report.choice, step, sent_at, cause });
+        let is_idle = matches!(choice, Choice::Timer { .. }) && self.report.sent.is_empty();
+        self.executed.push(Item { choice: self.report.choice, step, sent_at, cause, is_idle });
         self.capturing.record(step, &self.report, false);
         self.is_cut = self.executed.len() > self.limit;
         true
@@ -179,7 +194,10 @@ impl ItemRun {
 
     /// Executes an item, and what its repair adds.
     fn follow(&mut self, run: &mut dyn Run, item: &Item, repair: Repair) {
-        if repair == Repair::Pull {
+        if repair == Repair::Retime && item.is_idle {
+            return;
+        }
+        if repair >= Repair::Pull {
             self.pull(run, item);
         } else if !self.wants_pull {
             self.wants_pull = lacking(run.enabled(), item, Effort::Repeat).is_some();
@@ -188,11 +206,25 @@ impl ItemRun {
             if !self.take_in_time(run, choice, repair) {
                 return;
             }
+            if let Choice::Timer { .. } = choice {
+                self.retime(run, item, repair);
+            }
             // Later items find their messages through this entry.
             if item.step > 0 {
                 self.steps[item.step as usize] = self.executed.len() as u32;
             }
             if !again {
+                return;
+            }
+        }
+    }
+
+    /// Repeats the timer that has just fired until it sends, if the repair goes that far.
+    fn retime(&mut self, run: &mut dyn Run, timer: &Item, repair: Repair) {
+        self.wants_retime |= self.report.sent.is_empty() != timer.is_idle;
+        for _ in 0..TICKS_MAX {
+            let is_early = repair == Repair::Retime && self.report.sent.is_empty();
+            if !is_early || !self.take_in_time(run, timer.choice, repair) {
                 return;
             }
         }
@@ -220,7 +252,7 @@ impl ItemRun {
             }
             let is_early = !self.is_over() && self.report.effect == NOT_DUE;
             self.wants_pull |= is_early;
-            if !is_early || repair != Repair::Pull {
+            if !is_early || repair < Repair::Pull {
                 break;
             }
             let Some(overdue) = self.overdue(run.enabled()) else { break };
@@ -281,7 +313,7 @@ impl ItemRun {
         let wanted = waiting().find(|(_, (_, step))| *step == sender);
         // A pull may have repeated the sender, and then the message comes from another step than the recorded
         // one.
-        let wanted = wanted.or_else(|| waiting().next().filter(|_| repair == Repair::Pull));
+        let wanted = wanted.or_else(|| waiting().next().filter(|_| repair >= Repair::Pull));
         let first = || enabled.links.message(id.from, id.to, 0);
         let is_fifo = enabled.contract.order == LinkOrder::Fifo;
         let (found, again) = match wanted {

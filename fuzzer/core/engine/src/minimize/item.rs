@@ -12,12 +12,14 @@ pub(super) struct Item {
     pub(super) sent_at: Option<u32>,
     /// The choice of that step; for a local step, the choice that had enabled it.
     pub(super) cause: Option<Choice>,
+    /// Whether it is a timer that sent nothing in that execution.
+    pub(super) is_idle: bool,
 }
 
 impl Item {
     /// A choice that comes from no execution.
     pub(super) fn new(choice: Choice) -> Self {
-        Self { choice, step: 0, sent_at: None, cause: None }
+        Self { choice, step: 0, sent_at: None, cause: None, is_idle: false }
     }
 }
 

@@ -149,6 +149,8 @@ struct Search<'a> {
     goes_on: &'a mut GoesOn<'a>,
     stopped: bool,
     steps: u64,
+    /// The steps of the search that this one runs [beside](Self::beside).
+    steps_before: u64,
     executions: u64,
     /// The schedule that candidates are made from. It may be longer than the best one.
     current: Vec<Item>,
@@ -185,6 +187,7 @@ impl<'a> Search<'a> {
             goes_on,
             stopped: false,
             steps: 0,
+            steps_before: 0,
             executions: 0,
             current: unnamed(choices),
             best: unnamed(choices),
@@ -219,6 +222,17 @@ impl<'a> Search<'a> {
         Some(Minimized { choices, executions: self.executions, minimal, captured })
     }
 
+    /// Like [`minimize`](Self::minimize), but pauses after this many steps. Another call goes on from the
+    /// best schedule.
+    fn minimize_within(&mut self, steps: u64) -> Option<Minimized> {
+        let whole = self.budget;
+        self.budget.stop_after_steps = steps.min(whole.stop_after_steps);
+        let minimized = self.minimize();
+        self.budget = whole;
+        self.current.clone_from(&self.best);
+        minimized
+    }
+
     /// Runs all passes, cheap and coarse ones first. Returns whether the failure needs every choice at the
     /// end.
     fn reduce_fully(&mut self) -> bool {
@@ -244,7 +258,8 @@ impl<'a> Search<'a> {
             stop_after_executions: self.budget.stop_after_executions.saturating_sub(self.executions),
         };
         let other = Search::new(run, Executor::Here(wanted), &[], budget, &mut goes_on);
-        let mut other = Search { faults: self.faults, stopped: self.stopped, ..other };
+        let mut other =
+            Search { faults: self.faults, stopped: self.stopped, steps_before: self.steps, ..other };
         let result = work(&mut other);
         let Search { steps, executions, stopped, .. } = other;
         self.steps += steps;
@@ -341,7 +356,7 @@ impl<'a> Search<'a> {
             }
             repair = self.items.next_repair(now).filter(|_| !is_slow && !self.exhausted());
             // Steps that a repair adds have no pins.
-            repair = repair.filter(|next| *next != Repair::Pull || !self.is_pinned);
+            repair = repair.filter(|next| *next < Repair::Pull || !self.is_pinned);
         }
         // A candidate that fails may still be better than a later schedule, or under another `better`.
         if !has_failed {

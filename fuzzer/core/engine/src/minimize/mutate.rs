@@ -77,10 +77,11 @@ impl Change {
 impl Mutant {
     /// The schedule with `changes` random changes. Some mutants also get picked choices after its end.
     pub(super) fn of(items: &[Item], changes: u32, enabled: &Enabled, rng: &mut Rng) -> Self {
-        // Most changes take away a step that a later one needs, so most mutants get the strongest repair.
+        // Most changes take away a step that a later one needs, so most mutants get a strong repair.
         let repair = match rng.below(6) {
             0 => Repair::InFront,
             1 => Repair::Similar,
+            2 | 3 if !enabled.draws.is_empty() => Repair::Retime,
             _ => Repair::Pull,
         };
         let mut mutant = Self { items: items.to_vec(), gaps: Vec::new(), repair, efforts: rng.next() };

@@ -33,6 +33,11 @@ const ROOM: usize = 50;
 const PATIENCE: u64 = 3;
 const PATIENCE_MAX: u64 = 500_000;
 
+/// A schedule that was hard to shorten is far from the shortest. So the search also waits for this part of
+/// all steps so far, but for no more than `EARNED_MAX` times its usual patience.
+const EARNED_SHARE: u64 = 4;
+const EARNED_MAX: u64 = 16;
+
 /// If a step runs a whole service, the search divides its patience by this.
 const SLOWER: u64 = 8;
 
@@ -65,7 +70,7 @@ impl Search<'_> {
                 self.reduce_pinned();
             }
             while self.steps < until && self.current.len() == reduced && !self.exhausted() {
-                let mutant = self.leap(&mut rng);
+                let mutant = self.leap(&self.current, &mut rng);
                 if self.mutant_fails(&mutant, reduced * 3 / 4, &mut picker, &mut rng) {
                     self.accept();
                 }
@@ -74,13 +79,13 @@ impl Search<'_> {
         }
     }
 
-    /// An excerpt of the schedule, or a walk from one of its first steps.
-    fn leap(&self, rng: &mut Rng) -> Mutant {
+    /// An excerpt of a schedule, or a walk from one of its first steps.
+    fn leap(&self, items: &[Item], rng: &mut Rng) -> Mutant {
         let room = ROOM << rng.next().trailing_zeros().min(6);
         if rng.chance(1, 4) {
-            Mutant::walk(&self.current, below(room.min(self.current.len()), rng), room)
+            Mutant::walk(items, below(room.min(items.len()), rng), room)
         } else {
-            Mutant::excerpt(&self.current, room, self.run.enabled(), rng)
+            Mutant::excerpt(items, room, self.run.enabled(), rng)
         }
     }
 
@@ -96,7 +101,7 @@ impl Search<'_> {
                     self.fails(&Candidate::of(&items, Repair::InFront, length))
                 }
                 1 | 2 if length > SHORT => {
-                    self.mutant_fails(&self.leap(&mut rng), usize::MAX, &mut picker, &mut rng)
+                    self.mutant_fails(&self.leap(&self.current, &mut rng), usize::MAX, &mut picker, &mut rng)
                 }
                 _ => {
                     let mutant = Mutant::of(&self.current, 1 + rng.below(3), self.run.enabled(), &mut rng);
@@ -125,11 +130,15 @@ impl Search<'_> {
             // The first mutants differ only in their repair: often the schedule needs no change at all.
             let is_early = self.executions < TRIES / 16;
             let changes = if is_early { 0 } else { rng.below(3) };
-            let mutant = if !is_early && changes == 0 && !items.is_empty() {
-                Mutant::excerpt(items, length, self.run.enabled(), &mut rng)
-            } else {
-                Mutant::of(items, changes, self.run.enabled(), &mut rng)
-            };
+            let mutant =
+                if !is_early && items.len() > LONG && !rng.chance(LONG as u32 / 2, items.len() as u32) {
+                    // Whole schedules would take all the steps.
+                    self.leap(items, &mut rng)
+                } else if !is_early && changes == 0 && !items.is_empty() {
+                    Mutant::excerpt(items, length, self.run.enabled(), &mut rng)
+                } else {
+                    Mutant::of(items, changes, self.run.enabled(), &mut rng)
+                };
             if self.mutant_fails(&mutant, 2 * length, &mut picker, &mut rng) {
                 self.begin();
                 return true;
@@ -140,7 +149,9 @@ impl Search<'_> {
 
     /// After how many steps without a gain the search near a schedule of this length ends.
     fn patience(&self, length: usize) -> u64 {
-        let steps = (length as u64).saturating_pow(3).saturating_mul(PATIENCE).min(PATIENCE_MAX) / self.haste;
+        let usual = (length as u64).saturating_pow(3).saturating_mul(PATIENCE).min(PATIENCE_MAX);
+        let earned = (self.steps_before + self.steps) / EARNED_SHARE;
+        let steps = earned.clamp(usual, EARNED_MAX * usual) / self.haste;
         if self.run.enabled().has_long_calls() { steps / SLOWER } else { steps }
     }
 

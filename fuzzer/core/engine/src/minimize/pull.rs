@@ -17,6 +17,7 @@ pub(super) enum Effort {
 
 impl Effort {
     pub(super) const ALWAYS_REPEAT: u64 = u64::MAX;
+    pub(super) const NEVER: u64 = 0;
 
     /// Takes the next two bits.
     pub(super) fn next(efforts: &mut u64) -> Self {

@@ -6,8 +6,10 @@
 //! - a lower number that the target promises to [survive](Target::survives);
 //! - a move of all settings, or all but one, to the target's defaults.
 //!
-//! The result must have the same class, and need the same kinds of faults (fewer, after such a promise). Any other change must leave all
-//! steps the same, and the failure must still need each of them.
+//! The result must have the same class, and need the same kinds of faults (or fewer, after such a promise).
+//! Any other change must leave all steps the same, and the failure must still need each of them.
+
+mod survived;
 
 use super::item::{Item, choices_of, faults};
 use super::nodes::{busiest, renumbered};
@@ -71,21 +73,25 @@ pub(crate) fn minimize_with_settings(
     goes_on: &mut GoesOn<'_>,
 ) -> Option<(Minimized, Option<Variant>)> {
     let mut search = Search::new(run, Executor::Here(wanted), choices, budget, goes_on);
-    let minimized = search.minimize()?;
     // The constants of a specification may repeat any setting.
-    if search.exhausted() || target.has_observer() || target.settings.is_empty() {
+    if target.has_observer() || target.settings.is_empty() {
+        return Some((search.minimize()?, None));
+    }
+    let may_lower = !survived::lower_values(target, &setup.settings).is_empty();
+    let first_steps = if may_lower { survived::LOWER_AFTER_STEPS } else { u64::MAX };
+    let mut minimized = search.minimize_within(first_steps)?;
+    if !minimized.minimal && !search.exhausted() {
+        if let Some(mut shrinker) = Shrinker::new(&mut search, target, setup, wanted)
+            && shrinker.lower_early()
+        {
+            return Some(shrinker.finish());
+        }
+        minimized = search.minimize()?;
+    }
+    if search.exhausted() {
         return Some((minimized, None));
     }
-    let Some(mut shrinker) = Shrinker::new(&mut search, target, setup, wanted) else {
-        return Some((minimized, None));
-    };
-    shrinker.shrink();
-    let Shrinker { now, items, .. } = shrinker;
-    assert!(items.len() <= minimized.choices.len(), "smaller settings never cost steps");
-    let executions = search.executions;
-    let minimal = minimized.minimal && !search.exhausted();
-    let minimized = Minimized { choices: choices_of(&items), executions, minimal, ..minimized };
-    Some((minimized, (now.settings != setup.settings).then_some(now)))
+    Some(Shrinker::new(&mut search, target, setup, wanted).map_or((minimized, None), Shrinker::finish))
 }
 
 struct Shrinker<'s, 'a> {
@@ -95,10 +101,12 @@ struct Shrinker<'s, 'a> {
     setup: &'s Setup,
     wanted: Wanted,
     now: Variant,
-    /// A minimal schedule for `now`, and its replay.
+    /// The best schedule for `now`, and its replay.
     items: Vec<Item>,
     shown: Replay,
     class: Class,
+    /// What is known of the last change.
+    trust: Trust,
 }
 
 impl<'s, 'a> Shrinker<'s, 'a> {
@@ -107,7 +115,22 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         let items = search.best.clone();
         let shown = show(search, &mut now, wanted, &items);
         let (class, _) = classify(&mut *now.run, wanted.seed, shown.violation.as_ref()?, &shown.choices);
-        Some(Self { search, target, setup, wanted, now, items, shown, class })
+        Some(Self { search, target, setup, wanted, now, items, shown, class, trust: Trust::None })
+    }
+
+    /// Shrinks the settings of a minimal schedule, and returns both.
+    fn finish(mut self) -> (Minimized, Option<Variant>) {
+        self.shrink();
+        let Self { search, setup, now, items, .. } = self;
+        assert!(items.len() <= search.best.len(), "smaller settings never cost steps");
+        let choices = choices_of(&items);
+        let minimized = Minimized {
+            choices,
+            executions: search.executions,
+            minimal: !search.exhausted(),
+            captured: None,
+        };
+        (minimized, (now.settings != setup.settings).then_some(now))
     }
 
     /// Each change lowers a number or resets a word, so this ends.
@@ -117,7 +140,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if self.now.settings != self.setup.settings
             && let Some(same) = self.with(&[])
         {
-            self.carry_over(same, 1, Trust::None);
+            self.carry_over(same, 1, self.trust);
+            while self.lower_survived() {}
         }
         for setting in &self.target.settings {
             while self.trim(setting) {}
@@ -211,25 +235,6 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         candidates.iter().any(|changes| {
             self.with(changes).is_some_and(|variant| self.carry_over(variant, HASTE, Trust::None))
         })
-    }
-
-    /// Lowers a number to the next value that the target survives and that makes the schedule shorter. Small
-    /// moves keep the shape of the failure, and each gives the search another chance.
-    fn lower_survived(&mut self) -> bool {
-        for (name, values) in &self.target.survives {
-            let setting = self.target.settings.iter().find(|setting| setting.name == *name);
-            let Some(now) = setting.and_then(|setting| self.integer(setting)) else { continue };
-            let numbers = values.iter().filter_map(|value| value.parse().ok());
-            let mut lower: Vec<u64> = numbers.filter(|value| *value < now.value).collect();
-            sort_by_number(&mut lower, |value| *value);
-            for value in lower.into_iter().rev() {
-                let variant = self.with(&[(name, value.to_string())]);
-                if variant.is_some_and(|variant| self.carry_over(variant, HASTE, Trust::Survived)) {
-                    return true;
-                }
-            }
-        }
-        false
     }
 
     /// Shrinks a setting, if all steps then stay the same.
@@ -369,11 +374,13 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if variant.run.enabled().nodes > enabled.nodes || !self.means_the_same(&variant, &items) {
             return false;
         }
-        let minimal = self.search.beside(&mut *variant.run, self.wanted, |other| {
+        let reduced = self.search.beside(&mut *variant.run, self.wanted, |other| {
             other.haste = haste;
-            (other.seek(&items, self.items.len()) && other.reduce_fully()).then(|| other.best.clone())
+            let is_found = other.seek(&items, self.items.len());
+            // Without a promise, only a minimal schedule shows that the failure needs the same faults.
+            (is_found && (other.reduce_fully() || trust == Trust::Survived)).then(|| other.best.clone())
         });
-        let Some(items) = minimal else { return false };
+        let Some(items) = reduced else { return false };
         let needed = faults(choices_of(&items));
         let needed_before = faults(choices_of(&self.items));
         let is_gain = match trust {
@@ -391,6 +398,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if is_same {
             self.now = variant;
             self.items = items;
+            self.trust = trust;
             self.shown = shown;
         }
         is_same

@@ -16,7 +16,7 @@ fn executed(contract: &str, items: &[Item]) -> [usize; 2] {
         let mut runner = ItemRun::default();
         runner.execute(&mut *run, wanted, &Candidate::of(items, repair, usize::MAX), &mut |_| None);
         assert_eq!(
-            runner.next_repair(Repair::Similar).is_some(),
+            runner.next_repair(Repair::Similar) == Some(Repair::Pull),
             repair == Repair::InFront || !contract.is_empty()
         );
         runner.executed.iter().filter(|item| sort(item.choice) == sort(items[0].choice)).count()
@@ -36,4 +36,22 @@ fn a_timer_fires_until_it_has_sent_the_wanted_message() {
     let [plain, pulled] =
         executed("", &[Item { cause: Some(TICK), ..Item::new(Choice::Deliver(heartbeat)) }; 5]);
     assert!(plain < 2 && pulled == 5, "{plain} {pulled}");
+}
+
+#[test]
+fn a_timeout_stays_in_place_however_many_ticks_it_takes_now() {
+    let target = misrule_kv::kv();
+    let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
+    let mut execute = |seed, items: &[Item], repair| {
+        let wanted = Wanted { seed, watch: Watch::default(), fingerprint: Fingerprint(0) };
+        let mut runner = ItemRun::default();
+        runner.execute(&mut *run, wanted, &Candidate::of(items, repair, usize::MAX), &mut |_| None);
+        runner.executed
+    };
+    let timeouts = |items: &[Item]| items.iter().filter(|item| !item.is_idle).count();
+    let recorded = execute(0, &[Item::new(TICK); 30], Repair::InFront);
+    // Another seed draws other timeouts.
+    let mut kept =
+        |repair| (1..20).all(|seed| timeouts(&execute(seed, &recorded, repair)) == timeouts(&recorded));
+    assert_eq!([kept(Repair::Pull), kept(Repair::Retime)], [false, true]);
 }

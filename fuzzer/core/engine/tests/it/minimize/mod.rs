@@ -75,7 +75,7 @@ const WIDE: [(&str, &str); 5] =
 #[test]
 fn nodes_clients_batches_and_payloads_shrink_and_other_settings_stay() {
     let failure = fully(&WIDE, FaultProfile::None);
-    assert_eq!(shrunk(&failure), "batch 6->2, clients 9->2, nodes 7->2, padding 50->1, pings on->off");
+    assert_eq!(shrunk(&failure), "batch 6->2, clients 9->1, nodes 7->2, padding 50->1, pings on->off");
     let size =
         |choice: &Choice| if let Choice::Request { argument, .. } = choice { Some(*argument) } else { None };
     assert_eq!(failure.minimized.iter().filter_map(size).collect::<Vec<_>>(), [LARGE; 2]);
@@ -98,6 +98,19 @@ fn a_number_goes_below_its_default_only_where_the_target_promises_to_survive_tha
     assert_eq!(length(&large_batches()), (10, false));
     // The failure does not show with batches of 1.
     assert_eq!(length(&large_batches().survives("batch", &["1", "3", "5", "12"])), (5, true));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_number_that_keeps_every_schedule_long_is_lowered_before_the_budget_ends() {
+    let mut target = relay();
+    target.settings.retain(|setting| setting.name != "batch");
+    let target = target
+        .setting(Setting::integer("batch", 1, 1_000, 300, "sizes in a batch"))
+        .survives("batch", &["2"]);
+    let budget = Budget { stop_after_steps: 1_100_000, ..Budget::default() };
+    let failure = minimized_on(&target, &[("nodes", "2")], FaultProfile::None, budget, &mut |_| true);
+    assert_eq!((failure.minimized.len(), failure.minimal), (4, true));
 }
 
 #[test]
