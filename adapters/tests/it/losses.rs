@@ -58,3 +58,44 @@ fn a_campaign_that_ended_at_a_failure_resumes_past_it() {
         assert_eq!(json(&last)[part], whole[part], "{part}");
     }
 }
+
+#[test]
+fn each_subdirectory_of_a_corpus_keeps_its_coverage() {
+    let folder = Folder::new("subdirectories");
+    let points =
+        |name: &str| json(&folder.run(&format!("corpus coverage seeds/{name} --json")))["points"].as_u64();
+    for name in ["a", "b"] {
+        folder.run(&format!(
+            "fuzz two-phase-commit --seed 1 --executions 5 --steps-max 50 --corpus seeds/{name}"
+        ));
+    }
+    let before = ["a", "b"].map(points);
+    assert!(before[0] > Some(0));
+    assert!(folder.run("corpus minimize seeds").status.success());
+    assert_eq!(["a", "b"].map(points), before);
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_bugs_with_one_fingerprint_are_both_new_and_both_kept() {
+    let bugs = ["duplicate-vote-counts-twice", "presume-commit-in-doubt"];
+    for bugs in [bugs, [bugs[1], bugs[0]]] {
+        let folder = Folder::new("lookalikes");
+        let kept = bugs.map(|bug| {
+            let told = json(
+                &folder.run(&format!("fuzz two-phase-commit --set bug={bug} --seed 1 --steps 5e5 --json")),
+            );
+            let new = told["failures"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .find(|failure| failure["known"] == false)
+                .unwrap();
+            let keep = || folder.run(&format!("keep --json {}", new["path"].as_str().unwrap()));
+            let kept = json(&keep());
+            assert_eq!(keep().status.code(), Some(64), "the same schedule is kept once");
+            kept["file"].as_str().unwrap().to_owned()
+        });
+        assert_eq!(kept[0].replace(".schedule", "-2.schedule"), kept[1]);
+    }
+}

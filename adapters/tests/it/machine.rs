@@ -25,14 +25,66 @@ fn a_bad_temporary_directory_is_named() {
     let folder = Folder::new("bad-tmpdir");
     let header =
         format!("misrule schedule 2\ntarget echo 0.2.0\nset node=python3 {NODE}\ncontract reorder\nseed 1\n");
-    std::fs::write(folder.path().join("a.schedule"), header).unwrap();
-    for line in [&fuzz(0), &fuzz(1), "replay a.schedule", "minimize a.schedule", "show a.schedule --trust"] {
+    std::fs::create_dir(folder.path().join("seeds")).unwrap();
+    for file in ["a.schedule", "seeds/a.schedule"] {
+        std::fs::write(folder.path().join(file), &header).unwrap();
+    }
+    for line in [
+        &fuzz(0),
+        &fuzz(1),
+        "maelstrom test -w echo --bin /bin/cat --node-count 1 --time-limit 1",
+        "replay a.schedule",
+        "minimize a.schedule",
+        "show a.schedule --trust",
+        "export a.schedule --trust --as text",
+        "regress a.schedule",
+        "regress a.schedule --repair --update --workers 0",
+        "corpus coverage seeds",
+        "corpus minimize seeds",
+    ] {
         for place in ["missing", "a.schedule"] {
             let output = run_after(&folder, &format!("export TMPDIR=$PWD/{place}"), line);
             assert_eq!(output.status.code(), Some(74), "{line}: {output:?}");
             assert!(text(&output.stderr).contains("TMPDIR"), "{line}: {output:?}");
+            assert!(!text(&output.stdout).contains("verdict=fail"), "{line}: {output:?}");
         }
     }
+}
+
+#[test]
+fn a_node_that_the_machine_cannot_start_is_no_failure() {
+    let folder = Folder::new("unstarted");
+    for (script, code, says) in [
+        ("exec python9", 74, "python9"),
+        ("exec ./shim", 74, "Permission denied"),
+        (
+            r#"ulimit -n 300; exec python3 -c '[open("/dev/null") for _ in range(999)]'"#,
+            74,
+            "Too many open files",
+        ),
+        ("ulimit -v 300000; exec python3 -c 'bytes(10**9)'", 74, "MemoryError"),
+        ("exit 3", 1, ""),
+    ] {
+        let shim = folder.path().join("shim");
+        std::fs::write(&shim, script.replace("./shim", shim.to_str().unwrap())).unwrap();
+        let output = run_after(&folder, ":", &fuzz(0).replace("node=", "node=sh shim "));
+        assert_eq!(output.status.code(), Some(code), "{script}: {output:?}");
+        assert!(text(&output.stderr).contains(says), "{script}: {output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_target_is_blamed_for_its_memory_only_if_it_got_what_it_was_promised() {
+    let folder = Folder::new("memory");
+    let line = "fuzz canary-passes --set misbehaves=exhausts-memory --seed 1 --workers 1 --no-minimize";
+    for limit in ["ulimit -v", "ulimit -d"] {
+        let output = run_after(&folder, &format!("{limit} 600000"), line);
+        assert_eq!(output.status.code(), Some(74), "{output:?}");
+        assert!(text(&output.stderr).contains(limit), "{output:?}");
+    }
+    let output = run_after(&folder, "ulimit -v 600000", &format!("{line} --memory 512"));
+    assert!(text(&output.stdout).contains("memory-bounded"), "{output:?}");
 }
 
 #[test]
@@ -70,7 +122,7 @@ fn a_start_script_that_waits_for_an_orphan_does_not_hang() {
 #[test]
 fn a_campaign_in_which_every_request_is_refused_is_inconclusive() {
     let folder = Folder::new("refusals");
-    let output = run_after(&folder, "export BROKEN=1", &fuzz(0).replace("--steps-max 20", "--steps-max 200"));
+    let output = run_after(&folder, "export BROKEN=1", &fuzz(0));
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(text(&output.stderr).contains("ever succeeded"), "{output:?}");
 }

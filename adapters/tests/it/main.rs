@@ -31,6 +31,7 @@ mod program;
 mod regress;
 mod seeds;
 mod sessions;
+mod slow_replays;
 mod spec_commands;
 mod strategies;
 mod tidy;

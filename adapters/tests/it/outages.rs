@@ -56,14 +56,36 @@ fn a_new_machine_does_the_rest_of_the_time_and_pull_misses_a_killed_one_until_it
     assert!(text(&late.stderr).contains("--time counts the whole campaign"), "{late:?}");
     let pull = || folder.run(&format!("pull {} --json", server.url("night")));
     assert_eq!(pull().status.code(), Some(0));
+    // A machine that ends before its first task owes no results.
+    let full = std::fs::File::create("/dev/full").unwrap();
+    let unstarted = folder.command(&line.replace("--json", "--time 2s")).stdout(full).output().unwrap();
+    assert_eq!(unstarted.status.code(), Some(74), "{unstarted:?}");
+    assert_eq!(pull().status.code(), Some(0));
     let mut killed = spawn(&folder, &format!("{line} --out killed"));
     wait_for(&server, &["hlen", "misrule:{night}:joined"], "3");
     killed.kill().unwrap();
     killed.wait().unwrap();
     let pulled = pull();
     assert_eq!((pulled.status.code(), &json(&pulled)["verdict"]), (Some(2), &"unknown".into()), "{pulled:?}");
-    folder.run(&format!("fuzz --resume killed --workers 1 --time 2s --join {}", server.url("night")));
-    assert_eq!(pull().status.code(), Some(0));
+    let resumed =
+        folder.run(&format!("fuzz --resume killed --workers 1 --time 2s --join {}", server.url("night")));
+    assert_eq!(resumed.status.code(), Some(0), "{resumed:?}");
+    let pulled = pull();
+    assert_eq!(pulled.status.code(), Some(0), "{pulled:?}");
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn pull_does_not_pass_a_campaign_that_checked_nothing() {
+    let folder = Folder::new("unchecked");
+    let server = Server::start(&folder);
+    // No request is answered in three steps.
+    let line = "fuzz kv --seed 1 --guidance random --executions 50 --steps-max 3 --recovery never --workers 1 --join";
+    for line in [line, "pull"] {
+        let output = folder.run(&format!("{line} {}", server.url("night")));
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        assert!(text(&output.stderr).contains("ever succeeded"), "{output:?}");
+    }
 }
 
 #[test]

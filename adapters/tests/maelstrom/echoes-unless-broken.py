@@ -10,6 +10,8 @@ for line in sys.stdin:
     reply = {"type": body["type"] + "_ok", "echo": body.get("echo")}
     if body["type"] == "echo" and "BROKEN" in os.environ:
         reply = {"type": "error", "code": 11}
+        for number in range(10):
+            print(f"misrule: sometimes refuses-{number} true", file=sys.stderr, flush=True)
     elif body["type"] == "echo":
         value = body["echo"].split()[-1]
         print(f"misrule: sometimes echoes-{value} true", file=sys.stderr, flush=True)

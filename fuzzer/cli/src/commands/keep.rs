@@ -12,7 +12,7 @@ use misrule_engine::Fingerprint;
 use misrule_files::spec::Spec;
 use misrule_world::{Comment, CommentPlace, Expectation};
 use serde_json::json;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Copies a failure into the corpus, where every campaign and `regress` replay it
 ///
@@ -49,20 +49,27 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         return Err(Error::Input(text));
     };
     let id: String = fingerprint.chars().take(8).collect();
-    let name = arguments.name.clone().unwrap_or_else(|| default_name(property, &id));
+    let name = arguments.name.clone().unwrap_or_else(|| free_name(session, &loaded, property, &id));
     if name.is_empty() || name != safe(&name) {
         return Err(Error::Usage(format!(
             "--name {name}: use letters, digits, `-` and `_`, at most {SAFE_MAX}"
         )));
     }
-    let kept = Path::new("corpus").join(loaded.target.name).join(format!("{name}.schedule"));
+    let kept = in_corpus(&loaded, &name);
     let path = session.at(&kept);
     if path.symlink_metadata().is_ok() {
         return Err(Error::Usage(format!("{} exists; choose another name with --name", kept.display())));
     }
     let object =
         json!({ "file": kept.display().to_string(), "property": property, "fingerprint": fingerprint });
-    let comment = arguments.comment.clone().or(shown).or_else(|| message(session, &source));
+    let record = session.at(&source).parent().and_then(Record::read);
+    if record.as_ref().is_some_and(|record| !record.minimal) && !loaded.target.processes {
+        session.warn(
+            "the failure is not minimized, so a campaign that needs fewer faults for it may report it as new",
+        )?;
+    }
+    let message = record.map(|record| shown::split(&record.checker, &record.message).0.to_owned());
+    let comment = arguments.comment.clone().or(shown).or(message);
     let text = comment.unwrap_or_else(|| format!("Breaks {property}."));
     loaded.file.comments.insert(0, Comment { after: 0, place: CommentPlace::OwnLine, text });
     path.parent().map_or(Ok(()), std::fs::create_dir_all)?;
@@ -82,6 +89,26 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         writeln!(session.out, "file={file} property={property} fingerprint={fingerprint}")?;
     }
     Ok(crate::exit::OK)
+}
+
+fn in_corpus(loaded: &Loaded<'_>, name: &str) -> PathBuf {
+    Path::new("corpus").join(loaded.target.name).join(format!("{name}.schedule"))
+}
+
+/// The default name, with a number if another schedule has it: two bugs may share a fingerprint.
+fn free_name(session: &Session<'_>, loaded: &Loaded<'_>, property: &str, id: &str) -> String {
+    let has_another = |name: &str| {
+        let path = in_corpus(loaded, name);
+        let is_same = |kept: Loaded<'_>| kept.file.schedule == loaded.file.schedule;
+        session.at(&path).exists() && !schedules::load_with(session, &path, None, None).is_ok_and(is_same)
+    };
+    let mut name = default_name(property, id);
+    let mut number = 1;
+    while has_another(&name) {
+        number += 1;
+        name = default_name(property, &format!("{id}-{number}"));
+    }
+    name
 }
 
 /// `PROPERTY-ID`. A long property is cut, so that the ID always fits.
@@ -114,12 +141,6 @@ fn follow(
     loaded.file.header.expect = schedules::expects(&violation.property, Fingerprint::of(violation));
     loaded.file.header.trace_hash = loaded.target.recorded(&replay.trace_hash);
     Ok(Some(shown::headline(violation).to_owned()))
-}
-
-/// What `failure.json` beside the schedule says of the failure.
-fn message(session: &Session<'_>, schedule: &Path) -> Option<String> {
-    let record = Record::read(session.at(schedule).parent()?)?;
-    Some(shown::split(&record.checker, &record.message).0.to_owned())
 }
 
 #[cfg(test)]

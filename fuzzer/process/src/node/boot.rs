@@ -21,6 +21,22 @@ const STAGGER: Duration = Duration::from_millis(1);
 /// At most this many messages to and from services are delivered while a node starts.
 const EXCHANGES_MAX: usize = 200;
 
+/// Whether a node's last words say that it has run out of descriptors, memory, threads or processes.
+fn names_a_shortage(log: &str) -> bool {
+    const WORDS: [&str; 8] = [
+        "too many open files",
+        "cannot allocate memory",
+        "out of memory",
+        "memoryerror",
+        "can't start new thread",
+        "failed to create new os thread",
+        "failed to spawn thread",
+        "cannot fork",
+    ];
+    let log = log.to_ascii_lowercase();
+    WORDS.iter().any(|words| log.contains(words))
+}
+
 impl Nodes {
     /// Starts a node and waits until it is ready. One that needs other nodes for that gets ready in later steps.
     pub(super) fn start(&self, cx: &mut Context<Message>) -> Result<Node, BootError> {
@@ -64,6 +80,11 @@ impl Nodes {
         let failed = node.fault.clone();
         node.end_step(cx, self);
         if let Some(Fault::Broke { text, .. }) = failed {
+            // No fault has happened before a first start, and the node has had no time to leak anything.
+            let lacks = node.process.borrow_mut().lacks_a_program() || names_a_shortage(&text);
+            if lacks && !cx.restarts() {
+                machine::fails(format_args!("this machine cannot start a node: it {text}"));
+            }
             return Err(BootError(format!("it {text}")));
         }
         node.process.borrow_mut().limit_memory();

@@ -16,10 +16,10 @@ const STEPS_TO_TELL: u64 = 1_000_000;
 /// After this many steps, some message should have arrived.
 const STEPS_TO_HEAR: u64 = 10_000;
 
-/// Fewer requests are too few to say that none succeeds.
-const CALLS_TO_TELL: u64 = 100;
+/// One success in this many requests is worth a warning.
+const RARELY: u64 = 100;
 
-/// The same for one kind of request.
+/// Fewer requests of one kind are too few to say that none succeeds.
 const REQUESTS_TO_TELL: u64 = 30;
 
 /// What a long campaign should have seen and has not.
@@ -40,11 +40,12 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         ));
     }
     let calls = summary.calls;
-    if no_call_succeeded(summary) {
+    let succeeded = calls.answered.saturating_sub(calls.failed);
+    if succeeded > 0 && succeeded * RARELY <= calls.asked {
         problems.push(format!(
-            "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to nothing",
-            grouped(calls.asked),
-            grouped(calls.failed)
+            "only {} of {} requests succeeded, so the checkers saw little",
+            grouped(succeeded),
+            grouped(calls.asked)
         ));
     }
     if summary.steps < STEPS_TO_TELL {
@@ -73,15 +74,22 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
     problems
 }
 
-fn no_call_succeeded(summary: &Summary) -> bool {
-    summary.calls.asked >= CALLS_TO_TELL && summary.calls.answered == summary.calls.failed
-}
-
-/// Whether clients asked often and never had a success. Their checkers then had nothing to check.
-pub(crate) fn nothing_succeeded(summary: &Summary, traffic: &[&Traffic]) -> bool {
+/// Says so if clients asked and never had a success. Their checkers then had nothing to check.
+fn nothing_succeeded(summary: &Summary, traffic: &[&Traffic]) -> Option<String> {
     let requests = || traffic.iter().flat_map(|traffic| &traffic.requests);
-    let was_asked_often = requests().any(|requests| requests.asked >= REQUESTS_TO_TELL);
-    requests().all(|requests| requests.succeeded == 0) && (was_asked_often || no_call_succeeded(summary))
+    let calls = summary.calls;
+    // Processes count their requests themselves, also those of the steady execution.
+    let (asked, succeeded) = match requests().map(|requests| requests.asked).sum() {
+        0 => (calls.asked, calls.answered.saturating_sub(calls.failed)),
+        asked => (asked, requests().map(|requests| requests.succeeded).sum()),
+    };
+    (asked > 0 && succeeded == 0).then(|| {
+        format!(
+            "no request of a client ever succeeded ({} asked, {} failed): this campaign tested next to nothing",
+            grouped(asked),
+            grouped(calls.failed)
+        )
+    })
 }
 
 /// The kinds of requests that were asked often, and never succeeded.
@@ -98,14 +106,14 @@ pub(crate) fn never_succeeded<'a>(traffic: impl Iterator<Item = &'a Traffic>) ->
 }
 
 /// Why a campaign without a failure is no pass either. For nodes that are processes, the progress check is the main one.
-pub(crate) fn decided_nothing(summary: &Summary, target: &Target) -> Option<String> {
+pub(crate) fn decided_nothing(summary: &Summary, target: &Target, traffic: &[&Traffic]) -> Option<String> {
     let recovery = summary.recovery;
     let why = if summary.executions == 0 {
         "no execution finished; give the campaign more time"
     } else if target.processes && recovery.inconclusive > 0 && recovery.progressed == 0 {
         "no progress check finished"
     } else {
-        return None;
+        return nothing_succeeded(summary, traffic);
     };
     Some(format!("inconclusive: {why}"))
 }
@@ -266,18 +274,19 @@ mod tests {
     #[test]
     fn a_campaign_without_a_request_that_succeeds_is_no_pass() {
         let mut outcome = Outcome::default();
-        (outcome.summary.calls.asked, outcome.summary.calls.answered, outcome.summary.calls.failed) =
-            (100, 7, 7);
-        let (problems, verdict, code) = inspect(&outcome, true);
-        assert!(
-            problems[0].contains("no request of a client ever succeeded (100 asked, 7 failed)"),
-            "{problems:?}"
-        );
-        assert_eq!((problems.len(), verdict, code), (1, "unknown", 2));
-        assert!(super::nothing_succeeded(&outcome.summary, &[]), "also without --strict");
-        outcome.summary.calls.answered = 8;
-        assert!(!super::nothing_succeeded(&outcome.summary, &[]));
-        assert_eq!(inspect(&outcome, true), (Vec::new(), "pass", 0));
+        for (asked, answered, failed, is_told) in
+            [(100, 7, 7, true), (1, 0, 0, true), (100, 8, 7, false), (0, 0, 0, false)]
+        {
+            outcome.summary.calls.asked = asked;
+            outcome.summary.calls.answered = answered;
+            outcome.summary.calls.failed = failed;
+            let told = super::nothing_succeeded(&outcome.summary, &[]);
+            let counts = format!("no request of a client ever succeeded ({asked} asked, {failed} failed)");
+            assert_eq!(told.map(|told| told.starts_with(&counts)), is_told.then_some(true));
+            let is_rare = inspect(&outcome, false).0
+                == ["only 1 of 100 requests succeeded, so the checkers saw little"];
+            assert_eq!(is_rare, answered > failed);
+        }
     }
 
     #[test]

@@ -290,19 +290,16 @@ fn conclude<'a>(
         [&traffic].into_iter().chain(steady.iter().map(|it| &it.traffic)).collect();
     problems.extend(problems::never_succeeded(all_traffic.iter().copied()));
     problems.extend(steady.iter().flat_map(Steady::problems));
-    let has_ended_early = outcome.interrupted || !outcome.failures.is_empty() || !saved.is_empty();
-    let has_searched = purpose == Purpose::Search && !has_ended_early;
-    let idle = problems::decided_nothing(summary, plan.target).filter(|_| has_searched);
-    let silence = problems::silence(summary, &plan).filter(|_| has_searched);
+    let may_pass = !outcome.interrupted && outcome.failures.is_empty() && saved.is_empty();
+    let idle = problems::decided_nothing(summary, plan.target, &all_traffic).filter(|_| may_pass);
+    let silence = problems::silence(summary, &plan).filter(|_| may_pass);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
-    // Other targets have always passed with the shortest `--time`, so for them it is a warning.
-    let is_in_doubt = (idle.is_some() && plan.target.processes)
+    let is_in_doubt = idle.is_some()
         || (silence.is_some() && problems::is_silence_inconclusive(summary, plan.target))
-        || (has_searched && problems::nothing_succeeded(summary, &all_traffic))
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
         || followed.as_ref().is_some_and(Followed::was_idle)
-        || (plan.options.strict && (!problems.is_empty() || idle.is_some() || silence.is_some()))
+        || (plan.options.strict && (!problems.is_empty() || silence.is_some()))
         || !doubts.is_empty()
         || (purpose == Purpose::Pull && missing.is_some());
     let verdict = match Verdict::of(&outcome, is_in_doubt) {
@@ -312,8 +309,8 @@ fn conclude<'a>(
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
-    problems.extend(problems::unchecked(&plan.attached).filter(|_| has_searched));
-    problems.extend(problems::kind_disk(&plan).filter(|_| has_searched && writes_files));
+    problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));
+    problems.extend(problems::kind_disk(&plan).filter(|_| may_pass && writes_files));
     problems.extend(idle.into_iter().chain(silence).chain(doubts).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {

@@ -8,7 +8,7 @@ use crate::plan::Plan;
 use crate::verdict::Verdict;
 use misrule_engine::{Capturing, Execution, Failure, Misfit, Mode, RecoveryEnd, Watcher, execute};
 use misrule_files::failures::{Saved, Saver, Slot};
-use misrule_files::resolve;
+use misrule_files::{resolve, spec};
 use misrule_host::brake::Brake;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
@@ -100,6 +100,7 @@ impl Steady {
         let took = started.elapsed();
         plan.brake.arm(None);
         let failure = execution.violation.filter(|_| !is_stopped);
+        failure.iter().try_for_each(|violation| spec::evaluated(plan.spec(), violation))?;
         let failure = failure
             .map(|violation| Failure::as_captured(violation, choices, logger.capturing.capture(&*run)));
         let traffic = Traffic::take(&mut run.about().tally);
@@ -161,7 +162,7 @@ impl Steady {
             End::Complete | End::Stopped => None,
             End::Inconclusive => Some("the progress check was inconclusive".to_owned()),
             End::Stuck => Some(format!(
-                "it was stopped after over {} s without a reply; a node may hang",
+                "it was stopped after over {} s without a reply; a node may hang, or a wrong reply may take long to refute",
                 LAST_REPLY.as_secs()
             )),
         };

@@ -30,6 +30,8 @@ pub struct Brake(Arc<State>);
 struct State {
     /// When it was armed, and for how long.
     armed: Mutex<Option<(Stopwatch, Duration)>>,
+    /// The same for its [deadline](Brake::set_deadline).
+    deadline: Mutex<Option<(Stopwatch, Duration)>>,
     has_cut: AtomicBool,
 }
 
@@ -44,7 +46,13 @@ impl Brake {
     /// From now on, cuts executions after `time`, after a signal, or when the supervisor says so. `None` releases it.
     pub fn arm(&self, time: Option<Duration>) {
         *self.armed() = time.map(|time| (Stopwatch::start(), time));
+        *self.deadline() = None;
         self.0.has_cut.store(false, Ordering::Relaxed);
+    }
+
+    /// Cuts executions after `time` even if it is released, until the next [`arm`](Self::arm).
+    pub fn set_deadline(&self, time: Duration) {
+        *self.deadline() = Some((Stopwatch::start(), time));
     }
 
     /// Leaves an armed brake at most this much time.
@@ -59,6 +67,7 @@ impl Brake {
         // Asking also shows the supervisor that this worker lives.
         let is_wanted = is_stopped() || interrupt::requested();
         self.armed().is_some_and(|(since, limit)| is_wanted || since.elapsed() >= limit)
+            || self.deadline().is_some_and(|(since, limit)| since.elapsed() >= limit)
     }
 
     /// Whether it has cut an execution since it was armed. It then cuts all later ones at their start.
@@ -85,6 +94,10 @@ impl Brake {
             self.0.has_cut.store(true, Ordering::Relaxed);
         }
         self.has_cut()
+    }
+
+    fn deadline(&self) -> MutexGuard<'_, Option<(Stopwatch, Duration)>> {
+        self.0.deadline.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn armed(&self) -> MutexGuard<'_, Option<(Stopwatch, Duration)>> {

@@ -136,7 +136,10 @@ impl Measure {
             .violation
             .iter()
             .try_for_each(|violation| spec::evaluated(self.spec.as_ref(), violation));
-        evaluated.map_err(|error| Error::Input(format!("{}: {error}", path.display())))?;
+        evaluated.map_err(|error| match error {
+            Error::Write(_) => error,
+            _ => Error::Input(format!("{}: {error}", path.display())),
+        })?;
         let line =
             |step: u32| step.checked_sub(1).and_then(|at| file.lines.get(at as usize)).copied().unwrap_or(1);
         let reached = find.points.clone();

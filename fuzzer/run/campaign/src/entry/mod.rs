@@ -88,14 +88,14 @@ pub struct Tested {
     pub diff: Option<String>,
 }
 
-/// Replays a schedule. Calls `alive` after each step.
+/// Replays a schedule. Calls `alive` after each step. Only trouble of the machine is an error.
 pub(crate) fn test(
     session: &Session<'_>,
     path: &Path,
     update: bool,
     spec: Option<&Spec>,
     alive: &mut dyn FnMut(),
-) -> Tested {
+) -> Result<Tested, Error> {
     let watch = Stopwatch::start();
     let mut ended_in = None;
     let (outcome, text) = match schedules::load_with(session, path, None, spec) {
@@ -103,25 +103,27 @@ pub(crate) fn test(
             let checked = loaded.replay(false, &mut |_, _| alive());
             match checked.evaluated() {
                 Ok(checked) => conclude(session, path, &mut loaded, &checked, update),
+                Err(error @ Error::Write(_)) => return Err(error),
                 Err(error) => {
                     ended_in = Some(error.to_string());
                     (Outcome::Unreadable, format!("{}: {error}", loaded.path))
                 }
             }
         }
+        Err(error @ Error::Write(_)) => return Err(error),
         Err(error) => match left_out(session, path) {
             Some(text) => (Outcome::Skipped, text),
             None => (Outcome::Unreadable, error.to_string()),
         },
     };
-    Tested {
+    Ok(Tested {
         file: path.display().to_string(),
         outcome,
         text,
         seconds: watch.elapsed().as_secs_f64(),
         error: ended_in,
         diff: None,
-    }
+    })
 }
 
 /// The outcome of a replay. With `update`, the header follows a fixed bug, and a specification whose change made no difference.

@@ -35,16 +35,19 @@ impl Repairing {
         path: &Path,
         tested: &Tested,
         alive: &mut dyn FnMut(),
-    ) -> Tested {
+    ) -> Result<Tested, Error> {
         let since = Stopwatch::start();
         let loaded = schedules::load_foreign(session, path).ok().filter(|(loaded, _)| !loaded.ends_process());
         let repaired = loaded.and_then(|(loaded, written)| {
             Subject { how: self, session, path, loaded, written, tested }.repair(alive)
         });
         let updates = self.update && tested.outcome != Outcome::Unreadable;
-        let done = repaired
-            .unwrap_or_else(|| if updates { test(session, path, true, None, alive) } else { tested.clone() });
-        Tested { seconds: tested.seconds + since.elapsed().as_secs_f64(), ..done }
+        let done = match repaired {
+            Some(done) => done,
+            None if updates => test(session, path, true, None, alive)?,
+            None => tested.clone(),
+        };
+        Ok(Tested { seconds: tested.seconds + since.elapsed().as_secs_f64(), ..done })
     }
 }
 

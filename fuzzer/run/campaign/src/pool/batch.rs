@@ -42,7 +42,7 @@ pub(crate) fn run_file_jobs(
         let Some((worker, event)) = pool.next()? else { continue };
         let outcome = match event {
             Event::Progress(_) => continue,
-            Event::Answer(Answer::FileJob(outcome)) => Ok(*outcome),
+            Event::Answer(Answer::FileJob(outcome)) => Ok(outcome.map_err(Error::Write)?),
             Event::Died(violation) => Err(violation),
             Event::Answer(_) | Event::Lost => {
                 return Err(Error::Internal("a job has no result".to_owned()));
@@ -65,7 +65,7 @@ fn run_here(
     let mut opened = None;
     for at in (0..count).take_while(|_| !interrupt::requested()) {
         let since = Stopwatch::start();
-        let outcome = job(at).run(session, &mut opened, &mut || ());
+        let outcome = job(at).run(session, &mut opened, &mut || ()).map_err(Error::Write)?;
         take(at, Ok(outcome), since.elapsed().as_secs_f64())?;
     }
     Ok(())

@@ -3,6 +3,7 @@
 use crate::coverage::{Measure, Measured, Opened};
 use crate::entry::{self, Repairing, Tested};
 use misrule_files::spec::Spec;
+use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::Point;
 use serde::{Deserialize, Serialize};
@@ -33,24 +34,27 @@ impl FileJob {
         Self::Measure { how: how.clone(), file: OsString::from(file), keep }
     }
 
-    /// Does it. `opened` only saves time. `alive` is called after each step or execution.
+    /// Does it, or says what the machine lacks. `opened` only saves time. `alive` is called after each step or execution.
     pub(super) fn run(
         self,
         session: &Session<'_>,
         opened: &mut Option<Opened>,
         alive: &mut dyn FnMut(),
-    ) -> Outcome {
-        match self {
+    ) -> Result<Outcome, String> {
+        let outcome = match self {
             Self::Replay { file, update, spec } => {
-                Outcome::Tested(entry::test(session, Path::new(&file), update, spec.as_ref(), alive))
+                entry::test(session, Path::new(&file), update, spec.as_ref(), alive).map(Outcome::Tested)
             }
             Self::Repair { file, tested, how } => {
-                Outcome::Tested(how.repair(session, Path::new(&file), &tested, alive))
+                how.repair(session, Path::new(&file), &tested, alive).map(Outcome::Tested)
             }
             Self::Measure { how, file, keep } => {
-                let measured = how.run(session, Path::new(&file), keep.as_ref(), opened, alive);
-                Outcome::Measured(measured.map_err(|error| error.to_string()))
+                match how.run(session, Path::new(&file), keep.as_ref(), opened, alive) {
+                    Err(error @ Error::Write(_)) => Err(error),
+                    measured => Ok(Outcome::Measured(measured.map_err(|error| error.to_string()))),
+                }
             }
-        }
+        };
+        outcome.map_err(|error| error.to_string())
     }
 }

@@ -8,6 +8,7 @@ mod journal;
 mod pipes;
 mod processes;
 mod protocol;
+mod shortage;
 mod worker;
 
 pub(crate) use batch::run_file_jobs;
@@ -22,13 +23,12 @@ use crate::options::Limits;
 use misrule_engine::Source;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
-use misrule_host::exit::UNWRITTEN;
 use misrule_host::session::Session;
 use misrule_search::codec::{decode, encode};
 use misrule_world::Violation;
-use misrule_world::machine::NoThread;
 use processes::{Death, How, Processes};
 use protocol::Greeting;
+use shortage::{NO_MEMORY, Shortages};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -70,6 +70,7 @@ pub(crate) struct Pool {
     open: BTreeMap<usize, Open>,
     restarts: Vec<u32>,
     hang_after: Duration,
+    shortages: Shortages,
 }
 
 impl Pool {
@@ -88,6 +89,7 @@ impl Pool {
             open: BTreeMap::new(),
             restarts: vec![0; size],
             hang_after: limits.hang_after,
+            shortages: Shortages::watch(limits.memory),
         })
     }
 
@@ -165,7 +167,7 @@ impl Pool {
                     Event::Lost
                 } else if is_killed && open.kills < KILLS_MAX {
                     return self.send(worker, Open { kills: open.kills + 1, ..open }).map(|()| None);
-                } else if let Some(cause) = shortage(&death) {
+                } else if let Some(cause) = self.shortages.cause(&death) {
                     return Err(Error::Write(format!("{CANNOT_WORK}{cause}")));
                 } else if death.was_ready {
                     Event::Died(violation(&death))
@@ -180,13 +182,6 @@ impl Pool {
 
 const CANNOT_WORK: &str = "a worker cannot work: ";
 
-/// What the machine lacked, if a worker ended for that. The code alone does not tell, since a target may exit with it too.
-fn shortage(death: &processes::Death) -> Option<&str> {
-    let last = death.errors.lines().last().filter(|_| death.how == processes::How::Exit(UNWRITTEN.into()))?;
-    let cause = last.strip_prefix("error: ")?;
-    (!death.was_ready || cause.starts_with(NoThread::TEXT)).then_some(cause)
-}
-
 /// Whether a worker was killed for its silence. With nodes that are processes, that says nothing about them.
 pub(crate) fn was_silent(death: &Violation) -> bool {
     death.property == ENDS
@@ -195,13 +190,13 @@ pub(crate) fn was_silent(death: &Violation) -> bool {
 /// What the target did to its process.
 fn violation(death: &Death) -> Violation {
     let lines = || death.errors.lines().filter(|line| !line.starts_with("note: "));
-    let said = lines().find(|line| line.contains("memory allocation of")).or_else(|| lines().next_back());
+    let said = lines().find(|line| line.contains(NO_MEMORY)).or_else(|| lines().next_back());
     let said = said.map(|line| format!(": {line}")).unwrap_or_default();
     let (property, what) = match death.how {
         _ if death.errors.contains("has overflowed its stack") => {
             ("stack-bounded", "the stack overflows".to_owned())
         }
-        _ if death.errors.contains("memory allocation of") => {
+        _ if death.errors.contains(NO_MEMORY) => {
             ("memory-bounded", format!("the process has no memory left{said}"))
         }
         How::Silent => (ENDS, "the step does not end: a loop that calls nothing of the world".to_owned()),

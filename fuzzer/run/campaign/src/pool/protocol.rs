@@ -96,7 +96,7 @@ pub(crate) enum Answer {
     /// The schedule that reaches the goal, if it does so again, or why it could not be saved.
     Witness(Result<Option<Witness>, String>),
     /// What the job gave.
-    FileJob(Box<Outcome>),
+    FileJob(Box<Result<Outcome, String>>),
     /// The attempt did not end the process.
     Survived,
 }

@@ -8,7 +8,7 @@ use crate::corpus;
 use crate::coverage::Opened;
 use crate::goals::Witness;
 use crate::plan::Plan;
-use misrule_engine::{Attempts, Execution, Misfit, Mode, execute_explicit};
+use misrule_engine::{Attempts, Class, Execution, Misfit, Mode, execute_explicit};
 use misrule_files::failures::Saver;
 use misrule_files::folder::Folder;
 use misrule_files::schedules;
@@ -65,6 +65,10 @@ impl Worker<'_> {
             Order::Save(..) if has_processes => Some(left),
             _ => None,
         });
+        // A supervisor kills a worker that is too late. It cannot kill itself.
+        if !has_processes && matches!(order, Order::Run { job: Job::Minimize(_), .. } | Order::Save(..)) {
+            brake.set_deadline(left);
+        }
         let mut reporter =
             Reporter { supervisor, brake, journal: None, reported: Stopwatch::start(), was_stopped: false };
         match order {
@@ -80,10 +84,19 @@ impl Worker<'_> {
                 reporter.journal = journal;
                 // Snapshots of a journaled target hold their choices too.
                 let snapshots = if watched.is_some() { &mut Snapshots::default() } else { snapshots };
-                let done = job.run(&campaign, snapshots, &mut reporter);
+                let mut done = job.run(&campaign, snapshots, &mut reporter);
                 if brake.has_cut() {
                     // They may have been cut short too.
                     *snapshots = Snapshots::default();
+                }
+                if let Ok(Done::Minimize(failure)) = &mut done
+                    && brake.has_cut()
+                    && !has_processes
+                {
+                    // Replays that were cut short look like those of a target that is not deterministic.
+                    failure.class = Class::Unsure;
+                    "there was no time to replay it".clone_into(&mut failure.evidence);
+                    reporter.was_stopped = true;
                 }
                 let is_cut = matches!(&done, Ok(Done::Task(result)) if result.is_stopped);
                 match done {

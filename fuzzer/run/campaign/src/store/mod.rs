@@ -142,9 +142,6 @@ impl Store {
                 (error, _) => error,
             }
         })?;
-        if purpose == Purpose::Search {
-            store.join();
-        }
         Ok((store, seeds))
     }
 

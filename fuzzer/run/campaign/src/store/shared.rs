@@ -122,8 +122,9 @@ impl Store {
         });
     }
 
-    /// Notes that this supervisor takes part.
-    pub(super) fn join(&mut self) {
+    /// Notes that this supervisor takes part. From then on `pull` waits for its results, so its run directory must
+    /// be ready for `--resume`.
+    pub(crate) fn join(&mut self) {
         let name = self.name.clone();
         // The run directory remembers it too, so that a resumed campaign can upload in its name.
         if let [directory, _] = &mut self.exchanges[..] {

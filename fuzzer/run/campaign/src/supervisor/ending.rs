@@ -15,6 +15,8 @@ use std::time::Duration;
 pub(super) const GRACE: Duration = Duration::from_secs(3);
 /// This long after the end, failures are saved without a replay.
 const REPLAY_UNTIL: Duration = Duration::from_millis(3_500);
+/// This long after the time of a campaign without workers, a replay is cut short.
+pub(super) const CUT_AFTER: Duration = Duration::from_millis(3_900);
 /// This long after the end, the last upload is given up.
 const UPLOAD_UNTIL: Duration = Duration::from_secs(4);
 /// How long a worker may take to answer a stop.

@@ -113,10 +113,11 @@ impl<'m, 's> Supervisor<'m, 's> {
 
     /// Runs the campaign to its end.
     pub(crate) fn run(mut self, purpose: Purpose) -> Result<Ended, Error> {
-        if purpose == Purpose::Pull {
-            self.tasks.end();
-        }
         self.greet()?;
+        match purpose {
+            Purpose::Search => self.store.join(),
+            Purpose::Pull => self.tasks.end(),
+        }
         self.admit_settled();
         loop {
             self.hand_out()?;
@@ -350,7 +351,10 @@ impl Supervision for Supervisor<'_, '_> {
     }
 
     fn time_left(&self) -> Duration {
-        let is_task = matches!(self.asked.get(&0), Some(Asked::Job(Work::Task(_), _)));
-        self.time_until(if is_task { Duration::ZERO } else { ending::GRACE })
+        self.time_until(match self.asked.get(&0) {
+            Some(Asked::Job(Work::Task(_), _)) => Duration::ZERO,
+            _ if self.campaign.target.processes => ending::GRACE,
+            _ => ending::CUT_AFTER,
+        })
     }
 }

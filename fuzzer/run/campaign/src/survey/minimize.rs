@@ -12,7 +12,7 @@ use misrule_host::exit::Error;
 use misrule_host::files::write;
 use misrule_host::session::Session;
 use misrule_search::Point;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, TryLockError};
 use std::io::ErrorKind;
 use std::path::Path;
@@ -82,8 +82,8 @@ pub fn lock(session: &Session<'_>, directory: &Path) -> Result<Option<File>, Err
     }
 }
 
-/// Refuses a build that reaches under half as many points as some group records. It is probably broken, and minimizing
-/// would delete the schedules that reach them once it is fixed. A renamed message only trades old points for new ones.
+/// Refuses a build that reaches under half of the points that some group records. It is probably broken, and minimizing
+/// would delete the schedules that reach them once it is fixed. New points make up for nothing: errors have points too.
 pub fn check_losses(directory: &Path, survey: &Survey) -> Result<(), Error> {
     // The points of a lens that is gone are on neither side of the comparison below.
     if let Some(note) = survey.notes.first() {
@@ -92,11 +92,16 @@ pub fn check_losses(directory: &Path, survey: &Survey) -> Result<(), Error> {
     }
     for reach in &survey.reaches {
         let recorded: usize = reach.lenses.iter().map(|(_, _, recorded)| recorded).sum();
-        let reached = reach.points.len();
+        let still_reached = |(lens, reached, recorded): &(String, usize, usize)| match &**lens {
+            // Each build numbers the edges of its code anew, so only their counts compare.
+            "edges" => *reached.min(recorded),
+            _ => recorded - reach.lost.iter().filter(|loss| loss.lens == *lens).count(),
+        };
+        let reached: usize = reach.lenses.iter().map(still_reached).sum();
         if 2 * reached < recorded {
             return Err(Error::Input(format!(
-                "{}: this build of `{}` reaches {reached} points, and the files record {recorded}, so nothing was \
-                 changed. `corpus coverage` names the lost ones; if the loss is intended, pass --force",
+                "{}: this build of `{}` reaches {reached} of the {recorded} points that the files record, so nothing \
+                 was changed. `corpus coverage` names the lost ones; if the loss is intended, pass --force",
                 directory.display(),
                 reach.group.target
             )));
@@ -122,9 +127,16 @@ pub fn minimize(session: &Session<'_>, survey: &Survey, limits: Limits) -> Resul
         for Member { path, measured, .. } in &reach.members {
             done.before.add(measured.steps, bytes(path));
         }
-        let (kept, needless) = choose(reach, &free);
-        for member in needless {
-            done.problems.extend(remove(session, &member.path));
+        // A campaign may use any subdirectory as its corpus, so each keeps its own coverage.
+        let mut directories: BTreeMap<_, Vec<&Member>> = BTreeMap::new();
+        for member in free {
+            directories.entry(member.path.parent()).or_default().push(member);
+        }
+        let mut kept = Vec::new();
+        for members in directories.values() {
+            let (needed, needless) = choose(reach, members);
+            kept.extend(needed);
+            done.problems.extend(needless.iter().filter_map(|member| remove(session, &member.path)));
         }
         let (current, stale): (Vec<_>, Vec<_>) = kept.iter().partition(|kept| kept.is_current());
         let mut unchanged: Vec<&Member> =

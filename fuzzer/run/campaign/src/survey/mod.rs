@@ -92,6 +92,7 @@ impl Survey {
                     paths.push(path);
                     all.extend(lenses);
                 }
+                Err(error @ Error::Write(_)) => return Err(error),
                 Err(error) => survey.unused.push(error.to_string()),
             }
         }

@@ -1,0 +1,56 @@
+//! Tells a worker that died for what the machine lacks from one that the target has killed.
+
+use super::processes::{Death, How};
+use misrule_host::exit::UNWRITTEN;
+use misrule_world::machine::NoThread;
+use rustix::process::{Resource, getrlimit};
+
+/// What Rust prints before it aborts for lack of memory.
+pub(super) const NO_MEMORY: &str = "memory allocation of";
+
+pub(super) struct Shortages {
+    /// The MiB that `--memory` grants the target. It is to blame only if it wants more.
+    memory: u64,
+    /// How many processes Linux had killed for lack of memory before the first worker started.
+    oom_kills: u64,
+}
+
+impl Shortages {
+    pub(super) fn watch(memory: u64) -> Self {
+        Self { memory, oom_kills: oom_kills() }
+    }
+
+    /// What the machine lacked, if a worker ended for that.
+    pub(super) fn cause(&self, death: &Death) -> Option<String> {
+        let memory = self.memory;
+        let advice = "to blame the target for that, lower --memory";
+        if death.errors.contains(NO_MEMORY) {
+            let (flag, limit) = lowest_limit().filter(|(_, limit)| *limit < memory)?;
+            return Some(format!(
+                "it has no memory left: `ulimit {flag}` allows {limit} MiB of its {memory}; {advice}"
+            ));
+        }
+        if death.how == How::Signal(libc::SIGKILL) && oom_kills() > self.oom_kills {
+            return Some(format!(
+                "Linux kills it for lack of memory before it has its {memory} MiB; {advice}"
+            ));
+        }
+        // The code alone does not tell, since a target may exit with it too.
+        let last = death.errors.lines().last().filter(|_| death.how == How::Exit(UNWRITTEN.into()))?;
+        let cause = last.strip_prefix("error: ")?;
+        (!death.was_ready || cause.starts_with(NoThread::TEXT)).then(|| cause.to_owned())
+    }
+}
+
+/// The lowest limit on memory that workers inherit, in MiB, with its flag of `ulimit`. A worker raises its own soft limit
+/// on addresses.
+fn lowest_limit() -> Option<(&'static str, u64)> {
+    let limits = [("-v", getrlimit(Resource::As).maximum), ("-d", getrlimit(Resource::Data).current)];
+    limits.into_iter().filter_map(|(flag, bytes)| Some((flag, bytes? >> 20))).min_by_key(|(_, limit)| *limit)
+}
+
+/// It also counts the kills for a container's limit.
+fn oom_kills() -> u64 {
+    let counts = std::fs::read_to_string("/proc/vmstat").unwrap_or_default();
+    counts.lines().find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok()).unwrap_or(0)
+}
