@@ -78,7 +78,9 @@ fn nodes_clients_batches_and_payloads_shrink_and_other_settings_stay() {
     assert_eq!(shrunk(&failure), "batch 6->2, clients 9->1, nodes 7->2, padding 50->1, pings on->off");
     let size =
         |choice: &Choice| if let Choice::Request { argument, .. } = choice { Some(*argument) } else { None };
-    assert_eq!(failure.minimized.iter().filter_map(size).collect::<Vec<_>>(), [LARGE; 2]);
+    // The one client asks twice.
+    assert_eq!(failure.minimized.iter().filter_map(size).collect::<Vec<_>>(), [LARGE]);
+    assert_eq!(failure.minimized[1].kind(), ChoiceKind::Retry);
     assert_eq!((failure.minimized.len(), failure.minimal), (4, true));
     assert_eq!(failure, fully(&WIDE, FaultProfile::None));
 }
