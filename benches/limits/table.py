@@ -3,12 +3,12 @@
 
 usage: table.py MISRULE [PATTERN]
 
-PATTERN is a regular expression for the commands. It needs Linux and root: each command runs as the user `nobody`,
-whom limits bind, in a small file system of its own.
+PATTERN is a regular expression for the commands. It needs Linux, redis-server and root: each command runs as the user
+`nobody`, whom limits bind, in a small file system of its own.
 
 A command may do its work, or exit with 74 and say why; an output path that is read-only is a bad command line, 64.
-It must not fail a sound target, panic, hang, die of a signal, or
-lose a file. The script names each such case, and then exits with 1.
+It must not fail a sound target, panic, hang, die of a signal, or lose a file. The script names each such case, and
+then exits with 1. For `explore`, 0 means that it still serves after two seconds.
 """
 
 import os
@@ -16,6 +16,7 @@ import re
 import resource
 import shlex
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -31,6 +32,9 @@ MACHINE_ERROR = 74
 SECONDS_MAX = 60
 SHORT = "--seed 1 --executions 20 --steps-max 200"
 NODE = "--set 'node=/usr/bin/python3 echo.py' --set nodes=1 --seed 1 --executions 2 --steps-max 20"
+
+with socket.create_server(("127.0.0.1", 0)) as free:
+    REDIS_PORT = free.getsockname()[1]
 
 EXPERIMENT = """
 question = "Does it run?"
@@ -53,6 +57,7 @@ SETUP = [
     f"fuzz small-raft {SHORT} --out passed --corpus coverage",
     "experiment experiment.toml --out results",
     "keep failure --name kept",
+    f"fuzz small-raft {SHORT} --out shared --join REDIS/done",
 ]
 COMMANDS = [
     "new project",
@@ -67,21 +72,26 @@ COMMANDS = [
     "fuzz --resume passed --executions 40",
     "fuzz small-raft --set bug=vote-ignores-log --seed 1 --steps 1e5",
     "maelstrom test -w echo --bin ./echo.py --node-count 1 --time-limit 1",
+    f"fuzz small-raft {SHORT} --join REDIS/new",
+    "pull REDIS/done",
     "status passed",
     "plot passed",
     "replay found.schedule",
     "show found.schedule",
     "compare found.schedule old.schedule",
+    "explore found.schedule",
     "minimize found.schedule --out short.schedule",
     "export found.schedule --as itf --out trace.json",
     "keep failure --name other",
     "regress",
     "regress --repair --update",
+    "corpus coverage coverage",
     "corpus minimize coverage",
     "migrate old.schedule",
     "crash-states kv --schedule append.schedule",
     "audit kv --seed 1 --steps 100",
     "model check two-phase-commit",
+    "spec check two-phase-commit --spec tla/TwoPhaseCommitMap.tla --executions 1",
     "history --spec bank bank.edn",
     "lens passed",
     "experiment experiment.toml --out results",
@@ -123,10 +133,11 @@ def run(misrule: Path, command: str, directory: Path, machine: Machine) -> tuple
             kind, value = machine.limit
             resource.setrlimit(kind, (value, value))
 
+    serves = command.startswith("explore")
     environment = {"PATH": "/usr/bin:/bin", "TMPDIR": str(directory / "tmp"), "HOME": str(directory)}
     try:
         ended = subprocess.run(
-            [misrule, *shlex.split(command)],
+            [misrule, *shlex.split(command.replace("REDIS", f"redis://127.0.0.1:{REDIS_PORT}"))],
             cwd=directory,
             env=environment,
             user=NOBODY,
@@ -135,11 +146,11 @@ def run(misrule: Path, command: str, directory: Path, machine: Machine) -> tuple
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=SECONDS_MAX,
+            timeout=2 if serves else SECONDS_MAX,
             check=False,
         )
-    except subprocess.TimeoutExpired:
-        return None, ""
+    except subprocess.TimeoutExpired as running:
+        return 0 if serves else None, (running.stderr or b"").decode()
     return ended.returncode, ended.stderr
 
 
@@ -153,6 +164,7 @@ def prepare(misrule: Path, directory: Path) -> None:
     (directory / "experiment.toml").write_text(EXPERIMENT)
     shutil.copy(ROOT / "fuzzer/cli/src/tests/histories/bank/valid.edn", directory / "bank.edn")
     shutil.copy(ROOT / "adapters/kv/workloads/append.schedule", directory)
+    shutil.copytree(ROOT / "adapters/two-phase-commit/tla", directory / "tla")
     node = (ROOT / "adapters/tests/maelstrom/echoes-unless-broken.py").read_text()
     (directory / "echo.py").write_text("#!/usr/bin/python3\n" + node)
     (directory / "echo.py").chmod(0o755)
@@ -181,6 +193,18 @@ def file_system(files: Path, directory: Path, machine: Machine) -> Iterator[None
         yield
     finally:
         subprocess.run(["umount", "--lazy", directory], check=True)
+
+
+@contextmanager
+def redis(directory: str) -> Iterator[None]:
+    command = ["redis-server", "--bind", "127.0.0.1", "--port", str(REDIS_PORT), "--save", ""]
+    with subprocess.Popen(command, cwd=directory, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            if not any("Ready to accept" in line for line in server.stdout or []):
+                sys.exit("redis-server does not start")
+            yield
+        finally:
+            server.kill()
 
 
 def contents(directory: Path) -> dict[Path, bytes]:
@@ -229,7 +253,7 @@ def main() -> None:
         sys.exit(__doc__)
     if os.geteuid() != 0:
         sys.exit("this needs root, to mount file systems and to become another user")
-    with tempfile.TemporaryDirectory() as name:
+    with tempfile.TemporaryDirectory() as name, redis(name):
         scratch = Path(name)
         scratch.chmod(0o755)
         misrule = Path(shutil.copy(sys.argv[1], scratch / "misrule"))

@@ -7,21 +7,19 @@ usage: lengths.py find MISRULE DIR SEED [PATTERN]      run one campaign per bug,
 
 PATTERN is a regular expression for the names of schedules. SIDE names the build in the rows.
 
-Each schedule comes from one campaign of 4 s: for the bugs of benches/ladder.toml, with the settings of the
-schedules in adapters/tests, under `clock=within-10%`, or on tokio-kv. The campaigns found 80 of 99 bugs, and the
-bugs of older releases were not run. tuned.txt lists the bugs that the minimizer was tuned on.
+Each schedule comes from one campaign of 6 s: for the bugs of benches/ladder.toml, with the settings of the
+schedules in adapters/tests, under `clock=within-10%`, or on tokio-kv. Some campaigns find nothing, and the
+bugs of older releases are not run. tuned.txt lists the bugs that the minimizer was tuned on.
 
-results/after.csv has the figures of docs/benchmarks.md. It comes from a dev build with opt-level 1, and with
-benches/experiments/processor_clock.c preloaded. The other files come from other minimizers, and supply short
-schedules for `summary results/*.csv`.
+results/after.csv has the figures of docs/benchmarks.md. It comes from a release build. The other files come from
+other minimizers and builds, and supply short schedules for `summary results/*.csv`.
 
 A ratio divides a minimized length by the shortest known one for that bug and property, with any settings.
 Contracts with a clock or `fifo` count separately. The shortest known length is not the optimum: most bugs have
 only one schedule here. Means are geometric.
 
-Three snapshot bugs of kv need the most work. With `snapshot-without-calls`, no large chunk can be deleted, and a dev
-build runs out of time. `snapshot-cuts-newer` and `snapshot-ahead` are found with `snapshot-every=20`, and their
-shortest schedules need 2, which is below the default: kv promises to survive that.
+The snapshot bugs of kv need the most work. Some are found with `snapshot-every` at 20 or 500, and their shortest
+schedules need 1 or 2, which is below the default: kv promises to survive that.
 """
 
 import csv
@@ -39,7 +37,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-FIND_FOR = "4s"
+FIND_FOR = "6s"
 MINIMIZE_FOR = "20s"
 USAGE_ERROR = 64
 COLUMNS = "side,schedule,bug,property,found,minimized,executions,minimal,cpu_seconds"

@@ -1,6 +1,6 @@
 //! Lists the schedule files in directories.
 
-use misrule_host::exit::Error;
+use misrule_host::exit::{Error, is_shortage};
 use misrule_host::session::Session;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -27,6 +27,7 @@ pub fn any_below(session: &Session<'_>, folders: &[PathBuf]) -> Result<Vec<PathB
         let entries = match std::fs::read_dir(session.at(&folder)) {
             Ok(entries) => entries,
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            Err(error) if is_shortage(&error) => return Err(Error::unreadable(&folder, &error)),
             // A file that was named itself; or a directory that cannot be read, which the replay then says.
             Err(_) => {
                 found.push(folder);

@@ -116,7 +116,7 @@ impl Redis {
         let server = self.client.get_connection_info().addr();
         let refused = error.kind() == ErrorKind::AuthenticationFailed;
         // A server that does not know the command for passwords repeats it with the password.
-        Trouble::new(if refused || error.code() == Some("NOAUTH") {
+        let text = if refused || error.code() == Some("NOAUTH") {
             format!("Redis at {server} refuses the password, or wants one: redis://:PASSWORD@HOST/CAMPAIGN")
         } else if error.is_timeout() {
             format!("Redis at {server} does not answer within {:?}", self.patience)
@@ -126,8 +126,16 @@ impl Redis {
             format!("no connection to Redis at {server}: {error}")
         } else {
             format!("Redis at {server} refuses a command: {error}")
-        })
+        };
+        // A timeout has the error number of a shortage of processes.
+        let is_shortage = !error.is_timeout() && io_cause(error).is_some_and(misrule_host::exit::is_shortage);
+        Trouble { text, is_shortage }
     }
+}
+
+fn io_cause(error: &RedisError) -> Option<&std::io::Error> {
+    use std::error::Error;
+    error.source()?.downcast_ref::<std::sync::Arc<dyn Error + Send + Sync>>()?.downcast_ref()
 }
 
 impl Exchange for Redis {
