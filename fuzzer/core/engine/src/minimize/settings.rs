@@ -86,10 +86,12 @@ pub(crate) fn minimize_with_settings(
         {
             return Some(shrinker.finish());
         }
-        minimized = search.minimize()?;
+        if !search.exhausted() {
+            minimized = search.minimize().unwrap_or(minimized);
+        }
     }
-    if search.exhausted() {
-        return Some((minimized, None));
+    if !minimized.minimal {
+        return Some((Minimized { executions: search.executions, ..minimized }, None));
     }
     Some(Shrinker::new(&mut search, target, setup, wanted).map_or((minimized, None), Shrinker::finish))
 }
