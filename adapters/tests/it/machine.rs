@@ -63,7 +63,7 @@ fn a_node_that_the_machine_cannot_start_is_no_failure() {
             "Too many open files",
         ),
         ("ulimit -v 300000; exec python3 -c 'bytes(10**9)'", 74, "MemoryError"),
-        ("exit 3", 1, ""),
+        ("echo HeapDumpOnOutOfMemoryError >&2; exit 3", 1, ""),
     ] {
         let shim = folder.path().join("shim");
         std::fs::write(&shim, script.replace("./shim", shim.to_str().unwrap())).unwrap();

@@ -6,8 +6,11 @@ use misrule_kernel::State;
 use misrule_models::Fields;
 use std::fmt::Display;
 
-/// How tokio's panic begins where `block_in_place` meets a runtime with one thread.
-const NEEDS_WORKERS: &str = "can call blocking only when running on the multi-threaded runtime";
+/// How tokio's panic begins where `block_in_place` meets a runtime with one thread: before 1.55, and since.
+const NEEDS_WORKERS: [&str; 2] = [
+    "can call blocking only when running on the multi-threaded runtime",
+    "cannot call `block_in_place` from a `current_thread` runtime",
+];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct View {
@@ -42,7 +45,9 @@ impl View {
         self.has_ended |= panic.is_some() || process.ended.is_some();
         let failure = host.machine.with(|state| match (state.refused(), panic, &process.ended) {
             (Some(text), ..) => Some(Failure::Unsupported(text.to_owned())),
-            (_, Some((place, message)), _) if message.starts_with(NEEDS_WORKERS) => {
+            (_, Some((place, message)), _)
+                if NEEDS_WORKERS.iter().any(|words| message.starts_with(words)) =>
+            {
                 let advice = "misrule does not simulate a runtime with several workers; use `spawn_blocking`";
                 Some(Failure::Unsupported(format!("`block_in_place` in {place}: {advice}")))
             }

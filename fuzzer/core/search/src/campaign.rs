@@ -154,9 +154,6 @@ impl std::fmt::Debug for Entry {
     }
 }
 
-/// A kept schedule of more choices is taken to be not minimized, so it may have faults that it does not need.
-const MINIMAL_MAX: usize = 100;
-
 /// A campaign.
 #[derive(Clone, Copy)]
 pub struct Campaign<'a> {
@@ -181,11 +178,7 @@ impl Campaign<'_> {
     pub(crate) fn has_kept(&self, failure: &Failure) -> bool {
         let is_comparable = failure.minimal && !self.target.processes;
         let needs_the_same = |entry: &Entry| {
-            let Schedule { choices, tail } = &entry.schedule;
-            let kept = Failure::faults_in(choices);
-            let needs = failure.needs();
-            let may_have_more = choices.len() > MINIMAL_MAX;
-            tail.is_some() || kept == needs || (may_have_more && needs.iter().all(|kind| kept.contains(kind)))
+            entry.schedule.tail.is_some() || Failure::faults_in(&entry.schedule.choices) == failure.needs()
         };
         let mut alike = self.corpus.iter().filter(|entry| entry.records(failure.fingerprint));
         alike.any(|entry| !is_comparable || needs_the_same(entry))

@@ -10,6 +10,7 @@ use misrule_world::{BootError, Context, cancel, machine};
 use serde_json::{Value, json};
 use std::cell::RefCell;
 use std::collections::VecDeque;
+use std::process::ExitStatus;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -21,20 +22,27 @@ const STAGGER: Duration = Duration::from_millis(1);
 /// At most this many messages to and from services are delivered while a node starts.
 const EXCHANGES_MAX: usize = 200;
 
+/// Whether a node has ended as shells, `env` and the loader do if they cannot find or run a program.
+fn lacks_a_program(status: ExitStatus) -> bool {
+    matches!(status.code(), Some(126 | 127))
+}
+
 /// Whether a node's last words say that it has run out of descriptors, memory, threads or processes.
 fn names_a_shortage(log: &str) -> bool {
-    const WORDS: [&str; 8] = [
+    const WORDS: [&str; 9] = [
         "too many open files",
         "cannot allocate memory",
         "out of memory",
         "memoryerror",
+        "java.lang.outofmemoryerror",
         "can't start new thread",
         "failed to create new os thread",
         "failed to spawn thread",
         "cannot fork",
     ];
     let log = log.to_ascii_lowercase();
-    WORDS.iter().any(|words| log.contains(words))
+    let begins_a_word = |(at, _): (usize, &str)| !log[..at].ends_with(char::is_alphabetic);
+    WORDS.iter().any(|words| log.match_indices(words).any(begins_a_word))
 }
 
 impl Nodes {
@@ -81,7 +89,11 @@ impl Nodes {
         node.end_step(cx, self);
         if let Some(Fault::Broke { text, .. }) = failed {
             // No fault has happened before a first start, and the node has had no time to leak anything.
-            let lacks = node.process.borrow_mut().lacks_a_program() || names_a_shortage(&text);
+            let lacks = node
+                .process
+                .borrow_mut()
+                .status()
+                .is_some_and(|status| lacks_a_program(status) || names_a_shortage(&text));
             if lacks && !cx.restarts() {
                 machine::fails(format_args!("this machine cannot start a node: it {text}"));
             }

@@ -267,12 +267,8 @@ impl Process {
         self.fault("node-runs", &how)
     }
 
-    /// Whether it has ended as shells, `env` and the loader do if they cannot find or run a program.
-    pub(crate) fn lacks_a_program(&mut self) -> bool {
-        matches!(self.status().and_then(|status| status.code()), Some(126 | 127))
-    }
-
-    fn status(&mut self) -> Option<ExitStatus> {
+    /// How it has ended, if it has.
+    pub(crate) fn status(&mut self) -> Option<ExitStatus> {
         match &self.traced {
             Some(traced) => traced.status(),
             None => self.child.try_wait().ok()?,

@@ -5,7 +5,7 @@
 //! writers of a register are blind.
 
 use super::flaw::{Example, Flaw};
-use super::parts::{Part, Parts};
+use super::parts::{Part, PartId, Parts};
 use super::{Kind, Meter, Txn};
 use crate::Value;
 use crate::sort::sort_by_number;
@@ -30,6 +30,8 @@ struct Accesses<'p, 'a> {
     all: Vec<Access<'a>>,
     /// Where the accesses of each transaction begin, and where the last ones end.
     starts: Vec<usize>,
+    /// By key, the value that a register held before the history, if the reads tell.
+    initial: Vec<Option<&'a Value>>,
 }
 
 /// The first fractured read. None also when the meter runs out.
@@ -55,6 +57,14 @@ pub(super) fn find(parts: &Parts<'_>, meter: &mut Meter<'_>) -> Option<Example> 
     None
 }
 
+/// The only value of a register that was read and that nobody wrote. Null counts as one.
+fn initial_value<'a>(parts: &Parts<'a>, key: &[PartId]) -> Option<&'a Value> {
+    let reads = key.iter().map(|id| parts.get(*id)).filter(|part| !part.is_write);
+    let mut unwritten = reads.filter(|read| parts.writer(*read, read.value).is_none());
+    let first = unwritten.next()?.value;
+    unwritten.all(|read| read.value == first).then_some(first)
+}
+
 impl<'p, 'a> Accesses<'p, 'a> {
     fn of(parts: &'p Parts<'a>) -> Self {
         let mut all = Vec::new();
@@ -71,7 +81,8 @@ impl<'p, 'a> Accesses<'p, 'a> {
         sort_by_number(&mut all, |access| u64::from(access.first.txn) << 32 | access.slot as u64);
         let txns = 0..=parts.history.operations().len() as Txn;
         let starts = txns.map(|txn| all.partition_point(|access| access.first.txn < txn)).collect();
-        Self { parts, all, starts }
+        let initial = parts.by_key.iter().map(|key| initial_value(parts, key)).collect();
+        Self { parts, all, starts, initial }
     }
 
     fn of_txn(&self, txn: Txn) -> &[Access<'a>] {
@@ -116,7 +127,11 @@ impl<'p, 'a> Accesses<'p, 'a> {
         let value = read.first.value;
         match self.parts.kind {
             Kind::ListAppend => !read.first.list().iter().rev().any(|element| element == written),
-            Kind::RwRegister => *value == Value::Nil || (!write.first.is_write && write.first.value == value),
+            Kind::RwRegister => {
+                *value == Value::Nil
+                    || self.initial[read.slot] == Some(value)
+                    || (!write.first.is_write && write.first.value == value)
+            }
         }
     }
 

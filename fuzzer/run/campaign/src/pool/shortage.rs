@@ -30,7 +30,10 @@ impl Shortages {
                 "it has no memory left: `ulimit {flag}` allows {limit} MiB of its {memory}; {advice}"
             ));
         }
-        if death.how == How::Signal(libc::SIGKILL) && oom_kills() > self.oom_kills {
+        // The count is the whole machine's, so it must cover every attempt at the order.
+        if death.how == How::Signal(libc::SIGKILL)
+            && oom_kills() > self.oom_kills + u64::from(super::KILLS_MAX)
+        {
             return Some(format!(
                 "Linux kills it for lack of memory before it has its {memory} MiB; {advice}"
             ));

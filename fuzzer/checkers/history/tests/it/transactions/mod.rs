@@ -114,6 +114,7 @@ fn each_anomaly_of_registers_has_its_name_and_its_models() {
             ("wx1, rx1 wx2, rx1 wx3", "lost-update", snapshot, committed),
             ("wx1 wy1, rx1 wx2 wy2, rx1 ry2", "G-single", snapshot, committed),
             ("wx1 wy1, rx1 ry", "fractured-read", "read-atomic", committed),
+            ("wx1 wy1, rx1 ry9", "fractured-read", "read-atomic", committed),
             ("ry9 wx1 wy1, rx1 ry9", "fractured-read", "read-atomic", committed),
             ("wx1 wy1, wx2 wy2, rx1 ry2", "fractured-read", "serializable", committed),
             ("rx wy1, ry wx1", "G2-item", "serializable", snapshot),
