@@ -1,7 +1,6 @@
 //! Fractured reads: a transaction sees one write of another, and misses a second one.
 //!
-//! Models from `read-atomic` up forbid them (Cerone, Bernardi and Gotsman, "A Framework for Transactional Consistency
-//! Models with Atomic Visibility", 2015). Cycles do not show them where the model allows `G-single`, or where both
+//! Models from `read-atomic` up forbid them. Cycles do not show them where the model allows `G-single`, or where both
 //! writers of a register are blind.
 
 use super::flaw::{Example, Flaw};
