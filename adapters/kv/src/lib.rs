@@ -72,6 +72,7 @@ mod elect;
 mod entry;
 mod log;
 mod machine;
+mod mapping;
 mod message;
 mod node;
 mod own;
@@ -98,7 +99,7 @@ pub use store::Store;
 pub use system::{Kv, Server};
 pub use view::View;
 
-use misrule_checks::{Replication, replicated};
+use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
 use misrule_world::{Control, NodeId, Recovery, Setting, Setup, SetupError, System, Target};
@@ -127,6 +128,9 @@ pub fn open(setup: &Setup) -> Result<(Kv, Replication<Kv>), SetupError> {
         true => checker.hears(Linearizable::new(kv.vocabulary(), Cell::key_value())),
         false => checker,
     };
+    if settings.is_on("model") {
+        checker = checker.follows_raft(setup, &kv)?;
+    }
     Ok((kv, checker))
 }
 
@@ -146,7 +150,6 @@ pub fn kv() -> Target {
             6,
             "applied entries that are due for a snapshot",
         ))
-        .survives("snapshot-every", &["1", "2", "3", "6", "20"])
         // Larger than a block, so that a single record may be torn.
         .setting(Setting::integer("value", 4, 8_192, 600, "bytes of a value"))
         .setting(Setting::words(
@@ -156,6 +159,14 @@ pub fn kv() -> Target {
             "what clients do: single keys, or transactions on a ring of keys",
         ))
         .setting(Setting::switch("history", true, "check what clients saw"))
+        .setting(Setting::switch("model", true, "check each step against the Raft model"))
+        .formerly("model", "off")
+        .survives("nodes", &["1", "2", "5"])
+        .survives("keys", &["1", "4"])
+        .survives("clients", &["1", "8"])
+        .survives("snapshot-every", &["1", "2", "3", "6", "20"])
+        .survives("value", &["4", "1500"])
+        .survives("workload", &["cycle"])
         .bugs(&bugs)
         .specification(Named::KeyValue)
         .properties(&[
@@ -163,5 +174,10 @@ pub fn kv() -> Target {
             ("ring-intact", "The elements that clients are told form one ring."),
         ])
         .contract("reorder+loss+dup,posix-min")
+        .survives_contracts(&["fifo", "tcp"])
+        .survives_contracts(&["torn-prefix", "no-powersafe-overwrite", "fsyncgate"])
+        .lenses(&LENSES_AT_MODEL)
+        .modelled(|settings| settings.is_on("model"))
+        .cheap_model()
         .controls(&[Control::Draws])
 }

@@ -35,6 +35,7 @@ mod image;
 mod logger;
 mod mapping;
 mod message;
+mod reads;
 mod record;
 mod replica;
 mod store;
@@ -47,11 +48,16 @@ pub use system::{Node, Omnipaxos, Role, View};
 pub use value::Value;
 
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
-use misrule_world::{Recovery, Setting, Target};
+use misrule_world::{Recovery, Setting, Settings, Target};
 
 /// Rounds of a recovery between two ticks. An election takes one tick, and a heartbeat is there and back
 /// within two rounds: where ticks are faster no server ever hears of another in time.
 const TICK_ROUNDS: u32 = 3;
+
+/// The model compares the messages of each step. In a batch the crate hides them, and merges some.
+fn is_modelled(settings: &Settings) -> bool {
+    compat::MODELLED && !settings.is_on("batches")
+}
 
 /// The target `omnipaxos`.
 pub fn omnipaxos() -> Target {
@@ -63,8 +69,13 @@ pub fn omnipaxos() -> Target {
             timers: vec![TICK_ROUNDS],
             ..Recovery::default()
         };
-        let mut checker = Replication::new(setup)?.recovers(policy);
-        if let Some(model) = mapping::model(setup) {
+        let mut checker = Replication::new(setup)?;
+        checker = if setup.settings.word("progress") == "all" {
+            checker.recovers(policy)
+        } else {
+            checker.majority_recovers(policy)
+        };
+        if let Some(model) = mapping::model(setup).filter(|_| is_modelled(&setup.settings)) {
             checker = checker.follows(setup, model, mapping::Steps::new(setup))?;
         }
         Ok((Omnipaxos::new(setup), checker))
@@ -76,7 +87,27 @@ pub fn omnipaxos() -> Target {
     .setting(Setting::integer("batch", 1, 16, 1, "entries that a server collects before it stores them"))
     // The crate's default is 100; a small number lets short schedules reach what follows.
     .setting(Setting::integer("resend", 1, 200, 5, "ticks after which unanswered messages are sent again"))
+    // A restarted server with a higher ballot stays out until the next election, and the crate allows that.
+    .setting(Setting::words(
+        "progress",
+        vec!["majority", "all"],
+        "majority",
+        "who must decide new entries once faults stop",
+    ))
+    .formerly("progress", "all")
     .contract("reorder,explicit-sync")
+    .setting(Setting::switch(
+        "reads",
+        false,
+        "whether each step reads the log, and compares it with the storage",
+    ))
+    .survives("reads", &["on"])
+    .batches()
+    .survives("nodes", &["4", "5"])
+    .survives("trim", &["off"])
+    .survives("batch", &["2", "4"])
+    .survives("resend", &["2", "20"])
+    .survives_contracts(&["fifo", "fifo+loss", "tcp"])
     .lenses(&LENSES_AT_MODEL)
-    .modelled(|_| compat::MODELLED)
+    .modelled(is_modelled)
 }

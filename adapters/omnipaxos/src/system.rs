@@ -6,7 +6,7 @@ use crate::message::{KINDS, Kind, Wire};
 use crate::store::Store;
 use crate::value::Value;
 use misrule_models::{Fields, NodeId};
-use misrule_world::{Argument, BootError, Context, Input, Operation, Setup, System, Vocabulary};
+use misrule_world::{Argument, Batches, BootError, Context, Input, Operation, Setup, System, Vocabulary};
 use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::messages::Message;
 use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
@@ -32,6 +32,8 @@ pub(crate) const RECONNECTED: u8 = 1;
 #[derive(Debug)]
 pub struct Omnipaxos {
     vocabulary: Vocabulary,
+    batches: Batches,
+    checks_reads: bool,
     batch: usize,
     /// Ticks after which unanswered messages are sent again.
     resend: u16,
@@ -50,15 +52,18 @@ impl Omnipaxos {
         if setup.settings.is_on("trim") {
             operations.push(Operation { name: "trim", argument: Argument::None, weight: 1 });
         }
+        let mut vocabulary = Vocabulary {
+            nodes,
+            kinds: KINDS.to_vec(),
+            timers: vec!["tick"],
+            timer_ticks: vec![TICK_TICKS],
+            operations,
+            ..Vocabulary::default()
+        };
         Self {
-            vocabulary: Vocabulary {
-                nodes,
-                kinds: KINDS.to_vec(),
-                timers: vec!["tick"],
-                timer_ticks: vec![TICK_TICKS],
-                operations,
-                ..Vocabulary::default()
-            },
+            batches: Batches::new(setup, &mut vocabulary),
+            vocabulary,
+            checks_reads: setup.settings.is_on("reads"),
             batch: setup.settings.integer("batch") as usize,
             resend: setup.settings.integer("resend") as u16,
             images: (0..nodes).map(|_| SharedImage::default()).collect(),
@@ -135,9 +140,8 @@ impl Role {
 }
 
 impl Node {
-    /// Hands on what the server sends and follows its role.
-    fn settle(&mut self, cx: &mut Context<Wire>) {
-        compat::take_messages(&mut self.paxos, &mut self.outgoing);
+    /// Reads the server's role from the ballots that it has stored.
+    fn follow_role(&mut self) {
         let write = self.image.borrow_mut().take_ballot_write();
         if let Some(write) = write {
             self.role = match (write, self.leader() == self.pid) {
@@ -147,6 +151,12 @@ impl Node {
                 (BallotWrite::AcceptedRound, false) => Role::Following,
             };
         }
+    }
+
+    /// Hands on what the server sends and follows its role.
+    fn settle(&mut self, cx: &mut Context<Wire>) {
+        compat::take_messages(&mut self.paxos, &mut self.outgoing);
+        self.follow_role();
         if self.outgoing.is_empty() {
             return;
         }
@@ -210,9 +220,13 @@ impl System for Omnipaxos {
                 node.paxos.reconnected(u64::from(argument) + 1);
             }
             Input::Request { .. } => drop(node.paxos.trim(None)),
-            Input::Local(_) => {}
+            Input::Local(_) => return node.settle(cx),
         }
-        node.settle(cx);
+        if self.checks_reads {
+            crate::reads::check(&node.paxos, &node.image.borrow());
+        }
+        // The crate writes within each call, so a batch holds back only its messages.
+        if self.batches.defers(cx) { node.follow_role() } else { node.settle(cx) }
     }
 
     fn view(&self, node: &Node, out: &mut View) {

@@ -79,10 +79,14 @@ pub fn openraft() -> Target {
         }
         // An operator who asks for elections has to know when, and rounds are no measure of time where each
         // poll is a choice.
-        if settings.word("elections") == "ticks" && settings.word("tasks") != "step" && !changes(settings) {
-            let nodes = settings.integer("nodes") as NodeId;
-            checker =
-                checker.recovers(Recovery { timers: TIMER_ROUNDS.to_vec(), ..Recovery::of_majority(nodes) });
+        if settings.word("elections") == "ticks" && settings.word("tasks") != "step" {
+            let mut policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
+            policy.timers = TIMER_ROUNDS.to_vec();
+            // Any node may be the last voter.
+            if changes(settings) {
+                policy.may_stay_down = 0;
+            }
+            checker = checker.recovers(policy);
         }
         if let Some(model) = mapping::model(setup) {
             checker = checker.follows(setup, model, Steps::new(setup))?;
@@ -105,8 +109,25 @@ pub fn openraft() -> Target {
     .contract("reorder+loss+dup,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
     .modelled(mapping::is_modelled)
+    .cheap_model()
     .controls(&[Control::Draws]);
-    settings().into_iter().fold(target, Target::setting)
+    settings()
+        .into_iter()
+        .fold(target, Target::setting)
+        .formerly("read-index", "off")
+        .survives("nodes", &["4", "5", "7"])
+        .survives("elections", &["trigger"])
+        .survives("flush", &["late"])
+        .survives("tasks", &["fifo", "step"])
+        .survives("keys", &["1"])
+        .survives("snapshots", &["off"])
+        .survives("transfer", &["off"])
+        .survives("learners", &["1"])
+        .survives("membership", &["single", "joint"])
+        .survives("stale-appends", &["sent"])
+        .survives("purges", &["at-once"])
+        .survives_contracts(&["fifo"])
+        .survives_contracts(&["ordered"])
 }
 
 /// The settings, but for the nodes and the bug.
@@ -161,6 +182,11 @@ fn settings() -> Vec<Setting> {
             "careful",
             "when the log goes that a leader's snapshot replaces: with its installation, or before it, when \
              the library asks",
+        ),
+        Setting::switch(
+            "read-index",
+            true,
+            "whether the model checks the index that a client is answered from",
         ),
         Setting::switch("history", true, "check what clients saw"),
     ]

@@ -76,6 +76,7 @@ use crate::view::View;
 use crate::workload::changes;
 pub(crate) use messages::to_entry;
 use messages::{commit_of, rank_of};
+use misrule_checks::raft::ReadFloors;
 use misrule_models::raft::{self as model, Action, Configuration, Membership, Projection, Rules, State};
 use misrule_models::{Event, Log, NodeId};
 use misrule_world::{Choice, Mapping, Seen, Settings, Setup, differ};
@@ -127,6 +128,8 @@ pub(crate) struct Steps {
     deviates: Option<NodeId>,
     /// How many nodes vote at first, where the membership changes.
     voters: Option<NodeId>,
+    floors: ReadFloors,
+    checks_answers: bool,
 }
 
 type Events = Vec<Event<Action>>;
@@ -134,7 +137,7 @@ type Events = Vec<Event<Action>>;
 impl Steps {
     pub(crate) fn new(setup: &Setup) -> Self {
         let voters = changes(&setup.settings).then(|| setup.settings.integer("nodes") as NodeId);
-        Self { voters, ..Self::default() }
+        Self { voters, checks_answers: setup.settings.is_on("read-index"), ..Self::default() }
     }
 
     fn step(&mut self, seen: &Seen<'_, Openraft>, me: NodeId, out: &mut Events) {
@@ -193,6 +196,7 @@ impl Mapping<Openraft> for Steps {
     type Model = model::Raft;
 
     fn reset(&mut self, seen: &Seen<'_, Openraft>) {
+        self.floors.reset();
         self.pending.clear();
         self.pending.resize_with(seen.views.len(), Pending::default);
         for (me, (pending, view)) in (0..).zip(self.pending.iter_mut().zip(seen.views)) {
@@ -234,6 +238,13 @@ impl Mapping<Openraft> for Steps {
     /// The model has checked what was sent, so that only the variables of the step's node are left to
     /// compare. A vote is compared with its term.
     fn compare(&self, seen: &Seen<'_, Openraft>, state: &State, full: bool) -> Option<String> {
+        let ran = seen.node?;
+        let applied = messages::upto(seen.views[usize::from(ran)].image().applied.as_ref());
+        if let Some(stale) =
+            self.floors.compare(seen.clients, state, ran, |_| self.checks_answers.then_some(applied.into()))
+        {
+            return Some(stale);
+        }
         let node = seen.node.filter(|_| full)?;
         let view = &seen.views[usize::from(node)];
         // Of a node that has stopped, the last view shows what it has not synced too: its start will tell.

@@ -10,7 +10,7 @@ use crate::message::{Body, HEARTBEAT, Wire};
 use crate::system::Openraft;
 use crate::types::node;
 use crate::view::View;
-use misrule_checks::{Durable, Entry, Facts, Promise, Replica, Replicated};
+use misrule_checks::{Durable, Entry, Facts, Intent, Promise, Replica, Replicated};
 use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation, mix};
 use openraft::raft::AppendEntriesResponse;
 use openraft::{CommittedLeaderId, LogIdOptionExt, ServerState};
@@ -62,6 +62,16 @@ impl Replicated for Openraft {
     fn timers_and_buffers(&self, view: &View) -> u64 {
         let image = view.image();
         image.waiters.len().min(3) as u64 | u64::from(image.purger.is_some()) << 2
+    }
+
+    fn intent(&self, operation: u8, argument: u32) -> Option<Intent> {
+        let node = argument as u8;
+        match self.vocabulary.operations[usize::from(operation)].name {
+            "add-learner" => Some(Intent::Learns(node)),
+            "add-voter" => Some(Intent::IsPromoted(node)),
+            "demote" | "remove" => Some(Intent::Leaves(node)),
+            _ => None,
+        }
     }
 
     fn facts(&self, wire: &Wire) -> Facts {

@@ -12,5 +12,5 @@ mod release;
 
 pub(crate) use release::{
     APPLIES, FLUSHES, MEMBERSHIPS, advance_apply, commit_term, open, propose_change, read_conf, reconfigure,
-    settled, timeout, write_conf,
+    settled, timeout, wants_snapshot, write_conf,
 };

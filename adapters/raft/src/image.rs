@@ -16,7 +16,7 @@ use std::rc::Rc;
 pub(crate) type SharedImage = Rc<RefCell<Image>>;
 
 /// What a node keeps on its disk.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Image {
     pub(crate) hard: HardState,
     /// Where the log begins: what entries up to an index have made.
@@ -46,11 +46,14 @@ pub(crate) enum Change<'a> {
     /// What entries up to an index have made, in place of them. Without data it is only the configuration
     /// that they have made.
     Snapshot(&'a Snapshot),
+    /// A leader's snapshot in place of the whole log, even of entries that would fit behind it.
+    Restore(&'a Snapshot),
 }
 
 const ENTRIES: u8 = 1;
 const HARD: u8 = 2;
 const SNAPSHOT: u8 = 3;
+const RESTORE: u8 = 4;
 
 impl Change<'_> {
     /// A tag, and messages of the crate, each behind its length.
@@ -67,6 +70,7 @@ impl Change<'_> {
             Self::Entries(entries) => bytes(ENTRIES, entries),
             Self::Hard(hard) => bytes(HARD, std::slice::from_ref(hard)),
             Self::Snapshot(snapshot) => bytes(SNAPSHOT, std::slice::from_ref(snapshot)),
+            Self::Restore(snapshot) => bytes(RESTORE, std::slice::from_ref(snapshot)),
         }
     }
 }
@@ -122,6 +126,12 @@ impl Image {
             Change::Hard(hard) => self.hard.clone_from(hard),
             Change::Snapshot(snapshot) if snapshot.data.is_empty() => self.conf = conf_of(snapshot),
             Change::Snapshot(snapshot) => self.rebase(snapshot),
+            Change::Restore(snapshot) => {
+                self.rebase(snapshot);
+                self.entries.clear();
+                self.hashes.truncate(self.base() as usize);
+                self.durable.length = self.durable.length.min(self.base());
+            }
         }
     }
 
@@ -150,7 +160,8 @@ impl Image {
             self.entries.clear();
             self.hashes.clear();
             self.hashes.resize(index as usize, 0);
-            self.durable.length = self.durable.length.min(index);
+            // Until the next sync, the disk has another entry at that index, or none.
+            self.durable.length = self.durable.length.min(index - 1);
         }
         if let (Some(hash), Some(machine)) =
             (self.hashes.get_mut(index as usize - 1), Machine::read(&snapshot.data))
@@ -183,6 +194,7 @@ impl Image {
                 self.apply(Change::Hard(&hard));
             }
             SNAPSHOT => self.apply(Change::Snapshot(&messages(bytes)?.pop()?)),
+            RESTORE => self.apply(Change::Restore(&messages(bytes)?.pop()?)),
             _ => return None,
         }
         Some(())

@@ -10,7 +10,8 @@
 //! What lives where: `system` sets up the cluster, and `node` drives the crate. `workload`, `node::client`
 //! and `machine` are the service on the log; `image` and `store` are the disk. `view` and `replica` are what
 //! checkers and lenses see, `own` what only this target promises. `mapping` tells the model what happened,
-//! for which `steps` takes notes. `compat` is what differs between releases.
+//! for which `steps` takes notes. `compat` is what differs between releases, and `extras` the crate's
+//! optional features.
 //!
 //! ```
 //! use misrule_world::{Choice, Report, Watch};
@@ -31,6 +32,7 @@
 
 mod compat;
 mod datum;
+mod extras;
 mod image;
 #[cfg(feature = "since-0-6")]
 mod logger;
@@ -52,7 +54,7 @@ mod workload;
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
-use misrule_world::{Control, NodeId, Recovery, Setting, System, Target};
+use misrule_world::{Control, NodeId, Recovery, Setting, Settings, System, Target};
 
 /// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one
 /// place.
@@ -95,6 +97,28 @@ pub const BUGS: [(&str, &str); 12] = [
 /// Rounds of a recovery between two ticks: a heartbeat is there and back within two.
 const TICK_ROUNDS: u32 = 3;
 
+/// The progress that the cluster promises with these settings.
+fn recovery(settings: &Settings) -> Option<Recovery> {
+    let mut policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
+    policy.timers = vec![TICK_ROUNDS];
+    // Ticks slow down during a recovery, so twice as many take four times as many rounds.
+    policy.rounds_max *= (settings.integer("election-ticks") as u32).div_ceil(3).pow(2);
+    if settings.word("membership") == "off" {
+        return Some(policy);
+    }
+    // Any node may be the last voter.
+    policy.may_stay_down = 0;
+    // A new member refuses a snapshot from before it joined.
+    let catches_up = !settings.is_on("snapshots") || extras::is_on(settings, "fresh-snapshots");
+    // A node that returns with a higher term tells the leader of it only with one of these.
+    let is_heard = settings.is_on("pre-vote") || settings.is_on("check-quorum");
+    (catches_up && is_heard).then_some(policy)
+}
+
+fn is_modelled(settings: &Settings) -> bool {
+    cfg!(feature = "since-0-6") && (!settings.is_on("batches") || settings.word("flush") == "at-once")
+}
+
 /// The target `raft`.
 pub fn raft() -> Target {
     let target = replicated("raft", |setup| {
@@ -105,16 +129,13 @@ pub fn raft() -> Target {
             let clients = Linearizable::new(system.vocabulary(), Cell::key_value());
             checker = checker.hears(clients);
         }
-        // Who must be there for progress changes with the members.
-        if settings.word("membership") == "off" {
-            let policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
-            // Ticks slow down during a recovery, so twice as many take four times as many rounds.
-            let rounds_max =
-                policy.rounds_max * (settings.integer("election-ticks") as u32).div_ceil(3).pow(2);
-            checker = checker.recovers(Recovery { timers: vec![TICK_ROUNDS], rounds_max, ..policy });
+        if let Some(policy) = recovery(settings) {
+            checker = checker.recovers(policy);
         }
         #[cfg(feature = "since-0-6")]
-        let checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
+        if is_modelled(settings) {
+            checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
+        }
         Ok((system, checker))
     })
     .version("0.7.0")
@@ -129,13 +150,31 @@ pub fn raft() -> Target {
             "pre-vote-quorum",
             "A node begins an election only after a majority has said that it would vote for it.",
         ),
+        ("heartbeats-work", "A leader sends heartbeats at each tick, and its messages put off elections."),
         ("reads-never-stale", "A read sees every write that was acknowledged before it began."),
     ])
     .contract("reorder,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
-    .modelled(|_| cfg!(feature = "since-0-6"))
+    .modelled(is_modelled)
+    .cheap_model()
     .controls(&[Control::Draws]);
-    settings().into_iter().fold(target, Target::setting)
+    extras::declare(settings().into_iter().fold(target, Target::setting))
+        .batches()
+        .formerly("read-index", "off")
+        .survives("nodes", &["5", "7"])
+        .survives("in-flight", &["1", "256"])
+        .survives("keys", &["1"])
+        .survives("pre-vote", &["on"])
+        .survives("check-quorum", &["on"])
+        .survives("transfer", &["off"])
+        .survives("snapshots", &["off"])
+        .survives("membership", compat::MEMBERSHIPS)
+        .survives("leaver-steps-down", &["off"])
+        .survives("apply", compat::APPLIES)
+        .survives("flush", compat::FLUSHES)
+        .survives("sync", &["must-sync"])
+        .survives_contracts(&["reorder+loss", "reorder+loss+dup", "fifo+loss"])
+        .survives_contracts(&["ordered"])
 }
 
 /// The settings, but for the nodes and the bug.
@@ -184,6 +223,11 @@ fn settings() -> Vec<Setting> {
             vec!["always", "must-sync"],
             "always",
             "whether the disk is synced after every write, or only where the crate says that it must be",
+        ),
+        Setting::switch(
+            "read-index",
+            true,
+            "whether the model checks the index that a client is answered from",
         ),
         Setting::switch("history", true, "check what clients saw"),
     ]

@@ -30,6 +30,7 @@
 //! committed stands for it. Of a change of leaders that is passed on, and of the answer to a read, the model has the term.
 //!
 //! With late flushes, messages that wait for the disk are checked when the node says them, and leave after a sync.
+//! So are those of a batch. The model does not follow both at once: a sync then covers only a part of the node's memory.
 //!
 //! A change of the configuration is an entry, and takes effect by an action of its own. Since one step may commit, apply,
 //! commit by the new configuration and append the end of a joint one, nodes record how far they were at each
@@ -46,6 +47,7 @@ use crate::message::{Wire, node};
 use crate::system::Raft;
 use crate::view::{State as Known, View};
 use messages::{Spare, to_entry, to_model};
+use misrule_checks::raft::ReadFloors;
 use misrule_models::raft::{
     self as model, Action, Envelope, LogEntry, Membership, Projection, Reads, Rules, State,
 };
@@ -74,7 +76,7 @@ pub(crate) fn model(setup: &Setup) -> Result<model::Raft, SetupError> {
     let rules = Rules {
         pre_vote: has_pre_vote(settings),
         check_quorum: settings.is_on("check-quorum"),
-        late_flush: settings.word("flush") != "at-once",
+        late_flush: settings.word("flush") != "at-once" || settings.is_on("batches"),
         membership: match settings.word("membership") {
             "single" => Membership::Single,
             "joint" => Membership::Joint,
@@ -98,13 +100,20 @@ pub(crate) struct Steps {
     spare: Spare,
     pre_vote: bool,
     membership: bool,
+    floors: ReadFloors,
+    checks_answers: bool,
 }
 type Events = Vec<Event<Action>>;
 
 impl Steps {
     pub(crate) fn new(setup: &Setup) -> Self {
         let membership = setup.settings.word("membership") != "off";
-        Self { pre_vote: has_pre_vote(&setup.settings), membership, ..Self::default() }
+        Self {
+            pre_vote: has_pre_vote(&setup.settings),
+            membership,
+            checks_answers: setup.settings.is_on("read-index"),
+            ..Self::default()
+        }
     }
 
     fn step(&mut self, seen: &Seen<'_, Raft>, me: NodeId, out: &mut Events) {
@@ -164,8 +173,10 @@ impl Steps {
                 arrived((*from, me), message, before, view, &mut self.spare, out);
             }
             // Who votes alone need not ask.
-            Some(Input::Timer(_)) if view.state.term > before.term => self.times_out(me, out),
-            Some(Input::Timer(_)) if asks(seen, view) => {
+            Some(Input::Timer(_) | Input::Request { .. }) if view.state.term > before.term => {
+                self.times_out(me, out);
+            }
+            Some(Input::Timer(_) | Input::Request { .. }) if asks(seen, view) => {
                 out.push(Event::Action(Action::PreVote { node: me }));
             }
             // Applying entries and telling of snapshots are none of the model's.
@@ -191,7 +202,7 @@ impl Steps {
                         sent.msg_type == MessageType::MsgRequestVoteResponse && !sent.reject
                     };
                     let heeds = match message.msg_type {
-                        MessageType::MsgAppend => message.index >= before.commit,
+                        MessageType::MsgAppend => message.index >= before.commit && !before.wants_snapshot,
                         MessageType::MsgRequestVote => seen.sends.iter().any(votes),
                         _ => true,
                     };
@@ -235,7 +246,7 @@ fn arrived(
         // Without a term: it is passed on or confirmed, and changes nothing that the model has.
         MessageType::MsgReadIndex => return,
         // The crate looks at nothing of what it has committed already.
-        MessageType::MsgAppend => theirs.index >= before.commit,
+        MessageType::MsgAppend => theirs.index >= before.commit && !before.wants_snapshot,
         // It takes none of a configuration that it is not in.
         MessageType::MsgSnapshot => theirs.get_snapshot().get_metadata().index <= view.state.commit,
         MessageType::MsgRequestVote if theirs.term > before.term && !entered => {
@@ -246,10 +257,19 @@ fn arrived(
         _ => true,
     };
     out.push(to_model(theirs, spare).map_or(Event::Unmapped(NO_MESSAGE), |it| delivery(link, it, heeds)));
+    // A snapshot that the node has asked for brings its configuration, even if the log has that entry.
+    if theirs.msg_type == MessageType::MsgSnapshot && before.wants_snapshot && view.state.conf != before.conf
+    {
+        let index = theirs.get_snapshot().get_metadata().index as u32;
+        out.push(Event::Action(Action::Reconfigure { node: me, index }));
+    }
 }
 
-/// The messages that the node keeps since this step, until its disk is synced.
+/// The messages that the node keeps since this step, until its disk is synced or its batch ends.
 fn held(image: &Image) -> &[Message] {
+    if !image.step.batched.is_empty() {
+        return &image.step.batched;
+    }
     &image.held[image.held.len().saturating_sub(image.step.held)..]
 }
 
@@ -263,8 +283,11 @@ fn says(
     out: &mut Events,
 ) {
     let image = view.image.borrow();
-    let sent =
-        seen.sends.iter().map(|(to, wire)| (Some(*to), &**wire, Action::Send as fn(Envelope) -> Action));
+    let sent = seen
+        .sends
+        .iter()
+        .skip(image.step.unbatched)
+        .map(|(to, wire)| (Some(*to), &**wire, Action::Send as fn(Envelope) -> Action));
     let held = held(&image).iter().map(|theirs| (node(theirs.to), theirs, Action::Hold as _));
     for (to, theirs, action) in sent.chain(held) {
         // Requests that are passed on to the leader are none of the model's.
@@ -359,6 +382,7 @@ impl Mapping<Raft> for Steps {
 
     fn reset(&mut self, seen: &Seen<'_, Raft>) {
         self.known.clear();
+        self.floors.reset();
         self.known.extend(seen.views.iter().map(|view| view.state));
         self.shadows.get_mut().resize_with(seen.views.len(), Shadow::default);
         self.deviates = None;
@@ -403,10 +427,15 @@ impl Mapping<Raft> for Steps {
 
     /// The model has checked what was sent, so that only the variables of the step's node are left to compare.
     fn compare(&self, seen: &Seen<'_, Raft>, state: &State, full: bool) -> Option<String> {
-        let node = seen.node.filter(|_| full)?;
+        let node = seen.node?;
         let view = &seen.views[usize::from(node)].state;
+        let stale =
+            self.floors.compare(seen.clients, state, node, |_| self.checks_answers.then_some(view.applied));
+        if stale.is_some() || !full {
+            return stale;
+        }
         // Of a node that has stopped, the last view shows what it has not synced too: its start will tell.
-        if view.halted || view.unsynced && seen.up & (1 << node) == 0 {
+        if view.halted || (view.unsynced || view.is_in_batch) && seen.up & (1 << node) == 0 {
             return None;
         }
         let theirs = self.shadows.borrow_mut()[usize::from(node)].project(seen, node, state.committed());

@@ -1,5 +1,6 @@
 //! A running node: the crate's `RawNode`, driven in the order that its documentation prescribes.
 
+mod batch;
 mod client;
 #[cfg(feature = "since-0-6")]
 mod since_0_6;
@@ -12,17 +13,21 @@ use crate::machine::{Machine, number};
 use crate::message::{Wire, node};
 use crate::steps::Turn;
 use crate::store::Store;
-use crate::view::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, State, UNFOUNDED};
+use crate::view::{
+    CONFIGURATION_JOINT, HEEDLESS, LEADER_TRANSFERRED, SILENT, SNAPSHOT_INSTALLED, State, UNFOUNDED,
+};
 use misrule_world::{Call, Context, DiskError};
 use raft::eraftpb::{Entry, EntryType, HardState, Message, MessageType, Snapshot};
 use raft::{RawNode, SnapshotStatus, StateRole};
+use std::cell::Cell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// The draw of an election timeout.
 const TIMEOUT: u8 = 0;
 
-/// The local step that tells the crate that snapshots have been handed over to the network.
+/// The local step that tells the crate that snapshots have been handed over to the network, and makes one that
+/// the crate has missed.
 pub(crate) const REPORT: u8 = 0;
 /// The local step that applies one entry.
 pub(crate) const APPLY: u8 = 1;
@@ -69,6 +74,8 @@ pub(crate) struct Node {
     pub(crate) to_apply: VecDeque<Entry>,
     /// The number of the last ready that waits for a sync.
     pub(crate) unsynced: Option<u64>,
+    /// While a batch is open: how many messages the crate holds.
+    batch: Option<usize>,
     /// Nodes, by the crate's number, to which snapshots were sent since the last report.
     sent_snapshots: Vec<u64>,
     /// Calls that this node was asked and has not answered; of a read, its key.
@@ -98,6 +105,7 @@ impl Node {
             machine,
             to_apply: VecDeque::new(),
             unsynced: None,
+            batch: None,
             sent_snapshots: Vec::new(),
             waiting: Vec::new(),
             confirmed: Vec::new(),
@@ -139,6 +147,8 @@ impl Node {
                 | if conf.is_joint() { CONFIGURATION_JOINT } else { 0 },
             halted: self.halted,
             unsynced: self.unsynced.is_some(),
+            is_in_batch: self.batch.is_some(),
+            wants_snapshot: compat::wants_snapshot(&self.raft),
         }
     }
 
@@ -147,10 +157,24 @@ impl Node {
         if self.options.bug == Some("entries-not-synced") {
             self.halted |= self.raft.mut_store().sync().is_err();
         }
+        let led = self.raft.raft.state == StateRole::Leader;
+        let queued = self.raft.raft.msgs.len();
         self.raft.tick();
         let raft = &self.raft.raft;
-        // It asks again, from the beginning.
-        if raft.state == StateRole::PreCandidate && raft.election_elapsed == 0 {
+        if led && raft.state == StateRole::Leader {
+            let beats = raft.msgs[queued..].iter().filter(|sent| sent.msg_type == MessageType::MsgHeartbeat);
+            let peers = raft.prs().iter().filter(|(id, _)| **id != raft.id);
+            self.done |= if beats.count() < peers.count() { SILENT } else { 0 };
+        }
+        if self.raft.raft.election_elapsed == 0 {
+            self.note_campaign();
+        }
+    }
+
+    /// A node that asks for pre-votes again counts them from the beginning.
+    fn note_campaign(&mut self) {
+        let raft = &self.raft.raft;
+        if raft.state == StateRole::PreCandidate {
             self.pre_votes = 1 << (raft.id - 1);
         }
     }
@@ -167,8 +191,16 @@ impl Node {
         if kind == MessageType::MsgRequestPreVoteResponse && !message.reject && message.term >= term {
             self.pre_votes |= 1 << (message.from - 1);
         }
+        let is_of_leader =
+            matches!(kind, MessageType::MsgAppend | MessageType::MsgHeartbeat | MessageType::MsgSnapshot);
+        let leader = (is_of_leader && message.term >= term).then_some(message.from);
         self.watch_reads(|node| drop(node.raft.step(message)));
         let raft = &self.raft.raft;
+        if raft.state == StateRole::Follower
+            && leader.is_some_and(|id| raft.leader_id != id || raft.election_elapsed > 0)
+        {
+            self.done |= HEEDLESS;
+        }
         if kind == MessageType::MsgTimeoutNow && raft.term > term {
             self.transfer_term = raft.term;
         } else if was_asking && raft.state == StateRole::Candidate {
@@ -179,6 +211,7 @@ impl Node {
 
     /// Does what the last call into the crate asks for.
     pub(crate) fn settle(&mut self, cx: &mut Context<Wire>) {
+        self.image.borrow_mut().step.unbatched = self.batch.take().unwrap_or(0);
         self.draw_timeout(cx);
         while !self.halted {
             if self.raft.has_ready() {
@@ -191,6 +224,9 @@ impl Node {
             } else {
                 break;
             }
+        }
+        if self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::get) {
+            cx.enable_local(REPORT);
         }
         self.draw_timeout(cx);
         self.answer(cx);
@@ -326,7 +362,8 @@ impl Node {
         let index = self.machine.index;
         let image = self.image.borrow();
         let (conf, conf_index) = image.conf;
-        let is_new = index > image.base() && conf_index <= index;
+        // A batch may hold a leader's snapshot, which is yet to be written.
+        let is_new = index > image.base() && conf_index <= index && self.batch.is_none();
         let Some(term) = image.term(index).filter(|_| is_new) else { return Ok(()) };
         drop(image);
         let mut snapshot = Snapshot::default();
@@ -342,7 +379,7 @@ impl Node {
 
     /// Takes over a leader's snapshot.
     fn install(&mut self, snapshot: &Snapshot) -> Result<(), DiskError> {
-        self.raft.mut_store().write(Change::Snapshot(snapshot))?;
+        self.raft.mut_store().write(Change::Restore(snapshot))?;
         // The bytes are those of another node of this very program.
         self.machine = Machine::read(&snapshot.data).unwrap_or_default();
         self.to_apply.clear();
@@ -357,6 +394,9 @@ impl Node {
 
     /// Tells the crate that snapshots are on their way; what becomes of them it finds out itself.
     pub(crate) fn report_snapshots(&mut self) {
+        if self.batch.is_none() && self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::take) {
+            self.halted |= self.compact().is_err();
+        }
         for node in std::mem::take(&mut self.sent_snapshots) {
             self.raft.report_snapshot(node, SnapshotStatus::Finish);
         }

@@ -1,7 +1,7 @@
 //! What only this target promises, and what of it is seen sometimes.
 
 use crate::system::Raft;
-use crate::view::UNFOUNDED;
+use crate::view::{HEEDLESS, SILENT, UNFOUNDED};
 use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation};
 
 /// Names of the first bits of [`State::done`](crate::view::State::done).
@@ -41,6 +41,15 @@ impl Checker<Raft> for Own {
         self.seen |= new;
         for (at, executions) in self.executions.iter_mut().enumerate() {
             *executions += u64::from(new >> at & 1);
+        }
+        // Without these, leaders come and go, and each lasts long enough to pass a progress check.
+        for (bit, what) in
+            [(SILENT, "leads, and sends no heartbeat"), (HEEDLESS, "takes no note of its leader")]
+        {
+            if new & bit != 0 {
+                let text = format!("n{} {what} in term {}", node + 1, state.term);
+                report.violation.get_or_insert(Violation::new("invariant", "heartbeats-work", text));
+            }
         }
         // Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 9.6.
         if new & UNFOUNDED != 0 {

@@ -3,8 +3,9 @@
 use crate::message::{Wire, node};
 use crate::system::Raft;
 use crate::view::View;
-use misrule_checks::{Entry, Facts, Promise, Replica, Replicated};
+use misrule_checks::{Entry, Facts, Intent, Promise, Replica, Replicated};
 use misrule_models::KeyWriter;
+use misrule_world::{Duty, System};
 use raft::StateRole;
 use raft::eraftpb::MessageType;
 
@@ -46,6 +47,24 @@ impl Replicated for Raft {
         key.put(timeout.saturating_sub(elapsed) as u64, 3).put(state.reads as u64, 2);
         key.put(view.image.borrow().held.len() as u64, 2);
         key.put(state.commit.saturating_sub(state.applied), 2).code()
+    }
+
+    /// A follower passes writes and reads on to its leader.
+    fn duty(&self, _: u8) -> Duty {
+        Duty::Answer
+    }
+
+    fn intent(&self, operation: u8, argument: u32) -> Option<Intent> {
+        let node = argument as u8;
+        match self.vocabulary().operations[usize::from(operation)].name {
+            // Nodes refuse their vote to one of a lower priority.
+            "transfer" if !crate::extras::is_on(&self.settings, "priorities") => Some(Intent::Leads(node)),
+            "add-voter" => Some(Intent::Votes(node)),
+            "add-learner" => Some(Intent::Learns(node)),
+            "remove" => Some(Intent::Leaves(node)),
+            "leave-joint" => Some(Intent::EndsJoint),
+            _ => None,
+        }
     }
 
     fn facts(&self, message: &Wire) -> Facts {

@@ -2,9 +2,10 @@
 //! configuration, and take and confirm several reads: the mapping tells the model of each.
 
 use misrule_world::mix;
+use raft::eraftpb::Message;
 
 /// The last step of a node.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct StepLog {
     /// Changes of the configuration that it applied.
     pub(crate) turns: Vec<Turn>,
@@ -12,6 +13,10 @@ pub(crate) struct StepLog {
     pub(crate) syncs: u32,
     /// How many messages it began to hold back until a sync.
     pub(crate) held: usize,
+    /// The messages that it added to a batch.
+    pub(crate) batched: Vec<Message>,
+    /// How many of its first messages earlier steps had added to the batch that it ended.
+    pub(crate) unbatched: usize,
     pub(crate) reads: Vec<ReadStep>,
     /// The term in which the node led when its reads were looked at last, and those that waited then, oldest first.
     waiting: (u64, Vec<u32>),
@@ -53,6 +58,8 @@ impl StepLog {
     pub(crate) fn begin(&mut self) {
         self.turns.clear();
         self.reads.clear();
+        self.batched.clear();
+        self.unbatched = 0;
         (self.syncs, self.held) = (0, 0);
     }
 

@@ -5,18 +5,26 @@ use crate::image::{Change, SharedImage};
 use misrule_world::{DiskError, DiskHandle};
 use raft::eraftpb::{Entry, HardState, Snapshot};
 use raft::{Error, RaftState, Storage, StorageError};
+use std::cell::Cell;
 
 /// A node's storage: the image that the crate reads, and the disk.
 #[derive(Debug)]
 pub(crate) struct Store {
     pub(crate) image: SharedImage,
+    /// With batches, the image that checkers see. It runs ahead of what the crate has stored.
+    pub(crate) shown: Option<SharedImage>,
     pub(crate) disk: DiskHandle,
+    /// With `fresh-snapshots`: whether the crate has asked for a newer snapshot than there is.
+    pub(crate) lacks_snapshot: Option<Cell<bool>>,
 }
 
 impl Store {
     pub(crate) fn write(&mut self, change: Change<'_>) -> Result<(), DiskError> {
         self.disk.append(&change.record())?;
         self.image.borrow_mut().apply(change);
+        if let Some(shown) = &self.shown {
+            shown.borrow_mut().apply(change);
+        }
         Ok(())
     }
 
@@ -26,10 +34,18 @@ impl Store {
         let mut image = self.image.borrow_mut();
         image.step.syncs += 1;
         image.synced();
+        if let Some(shown) = &self.shown {
+            let mut shown = shown.borrow_mut();
+            shown.step.syncs += 1;
+            shown.durable = image.durable;
+            // An open batch may have replaced entries that are stored.
+            let agrees = |index: &u64| shown.term(*index).is_none_or(|term| image.term(*index) == Some(term));
+            shown.durable.length = (0..=image.last().min(shown.last())).rev().find(agrees).unwrap_or(0);
+        }
         Ok(())
     }
 
-    /// The entries of a range; the caller's limit of bytes is never reached here.
+    /// The entries of a range.
     fn range(&self, low: u64, high: u64) -> raft::Result<Vec<Entry>> {
         let image = self.image.borrow();
         let first = image.base() + 1;
@@ -41,7 +57,11 @@ impl Store {
     /// The snapshot, if it has what is asked for.
     fn base(&self, request_index: u64) -> raft::Result<Snapshot> {
         let image = self.image.borrow();
-        let has_it = image.base() > 0 && image.base() >= request_index;
+        let mut has_it = image.base() > 0 && image.base() >= request_index;
+        if let Some(lacks) = &self.lacks_snapshot {
+            has_it &= image.base() >= image.conf.1;
+            lacks.set(lacks.get() || !has_it);
+        }
         has_it.then(|| image.base.clone()).ok_or(Error::Store(StorageError::SnapshotTemporarilyUnavailable))
     }
 }
@@ -58,10 +78,12 @@ impl Storage for Store {
         &self,
         low: u64,
         high: u64,
-        _: impl Into<Option<u64>>,
+        bytes_max: impl Into<Option<u64>>,
         _: raft::GetEntriesContext,
     ) -> raft::Result<Vec<Entry>> {
-        self.range(low, high)
+        let mut entries = self.range(low, high)?;
+        raft::util::limit_size(&mut entries, bytes_max.into());
+        Ok(entries)
     }
 
     #[cfg(not(feature = "since-0-6"))]

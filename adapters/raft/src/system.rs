@@ -7,15 +7,16 @@ use crate::node::{APPLY, Flush, Node, Options, REPORT};
 use crate::store::Store;
 use crate::view::View;
 use crate::workload::{OPERATIONS, workload};
-use crate::{compat, datum};
+use crate::{compat, datum, extras};
 use misrule_models::NodeId;
 use misrule_models::raft::Configuration;
 use misrule_world::observe::Datum;
 use misrule_world::{
-    BootError, Context, DrawName, Input, Setup, SetupError, System, Vocabulary, with_any_entropy,
+    Batches, BootError, Context, DrawName, Input, Settings, Setup, SetupError, System, Vocabulary,
+    with_any_entropy,
 };
 use raft::{Config, ReadOnlyOption};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 /// The timer that drives elections and heartbeats.
@@ -30,6 +31,8 @@ const LONGEST_TIMEOUT: usize = 1 << 40;
 pub(crate) struct Raft {
     vocabulary: Vocabulary,
     options: Options,
+    batches: Batches,
+    pub(crate) settings: Settings,
     /// Makes the configuration of a node; in old releases it cannot be copied.
     config: Box<dyn Fn() -> Config>,
 }
@@ -45,6 +48,9 @@ impl Raft {
         let shortest = settings.integer("election-ticks") as usize;
         if nodes.is_multiple_of(2) {
             return Err(SetupError("raft runs with nodes=3, 5 or 7".to_owned()));
+        }
+        if extras::is_on(settings, "ask-snapshots") && !extras::is_on(settings, "fresh-snapshots") {
+            return Err(SetupError("ask-snapshots needs fresh-snapshots=on".to_owned()));
         }
         let is_lease = settings.word("reads") == "lease";
         let in_flight = settings.integer("in-flight") as usize;
@@ -65,7 +71,7 @@ impl Raft {
         };
         config().validate().map_err(|error| SetupError(format!("raft refuses this: {error}")))?;
         let operations = workload(settings);
-        let vocabulary = Vocabulary {
+        let mut vocabulary = Vocabulary {
             nodes,
             kinds: KINDS.split(' ').collect(),
             timers: vec!["tick"],
@@ -89,7 +95,8 @@ impl Raft {
             leaver_steps_down: settings.is_on("leaver-steps-down"),
             bug: crate::BUGS.map(|(name, _)| name).into_iter().find(|name| *name == settings.word("bug")),
         };
-        Ok(Self { vocabulary, options, config: Box::new(config) })
+        let batches = Batches::new(setup, &mut vocabulary);
+        Ok(Self { vocabulary, batches, settings: settings.clone(), options, config: Box::new(config) })
     }
 }
 
@@ -110,8 +117,12 @@ impl System for Raft {
         image.synced();
         let machine = Machine::read(&image.base.data).unwrap_or_default();
         let config = Config { id: u64::from(cx.me()) + 1, applied: image.base(), ..(self.config)() };
-        let image = Rc::new(RefCell::new(image));
-        let store = Store { image: Rc::clone(&image), disk: cx.disk() };
+        #[cfg(feature = "since-0-6")]
+        let config = extras::configure(config, &self.settings);
+        let lacks_snapshot = extras::is_on(&self.settings, "fresh-snapshots").then(Cell::default);
+        let shown = self.batches.is_on().then(|| Rc::new(RefCell::new(image.clone())));
+        let store = Store { image: Rc::new(RefCell::new(image)), shown, disk: cx.disk(), lacks_snapshot };
+        let image = Rc::clone(store.shown.as_ref().unwrap_or(&store.image));
         // The crate draws timeouts here and in `handle`; `Node::draw_timeout` puts others in their place.
         let raft = with_any_entropy(|| compat::open(&config, store, u64::from(cx.nodes())));
         let raft = raft.map_err(BootError)?;
@@ -126,6 +137,9 @@ impl System for Raft {
         if node.halted {
             return;
         }
+        if self.batches.ends(&input) {
+            return with_any_entropy(|| node.settle(cx));
+        }
         with_any_entropy(|| match input {
             Input::Message { message, .. } => node.step(Rc::unwrap_or_clone(message.0)),
             Input::Timer(_) => {
@@ -139,7 +153,9 @@ impl System for Raft {
             Input::Local(APPLY) => node.apply_later(cx),
             Input::Local(_) => node.flush(cx),
         });
-        with_any_entropy(|| node.settle(cx));
+        if !node.defers(self.batches, cx) {
+            with_any_entropy(|| node.settle(cx));
+        }
     }
 
     fn view(&self, node: &Node, out: &mut View) {

@@ -14,6 +14,10 @@ pub(crate) const LEADER_TRANSFERRED: u8 = 4;
 pub(crate) const CONFIGURATION_JOINT: u8 = 8;
 /// It has asked for votes although no quorum had said that it would vote for it.
 pub(crate) const UNFOUNDED: u8 = 16;
+/// As a leader it has let a tick pass without a heartbeat for each member.
+pub(crate) const SILENT: u8 = 32;
+/// It has heard of its leader, and not noted who that is or restarted its election timeout.
+pub(crate) const HEEDLESS: u8 = 64;
 
 /// What is seen of a node. It shares the node's image: nothing is copied to look at it.
 #[derive(Clone, Debug, Default)]
@@ -51,6 +55,10 @@ pub(crate) struct State {
     pub(crate) halted: bool,
     /// Whether something waits for a sync.
     pub(crate) unsynced: bool,
+    /// Whether it has taken inputs, and not yet written what follows from them.
+    pub(crate) is_in_batch: bool,
+    /// Whether it has asked for a snapshot, and takes no entries until one comes.
+    pub(crate) wants_snapshot: bool,
 }
 
 impl State {

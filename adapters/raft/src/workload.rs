@@ -1,5 +1,6 @@
 //! What clients and operators ask for.
 
+use crate::extras;
 use misrule_world::{Argument, KeyedValues, Operation, Settings};
 
 /// So many operations are of clients; those behind them are what operators do to the cluster.
@@ -13,6 +14,7 @@ pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
     let membership = settings.word("membership");
     let changes = membership != "off";
     let joint = membership == "joint";
+    let hints = extras::is_on(settings, "hints");
     [
         (true, "put", keyed(KeyedValues::Fresh), 6),
         (true, "get", keyed(KeyedValues::None), 4),
@@ -25,6 +27,12 @@ pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
         // Who joins, who only listens from then on, and whether a client leaves the joint configuration.
         (joint, "joint", Argument::Below(nodes * nodes * 2), 2),
         (joint, "leave-joint", Argument::None, 1),
+        (hints, "campaign", Argument::None, 1),
+        (hints, "ping", Argument::None, 1),
+        (hints, "unreachable", Argument::Peer, 1),
+        (hints, "snapshot-lost", Argument::Peer, 1),
+        (hints, "resize", Argument::Below(6), 1),
+        (extras::is_on(settings, "ask-snapshots"), "ask-snapshot", Argument::None, 1),
     ]
     .into_iter()
     .filter_map(|(is_on, name, argument, weight)| is_on.then_some(Operation { name, argument, weight }))

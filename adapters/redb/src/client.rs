@@ -25,6 +25,8 @@ pub struct Node {
     stopped: bool,
     /// Whether a call runs, has panicked, or has met an error that the disk did not cause.
     broken: bool,
+    /// Whether a savepoint was restored since the database was opened. Only that makes others invalid.
+    has_restored: bool,
     cache: usize,
     health: Arc<Health>,
     view: View,
@@ -43,6 +45,7 @@ impl Node {
             database: None,
             stopped: false,
             broken: true,
+            has_restored: false,
             cache,
             health: Arc::default(),
             view: View::default(),
@@ -73,7 +76,8 @@ impl Node {
     fn finish(&mut self, result: Result<Answer, Error>) {
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
-            Err(Error::InvalidSavepoint | Error::PersistentSavepointModified) => (Answer::Refused, None),
+            Err(Error::InvalidSavepoint) if self.has_restored => (Answer::Refused, None),
+            Err(Error::PersistentSavepointModified) => (Answer::Refused, None),
             Err(error) => (Answer::Stopped, Some(trouble(&error))),
         };
         self.view.disk_failed = self.health.has_failed();
@@ -151,6 +155,7 @@ impl Node {
             .set_repair_callback(move |_| health.note_repair())
             .create_with_backend(Backend { file, health: Arc::clone(&self.health) })?;
         self.database = Some(database);
+        self.has_restored = false;
         self.view.repaired = self.health.take_repaired();
         self.look()?;
         Ok(Answer::Opened)
@@ -328,6 +333,7 @@ impl Node {
 
     /// Reads what a restored savepoint made of the write transaction, and believes it.
     fn look_at_working(&mut self) -> Result<(), Error> {
+        self.has_restored = true;
         let Some(txn) = &self.writing else { return Ok(()) };
         let contents = tables::read_writing(txn, &mut self.bytes)?;
         self.view.found = State { contents, saved: tables::saved(txn)? };

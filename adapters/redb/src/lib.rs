@@ -96,6 +96,12 @@ pub fn redb() -> Target {
             "whether the first request creates the file, in reach of crashes",
         ))
         .contract("fifo,posix-min,block=64")
+        .survives("cache", &["0", "1024"])
+        .survives("savepoints", &["off"])
+        .survives("check", &["off"])
+        .survives("compact", &["off"])
+        .survives("create", &["on"])
+        .survives_contracts(&["posix-min,block=512", "fsync-keeps,block=64", "fsyncgate,block=64"])
         .steps_max(STEPS_MAX)
         .properties(&[
             ("acknowledged-commits-survive", "A durable commit is there after every crash."),

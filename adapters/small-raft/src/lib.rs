@@ -71,7 +71,8 @@ pub fn small_raft() -> Target {
         if is_modelled(&setup.settings) {
             checker = checker.follows(setup, mapping::model(setup)?, mapping::Steps::new(setup))?;
         }
-        // Who must be there for progress changes with the members.
+        // A server that has removed itself never campaigns, though it may be the only one that could win (Ongaro's
+        // thesis, section 4.2.2). So changes of members come with no promise of progress.
         let is_fixed = !setup.settings.is_on("membership");
         let nodes = setup.settings.integer("nodes") as NodeId;
         let policy = Recovery { timers: TIMER_ROUNDS.to_vec(), ..Recovery::of_majority(nodes) };
@@ -86,15 +87,22 @@ pub fn small_raft() -> Target {
     .setting(Setting::words(
         "model",
         vec!["guide", "judge", "off"],
-        "guide",
+        "judge",
         "whether the model only guides the search, or also fails on a step that it refuses",
     ))
+    .formerly("model", "guide")
+    .survives("nodes", &["4", "5", "7"])
+    .survives("membership", &["on"])
+    .survives("reads", &["off"])
     .bugs(&bugs)
     .properties(&[(
         "reads-see-what-was-acknowledged",
         "A read sees every write that was acknowledged before it began.",
     )])
     .contract("reorder,explicit-sync")
+    .survives_contracts(&["reorder+loss+dup", "fifo,clock=within-10%"])
+    .survives_contracts(&["ordered"])
+    .cheap_model()
     .lenses(&LENSES_AT_MODEL)
     .modelled(is_modelled)
 }

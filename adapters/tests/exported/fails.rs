@@ -6,6 +6,7 @@ fn misrule_election_keeps_committed() {
 misrule schedule 2
 target omnipaxos 0.2.4
 set trim=off
+set progress=all
 contract reorder,explicit-sync,capacity=48
 seed 10451216379200822465
 expect fail election-keeps-committed f621755ed03ac994

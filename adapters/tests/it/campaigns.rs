@@ -159,6 +159,8 @@ fn saves_its_results_on_sigterm(shell: &str, script: &str) {
     command.args(["-c", &script.replace("--time 8h", "--time 1m --no-minimize --steps-max 100")]);
     let job = start(command.env("PATH", path).env("MISRULE_REDIS", &url).current_dir(folder.path()));
     assert!(until(|| server.ask(&["keys", "*results*"]).contains("results")), "the job does not work");
+    // A result counts only once those of all earlier tasks are there.
+    assert!(until(|| json(&folder, &format!("pull {url} --json"))["executions"].as_u64() > Some(0)));
     kill_process(Pid::from_child(&job), Signal::TERM).unwrap();
     let output = job.wait_with_output().unwrap();
     let summary = String::from_utf8_lossy(&output.stdout);

@@ -216,7 +216,7 @@ fn renamed_words_of_the_command_line_work() {
     assert_eq!(folder.run("minimise --help").stdout, folder.run("minimize --help").stdout);
     let replay =
         json(&folder.run(&format!("replay {} --json", old["failures"][0]["path"].as_str().unwrap())));
-    assert_eq!(replay["oracle"], "replication");
+    assert_eq!(replay["oracle"], old["failures"][0]["checker"].as_str().unwrap());
 }
 
 #[test]

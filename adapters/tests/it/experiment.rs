@@ -376,3 +376,19 @@ fn an_interrupt_leaves_what_is_there() {
     assert!(out.contains("interrupted; resume with\n  misrule experiment tiny.toml --out r\n"), "{out}");
     assert!(lines(&folder, "r/results.jsonl").iter().all(|row| row["end"] == "found"));
 }
+
+#[test]
+fn a_budget_of_cpu_time_ends_a_campaign() {
+    let folder = Folder::new("cpu-budget");
+    let bugs =
+        "[[bug]]\ntarget = \"canary-passes\"\n[[bug]]\ntarget = \"canary-fails\"\ncpu-budget = \"20s\"";
+    let plan = format!(
+        "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"500ms\"\n{bugs}\n[[arm]]\nguidance = \"random\"\n"
+    );
+    write(&folder, "cpu.toml", &plan);
+    let output = folder.run("experiment cpu.toml --out r --workers 1");
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    let rows = lines(&folder, "r/results.jsonl");
+    assert_eq!((rows[0]["end"].as_str(), rows[0]["seconds"].as_f64()), (Some("censored"), Some(0.5)));
+    assert_eq!((rows[1]["end"].as_str(), &rows[1]["seconds"]), (Some("found"), &rows[1]["cpu_seconds"]));
+}

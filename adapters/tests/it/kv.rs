@@ -120,7 +120,7 @@ fn crash_states_have_a_bugs_state_where_the_contract_permits_it() {
 #[test]
 fn the_history_of_a_failure_is_checked_alone() {
     let folder = folder("history");
-    let fuzz = "fuzz kv --set bug=stale-read --contract explicit-sync --seed 1 --steps 1e6";
+    let fuzz = "fuzz kv --set bug=stale-read --set model=off --contract explicit-sync --seed 1 --steps 1e6";
     let (code, told) = run(&folder, &fuzz.split(' ').collect::<Vec<_>>());
     let failure = &told["failures"][0];
     assert_eq!((code, failure["property"].as_str()), (Some(1), Some("linearizable")), "{told:#}");

@@ -37,4 +37,5 @@ mod strategies;
 mod tidy;
 mod tla;
 mod unsupported;
+mod vary;
 mod verdicts;

@@ -33,5 +33,5 @@ fn every_block_is_quoted_from_compiled_code() {
 
 #[test]
 fn the_example_is_short() {
-    assert!(EXAMPLE.lines().count() <= 155);
+    assert!(EXAMPLE.lines().count() <= 157);
 }

@@ -102,12 +102,12 @@ fn the_command_line_lists_and_picks_predicates() {
         (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
     };
     let (kv, raft) = (run("list kv").1, run("list raft").1);
-    assert!(kv.contains("predicates@impl") && kv.contains("deposed") && !kv.contains("@model"), "{kv}");
+    assert!(kv.contains("predicates@impl") && kv.contains("deposed"), "{kv}");
     assert!(raft.contains("predicates@model") && raft.contains("bare-election"), "{raft}");
     let (code, text) = run("fuzz raft --lens predicates:guard+deposed:2 --steps 200 --seed 1");
     assert!(code == Some(0) && text.contains("predicates:guard+deposed:2@model"), "{text}");
     for (target, lens, why) in [
-        ("kv", "predicates:guard", "no predicate or class is called `guard`"),
+        ("kv --set model=off", "predicates:guard", "no predicate or class is called `guard`"),
         ("two-phase-commit", "predicates:4", "1 to 3 predicates"),
         ("redb", "predicates:2", "unknown lens"),
     ] {

@@ -79,6 +79,8 @@ pub fn two_phase_commit() -> Target {
     .description("a coordinator and resource managers commit transactions, with a log and group commit")
     .setting(Setting::integer("managers", 2, 6, 3, "how many resource managers"))
     .setting(Setting::integer("transactions", 1, LANES_MAX as u64, 2, "how many transactions at once"))
+    .survives("managers", &["2", "4", "6"])
+    .survives("transactions", &["1", "3", "4"])
     .bugs(&bugs)
     .properties(&[
         ("commit-needs-every-yes", "A transaction commits only if every manager has voted yes."),

@@ -27,10 +27,11 @@ pub use misrule_models::{
 pub use misrule_search::{Conformance, RecoveryWhen};
 pub use misrule_world as world;
 pub use misrule_world::{
-    Actor, ActorView, Actors, Answer, Argument, BootError, Call, Checker, Choice, ChoiceKind, ClientEvent,
-    Context, Contract, Control, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome, DrawName,
-    Follower, Input, Keep, Keyed, KeyedValues, Kinds, Mapping, MessageId, Messages, Operation, Recovering,
-    Recovers, Recovery, Report, Run, Seen, Setting, Settings, Setup, SetupError, System, Tally, Target,
-    TargetBuilder, Timers, Violation, Vocabulary, Watch, cluster, differ, log, names, system, target,
+    Actor, ActorView, Actors, Answer, Argument, Batches, BootError, Call, Checker, Choice, ChoiceKind,
+    ClientEvent, Context, Contract, Control, DiskError, DiskFile, DiskHandle, DiskOperation, DiskOutcome,
+    DrawName, Duty, Follower, Input, Keep, Keyed, KeyedValues, Kinds, Mapping, MessageId, Messages,
+    Operation, Recovering, Recovers, Recovery, Report, Run, Seen, Setting, Settings, Setup, SetupError,
+    System, Tally, Target, TargetBuilder, Timers, Violation, Vocabulary, Watch, cluster, differ, log, names,
+    system, target,
 };
 pub use passes::assert_passes;

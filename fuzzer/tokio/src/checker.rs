@@ -7,7 +7,8 @@ use misrule_models::{Key, stable_hash};
 use misrule_world::histories::Linearizable;
 use misrule_world::observe::error_of;
 use misrule_world::{
-    Checker, Choice, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally, Traffic, Violation,
+    Checker, Choice, Duty, NodeId, Recovering, Recovers, Recovery, Report, Seen, System, Tally, Traffic,
+    Violation,
 };
 use std::cell::Cell;
 use std::rc::Rc;
@@ -132,6 +133,11 @@ impl Recovers<Cluster> for Watcher {
     fn waits_for(&self, now: &Recovering<'_, Cluster>, node: NodeId) -> String {
         let has_ended = now.views[usize::from(node)].has_ended;
         if has_ended { "a start: its service has ended".to_owned() } else { now.system.waits(node) }
+    }
+
+    /// A client that got an error has finished, though it has no answer. The error may be a failed comparison.
+    fn duty(&self, now: &Recovering<'_, Cluster>, _: u8, node: NodeId) -> Duty {
+        if now.system.has_client_error(node) { Duty::None } else { Duty::Usual }
     }
 
     fn stopped(&self, now: &Recovering<'_, Cluster>, node: NodeId) -> bool {

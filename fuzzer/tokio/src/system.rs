@@ -157,6 +157,11 @@ impl Cluster {
         }
     }
 
+    /// Whether the node's last client ended with an error.
+    pub(crate) fn has_client_error(&self, node: NodeId) -> bool {
+        self.host(node).is_some_and(|host| host.process().client_error.is_some())
+    }
+
     /// Does one step of a node.
     fn step(&self, server: &mut Server, run: Run, cx: &mut Context<Packet>, act: impl FnOnce(&Host)) {
         // Destructors that panicked when a process died say nothing about this step.

@@ -183,7 +183,8 @@ pub enum Action {
         /// The leader.
         node: NodeId,
     },
-    /// A node learns otherwise that what it has is committed.
+    /// A node learns otherwise that what it has is committed. In an open network, a leader may also commit a part
+    /// of what `AdvanceCommit` would.
     LearnCommit {
         /// The node.
         node: NodeId,

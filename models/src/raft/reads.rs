@@ -13,6 +13,13 @@ use crate::NodeId;
 
 type Taken = Result<(), &'static str>;
 
+impl State {
+    /// Whether a leader has confirmed a stale read.
+    pub fn has_stale_read(&self) -> bool {
+        self.marks.read_stale
+    }
+}
+
 impl NodeState {
     /// The newest read that waits, which heartbeats carry; 0 where none does.
     pub(super) fn newest_read(&self) -> u32 {

@@ -101,6 +101,9 @@ impl Raft {
                 commit(state, me, index.ok_or("no majority has a further entry of this term")?);
                 Ok(())
             }
+            Action::LearnCommit { index, .. } if self.is_open() && self.rules.learns_commit => {
+                self.commit_part(state, me, index)
+            }
             Action::LearnCommit { index, .. } if !self.may_learn(state, me, index) => {
                 Err("the node has nothing further that is known to be committed")
             }
@@ -122,9 +125,23 @@ impl Raft {
                 self.crash(state, me);
                 Ok(())
             }
-            Action::Restart { commit, .. } => Self::restart(state, me, commit),
+            Action::Restart { commit, .. } => self.restart(state, me, commit),
             Action::Deliver(_) | Action::Hear(_) | Action::Send(_) | Action::Hold(_) => Ok(()),
         }
+    }
+
+    /// A node commits up to an index, which may be less than the model knows that it could.
+    fn commit_part(&self, state: &mut State, me: NodeId, index: u32) -> Taken {
+        let node = state.node(me);
+        match node.role {
+            _ if index <= node.commit => return Ok(()),
+            _ if self.may_learn(state, me, index) => {}
+            Role::Leader if self.commits(node) >= Some(index) => {}
+            Role::Leader => return Err("no majority has a further entry of this term"),
+            _ => return Err("the node has nothing further that is known to be committed"),
+        }
+        commit(state, me, index);
+        Ok(())
     }
 
     /// What follows an action by itself: a disk that does not lag, and answers that do not wait.
@@ -306,9 +323,11 @@ impl Raft {
         state.faults += u8::from(!self.is_open());
     }
 
-    fn restart(state: &mut State, me: NodeId, commit: u32) -> Taken {
+    fn restart(&self, state: &mut State, me: NodeId, commit: u32) -> Taken {
         let node = state.node_mut(me);
-        if !restarts(node).contains(&commit) {
+        // A projection takes the commit index for synced, though these rules never sync it.
+        let is_lost = self.rules.commit_unsynced && commit <= node.commit;
+        if !is_lost && !restarts(node).contains(&commit) {
             return Err("no disk of the node had this commit index");
         }
         node.commit = commit;

@@ -53,6 +53,8 @@ pub(crate) fn ping_pong() -> Target {
         .version("0.1.0")
         // The network may lose and duplicate messages. Nodes do not crash: these keep nothing on a disk.
         .contract("fifo+loss+dup,no-crash")
+        // `fuzz --vary all` also draws these.
+        .survives_contracts(&["reorder+loss+dup"])
 }
 
 fn main() -> std::process::ExitCode {

@@ -233,6 +233,8 @@ pub(crate) fn raft_io_log() -> Target {
     .version("1.0.0")
     .description("the crate raft-io")
     .contract("reorder+loss+dup,explicit-sync")
+    .survives_contracts(&["fifo"])
+    .survives_contracts(&["ordered"])
 }
 
 fn main() -> std::process::ExitCode {

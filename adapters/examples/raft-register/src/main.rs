@@ -5,8 +5,8 @@ use misrule::checks::{Entry, Facts, Log, Promise, Replica, Replicated, Replicati
 use misrule::history::specifications::{Cell, Named};
 use misrule::world::histories::Linearizable;
 use misrule::{
-    Answer, Argument, BootError, Call, Context, DiskError, Input, NodeId, Operation, Recovery, System,
-    Target, Vocabulary, fields,
+    Answer, Argument, BootError, Call, Context, DiskError, Input, NodeId, Operation, Recovery, Setting,
+    System, Target, Vocabulary, fields,
 };
 use protobuf::Message as _;
 use raft::eraftpb::{Entry as RaftEntry, HardState, Message, MessageType as Type};
@@ -222,8 +222,9 @@ impl Replicated for Register {
 
 pub(crate) fn raft_register() -> Target {
     replicated("raft-register", |setup| {
+        let nodes = setup.settings.integer("nodes") as NodeId;
         let vocabulary = Vocabulary {
-            nodes: 3,
+            nodes,
             kinds: KINDS.split(' ').collect(),
             timers: vec!["election", "heartbeat"],
             operations: vec![
@@ -233,7 +234,8 @@ pub(crate) fn raft_register() -> Target {
             clients: CLIENTS,
             ..Vocabulary::default()
         };
-        let policy = Recovery { timers: vec![12, 3], restarting: 1 << ELECTION, ..Recovery::of_majority(3) };
+        let policy =
+            Recovery { timers: vec![12, 3], restarting: 1 << ELECTION, ..Recovery::of_majority(nodes) };
         let checker =
             Replication::new(setup)?.hears(Linearizable::new(&vocabulary, Cell::register())).recovers(policy);
         Ok((Register { vocabulary }, checker))
@@ -241,7 +243,11 @@ pub(crate) fn raft_register() -> Target {
     .version("0.7.0")
     .description("a register on the crate raft")
     .specification(Named::Register)
+    .setting(Setting::integer("nodes", 1, 7, 3, "nodes in the cluster"))
     .contract("reorder,explicit-sync")
+    // `fuzz --vary all` also draws these.
+    .survives("nodes", &["5"])
+    .survives_contracts(&["reorder+loss+dup", "fifo"])
 }
 
 fn main() -> std::process::ExitCode {

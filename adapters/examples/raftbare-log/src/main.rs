@@ -5,13 +5,15 @@
 
 use misrule::checks::{Entry, Facts, Log, Promise, Replica, Replicated, Replication, replicated};
 use misrule::{
-    Argument, BootError, Context, DiskError, Input, Operation, Recovery, System, Target, Vocabulary, fields,
+    Argument, Batches, BootError, Context, DiskError, Input, Operation, Recovery, System, Target, Vocabulary,
+    fields,
 };
 use raftbare::{Action, ClusterConfig, LogEntries, LogEntry, LogPosition, Message, Node, NodeId, Term};
 
-/// The implementation under test, with its options: none.
+/// The implementation under test, with its options.
 struct Cluster {
     vocabulary: Vocabulary,
+    batches: Batches,
 }
 
 /// A running node. A crash drops it, and only its disk survives.
@@ -133,11 +135,15 @@ impl System for Cluster {
         if server.halted {
             return;
         }
+        let ends_batch = self.batches.ends(&input);
         match input {
             Input::Message { message, .. } => server.raft.handle_message(message),
             Input::Timer(_) => server.raft.handle_election_timeout(),
             Input::Request { .. } => _ = server.raft.propose_command(),
             Input::Local(_) => {}
+        }
+        if !ends_batch && self.batches.defers(cx) {
+            return;
         }
         // A node whose disk fails does nothing until it is started again.
         server.halted = server.settle(cx).is_err();
@@ -145,7 +151,7 @@ impl System for Cluster {
 
     fn view(&self, server: &Server, out: &mut View) {
         let raft = &server.raft;
-        out.log.cut(0);
+        let before = std::mem::take(&mut out.log);
         for (at, _) in raft.log().entries().iter_with_positions() {
             out.log.put(at.index.get(), at.term.get(), &());
         }
@@ -158,7 +164,16 @@ impl System for Cluster {
             halted: server.halted,
             ..out.log.replica()
         };
-        out.replica = replica.synced();
+        if raft.actions().is_empty() {
+            out.replica = replica.synced();
+            return;
+        }
+        // During a batch the disk stays as it was, but entries that were replaced no longer count.
+        let mut durable = out.replica.durable;
+        while before.entry(durable.length) != out.log.entry(durable.length) {
+            durable.length -= 1;
+        }
+        out.replica = Replica { durable, ..replica };
     }
 
     /// The position in the vocabulary's `kinds`.
@@ -198,6 +213,10 @@ impl Replicated for Cluster {
             Message::RequestVoteReply { vote_granted: true, .. } => (None, Promise::Vote),
             Message::RequestVoteReply { .. } => (None, Promise::Nothing),
             Message::AppendEntriesCall { entries, .. } => (Some(entries.last_position()), Promise::Nothing),
+            // A position of an earlier term only says where to go on.
+            Message::AppendEntriesReply { last_position: last, .. } if last.term < message.term() => {
+                (Some(*last), Promise::Nothing)
+            }
             Message::AppendEntriesReply { last_position: last, .. } => {
                 (Some(*last), Promise::Stored(last.index.get()))
             }
@@ -210,7 +229,7 @@ impl Replicated for Cluster {
 /// Names messages, timers and requests, and sets the fault model: raftbare allows lost and reordered messages.
 pub(crate) fn raftbare_log() -> Target {
     replicated("raftbare-log", |setup| {
-        let vocabulary = Vocabulary {
+        let mut vocabulary = Vocabulary {
             nodes: 3,
             kinds: vec!["RequestVote", "Vote", "Append", "Appended"],
             timers: vec!["election", "heartbeat"],
@@ -220,11 +239,14 @@ pub(crate) fn raftbare_log() -> Target {
         // Only node 1 creates the cluster, so nothing is promised without it.
         let policy =
             Recovery { timers: vec![12, 3], restarting: 0b11, needed: 0b1, ..Recovery::of_majority(3) };
-        Ok((Cluster { vocabulary }, Replication::new(setup)?.recovers(policy)))
+        let batches = Batches::new(setup, &mut vocabulary);
+        Ok((Cluster { vocabulary, batches }, Replication::new(setup)?.recovers(policy)))
     })
     .version("0.2.2")
     .description("the crate raftbare")
     .contract("reorder+loss,explicit-sync")
+    .batches()
+    .survives_contracts(&["fifo", "reorder+loss+dup"])
 }
 
 fn main() -> std::process::ExitCode {

@@ -146,6 +146,8 @@ pub(crate) fn token_lock() -> Target {
     .version("0.1.0")
     .description("a lock that travels around a ring, and its model")
     .setting(Setting::integer("nodes", 2, 8, 3, "nodes in the ring"))
+    // `fuzz --vary all` also draws these.
+    .survives("nodes", &["2", "5"])
     .contract("reorder+dup,no-crash")
     .model(|setup: &Setup| Turns(setup.settings.integer("nodes") as usize), Changes(Vec::new()))
 }

@@ -21,6 +21,8 @@ pub(crate) fn tokio_register() -> Target {
         .target()
         // Connections, and a disk that tears and reorders unsynced writes.
         .contract("tcp,posix-min")
+        // `fuzz --vary all` also draws these.
+        .survives_contracts(&["explicit-sync", "ordered"])
         .version("0.1.0")
         .description("registers that a majority of three nodes keeps")
 }

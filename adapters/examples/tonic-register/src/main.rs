@@ -18,7 +18,7 @@ pub(crate) fn tonic_register() -> misrule::Target {
         Ok(reply.into_inner().value.map_or(Answer::Nothing, Answer::Number))
     };
     let service = Service::new("tonic-register", 3, start).clients(3, &["get", "put"], ask);
-    service.may_stay_down(1).target().contract("tcp,posix-min")
+    service.may_stay_down(1).target().contract("tcp,posix-min").survives_contracts(&["ordered"])
 }
 
 fn main() -> std::process::ExitCode {

@@ -96,3 +96,7 @@ pub(crate) fn reconfigure(node: &mut RawNode<impl Storage>, entry: &Entry) -> Op
     let is_change = entry.entry_type == EntryType::EntryConfChangeV2;
     is_change.then(|| node.apply_conf_change(&change).ok()).flatten()
 }
+
+pub(crate) fn wants_snapshot(node: &RawNode<impl Storage>) -> bool {
+    node.raft.pending_request_snapshot != raft::INVALID_INDEX
+}

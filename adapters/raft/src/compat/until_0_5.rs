@@ -60,3 +60,8 @@ pub(crate) fn reconfigure(node: &mut RawNode<impl Storage>, entry: &Entry) -> Op
     change.merge_from_bytes(&entry.data).ok()?;
     (entry.entry_type == EntryType::EntryConfChange).then(|| node.apply_conf_change(&change))
 }
+
+/// Followers cannot ask for one yet.
+pub(crate) fn wants_snapshot(_: &RawNode<impl Storage>) -> bool {
+    false
+}

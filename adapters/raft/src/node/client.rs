@@ -21,7 +21,12 @@ impl Node {
             ("put" | "cas" | "get", None) => {}
             ("transfer", _) => self.raft.transfer_leader(u64::from(argument) + 1),
             ("compact", _) => self.halted |= self.compact().is_err(),
+            #[cfg(feature = "since-0-6")]
+            _ if crate::extras::call(&mut self.raft, asked, argument) => {}
             _ => compat::propose_change(&mut self.raft, asked, argument, cx.nodes()),
+        }
+        if asked == "campaign" {
+            self.note_campaign();
         }
     }
 

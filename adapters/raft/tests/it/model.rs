@@ -34,8 +34,9 @@ fn may_keep(settings: &[(&str, &str)], contract: &str) -> bool {
 }
 
 /// Settings that the model has, beside the size of the cluster.
-const SETTINGS: [&[(&str, &str)]; 7] = [
+const SETTINGS: [&[(&str, &str)]; 8] = [
     &[],
+    &[("batches", "on"), ("apply", "later"), ("hints", "on"), ("small-messages", "on")],
     &[("pre-vote", "on"), ("election-ticks", "2")],
     &[("check-quorum", "on"), ("apply", "later")],
     &[("pre-vote", "on"), ("check-quorum", "on"), ("in-flight", "1")],

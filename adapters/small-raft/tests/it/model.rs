@@ -95,7 +95,7 @@ fn the_judge_objects_where_the_guide_continues() {
 #[test]
 fn the_guide_changes_no_verdict() {
     for (bug, name, _) in BUGS {
-        let given = [&[("bug", name)], Bug::settings(bug)].concat();
+        let given = [&[("bug", name), ("model", "guide")], Bug::settings(bug)].concat();
         let mut run = open(&small_raft(), &given, "", &["detailed@model"]);
         let mut drive =
             |watch| Driver::default().drive(&mut *run, Drive { steps: 300, watch, ..Drive::default() });
@@ -117,7 +117,7 @@ fn a_lying_disk_makes_the_judge_a_guide() {
 
 #[test]
 fn the_guide_runs_only_for_keys() {
-    let mut run = open(&small_raft(), &[], "", &[]);
+    let mut run = open(&small_raft(), &[("model", "guide")], "", &[]);
     Driver::default().drive(&mut *run, Drive { steps: 100, watch: FOLLOWED, ..Drive::default() });
     assert_eq!(run.about().tally.steps_followed, 0);
     let off = small_raft().setup(&[("model", "off")], "", &["pairs@model"]).unwrap();

@@ -49,6 +49,13 @@ impl<S: Replicated> Replication<S> {
         self
     }
 
+    /// Like [`recovers`](Self::recovers), for a protocol that may leave a minority behind although all nodes are back.
+    #[must_use]
+    pub fn majority_recovers(mut self, policy: Recovery) -> Self {
+        self.memory.progress.insert(Progress::new(policy)).lets_minority_lag = true;
+        self
+    }
+
     /// Adds a checker of the adapter's own, such as one of clients' histories, or a model that follows.
     #[must_use]
     pub fn with(mut self, part: impl Checker<S>) -> Self {

@@ -19,11 +19,13 @@
 //! rest to functions without a type parameter.
 
 mod cluster;
+mod intent;
 mod kit;
 mod lenses;
 mod log;
 mod parts;
 mod progress;
+pub mod raft;
 mod safety;
 mod target;
 #[cfg(test)]
@@ -32,6 +34,7 @@ mod whole;
 mod words;
 
 pub use cluster::Cluster;
+pub use intent::Intent;
 pub use kit::Replication;
 pub use lenses::LENSES;
 pub use log::Log;
@@ -41,7 +44,7 @@ pub use safety::PROPERTIES;
 pub use target::replicated;
 pub use whole::GRANULARITIES;
 
-use misrule_world::System;
+use misrule_world::{Duty, System};
 
 /// A system that replicates a log. Entries count from 1. Ballots are terms here, and what is decided is
 /// committed.
@@ -60,6 +63,16 @@ pub trait Replicated: System {
     /// lengths. Cap every number that can keep growing.
     fn timers_and_buffers(&self, _view: &Self::View) -> u64 {
         0
+    }
+
+    /// What each voter owes a client that asks for this operation, once faults have stopped.
+    fn duty(&self, _operation: u8) -> Duty {
+        Duty::Usual
+    }
+
+    /// What an operator's request is to achieve. Once faults have stopped, it must.
+    fn intent(&self, _operation: u8, _argument: u32) -> Option<Intent> {
+        None
     }
 }
 

@@ -2,6 +2,7 @@
 //! committed.
 
 use crate::cluster::Cluster;
+use misrule_models::presets::Members;
 use misrule_models::{NodeId, Replica, Replicas};
 use misrule_world::{Answer, ClientEvent, Core, Recovery};
 
@@ -12,6 +13,8 @@ const NOTHING_NEW: u64 = 1 << 62;
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
     pub(crate) policy: Recovery,
+    /// Whether a majority is enough even if all nodes are back.
+    pub(crate) lets_minority_lag: bool,
     /// The number of the last call that a client has made.
     calls: u32,
     /// That number when the recovery began.
@@ -28,12 +31,21 @@ pub(crate) struct Progress {
 
 impl Progress {
     pub(crate) fn new(policy: Recovery) -> Self {
-        Self { policy, calls: 0, calls_before: None, committed_before: None, wanted: None, backlog: 0 }
+        Self {
+            policy,
+            lets_minority_lag: false,
+            calls: 0,
+            calls_before: None,
+            committed_before: None,
+            wanted: None,
+            backlog: 0,
+        }
     }
 
     /// A new execution.
     pub(crate) fn reset(&mut self) {
-        *self = Self::new(std::mem::take(&mut self.policy));
+        *self =
+            Self { lets_minority_lag: self.lets_minority_lag, ..Self::new(std::mem::take(&mut self.policy)) };
     }
 
     /// Whether it must see each step: in a recovery, until it knows what is wanted.
@@ -73,16 +85,18 @@ impl Progress {
         }
     }
 
-    /// Whether enough nodes of `core` have committed what is wanted: all of them if all are back, else a
+    /// Whether enough nodes of `core` have committed what is wanted: all members if all nodes are back, else a
     /// majority.
     pub(crate) fn is_made(&self, cluster: &Cluster, core: u32) -> bool {
         let Some(wanted) = self.wanted else { return false };
-        let count = u32::from(cluster.count());
-        let needed = if core.count_ones() == count { count } else { count / 2 + 1 };
-        // A cluster has up to 64 nodes, though only the first 32 can be in a core.
-        let is_in_core = |node: &NodeId| u64::from(core) >> node & 1 != 0;
-        let has_committed = |node: &NodeId| is_in_core(node) && cluster.replica(*node).commit >= wanted;
-        cluster.all().filter(has_committed).count() as u32 >= needed
+        let has_committed = |node: &NodeId| cluster.replica(*node).commit >= wanted;
+        let done = Core(core).nodes().filter(has_committed).fold(0, |set, node| set | 1_u64 << node);
+        let members = members(cluster);
+        if core.count_ones() == u32::from(cluster.count()) && !self.lets_minority_lag {
+            (members.voters | members.outgoing | members.learners) & !done == 0
+        } else {
+            members.is_quorum(done)
+        }
     }
 
     /// The entries that the nodes of `core` have yet to commit: first of the backlog, then of what is wanted.
@@ -99,6 +113,14 @@ impl Progress {
 fn farthest(cluster: &Cluster) -> Replica {
     let replicas = cluster.all().map(|node| cluster.replica(node));
     replicas.max_by_key(|replica| replica.commit).unwrap_or_default()
+}
+
+/// The configuration of the node that has committed the most; of the leader, if several have.
+pub(crate) fn members(cluster: &Cluster) -> Members {
+    let replicas = cluster.all().map(|node| cluster.replica(node));
+    let best =
+        replicas.max_by_key(|replica| (replica.commit, replica.up && replica.leads)).unwrap_or_default();
+    if best.members == Members::default() { Members::first(cluster.count()) } else { best.members }
 }
 
 /// What a node waits for, as the message of a stall says it.

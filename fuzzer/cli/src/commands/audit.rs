@@ -99,6 +99,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         spec: None,
         setup,
         seed: options.seed,
+        drawn: None,
         corpus: &[],
         folder: &folder,
         program: Some(&program),

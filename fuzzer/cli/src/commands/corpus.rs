@@ -142,11 +142,12 @@ fn size_words(Size { schedules, steps, bytes }: Size) -> String {
 }
 
 fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
-    let Group { target, settings, contract, .. } = &reach.group;
+    let Group { target, settings, contract, varied, .. } = &reach.group;
     let settings: Vec<String> = settings.iter().map(|(name, value)| format!(" {name}={value}")).collect();
+    let varied = if varied.is_empty() { String::new() } else { format!(", varied: {}", varied.join(" ")) };
     let number = |count: usize| grouped(count as u64);
     let mut rows = vec![
-        ("target", format!("{target}{}", settings.concat())),
+        ("target", format!("{target}{}{varied}", settings.concat())),
         ("contract", contract.clone()),
         (
             "schedules",
@@ -191,7 +192,7 @@ fn in_words(session: &mut Session<'_>, reach: &Reach) -> Result<(), Error> {
 
 fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Value {
     let group = |reach: &Reach| {
-        let Group { target, settings, contract, spec } = &reach.group;
+        let Group { target, settings, contract, spec, varied } = &reach.group;
         let lens = |(name, points, recorded): &(String, usize, usize)| json!({ "name": name, "points": points, "recorded": recorded, "lost": lost_of(reach, name) });
         let loss = |it: &Loss| json!({ "lens": it.lens, "file": it.file.display().to_string(), "line": it.line, "goal": it.goal });
         json!({
@@ -199,6 +200,7 @@ fn as_json(survey: &Survey, minimized: Option<&Minimized>, seconds: f64) -> Valu
             "settings": settings.iter().map(|(name, value)| (name.clone(), json!(value))).collect::<Map<_, _>>(),
             "contract": contract,
             "spec": spec,
+            "varied": varied,
             "schedules": reach.files.0,
             "repaired": reach.files.1,
             "steps": reach.steps,

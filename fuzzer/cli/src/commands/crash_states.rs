@@ -175,6 +175,7 @@ fn save(
         spec: loaded.spec.as_ref(),
         setup: &loaded.setup,
         seed,
+        drawn: None,
         corpus: &[],
         folder,
         program: Some(&program),

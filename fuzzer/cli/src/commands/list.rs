@@ -95,6 +95,10 @@ fn in_full(target: &Target, out: &mut String) {
         let named = format!("{}={}", setting.name, setting.default_value());
         let _ = writeln!(out, "  {named:<20} {} [{}]", setting.help, setting.values());
     }
+    let varied = varied(target);
+    if !varied.is_empty() {
+        let _ = writeln!(out, "\nsurvives (--vary all)\n  {}", varied.join("\n  "));
+    }
     let _ = writeln!(out, "\nlenses (--lens NAMES)");
     let chosen = default_lenses(target);
     for lens in &target.lenses {
@@ -193,6 +197,7 @@ fn as_json(target: &Target) -> Value {
         "contract": target.contract.to_string(),
         "contract_words": contract_words,
         "settings": settings,
+        "vary": varied(target),
         "lenses": target.lenses,
         "lenses_default": default_lenses(target),
         "predicates": predicates,
@@ -201,4 +206,9 @@ fn as_json(target: &Target) -> Value {
         "bugs": bugs,
         "controls": controls,
     })
+}
+
+/// What `--vary all` stands for.
+fn varied(target: &Target) -> Vec<String> {
+    misrule_campaign::vary::all_of(target).iter().map(ToString::to_string).collect()
 }

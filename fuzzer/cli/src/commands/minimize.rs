@@ -88,7 +88,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let brake = Brake::for_processes(target, arguments.time.unwrap_or(Duration::MAX));
     // One world minimizes, the other knows the words of schedules.
     let braked = brake.on(&loaded.attached);
-    let opened = Opened { target: &braked, setup: &loaded.setup, run: &mut *open(&braked, &loaded.setup)? };
+    let run = &mut *open(&braked, &loaded.setup)?;
+    let opened = Opened { target: &braked, setup: &loaded.setup, run, drawn: None };
     let keep = |choices: &[Choice]| folder::write(&interim, &text(&loaded, &as_found, choices, None));
     let mut failure = shorten(arguments, session, opened, seed, violation, checked.replay, &keep);
     let smallest = shrunk::setup(target, &loaded.setup, &failure.shrunk)?;

@@ -96,6 +96,9 @@ pub trait Watcher {
     /// After each step of a recovery, including the one that begins it. The numbers continue those of
     /// [`saw`](Self::saw).
     fn saw_recovery(&mut self, _step: u32, _run: &dyn Run, _report: &Report) {}
+
+    /// A recovery has made progress, and goes on to try every kind of request.
+    fn saw_progress(&mut self) {}
 }
 
 /// A watcher that ignores every step.

@@ -9,8 +9,11 @@ use crate::classify::{Class, classify, of_processes};
 use crate::execute::{Misfit, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::fingerprint::Fingerprint;
-use crate::minimize::{Attempts, Budget, GoesOn, Minimized, Wanted, minimize, minimize_with_settings};
+use crate::minimize::{
+    Attempts, Budget, GoesOn, Minimized, Smaller, Wanted, minimize, minimize_with_settings,
+};
 use crate::target::has_processes;
+use crate::varied::{Combination, Drawn};
 use crate::watch::{FULL, PLAIN, watches};
 use misrule_world::{Choice, ChoiceKind, Role, Run, Setup, Target, Violation, Watch};
 use serde::{Deserialize, Serialize};
@@ -33,6 +36,13 @@ pub struct Failure {
     pub minimized: Vec<Choice>,
     /// The settings that the minimized choices need changed.
     pub shrunk: Vec<Shrunk>,
+    /// The contract of the minimized choices, if minimizing has changed it.
+    pub contract: Option<String>,
+    /// What its execution drew, in a campaign that varies settings.
+    pub combination: Combination,
+    /// Those of the drawn values without which the minimizer could not show it, such as `nodes=5`. `None` if it
+    /// has not tried them all.
+    pub settings_needed: Option<Vec<String>>,
     /// Whether the failure needs every one of the minimized choices.
     pub minimal: bool,
     /// Executions that minimizing took.
@@ -61,6 +71,8 @@ pub struct Opened<'a> {
     pub setup: &'a Setup,
     /// The run.
     pub run: &'a mut dyn Run,
+    /// How a campaign came to that setup, if it varies settings.
+    pub drawn: Option<Drawn<'a>>,
 }
 
 impl Failure {
@@ -92,6 +104,9 @@ impl Failure {
             minimized: found.clone(),
             found,
             shrunk: Vec::new(),
+            contract: None,
+            combination: Combination::default(),
+            settings_needed: None,
             minimal: false,
             executions_minimize: 0,
             execution_found: 0,
@@ -118,7 +133,7 @@ impl Failure {
     /// Like [`examine`](Self::examine), and keeps the execution that failed if it was captured. Also shrinks
     /// the settings, unless nodes are processes: then a run that passes proves little, and each one is slow.
     pub fn examine_captured(
-        Opened { target, setup, run }: Opened<'_>,
+        Opened { target, setup, run, drawn }: Opened<'_>,
         seed: u64,
         violation: Violation,
         found: Vec<Choice>,
@@ -135,16 +150,20 @@ impl Failure {
         let minimized = watches(run).iter().find_map(|&watch| {
             let wanted = Wanted { seed, watch, fingerprint };
             let (minimized, variant) =
-                minimize_with_settings(run, (target, setup), wanted, &found, budget, goes_on)?;
+                minimize_with_settings(run, (target, setup, drawn), wanted, &found, budget, goes_on)?;
             smaller = variant;
             Some((minimized, watch))
         });
-        let Some(mut smaller) = smaller else {
+        let Some(Smaller { mut variant, settings_needed }) = smaller else {
             return Self::classified(run, seed, violation, found, minimized);
         };
-        // The minimized choices fit the smaller settings, so they are classified on that run.
-        let shrunk = Shrunk::between(&setup.settings, &smaller.settings);
-        Self { shrunk, ..Self::classified(&mut *smaller.run, seed, violation, found, minimized) }
+        Self {
+            shrunk: Shrunk::between(&setup.settings, &variant.settings),
+            contract: (variant.contract != setup.contract).then(|| variant.contract.to_string()),
+            settings_needed,
+            // The minimized choices fit the smaller settings, so they are classified on that run.
+            ..Self::classified(&mut *variant.run, seed, violation, found, minimized)
+        }
     }
 
     /// Minimizes a [captured](Self::as_captured) failure. Returns it unchanged if it does not show again, or

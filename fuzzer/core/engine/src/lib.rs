@@ -30,6 +30,7 @@ mod repair;
 mod replay;
 mod source;
 mod target;
+mod varied;
 mod watch;
 
 pub use audit::{Audit, AuditOptions, AuditRow, audit};
@@ -51,4 +52,5 @@ pub use repair::{Candidate, Drifted, Worth, search_near};
 pub use replay::{Replay, Step, Trace, replay, replay_recorded};
 pub use source::{PROPERTIES, Source};
 pub use target::settings_with;
+pub use varied::{Axis, Combination, Drawn, Subject, Varied};
 pub use watch::{FULL, PLAIN, SPEC};

@@ -4,10 +4,12 @@
 //! delete a recovery's deliveries would cause stalls of its own.
 
 mod directed;
+mod errands;
 mod limit;
 mod requests;
 
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
+use errands::Awaited;
 use limit::{Overtime, Trend};
 use misrule_world::{
     Choice, Core, Effect, Keep, NodeId, Recovery, Report, Run, Standing, TIMERS_MAX, Violation, bits, mix,
@@ -62,6 +64,7 @@ pub fn recover(
         overflow: 0,
         trend: Trend::default(),
         overtime: None,
+        awaited: None,
         run,
         watcher,
         report,
@@ -138,6 +141,8 @@ struct Driver<'a> {
     trend: Trend,
     /// Set once the step limit is reached without progress.
     overtime: Option<Overtime>,
+    /// The last call of an errand.
+    awaited: Option<Awaited>,
     run: &'a mut dyn Run,
     watcher: &'a mut dyn Watcher,
     report: &'a mut Report,
@@ -153,7 +158,7 @@ impl Driver<'_> {
         }
         let result = self.rounds_until_progress();
         let Some(overtime) = self.overtime.take() else {
-            return match result.and_then(|()| self.quiet()) {
+            return match result.and_then(|()| self.quiet()).and_then(|()| self.errands()) {
                 Ok(()) => Over::Progressed,
                 Err(over) => over,
             };
@@ -302,6 +307,9 @@ impl Driver<'_> {
             return if self.report.effect == Effect::DISK_FULL { Err(Over::DiskFull) } else { Ok(()) };
         }
         self.steps += 1;
+        if let Some(awaited) = &mut self.awaited {
+            awaited.note(self.run.enabled());
+        }
         let armed = self.run.take_armed();
         if let Some(node) = node {
             let fired = if let Choice::Timer { timer, .. } = choice { 1 << timer } else { 0 };

@@ -97,6 +97,8 @@ struct Recording<'a> {
     /// A copy: `Run::about` also gathers all counts, which is too slow for each step.
     vocabulary: Vocabulary,
     hash: TraceHash,
+    /// The hash leaves out the steps after a recovery's progress, since stored hashes do.
+    is_hashed: bool,
     keep: bool,
     trace: Trace,
     each: &'a mut dyn FnMut(u32, &Step),
@@ -105,7 +107,9 @@ struct Recording<'a> {
 impl Recording<'_> {
     fn record(&mut self, step: u32, report: &Report, recovery: bool) {
         let Some(recorded) = Step::of(step, report, recovery) else { return };
-        self.hash.update(&self.vocabulary, report.choice, &recorded.told);
+        if self.is_hashed {
+            self.hash.update(&self.vocabulary, report.choice, &recorded.told);
+        }
         (self.each)(step, &recorded);
         if self.keep {
             self.trace.steps.push(recorded);
@@ -120,6 +124,10 @@ impl Watcher for Recording<'_> {
 
     fn saw_recovery(&mut self, step: u32, _: &dyn Run, report: &Report) {
         self.record(step, report, true);
+    }
+
+    fn saw_progress(&mut self) {
+        self.is_hashed = false;
     }
 }
 
@@ -137,8 +145,14 @@ pub fn replay(
 ) -> Replay {
     let mut execution = Execution::default();
     let vocabulary = run.about().vocabulary.clone();
-    let mut recording =
-        Recording { vocabulary, hash: TraceHash::default(), keep, trace: Trace::default(), each };
+    let mut recording = Recording {
+        vocabulary,
+        hash: TraceHash::default(),
+        is_hashed: true,
+        keep,
+        trace: Trace::default(),
+        each,
+    };
     let mut report = Report::default();
     let mut tail = TailChooser::of(schedule);
     // The hash is made from the trace, so every replay is traced, even if it keeps no steps.

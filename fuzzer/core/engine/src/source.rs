@@ -50,7 +50,7 @@ const TABLE: [(Source, &str, &[&str]); 16] = [
     (Source::Process, "process", &["process-survives", "stack-bounded", "memory-bounded", "execution-ends"]),
     (Source::UnknownReceiver, "unknown-receiver", &["receiver-exists"]),
     (Source::Boot, "boot", &["node-starts"]),
-    (Source::Progress, "progress", &["recovers-after-heal"]),
+    (Source::Progress, "progress", &["recovers-after-heal", "requests-finish"]),
     (Source::Rate, "rate", &["messages-bounded", "disk-bounded"]),
     (Source::CheckerPanic, "checker", &["no-panic"]),
     (Source::Refusal, "model", &[]),

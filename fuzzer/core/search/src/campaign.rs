@@ -4,9 +4,10 @@ use crate::found::Found;
 use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Seed;
+use crate::signal::open;
 use crate::summary::Summary;
-use misrule_engine::{Attempts, Budget, Failure, Fingerprint};
-use misrule_world::{Expectation, FaultProfile, Schedule, Setup, Target};
+use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
+use misrule_world::{Expectation, FaultProfile, Run, Schedule, Setup, SetupError, Target};
 use std::sync::Arc;
 
 /// Why a campaign ended without a result.
@@ -14,7 +15,7 @@ use std::sync::Arc;
 pub enum CampaignError {
     /// The target could not be opened; nothing was run.
     #[error("the target cannot be opened: {0}")]
-    Setup(#[from] misrule_world::SetupError),
+    Setup(#[from] SetupError),
     /// No strategy of that name; nothing was run.
     #[error("unknown strategy `{0}`")]
     Strategy(String),
@@ -65,6 +66,8 @@ pub struct Options {
     pub guidance: String,
     /// Which faults are drawn.
     pub faults: FaultProfile,
+    /// The settings and contracts that executions draw.
+    pub varied: Varied,
     /// Stop after this many executions.
     pub stop_after_executions: Option<u64>,
     /// Stop after this many executed steps, all executions together.
@@ -104,6 +107,7 @@ impl Default for Options {
             shards: Self::SHARDS,
             guidance: crate::STRATEGIES[0].name.to_owned(),
             faults: FaultProfile::Default,
+            varied: Varied::default(),
             stop_after_executions: None,
             stop_after_steps: None,
             stop_after_failures: 1,
@@ -168,6 +172,16 @@ pub struct Campaign<'a> {
 }
 
 impl Campaign<'_> {
+    /// The setup of the executions that draw this combination.
+    pub(crate) fn setup_of(&self, combination: Combination) -> Result<Setup, SetupError> {
+        self.options.varied.setup(self.target, self.setup, combination)
+    }
+
+    /// Opens their world.
+    pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, SetupError> {
+        open(self.target, &self.setup_of(combination)?)
+    }
+
     /// Whether the regression corpus records a failure with this fingerprint.
     pub fn knows(&self, fingerprint: Fingerprint) -> bool {
         self.corpus.iter().any(|entry| entry.records(fingerprint))

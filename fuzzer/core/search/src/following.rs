@@ -8,9 +8,12 @@
 use crate::campaign::{Campaign, Conformance};
 use crate::observed::Observed;
 use crate::summary::Summary;
-use misrule_engine::{Chooser, Execution, Misfit, Mode, SPEC, Unwatched, apart, execute, recover};
+use crate::varying::Worlds;
+use misrule_engine::{
+    Chooser, Combination, Execution, Misfit, Mode, SPEC, Unwatched, apart, execute, recover,
+};
 use misrule_world::observe::{SpecCounts, has_spec_lens};
-use misrule_world::{Choice, Report, Rng, Run, Setup, SetupError, Violation, mix};
+use misrule_world::{Choice, Report, Rng, Run, Setup, SetupError, Tally, Violation, mix};
 use serde::{Deserialize, Serialize};
 
 /// A specification follows at most one step in this many of a campaign, and as many again in kept executions.
@@ -134,9 +137,9 @@ impl Chooser for Rationed<'_> {
 
 /// Picks executions of one task, and follows them.
 pub(crate) struct Sample {
-    world: Box<dyn Run>,
-    /// What the world had counted in earlier tasks.
-    before: SpecCounts,
+    worlds: Worlds,
+    /// What the specification has counted in this task.
+    tally: Tally,
     ledger: Ledger,
     rng: Rng,
     /// Whether the next execution is followed whatever its price.
@@ -148,31 +151,52 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    /// Reuses the `world` of an earlier task if there is one, because loading a specification takes longer
+    /// Reuses the `worlds` of earlier tasks, because loading a specification takes longer
     /// than a short task.
     pub(crate) fn new(
         campaign: &Campaign<'_>,
-        world: Option<Box<dyn Run>>,
+        worlds: Worlds,
         seed: u64,
         ledger: Ledger,
     ) -> Result<Self, SetupError> {
-        let open = || campaign.target.open(&Setup { lenses: Vec::new(), ..campaign.setup.clone() });
-        let world = world.map_or_else(open, Ok)?;
-        Ok(Self {
-            before: counts(&*world),
-            world,
+        let mut sample = Self {
+            worlds,
+            tally: Tally::default(),
             ledger,
             rng: Rng::new(mix(seed ^ SALT)),
             // Even the shortest campaign must meet the specification once.
             is_due: ledger.followed == 0,
             for_any: Credit::default(),
             for_kept: Credit::default(),
-        })
+        };
+        // A task that follows nothing still names the actions.
+        sample.enter(campaign, Combination::default())?;
+        let earlier = counts(sample.worlds.current());
+        sample.tally.add_spec(&earlier.since(&earlier));
+        Ok(sample)
+    }
+
+    fn enter(&mut self, campaign: &Campaign<'_>, combination: Combination) -> Result<(), SetupError> {
+        let open = || campaign.target.open(&Setup { lenses: Vec::new(), ..campaign.setup_of(combination)? });
+        self.worlds.enter(combination, open).map(drop)
     }
 
     /// Follows the execution if it is picked. Returns the specification's violation, with the choices that
     /// lead to it.
-    pub(crate) fn follow(&mut self, observed: &Observed) -> Option<(Violation, Vec<Choice>)> {
+    pub(crate) fn follow(
+        &mut self,
+        campaign: &Campaign<'_>,
+        observed: &Observed,
+    ) -> Result<Option<(Violation, Vec<Choice>)>, SetupError> {
+        if !self.picks(observed) {
+            return Ok(None);
+        }
+        self.enter(campaign, observed.combination)?;
+        let followed = self.execute(observed.draws, &observed.choices());
+        Ok(followed.violation.map(|violation| (violation, followed.choices)))
+    }
+
+    fn picks(&mut self, observed: &Observed) -> bool {
         let execution = &observed.execution;
         let recovery_steps = execution.recovery.map_or(0, |recovered| recovered.steps);
         let steps = u64::from(execution.steps() + recovery_steps);
@@ -181,20 +205,15 @@ impl Sample {
         self.for_kept.0 += steps;
         // The specification follows a failing execution later, when its cause is classified.
         if execution.violation.is_some() {
-            return None;
+            return false;
         }
         // The second world has no snapshots, so it also pays for the steps before this one's.
         let steps_from_start = u64::from(execution.resumed) + steps;
         let price = steps_from_start.saturating_mul(self.ledger.price());
         let is_kept = !observed.exemplars.is_empty();
-        let is_picked = std::mem::take(&mut self.is_due)
+        std::mem::take(&mut self.is_due)
             || (is_kept && self.for_kept.buys(price, &mut self.rng))
-            || self.for_any.buys(price, &mut self.rng);
-        if !is_picked {
-            return None;
-        }
-        let followed = self.execute(observed.draws, &observed.choices());
-        Some((followed.violation?, followed.choices))
+            || self.for_any.buys(price, &mut self.rng)
     }
 
     fn execute(&mut self, seed: u64, choices: &[Choice]) -> Execution {
@@ -202,12 +221,12 @@ impl Sample {
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
             _ => (choices, None),
         };
-        let before = counts(&*self.world);
+        let before = counts(self.worlds.current());
         let mode = Mode { seed, watch: SPEC, misfit: Misfit::Skip };
         let work_max = before.work + WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
         let mut execution = Execution::default();
         let mut report = Report::default();
-        apart(&mut *self.world, |run| {
+        apart(self.worlds.current_mut(), |run| {
             let mut rationed = Rationed { choices, given: 0, work_max };
             execute(run, mode, &[], Some(&mut rationed), &mut Unwatched, &mut report, &mut execution);
             let has_run_all = rationed.given == choices.len();
@@ -220,13 +239,15 @@ impl Sample {
                 recover(run, core, &mut Unwatched, &mut report, &mut execution);
             }
         });
-        self.ledger.charge(&counts(&*self.world).since(&before));
+        let counted = counts(self.worlds.current()).since(&before);
+        self.ledger.charge(&counted);
+        self.tally.add_spec(&counted);
         execution
     }
 
-    /// What was counted in this task, and the world for the next one.
-    pub(crate) fn close(self) -> (SpecCounts, Box<dyn Run>) {
-        (counts(&*self.world).since(&self.before), self.world)
+    /// What was counted in this task, and the worlds for the next one.
+    pub(crate) fn close(self) -> (Tally, Worlds) {
+        (self.tally, self.worlds)
     }
 }
 

@@ -1,6 +1,6 @@
 //! A failing execution, before it is minimized.
 
-use misrule_engine::{Capture, Class, Failure, Fingerprint, Source};
+use misrule_engine::{Capture, Class, Combination, Failure, Fingerprint, Source};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Violation};
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,8 @@ pub struct Found {
     pub captured: Option<Capture>,
     /// The seed of the target's own draws, if it may differ from the campaign's.
     pub seed: Option<u64>,
+    /// Its values of the settings that vary.
+    pub combination: Combination,
 }
 
 impl Found {
@@ -32,7 +34,17 @@ impl Found {
     pub fn new(violation: Violation, choices: Vec<Choice>, execution: u64, steps: u64) -> Self {
         let fingerprint = Fingerprint::of(&violation);
         let key = Self::key(fingerprint, &choices);
-        Self { key, violation, fingerprint, choices, execution, steps, captured: None, seed: None }
+        Self {
+            key,
+            violation,
+            fingerprint,
+            choices,
+            execution,
+            steps,
+            captured: None,
+            seed: None,
+            combination: Combination::default(),
+        }
     }
 
     /// The key of an execution that failed with this fingerprint.
@@ -42,9 +54,9 @@ impl Found {
 
     /// The failure, not minimized.
     pub fn as_found(&self) -> Failure {
-        let Self { violation, choices, captured, seed, .. } = self.clone();
+        let Self { violation, choices, captured, seed, combination, .. } = self.clone();
         if captured.is_some() {
-            return Failure { seed, ..Failure::as_captured(violation, choices, captured) };
+            return Failure { seed, combination, ..Failure::as_captured(violation, choices, captured) };
         }
         let (class, evidence) = match Source::of(&self.violation) {
             Some(Source::Regression) => {
@@ -53,7 +65,7 @@ impl Found {
             Some(Source::Process) => (Class::Implementation, "the process of the target ends"),
             _ => (Class::Unsure, "it was not minimized"),
         };
-        Failure { seed, ..Failure::as_found(violation, choices, class, evidence) }
+        Failure { seed, combination, ..Failure::as_found(violation, choices, class, evidence) }
     }
 
     /// An entry of the regression corpus is minimal already, and a schedule that kills its process cannot run

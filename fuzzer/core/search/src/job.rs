@@ -7,7 +7,7 @@ use crate::running::Running;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::task::{Place, Task, TaskResult};
-use misrule_engine::{Attempts, Failure, Opened};
+use misrule_engine::{Attempts, Drawn, Failure, Opened};
 use misrule_world::mix;
 use serde::{Deserialize, Serialize};
 
@@ -71,12 +71,15 @@ fn minimize(
     found: Found,
     observer: &mut dyn Observer,
 ) -> Result<Failure, CampaignError> {
-    let Found { violation, choices, captured, seed: own_seed, .. } = found;
-    let mut run = open(campaign.target, campaign.setup)?;
-    let opened = Opened { target: campaign.target, setup: campaign.setup, run: &mut *run };
+    let Found { violation, choices, captured, seed: own_seed, combination, .. } = found;
+    let setup = campaign.setup_of(combination)?;
+    let mut run = open(campaign.target, &setup)?;
+    let varied = &campaign.options.varied;
+    let drawn = (!varied.is_empty()).then_some(Drawn { varied, base: campaign.setup, combination });
+    let opened = Opened { target: campaign.target, setup: &setup, run: &mut *run, drawn };
     let seed = own_seed.unwrap_or(mix(campaign.options.seed));
     let budget = campaign.options.minimize;
     let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
     let failure = Failure::examine_captured(opened, seed, violation, choices, captured, budget, &mut goes_on);
-    Ok(Failure { seed: own_seed, ..failure })
+    Ok(Failure { seed: own_seed, combination, ..failure })
 }

@@ -16,6 +16,7 @@
 //! | twist | a change that a mutator makes at the start of a branch |
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step |
+//! | combination | the values that a root draws for the settings that vary |
 //! | exemplar | a recipe, and the step at which it reaches a cell |
 //! | generation, shard | a round of tasks, and the number of a task within it |
 //! | find | an execution with new coverage, saved as a seed for later campaigns |
@@ -45,6 +46,7 @@ mod strategy;
 mod summary;
 mod task;
 mod tasks;
+mod varying;
 
 pub use afl::LIBAFL_VERSION;
 pub use archive::{Archive, Cell, Met};
@@ -62,3 +64,4 @@ pub use strategy::{Listens, Plan, STRATEGIES, Source, Strategy, StrategyEntry, V
 pub use summary::{Reaching, Summary};
 pub use task::{Place, Task, TaskResult};
 pub use tasks::{Checkpoint, Tasks};
+pub use varying::{Covered, ValueCounts};

@@ -4,7 +4,7 @@ use crate::archive::Exemplar;
 use crate::coverage::Point;
 use crate::path::Path;
 use crate::step::Event;
-use misrule_engine::{Capturing, Execution};
+use misrule_engine::{Capturing, Combination, Execution};
 use misrule_world::{Choice, Key};
 
 /// The last execution of a campaign, in buffers that are reused.
@@ -14,6 +14,8 @@ pub(crate) struct Observed {
     pub(crate) execution: Execution,
     /// The seed of the target's own draws.
     pub(crate) draws: u64,
+    /// Its values of the settings that vary.
+    pub(crate) combination: Combination,
     /// Its trace, if nodes are processes.
     pub(crate) capturing: Capturing,
     /// The choices before the snapshot that it began from.

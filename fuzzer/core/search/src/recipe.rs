@@ -7,6 +7,7 @@
 
 use crate::disks::Disks;
 use crate::step::Event;
+use misrule_engine::Combination;
 use misrule_world::{Choice, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +21,8 @@ pub(crate) struct Recipe {
     pub(crate) root: u32,
     /// The seed of the target's own draws, if it descends from a stored schedule.
     pub(crate) draws: Option<u64>,
+    /// The settings that its root has drawn.
+    pub(crate) combination: Combination,
     /// What happens first, in order.
     pub(crate) twists: Vec<Twist>,
     /// The choices that led into its last new cell, for splicing. They do not affect the execution.

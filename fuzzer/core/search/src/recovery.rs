@@ -1,7 +1,7 @@
 //! Which executions end in a recovery, and which nodes take part in it: its core.
 
 use misrule_engine::{Execution, RecoveryEnd};
-use misrule_world::{NodeId, Recovery, Rng, Run, mix, whole_core};
+use misrule_world::{Recovery, Rng, Run, mix, whole_core};
 use serde::{Deserialize, Serialize};
 
 /// When the executions of a campaign end in a recovery. None does if the target promises no progress.
@@ -71,8 +71,6 @@ const SALT: u64 = 16;
 /// Draws recoveries. It has its own generator, so that recoveries do not change what the search draws.
 pub(crate) struct Sampler {
     when: RecoveryWhen,
-    policy: Option<Recovery>,
-    nodes: NodeId,
     rng: Rng,
     /// Ordinary steps so far.
     steps: u64,
@@ -81,28 +79,21 @@ pub(crate) struct Sampler {
 }
 
 impl Sampler {
-    pub(crate) fn new(when: RecoveryWhen, run: &dyn Run, seed: u64) -> Self {
-        let policy = if when == RecoveryWhen::Never { None } else { run.recovery() };
-        Self {
-            when,
-            policy,
-            nodes: run.enabled().nodes,
-            rng: Rng::new(mix(seed ^ SALT)),
-            steps: 0,
-            recovering: 0,
-        }
+    pub(crate) fn new(when: RecoveryWhen, seed: u64) -> Self {
+        Self { when, rng: Rng::new(mix(seed ^ SALT)), steps: 0, recovering: 0 }
     }
 
     /// Whether a recovery follows this execution, and if so its core, as a bit set.
-    pub(crate) fn draw(&mut self, execution: &Execution) -> Option<u32> {
-        let policy = self.policy.as_ref()?;
+    pub(crate) fn draw(&mut self, execution: &Execution, run: &dyn Run) -> Option<u32> {
+        let policy: Recovery = run.recovery().filter(|_| self.when != RecoveryWhen::Never)?;
+        let nodes = run.enabled().nodes;
         self.steps += u64::from(execution.steps());
         let is_paid_for = self.recovering * u64::from(policy.sampled) < self.steps;
         let is_due = self.when == RecoveryWhen::Always || is_paid_for;
         if !is_due || execution.violation.is_some() {
             return None;
         }
-        let mut core = whole_core(self.nodes);
+        let mut core = whole_core(nodes);
         let left_out = self.rng.below(u32::from(policy.may_stay_down) + 1);
         for _ in 0..left_out {
             let spare = u64::from(core & !policy.needed);
@@ -110,7 +101,7 @@ impl Sampler {
                 core &= !(1 << node);
             }
         }
-        policy.refusal(core, self.nodes).is_none().then_some(core)
+        policy.refusal(core, nodes).is_none().then_some(core)
     }
 
     /// Counts the steps of a recovery against their share.

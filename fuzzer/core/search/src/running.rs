@@ -8,14 +8,15 @@ use crate::following::{Following, Sample};
 use crate::found::Found;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
-use crate::signal::{GOALS, concerns_goal, open, times_reached};
+use crate::signal::{GOALS, concerns_goal, times_reached};
 use crate::snapshots::Snapshots;
 use crate::strategy::{Division, StrategyEntry};
 use crate::summary::{Reaching, Summary};
 use crate::task::{Place, Task, TaskResult};
-use misrule_engine::{Capture, Fingerprint, Source, replay_recorded};
+use crate::varying::Worlds;
+use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded};
 use misrule_world::observe::error_of;
-use misrule_world::{Choice, Expectation, Run, Violation, Vocabulary, mix};
+use misrule_world::{Choice, Expectation, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
 /// After this many executions without a step, the empty schedule is taken to be the only one.
@@ -82,7 +83,7 @@ impl Running<'_> {
         let following = Following::of(campaign);
         let replays_entry = generation == 0 && seeds.is_empty();
         let sample = if following == Following::Sampled && !replays_entry {
-            Some(Sample::new(campaign, snapshots.followed.take(), seed, ledger)?)
+            Some(Sample::new(campaign, std::mem::take(&mut snapshots.followed), seed, ledger)?)
         } else {
             None
         };
@@ -90,21 +91,25 @@ impl Running<'_> {
         let searches_alone = matches!(following, Following::Never | Following::Sampled);
         let unobserved = searches_alone.then(|| campaign.target.unobserved());
         let searched = Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), ..*campaign };
-        let run = open(searched.target, campaign.setup)?;
+        let usual = Combination::default();
+        let mut worlds = Worlds::default();
+        worlds.enter(usual, || searched.open(usual))?;
+        let run = worlds.current();
         let mut settings = Settings::of(&searched, entry, seed, run.enabled(), snapshots)?;
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;
         }
         let vocabulary = run.about().vocabulary.clone();
         let start = Start {
-            run,
+            worlds,
             strategy,
             settings,
             archive: before.clone(),
             seen,
             focus: focus(campaign),
             snapshots,
-            seeds: &options.seeds,
+            campaign: &searched,
+            generation,
         };
         let mut running = Running {
             campaign,
@@ -128,24 +133,24 @@ impl Running<'_> {
             running.fuzz(task.executions, task.steps, failures)?;
         }
         let (result, followed) = running.finish(&before)?;
-        if followed.is_some() {
+        if let Some(followed) = followed {
             snapshots.followed = followed;
         }
         Ok(result)
     }
 
-    /// Returns the result, and the world of the specification for the next task. `before` is the archive that
+    /// Returns the result, and the worlds of the specification for the next task. `before` is the archive that
     /// the task started from.
-    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<Box<dyn Run>>), CampaignError> {
+    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<Worlds>), CampaignError> {
         let Self { fuzz, sample, mut result, .. } = self;
-        result.summary.close(fuzz.run().about());
+        fuzz.close(&mut result.summary);
         result.summary.mutators = fuzz.yields();
         result.learned = fuzz.archive()?.learned_since(before);
         drop(fuzz);
         let Some(sample) = sample else { return Ok((result, None)) };
-        let (counts, world) = sample.close();
-        result.summary.tally.add_spec(&counts);
-        Ok((result, Some(world)))
+        let (tally, worlds) = sample.close();
+        result.summary.tally.add(&tally);
+        Ok((result, Some(worlds)))
     }
 
     /// Replays an entry of the regression corpus, and feeds the archive with it.
@@ -180,10 +185,15 @@ impl Running<'_> {
         // The search branches from what it keeps, so the entry must fit this campaign's setup and fault
         // profile.
         let setup = self.campaign.setup;
-        let has_same_setup = entry.setup.settings == setup.settings && entry.setup.contract == setup.contract;
+        let combination =
+            self.campaign.options.varied.nearest(setup, &entry.setup.settings, entry.setup.contract);
+        let has_same_setup = self
+            .campaign
+            .setup_of(combination)
+            .is_ok_and(|own| entry.setup.settings == own.settings && entry.setup.contract == own.contract);
         let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
         if has_same_setup && fits_profile && !setup.lenses.is_empty() {
-            self.fuzz.feed(choices)?;
+            self.fuzz.feed(choices, combination)?;
             self.is_cut();
         }
         Ok(())
@@ -220,6 +230,7 @@ impl Running<'_> {
                 break;
             }
             self.result.summary.count(self.fuzz.observed());
+            self.result.summary.covered.count(&self.campaign.options.varied, self.fuzz.observed());
             if self.conclude(is_solution, true)?.is_break() {
                 break;
             }
@@ -279,8 +290,11 @@ impl Running<'_> {
         }
         if self.result.summary.witness.is_none() && self.has_reached_goal() {
             let observed = self.fuzz.observed();
-            self.result.summary.witness =
-                Some(Reaching { seed: observed.draws, choices: observed.choices() });
+            self.result.summary.witness = Some(Reaching {
+                seed: observed.draws,
+                combination: observed.combination,
+                choices: observed.choices(),
+            });
             if options.stop_at_goal {
                 return Ok(ControlFlow::Break(()));
             }
@@ -297,7 +311,8 @@ impl Running<'_> {
 
     /// Lets the specification follow the last execution, if that is in its sample.
     fn follow(&mut self) -> Result<(), CampaignError> {
-        let objection = self.sample.as_mut().and_then(|sample| sample.follow(self.fuzz.observed()));
+        let Some(sample) = &mut self.sample else { return Ok(()) };
+        let objection = sample.follow(self.campaign, self.fuzz.observed())?;
         let Some((violation, choices)) = objection else { return Ok(()) };
         unless_error(&violation)?;
         let fingerprint = Fingerprint::of(&violation);
@@ -318,7 +333,9 @@ impl Running<'_> {
         let Summary { executions, steps, .. } = self.result.summary;
         // An entry of the regression corpus counts no execution, and has its seed in its header.
         let seed = (self.progress.executions > 0).then(|| self.fuzz.observed().draws);
-        let found = Found { captured, seed, ..Found::new(violation, choices, executions, steps) };
+        let combination = self.fuzz.observed().combination;
+        let found =
+            Found { captured, seed, combination, ..Found::new(violation, choices, executions, steps) };
         self.observer.failed(&found);
         self.counted += usize::from(is_new && self.campaign.ends_with(&found));
         self.result.found.push(found);

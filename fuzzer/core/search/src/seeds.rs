@@ -2,7 +2,7 @@
 
 use crate::coverage::Point;
 use crate::observed::Observed;
-use misrule_engine::{Chooser, Execution, Fitter, Misfit, Mode, Script, Watcher, execute};
+use misrule_engine::{Chooser, Combination, Execution, Fitter, Misfit, Mode, Script, Watcher, execute};
 use misrule_world::{Choice, Key, Report, Run, Setup, Vocabulary, Watch};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
@@ -21,6 +21,8 @@ pub struct Seed {
     /// The seed of the target's own draws. A stored schedule and its branches keep the draws that it was
     /// found with, so the directories of several campaigns merge without drift.
     pub draws: u64,
+    /// Its values of the settings that vary.
+    pub combination: Combination,
     /// Its choices.
     pub script: Script,
 }
@@ -30,6 +32,8 @@ pub struct Seed {
 pub struct Find {
     /// The seed of the target's own draws.
     pub draws: u64,
+    /// Its values of the settings that vary.
+    pub combination: Combination,
     /// The choices, as executed.
     pub choices: Vec<Choice>,
     /// The points, each after the number of the step that first reaches it, in the order of steps.
@@ -46,7 +50,13 @@ impl Find {
         // Leave out a failing step, or each later campaign would begin with that failure.
         let passed = steps.checked_sub(has_failed_in_a_step(execution).into())?;
         let points = observed.new_points.iter().filter(|(step, _)| *step <= passed).copied().collect();
-        let mut find = Self { draws: observed.draws, choices: observed.choices(), points, kinds: Vec::new() };
+        let mut find = Self {
+            draws: observed.draws,
+            combination: observed.combination,
+            choices: observed.choices(),
+            points,
+            kinds: Vec::new(),
+        };
         // Choices after the last point add no coverage.
         let has_points = find.retain(|_| true);
         has_points.then(|| find.named(vocabulary))
@@ -125,6 +135,7 @@ impl Seed {
         execute(run, mode, &[], Some(&mut fitted), &mut reached, &mut Report::default(), &mut execution);
         let find = Find {
             draws: self.draws,
+            combination: self.combination,
             choices: execution.choices.clone(),
             points: reached.points,
             kinds: Vec::new(),

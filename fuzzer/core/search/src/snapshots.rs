@@ -5,12 +5,13 @@
 //! the worker costs more than the replay.
 
 use crate::archive::Archive;
+use crate::campaign::Campaign;
 use crate::driver::{Driver, Leg, Route};
 use crate::path::Path;
 use crate::recipe::Point;
-use crate::seeds::Seed;
-use misrule_engine::{Execution, Mode, Unwatched, apart, execute, resume};
-use misrule_world::{FaultProfile, Report, Run, Snapshot, Watch};
+use crate::varying::Worlds;
+use misrule_engine::{Combination, Execution, Mode, Unwatched, apart, execute, resume};
+use misrule_world::{Report, SetupError, Snapshot, Watch};
 use std::collections::BTreeMap;
 
 /// Snapshots held at once; the least recently used one is dropped.
@@ -36,11 +37,11 @@ pub struct Snapshots {
     by_use: BTreeMap<u64, (u64, u32)>,
     /// Counts uses.
     clock: u64,
-    /// Replays run in a world of their own, so that a task's counts do not depend on them.
-    world: Option<Box<dyn Run>>,
+    /// Replays run in worlds of their own, so that a task's counts do not depend on them.
+    worlds: Worlds,
     can_save: Option<CanSave>,
-    /// The world in which a specification follows a sample, between two tasks.
-    pub(crate) followed: Option<Box<dyn Run>>,
+    /// The worlds in which a specification follows a sample, between two tasks.
+    pub(crate) followed: Worlds,
     report: Report,
     execution: Execution,
 }
@@ -57,31 +58,30 @@ pub(crate) struct CanSave {
 pub(crate) struct Replay<'a> {
     pub(crate) archive: &'a Archive,
     pub(crate) mode: Mode,
-    pub(crate) faults: FaultProfile,
-    pub(crate) seeds: &'a [Seed],
+    pub(crate) campaign: &'a Campaign<'a>,
+    pub(crate) combination: Combination,
 }
 
 impl Snapshots {
     /// Opens the world for replays and tries to save its first state, unless that is done.
-    pub(crate) fn prepare<E>(
-        &mut self,
-        seed: u64,
-        open: impl FnOnce() -> Result<Box<dyn Run>, E>,
-    ) -> Result<CanSave, E> {
+    pub(crate) fn prepare(&mut self, seed: u64, campaign: &Campaign<'_>) -> Result<CanSave, SetupError> {
         if let Some(can_save) = self.can_save {
             return Ok(can_save);
         }
-        let mut world = open()?;
+        let usual = Combination::default();
+        self.worlds.enter(usual, || campaign.open(usual))?;
         let mut can_save = |model: bool| {
             let watch = Watch { keys: true, model, conformance: model, trace: false };
-            apart(&mut *world, |run| {
+            apart(self.worlds.current_mut(), |run| {
                 run.reset(seed, watch, &mut self.report);
                 self.report.violation.is_none() && run.save().is_some()
             })
         };
         let without_model = can_save(false);
         let with_model = can_save(true);
-        self.world = (without_model || with_model).then_some(world);
+        if !without_model && !with_model {
+            self.worlds = Worlds::default();
+        }
         Ok(*self.can_save.insert(CanSave { with_model, without_model }))
     }
 
@@ -135,12 +135,12 @@ impl Snapshots {
         let execution = &mut self.execution;
         let (driver, path, start) = match from {
             Some(saved) => (saved.driver, saved.path, Some(saved.snapshot)),
-            None => (Driver::new(replay.faults), Path::default(), None),
+            None => (Driver::new(replay.campaign.options.faults), Path::default(), None),
         };
-        let mut route = Route { driver, legs, seeds: replay.seeds };
+        let mut route = Route { driver, legs, seeds: &replay.campaign.options.seeds };
         let mut snapshot = None;
-        let world = self.world.as_mut()?;
-        apart(&mut **world, |run| {
+        self.worlds.enter(replay.combination, || replay.campaign.open(replay.combination)).ok()?;
+        apart(self.worlds.current_mut(), |run| {
             match &start {
                 Some(start) if run.restore(start, replay.mode.watch) => {
                     resume(run, path.len(), &mut route, &mut Unwatched, report, execution);

@@ -5,6 +5,8 @@ use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recovery::RecoverySummary;
 use crate::seeds::SeedCounts;
+use crate::varying::Covered;
+use misrule_engine::Combination;
 use misrule_models::stable_hash;
 use misrule_world::{About, CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
@@ -15,6 +17,8 @@ use std::collections::BTreeMap;
 pub struct Reaching {
     /// The seed of the target's own draws.
     pub seed: u64,
+    /// Its values of the settings that vary.
+    pub combination: Combination,
     /// Its choices.
     pub choices: Vec<Choice>,
 }
@@ -49,6 +53,8 @@ pub struct Summary {
     pub tally: Tally,
     /// The first execution that reached the campaign's goal.
     pub witness: Option<Reaching>,
+    /// What ran with each value of the settings that vary.
+    pub covered: Covered,
     /// What became of the seeds.
     pub seeds: SeedCounts,
     /// How often each kind of choice was executed, and how often it had an effect.
@@ -79,12 +85,24 @@ impl Summary {
         self.digest(last_choice ^ u64::from(execution.steps()) ^ (recovery_steps << 32));
     }
 
-    /// Copies the counts of a task's world, when the task ends.
-    pub(crate) fn close(&mut self, about: About<'_>) {
-        self.tally = about.tally;
-        self.choices = about.faults;
-        self.overflow = about.overflow;
-        self.calls = about.calls;
+    /// Adds the counts of a world that the task is done with.
+    pub(crate) fn close(&mut self, about: &About<'_>) {
+        self.add_counts(&about.tally, &about.faults, about.overflow, about.calls);
+    }
+
+    /// Adds those of the worlds that `other` has closed.
+    pub(crate) fn add_closed(&mut self, other: &Self) {
+        self.add_counts(&other.tally, &other.choices, other.overflow, other.calls);
+    }
+
+    fn add_counts(&mut self, tally: &Tally, choices: &[FaultCount], overflow: u64, calls: CallCounts) {
+        self.tally.add(tally);
+        for (sum, more) in self.choices.iter_mut().zip(choices) {
+            sum.drawn += more.drawn;
+            sum.applied += more.applied;
+        }
+        self.overflow += overflow;
+        self.calls.add(calls);
     }
 
     /// Mixes `part` into the digest. The order of calls matters.
@@ -100,14 +118,9 @@ impl Summary {
         self.steps_returning += other.steps_returning;
         self.exhausted |= other.exhausted;
         self.seeds.add(other.seeds);
-        self.tally.add(&other.tally);
+        self.covered.add(&other.covered);
         self.witness = self.witness.take().or_else(|| other.witness.clone());
-        for (sum, more) in self.choices.iter_mut().zip(&other.choices) {
-            sum.drawn += more.drawn;
-            sum.applied += more.applied;
-        }
-        self.overflow += other.overflow;
-        self.calls.add(other.calls);
+        self.add_closed(other);
         self.recovery.add(other.recovery);
         if self.mutators.is_empty() {
             self.mutators.clone_from(&other.mutators);

@@ -5,6 +5,7 @@
 //! them with [`target`]. [`cluster`] and [`system`] are shorter ways.
 //! The engine steps the result through the trait [`Run`], which hides their types.
 
+mod batches;
 mod bit_set;
 mod budget;
 #[doc(hidden)]
@@ -62,6 +63,7 @@ mod traffic;
 mod vocabulary;
 mod world;
 
+pub use batches::Batches;
 pub use bit_set::{bits, nth_bit};
 pub use budget::SENDS_MAX;
 pub use checker::{Checker, Seen};
@@ -90,7 +92,9 @@ pub use observe::unsupported;
 pub use outcome::DiskOutcome;
 pub use panics::caught_panic;
 pub use profile::{FaultKind, FaultProfile, FaultWeights};
-pub use recovery::{CORE_NODES_MAX, Core, Direction, Recovering, Recovers, Recovery, Standing, whole_core};
+pub use recovery::{
+    CORE_NODES_MAX, Core, Direction, Duty, Recovering, Recovers, Recovery, Standing, whole_core,
+};
 pub use report::{Change, Effect, Report, TraceStep, Violation, Watch};
 pub use rng::{Rng, mix};
 pub use run::{About, FaultCount, Run, Snapshot};

@@ -187,12 +187,38 @@ pub trait Recovers<S: System> {
         false
     }
 
+    /// Once the core has made progress, clients ask each of its nodes for each operation. This says what `node`
+    /// owes them.
+    fn duty(&self, _now: &Recovering<'_, S>, _operation: u8, _node: NodeId) -> Duty {
+        Duty::Usual
+    }
+
+    /// For a request that nobody answers, such as a leader transfer: whether the system must carry it out now,
+    /// and has not. After the clients, an operator picks such an argument for each operation, and asks the nodes
+    /// in turn until this is false.
+    fn owes(&self, _now: &Recovering<'_, S>, _operation: u8, _argument: u32) -> bool {
+        false
+    }
+
     /// The next step, for a system that keeps its own time such as a process: rounds say nothing about nodes
     /// that count seconds. misrule calls it after each step, and it decides when the recovery is over. With
     /// `None`, misrule runs rounds.
     fn direct(&self, _now: &Recovering<'_, S>, _enabled: &Enabled) -> Option<Direction> {
         None
     }
+}
+
+/// What a node owes a client that asks for an operation after faults have stopped. A refusal is an answer too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Duty {
+    /// Nothing. The operation may block forever, like taking a lock that is held.
+    None,
+    /// Some node must answer a client that tries them all. This one must if it carries out the
+    /// [policy's operation](Recovery::operation), so a follower may ignore all clients, but not just readers.
+    Usual,
+    /// This node must answer.
+    Answer,
 }
 
 /// What comes next in a recovery that a checker [directs](Recovers::direct).

@@ -4,7 +4,7 @@ use crate::choice::{Choice, ChoiceKind};
 use crate::clients::CallCounts;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
-use crate::recovery::{Direction, Recovery, Standing};
+use crate::recovery::{Direction, Duty, Recovery, Standing};
 use crate::report::{Report, Violation, Watch};
 use crate::tally::Tally;
 use crate::vocabulary::Vocabulary;
@@ -66,6 +66,22 @@ pub trait Run {
         None
     }
 
+    /// A node's [duty](crate::Recovers::duty) in the recovery.
+    ///
+    /// # Errors
+    /// The checker panicked.
+    fn duty(&self, _operation: u8, _node: NodeId) -> Result<Duty, Violation> {
+        Ok(Duty::None)
+    }
+
+    /// Whether the system [owes](crate::Recovers::owes) an operator this request.
+    ///
+    /// # Errors
+    /// The checker panicked.
+    fn owes(&self, _operation: u8, _argument: u32) -> Result<bool, Violation> {
+        Ok(false)
+    }
+
     /// What comes next in a recovery that the checker [directs](crate::Recovers::direct).
     fn direct(&self) -> Option<Direction> {
         None
@@ -118,6 +134,14 @@ macro_rules! forward_run {
 
         fn remaining(&self) -> Option<u64> {
             self.$field.remaining()
+        }
+
+        fn duty(&self, operation: u8, node: $crate::NodeId) -> Result<$crate::Duty, $crate::Violation> {
+            self.$field.duty(operation, node)
+        }
+
+        fn owes(&self, operation: u8, argument: u32) -> Result<bool, $crate::Violation> {
+            self.$field.owes(operation, argument)
         }
 
         fn direct(&self) -> Option<$crate::Direction> {

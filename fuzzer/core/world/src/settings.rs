@@ -102,7 +102,8 @@ impl Setting {
 
     /// The setting that `name` spells, in any case or by its earlier name. A text setting needs its exact
     /// name: it may hold a command, which callers look up by that name to ask before they run it.
-    fn find<'a>(known: &'a [Self], name: &str) -> Option<&'a Self> {
+    #[doc(hidden)]
+    pub fn find<'a>(known: &'a [Self], name: &str) -> Option<&'a Self> {
         let find = |name: &str| spelling::position(name, known.iter().map(|setting| setting.name));
         let by_earlier_name = || find(renamed::setting(&spelling::plain(name))?);
         let setting = &known[find(name).or_else(by_earlier_name)?];

@@ -58,6 +58,7 @@ type Names = dyn Fn(&Setup) -> Vec<PredicateName> + Send + Sync;
 
 /// A registered target. Made by [`target`], completed by the methods here.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts, each read alone")]
 pub struct Target {
     /// The name on the command line.
     pub name: &'static str,
@@ -69,6 +70,8 @@ pub struct Target {
     pub settings: Vec<Setting>,
     /// Settings with values under which the system must be correct; see [`Target::survives`].
     pub survives: Vec<(&'static str, Vec<&'static str>)>,
+    /// Lists of contracts under which it must be correct; see [`Target::survives_contracts`].
+    pub survives_contracts: Vec<Vec<&'static str>>,
     /// The contract that campaigns start from.
     pub contract: Contract,
     /// Lenses that the checker can compute, by full name.
@@ -95,6 +98,10 @@ pub struct Target {
     /// Whether it was built without an invariant or a checker. For misrule's other crates, like `must_talk`.
     #[doc(hidden)]
     pub has_no_checker: bool,
+    /// Whether campaigns run its model in every execution; see [`Target::cheap_model`].
+    pub has_cheap_model: bool,
+    /// Settings whose default has changed, each with the earlier one; see [`Target::formerly`].
+    pub former_defaults: Vec<(&'static str, &'static str)>,
     system: SystemType,
     model: Option<Attached>,
     observed: Observed,
@@ -167,8 +174,11 @@ impl Target {
             modelled: |_| true,
             processes: false,
             survives: Vec::new(),
+            survives_contracts: Vec::new(),
             must_talk: false,
             has_no_checker: false,
+            has_cheap_model: false,
+            former_defaults: Vec::new(),
             system,
             model: None,
             observed: Observed::default(),
@@ -199,8 +209,17 @@ impl Target {
         self
     }
 
+    /// Keeps stored schedules as they were when you add a setting or change its default. A schedule that does
+    /// not state the setting gets this value, and new schedules always state it.
+    #[must_use]
+    pub fn formerly(mut self, setting: &'static str, value: &'static str) -> Self {
+        self.former_defaults.push((setting, value));
+        self
+    }
+
     /// Promises that the system is correct with each of these values of a setting, whatever the other settings
-    /// are. The minimizer may then lower a number to one of them, even below its default.
+    /// are. A campaign with `--vary` draws them, and the default. It skips the combinations that the target
+    /// refuses with a [`SetupError`]. The minimizer may lower a number to one of them, even below its default.
     ///
     /// Name small intervals, batches and log sizes: a failure that needs 20 entries between snapshots is ten
     /// times shorter with 2. Do not name a quorum or a timeout that may be too small.
@@ -217,6 +236,22 @@ impl Target {
             }
         }
         self.survives.push((setting, values.to_vec()));
+        self
+    }
+
+    /// Promises that the system is correct if one of these overrides its contract. A campaign with `--vary`
+    /// draws one from each call, or none. So list networks in one call, and disks in another.
+    ///
+    /// # Panics
+    /// If one is not a valid contract.
+    #[must_use]
+    pub fn survives_contracts(mut self, contracts: &[&'static str]) -> Self {
+        for words in contracts {
+            if let Err(error) = self.contract.overridden(words) {
+                panic!("contract of target {}: {error}", self.name);
+            }
+        }
+        self.survives_contracts.push(contracts.to_vec());
         self
     }
 
@@ -310,6 +345,14 @@ impl Target {
         self
     }
 
+    /// Says that a step of the model costs no more than one of the system. By default, campaigns then run it in
+    /// every execution instead of in half.
+    #[must_use]
+    pub fn cheap_model(mut self) -> Self {
+        self.has_cheap_model = true;
+        self
+    }
+
     /// Says that nodes are separate processes. misrule controls those less, so replays may differ.
     #[must_use]
     pub fn processes(mut self) -> Self {
@@ -356,9 +399,19 @@ impl Target {
         &self,
         wrap: impl Fn(Box<dyn Run>) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
     ) -> Self {
+        self.wrapped_by_setup(move |run, _| wrap(run))
+    }
+
+    /// The same, and `wrap` sees what each run is opened with. For misrule's other crates.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn wrapped_by_setup(
+        &self,
+        wrap: impl Fn(Box<dyn Run>, &Setup) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
+    ) -> Self {
         let open = Arc::clone(&self.open);
         Self {
-            open: Arc::new(move |setup, model, observed| wrap(open(setup, model, observed)?)),
+            open: Arc::new(move |setup, model, observed| wrap(open(setup, model, observed)?, setup)),
             ..self.clone()
         }
     }

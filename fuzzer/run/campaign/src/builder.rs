@@ -51,6 +51,13 @@ impl Campaign {
         self
     }
 
+    /// Lets each execution draw settings and contracts: `"all"` that the target [survives](Target::survives), some of
+    /// them, as in `"nodes,contract"`, or your own values, as in `"nodes=3/5"`. Can be repeated.
+    pub fn vary(mut self, what: &str) -> Self {
+        self.options.vary.push(what.to_owned());
+        self
+    }
+
     /// Overrides what the network, disks and clocks guarantee: `"fifo,no-crash"`. A second call overrides only the
     /// parts that it names.
     pub fn contract(mut self, words: &str) -> Self {
@@ -163,7 +170,7 @@ impl Campaign {
 
     /// Says when the implementation is compared with its model and its specification.
     pub fn conformance(mut self, when: Conformance) -> Self {
-        self.options.conformance = when;
+        self.options.conformance = Some(when);
         self
     }
 

@@ -41,6 +41,7 @@ pub mod steady;
 mod store;
 mod supervisor;
 pub mod survey;
+pub mod vary;
 mod verdict;
 pub mod watch;
 pub mod watchdog;

@@ -29,10 +29,13 @@ pub struct Options {
     pub faults: String,
     /// Settings of the target.
     pub set: Vec<(String, String)>,
+    /// What executions draw: `all`, names, or `NAME=A/B`. A plan has only the last form.
+    #[serde(default)]
+    pub vary: Vec<String>,
     /// The longest execution, in steps.
     pub steps_max: Option<u32>,
     /// When the implementation is compared with the model.
-    pub conformance: Conformance,
+    pub conformance: Option<Conformance>,
     /// When executions end with a progress check.
     pub recovery: RecoveryWhen,
     /// Only these properties or fingerprints end the campaign.
@@ -42,6 +45,9 @@ pub struct Options {
     pub goal: Option<String>,
     /// Whether failures are minimized.
     pub minimize: bool,
+    /// Whether failures are saved without a report.
+    #[serde(default)]
+    pub no_explain: bool,
     /// The TLA+ specification that follows executions.
     #[serde(default)]
     pub spec: Given,
@@ -159,12 +165,14 @@ impl Default for Options {
             contract: None,
             faults: "default".to_owned(),
             set: Vec::new(),
+            vary: Vec::new(),
             steps_max: None,
-            conformance: Conformance::default(),
+            conformance: None,
             recovery: RecoveryWhen::default(),
             until: Vec::new(),
             goal: None,
             minimize: true,
+            no_explain: false,
             spec: Given::default(),
             spec_text: None,
             views: Vec::new(),
@@ -212,12 +220,14 @@ impl Options {
             ("contract", self.contract.clone().into()),
             ("faults", self.faults.as_str().into()),
             ("set", set.into()),
+            ("vary", (!self.vary.is_empty()).then(|| self.vary.clone()).into()),
             ("steps-max", self.steps_max.into()),
-            ("conformance", self.conformance.word().into()),
+            ("conformance", self.conformance.map(Conformance::word).into()),
             ("recovery", self.recovery.word().into()),
             ("until", self.until.clone().into()),
             ("goal", self.goal.clone().into()),
             ("no-minimize", (!self.minimize).into()),
+            ("no-explain", self.no_explain.then_some(true).into()),
         ]
     }
 

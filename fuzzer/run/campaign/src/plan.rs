@@ -1,8 +1,8 @@
 //! A campaign with every option resolved, and the files that record it.
 
-use crate::goals;
 use crate::options::{Options, Start};
-use misrule_engine::Budget;
+use crate::{goals, vary};
+use misrule_engine::{Budget, Combination, Drawn};
 use misrule_files::failures::{Saver, pretty};
 use misrule_files::folder::{Folder, write};
 use misrule_files::resolve;
@@ -16,10 +16,11 @@ use misrule_models::stable_hash;
 use misrule_report::Style;
 use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, STRATEGIES};
 use misrule_world::observe::{at_spec, has_spec_lens, spec_lens_name};
-use misrule_world::{Settings, Setup, Target, Vocabulary, mix};
+use misrule_world::{Run, Settings, Setup, Target, Vocabulary, mix};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The options of the campaign, in its run directory.
 pub const CAMPAIGN: &str = "campaign.toml";
@@ -42,6 +43,8 @@ pub struct Plan<'a> {
     pub search: misrule_search::Options,
     /// How many processes work for it; 0 if this one does.
     pub workers: usize,
+    /// Whether `--vary` was given, even if there is nothing to draw.
+    pub(crate) wants_to_vary: bool,
     /// The fault profile as it was asked for, perhaps by its file.
     faults: String,
     started: String,
@@ -53,31 +56,24 @@ impl<'a> Plan<'a> {
         let settings = resolve::settings(target, &asked.set)?;
         let contract = resolve::contract(target.contract, asked.contract.as_deref())?;
         let strategy = resolve::guidance(asked.strategy.as_deref())?;
-        let may_model_judge = asked.conformance != Conformance::Off && asked.until.is_empty();
+        let varied = vary::resolve(target, asked, contract, strategy)?;
+        let mut setup = Setup { settings, contract, lenses: Vec::new() };
+        let usual = varied.setup(target, &setup, Combination::default());
+        setup.settings = usual.map_err(|error| Error::Usage(error.to_string()))?.settings;
+        let settings = vary::least_modelled(target, &setup, &varied);
         let spec = spec_of(session, asked)?;
         let (lens, views) = lens_and_views(asked, spec.is_some())?;
         let attached = spec::attached(target, spec.as_ref(), &views)?;
-        let mut lenses = resolve::lenses(&attached, &settings, lens.as_deref(), strategy, may_model_judge)?;
-        if asked.corpus.is_some() && lens.is_none() && lenses.is_empty() {
-            // The strategy needs no coverage, but the corpus does.
-            lenses = resolve::lenses(&attached, &settings, None, STRATEGIES[0].name, may_model_judge)?;
-        }
-        if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
-            goals::add_lenses(&attached, &settings, goal, &mut lenses);
-        }
-        check_together(asked, &attached, &settings, &lenses)?;
+        let lenses = lenses(asked, &attached, &settings, lens.as_deref(), strategy)?;
+        check_together(asked, &attached, &setup.settings, &lenses)?;
         let now = clock::since_1970();
         let workers = asked.limits.workers(session).min(asked.shards as usize);
-        // All who join a campaign have its seed, unless they name another.
-        let drawn = || match &asked.join {
-            Some(url) => stable_hash(&url.rsplit('/').next()) >> 32,
-            None => mix(now.as_nanos() as u64 ^ u64::from(std::process::id())) >> 32,
-        };
         let search = misrule_search::Options {
-            seed: asked.seed.unwrap_or_else(drawn),
+            seed: asked.seed.unwrap_or_else(|| drawn_seed(asked, now)),
             shards: asked.shards,
             guidance: strategy.to_owned(),
             faults: resolve::faults(session, &asked.faults)?,
+            varied,
             stop_after_executions: asked.executions,
             stop_after_steps: asked.steps,
             stop_after_failures: asked.stop_after,
@@ -86,7 +82,9 @@ impl<'a> Plan<'a> {
             stop_at_goal: asked.stops_at_goal(),
             minimize: if asked.minimize { Budget::default() } else { Budget::NONE },
             steps_max: asked.steps_max.unwrap_or(target.steps_max),
-            conformance: asked.conformance,
+            conformance: asked
+                .conformance
+                .unwrap_or_else(|| usual_conformance(asked, &attached, &setup.settings)),
             recovery: asked.recovery,
             seeds: Arc::default(),
             // A campaign that can be resumed keeps them in any case, for when the code has changed.
@@ -98,20 +96,34 @@ impl<'a> Plan<'a> {
             lens: Some(if lenses.is_empty() { "none".to_owned() } else { lenses.join(",") }),
             contract: Some(contract.to_string()),
             faults: search.faults.to_string(),
-            set: settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+            vary: search.varied.axes.iter().map(ToString::to_string).collect(),
+            set: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
             steps_max: Some(search.steps_max),
+            conformance: Some(search.conformance),
             spec: spec.as_ref().map(Spec::given).unwrap_or_default(),
             spec_text: spec,
             views: Vec::new(),
             ..asked.clone()
         };
-        let setup = Setup { settings, contract, lenses };
+        setup.lenses = lenses;
         let faults = asked.faults.clone();
         let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
         let started = clock::utc(now);
         let brake = Brake::default();
         let attached = brake.on(&attached);
-        Ok(Self { target, attached, brake, notes, setup, options, search, workers, faults, started })
+        Ok(Self {
+            target,
+            attached,
+            brake,
+            notes,
+            setup,
+            options,
+            search,
+            workers,
+            wants_to_vary: !asked.vary.is_empty(),
+            faults,
+            started,
+        })
     }
 
     /// The specification that follows executions.
@@ -127,11 +139,14 @@ impl<'a> Plan<'a> {
         program: Option<&'s str>,
         style: Style,
     ) -> Saver<'s> {
+        let varied = &self.search.varied;
+        let usual = Drawn { varied, base: &self.setup, combination: Combination::default() };
         Saver {
             target: &self.attached,
             spec: self.spec(),
             setup: &self.setup,
             seed: mix(self.search.seed),
+            drawn: (!varied.is_empty()).then_some(usual),
             corpus,
             folder,
             program,
@@ -154,10 +169,14 @@ impl<'a> Plan<'a> {
 
     /// Opens the target once, so that what cannot run is refused before a directory is made.
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let run = misrule_search::open(&self.attached, &self.setup);
-        let mut run = run.map_err(|error| Error::Usage(error.to_string()))?;
+        let mut run = self.open(Combination::default())?;
         goals::check(&self.attached, &self.setup, &self.options, &mut *run)?;
-        if self.options.recovery == RecoveryWhen::Always && run.recovery().is_none() {
+        let mut others =
+            vary::probes(&self.search.varied).filter_map(|combination| self.open(combination).ok());
+        if self.options.recovery == RecoveryWhen::Always
+            && run.recovery().is_none()
+            && others.all(|run| run.recovery().is_none())
+        {
             let name = self.target.name;
             return Err(Error::Usage(format!(
                 "--recovery always: target `{name}` promises no progress to check"
@@ -166,9 +185,21 @@ impl<'a> Plan<'a> {
         Ok(())
     }
 
+    /// The setup of the executions that draw this combination.
+    pub(crate) fn setup_of(&self, combination: Combination) -> Result<Setup, Error> {
+        let setup = self.search.varied.setup(self.target, &self.setup, combination);
+        setup.map_err(|error| Error::Usage(error.to_string()))
+    }
+
+    /// Opens their world, with the campaign's lenses.
+    pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, Error> {
+        let run = misrule_search::open(&self.attached, &self.setup_of(combination)?);
+        run.map_err(|error| Error::Usage(error.to_string()))
+    }
+
     /// The names of the target with these settings.
-    pub(crate) fn vocabulary(&self) -> Result<Vocabulary, Error> {
-        let run = self.target.open(&Setup { lenses: Vec::new(), ..self.setup.clone() });
+    pub(crate) fn vocabulary(&self, combination: Combination) -> Result<Vocabulary, Error> {
+        let run = self.target.open(&Setup { lenses: Vec::new(), ..self.setup_of(combination)? });
         Ok(run.map_err(|error| Error::Usage(error.to_string()))?.about().vocabulary.clone())
     }
 
@@ -205,13 +236,19 @@ impl<'a> Plan<'a> {
         let search = &self.search;
         // Most settings of process targets are for Maelstrom's flags, and stay as they are.
         let changed = resolve::stated(self.target, &self.setup.settings);
-        let is_shown =
-            |it: &&(String, String)| !self.target.processes || it.0 == "nodes" || changed.contains(it);
+        let varies = |name: &str| search.varied.axes.iter().any(|axis| axis.name() == name);
+        let is_shown = |it: &&(String, String)| {
+            !varies(&it.0) && (!self.target.processes || it.0 == "nodes" || changed.contains(it))
+        };
         let settings: Vec<String> =
             options.set.iter().filter(is_shown).map(|(name, value)| format!("{name}={value}")).collect();
         let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
-        let is_unfollowed = resolve::is_unfollowed(self.target, &self.setup.settings);
-        let unfollowed = if is_unfollowed { " (the model does not follow these settings)" } else { "" };
+        let least = vary::least_modelled(self.target, &self.setup, &search.varied);
+        let unfollowed = match resolve::is_unfollowed(self.target, &least) {
+            false => "",
+            true if search.varied.is_empty() => " (the model does not follow these settings)",
+            true => " (the model does not follow all combinations)",
+        };
         let file = if self.faults == options.faults { String::new() } else { format!(" ({})", self.faults) };
         let mut out = format!("misrule {}\n", *build::LONG);
         for (name, value) in [
@@ -222,7 +259,7 @@ impl<'a> Plan<'a> {
             ("faults", format!("{}{file}", options.faults)),
             ("strategy", search.guidance.clone()),
             ("lens", or_none(self.setup.lenses.join(",")) + unfollowed),
-            ("conformance", options.conformance.word().to_owned()),
+            ("conformance", self.search.conformance.word().to_owned()),
             ("recovery", options.recovery.word().to_owned()),
             ("steps_max", search.steps_max.to_string()),
             ("stop_after", self.budget()),
@@ -231,6 +268,9 @@ impl<'a> Plan<'a> {
             ("run", folder.shown.display().to_string()),
         ] {
             let _ = writeln!(out, "{name:<11} {value}");
+        }
+        if !options.vary.is_empty() {
+            let _ = writeln!(out, "{:<11} {}", "vary", options.vary.join(" "));
         }
         if let Some(directory) = &options.corpus {
             let _ = writeln!(
@@ -283,7 +323,8 @@ impl<'a> Plan<'a> {
             "contract": options.contract,
             "faults": options.faults,
             "settings": self.settings(),
-            "conformance": options.conformance.word(),
+            "vary": options.vary,
+            "conformance": self.search.conformance.word(),
             "recovery": options.recovery.word(),
             "strict": options.strict,
             "stop_after_executions": options.executions,
@@ -334,6 +375,45 @@ fn lens_and_views(asked: &Options, has_spec: bool) -> Result<(Option<String>, Ve
     Ok((lens, views))
 }
 
+/// The seed of a campaign that names none. All who join one get the same.
+fn drawn_seed(asked: &Options, now: Duration) -> u64 {
+    match &asked.join {
+        Some(url) => stable_hash(&url.rsplit('/').next()) >> 32,
+        None => mix(now.as_nanos() as u64 ^ u64::from(std::process::id())) >> 32,
+    }
+}
+
+/// The campaign's lenses by their full names. `lens` has those that were asked for.
+fn lenses(
+    asked: &Options,
+    attached: &Target,
+    settings: &Settings,
+    lens: Option<&str>,
+    strategy: &str,
+) -> Result<Vec<String>, Error> {
+    let may_model_judge = asked.conformance != Some(Conformance::Off) && asked.until.is_empty();
+    let mut lenses = resolve::lenses(attached, settings, lens, strategy, may_model_judge)?;
+    if asked.corpus.is_some() && lens.is_none() && lenses.is_empty() {
+        // The strategy needs no coverage, but the corpus does.
+        lenses = resolve::lenses(attached, settings, None, STRATEGIES[0].name, may_model_judge)?;
+    }
+    if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
+        goals::add_lenses(attached, settings, goal, &mut lenses);
+    }
+    Ok(lenses)
+}
+
+/// A cheap model follows every execution. But a refusal ends an execution, so half of them go without it if the
+/// campaign waits for something else.
+fn usual_conformance(asked: &Options, target: &Target, settings: &Settings) -> Conformance {
+    let is_cheap = target.has_cheap_model && target.is_modelled(settings) && !target.has_observer();
+    if is_cheap && asked.until.is_empty() && asked.goal.is_none() {
+        Conformance::Always
+    } else {
+        Conformance::Sampled
+    }
+}
+
 /// Refuses options that contradict each other.
 fn check_together(
     asked: &Options,
@@ -341,7 +421,7 @@ fn check_together(
     settings: &Settings,
     lenses: &[String],
 ) -> Result<(), Error> {
-    let text = match (asked.conformance, target.has_observer()) {
+    let text = match (asked.conformance.unwrap_or_default(), target.has_observer()) {
         _ if asked.stop_after == 0 && !asked.until.is_empty() => {
             "--until says when to stop, and --stop-after 0 never does".to_owned()
         }

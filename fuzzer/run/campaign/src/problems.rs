@@ -2,9 +2,10 @@
 
 use crate::goals::{self, Unreached};
 use crate::plan::Plan;
+use misrule_engine::{Combination, Subject};
 use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
-use misrule_search::{Campaign, Summary};
+use misrule_search::{Campaign, RecoveryWhen, Summary};
 use misrule_world::{
     ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
 };
@@ -133,7 +134,7 @@ pub(crate) fn silence(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
     if summary.steps < STEPS_TO_HEAR || happened(ChoiceKind::Deliver) || happened(ChoiceKind::Request) {
         return None;
     }
-    let vocabulary = plan.vocabulary().ok()?;
+    let vocabulary = plan.vocabulary(Combination::default()).ok()?;
     let should_talk = vocabulary.nodes > 1 && !vocabulary.kinds.is_empty();
     should_talk.then(|| format!("no node got a message in {} steps; {ADVICE}", grouped(summary.steps)))
 }
@@ -157,7 +158,8 @@ pub(crate) fn unchecked(target: &Target) -> Option<String> {
 /// named another disk has chosen it.
 pub(crate) fn kind_disk(plan: &Plan<'_>) -> Option<String> {
     let contract = &plan.setup.contract;
-    let is_default = contract.disk == plan.target.contract.disk;
+    let is_default = contract.disk == plan.target.contract.disk
+        && plan.search.varied.axes.iter().all(|axis| axis.subject != Subject::Contract);
     let is_kind = contract.disk.survive == Survive::None;
     (is_default && is_kind && contract.allows(ChoiceKind::Crash)).then(|| {
         format!(
@@ -165,6 +167,35 @@ pub(crate) fn kind_disk(plan: &Plan<'_>) -> Option<String> {
             contract.disk.preset.word()
         )
     })
+}
+
+/// The values of `--vary` that no execution ran with, or no progress check although all were to have one.
+pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
+    if plan.wants_to_vary && plan.search.varied.is_empty() {
+        return vec![
+            "nothing varied: the target names no values with `survives`, or all are fixed".to_owned(),
+        ];
+    }
+    let mut missing = Vec::new();
+    let mut unchecked = Vec::new();
+    for (at, axis) in plan.search.varied.axes.iter().enumerate() {
+        for value in 0..axis.values.len() {
+            let counts = summary.covered.of(at, value);
+            if counts.executions == 0 {
+                let refusal = plan.open(Combination::default().with(at, value)).err();
+                missing.push(
+                    axis.assignment(value) + &refusal.map(|why| format!(" ({why})")).unwrap_or_default(),
+                );
+            } else if counts.recoveries == 0 && plan.search.recovery == RecoveryWhen::Always {
+                unchecked.push(axis.assignment(value));
+            }
+        }
+    }
+    let lists = [("execution", missing), ("progress check", unchecked)].into_iter();
+    lists
+        .filter(|(_, list)| !list.is_empty())
+        .map(|(what, list)| format!("no {what} ran with {}", list.join(", ")))
+        .collect()
 }
 
 /// Lenses that have no room for new states: they guide nothing any more.

@@ -6,13 +6,14 @@ use misrule_engine::{Fingerprint, Source};
 use misrule_files::failures::shrunk;
 use misrule_files::listing::schedules_in;
 use misrule_files::schedules::{self, Loaded};
+use misrule_files::upgrade::add_former_settings;
 use misrule_files::{folder, shown};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_report::{self as report, Style};
 use misrule_search::{Conformance, RecoveryWhen};
 use misrule_world::text::SpecLines;
-use misrule_world::{Choice, Settings, TOKIO_RULES};
+use misrule_world::{Choice, Contract, Settings, Setup, TOKIO_RULES, Target};
 use std::path::Path;
 
 /// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to `result`.
@@ -27,12 +28,16 @@ pub(crate) fn replay(
         let bytes = folder::read(session, &path)?;
         let is_of_this_test = |settings: &Settings| {
             let found = shrunk::as_found(plan.target, settings, String::from_utf8_lossy(&bytes).lines());
-            [settings, &found].iter().any(|settings| is_same_test(settings, &plan.setup.settings))
+            [settings, &found].iter().any(|settings| {
+                nearest(plan, settings, plan.setup.contract)
+                    .is_some_and(|own| is_same_test(plan.target, settings, &own.settings))
+            })
         };
         // Other tests of this target save their schedules here too.
-        match schedules::header_of(&bytes)
-            .map(|header| Settings::resolve(&plan.target.settings, &header.settings))
-        {
+        match schedules::header_of(&bytes).map(|mut header| {
+            add_former_settings(plan.target, &mut header);
+            Settings::resolve(&plan.target.settings, &header.settings)
+        }) {
             Some(Ok(settings)) if !is_of_this_test(&settings) => continue,
             Some(Err(error)) => {
                 result.warnings.push(format!("{name} is not replayed: {error}"));
@@ -60,8 +65,7 @@ pub(crate) fn replay(
             result.warnings.extend(loaded.first_drift(&replay).or(undecided));
             continue;
         };
-        if plan.options.conformance == Conformance::Off && Source::of(violation) == Some(Source::Conformance)
-        {
+        if plan.search.conformance == Conformance::Off && Source::of(violation) == Some(Source::Conformance) {
             continue;
         }
         let Some(mut shown) = shown::failure(&mut loaded, &replay, "") else { continue };
@@ -80,9 +84,17 @@ pub(crate) fn replay(
     Ok(())
 }
 
-/// Whether two settings differ at most in the rules of the simulation. A schedule keeps guarding its test under its own rules.
-fn is_same_test(one: &Settings, other: &Settings) -> bool {
-    one.iter().zip(other.iter()).all(|(one, other)| one == other || one.0 == TOKIO_RULES)
+/// The setup of this campaign that is most like these settings and this contract.
+fn nearest(plan: &Plan<'_>, settings: &Settings, contract: Contract) -> Option<Setup> {
+    plan.setup_of(plan.search.varied.nearest(&plan.setup, settings, contract)).ok()
+}
+
+/// Whether two settings differ at most in the rules of the simulation, and in defaults that have changed. A schedule
+/// keeps guarding its test under its own rules.
+fn is_same_test(target: &Target, one: &Settings, other: &Settings) -> bool {
+    one.iter()
+        .zip(other.iter())
+        .all(|(one, other)| one == other || one.0 == TOKIO_RULES || target.former_defaults.contains(&one))
 }
 
 /// A renamed message or timer makes a saved schedule unreadable.
@@ -97,7 +109,8 @@ fn with_remedy(error: Error) -> Error {
 
 /// Why the campaign could not have found the schedule, if so.
 fn why_impossible(plan: &Plan<'_>, loaded: &Loaded<'_>) -> Option<String> {
-    if loaded.setup.contract != plan.setup.contract {
+    let own = nearest(plan, &loaded.setup.settings, loaded.setup.contract);
+    if own.is_none_or(|own| own.contract != loaded.setup.contract) {
         return Some(format!("it has another contract, {}", loaded.setup.contract));
     }
     let is_drawn = |choice: &Choice| match choice {

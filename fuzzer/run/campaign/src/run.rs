@@ -210,7 +210,7 @@ pub(crate) fn run_plan<'a>(
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));
-    let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone())?;
+    let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone());
     let watchdog = watchdog(session, &plan, &folder);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
     tell_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
@@ -291,6 +291,7 @@ fn conclude<'a>(
     problems.extend(problems::never_succeeded(all_traffic.iter().copied()));
     problems.extend(steady.iter().flat_map(Steady::problems));
     let may_pass = !outcome.interrupted && outcome.failures.is_empty() && saved.is_empty();
+    problems.extend(problems::never_drawn(summary, &plan).into_iter().filter(|_| may_pass));
     let idle = problems::decided_nothing(summary, plan.target, &all_traffic).filter(|_| may_pass);
     let silence = problems::silence(summary, &plan).filter(|_| may_pass);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);

@@ -33,13 +33,15 @@ pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings,
     })
 }
 
-/// The settings that the header of a schedule states: those that differ from the defaults, and always [`TOKIO_RULES`].
+/// The settings that the header of a schedule states: those that differ from the defaults, and those whose default has changed.
 pub fn stated(target: &Target, settings: &Settings) -> Vec<(String, String)> {
     let default =
         |name: &str| target.settings.iter().find(|known| known.name == name).map(Setting::default_value);
+    let has_changed =
+        |name: &str| name == TOKIO_RULES || target.former_defaults.iter().any(|(known, _)| *known == name);
     settings
         .iter()
-        .filter(|(name, value)| *name == TOKIO_RULES || default(name).as_deref() != Some(value))
+        .filter(|(name, value)| has_changed(name) || default(name).as_deref() != Some(value))
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
         .collect()
 }

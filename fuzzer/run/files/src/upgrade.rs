@@ -30,10 +30,10 @@ pub fn former_settings(target: &Target, header: &Header) -> Option<[(&'static st
     (is_former && settings.iter().all(is_known)).then_some(settings)
 }
 
-/// Adds the [`former_settings`] that a header does not give itself, and the first [`TOKIO_RULES`] if it names none.
+/// Adds the [`former_settings`] that a header does not give itself. So too the first [`TOKIO_RULES`], and earlier defaults.
 pub fn add_former_settings(target: &Target, header: &mut Header) {
     let former = former_settings(target, header).into_iter().flatten();
-    for (name, value) in former.chain([(TOKIO_RULES, "1")]) {
+    for (name, value) in former.chain([(TOKIO_RULES, "1")]).chain(target.former_defaults.iter().copied()) {
         let Some(setting) = target.settings.iter().find(|known| known.name == name) else { continue };
         // A name may be spelled in several ways.
         let is_other = |given| {

@@ -25,6 +25,15 @@ pub fn cpu_seconds() -> f64 {
     Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default().as_secs_f64()
 }
 
+/// CPU time that all threads of another process have used, in ticks of 10 ms. `None` without Linux's `/proc`.
+pub fn cpu_time_of(process: u32) -> Option<Duration> {
+    let stat = std::fs::read(format!("/proc/{process}/stat")).ok()?;
+    // The name, field 2, may hold any bytes. Fields 14 and 15 are the ticks in user and in kernel mode.
+    let rest = String::from_utf8_lossy(stat.rsplit(|byte| *byte == b')').next()?);
+    let ticks: Option<u64> = rest.split_whitespace().skip(11).take(2).map(|it| it.parse::<u64>().ok()).sum();
+    Some(Duration::from_millis(ticks? * 10))
+}
+
 /// Lets other processes run.
 #[expect(clippy::disallowed_methods, reason = "between polls of child processes")]
 pub fn pause(time: Duration) {

@@ -32,3 +32,10 @@ fn is_ignored(signal: i32) -> bool {
 pub fn requested() -> bool {
     REQUESTED.load(Ordering::Relaxed)
 }
+
+/// Asks a child to end as after Ctrl-C. A shell may have set `SIGINT` to be ignored, so this sends `SIGTERM`.
+pub fn send(child: &std::process::Child) {
+    // It may just have ended.
+    let _ =
+        rustix::process::kill_process(rustix::process::Pid::from_child(child), rustix::process::Signal::TERM);
+}

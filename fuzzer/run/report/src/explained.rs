@@ -200,9 +200,25 @@ fn facts(failure: &Failure, shown: usize, out: &mut String) {
     let replays =
         if all == 0 { "not checked by replays".to_owned() } else { format!("fails {same} of {all} times") };
     section("minimized", &format!("from {from} to {size}{minimal}; {shown} shown; {replays}"), out);
-    if !failure.shrunk.is_empty() {
-        let changes: Vec<String> =
-            failure.shrunk.iter().map(|[name, from, to]| format!("{name}={to} (was {from})")).collect();
+    settings(failure, out);
+}
+
+/// Which of the drawn settings the failure needs, and what minimizing did to the others.
+fn settings(failure: &Failure, out: &mut String) {
+    let drawn = &failure.settings_drawn;
+    if !drawn.is_empty() {
+        let text = match &failure.settings_needed {
+            None => format!("drew {}", drawn.join(" ")),
+            Some(needed) if needed.is_empty() => format!("needs none of the {} drawn", drawn.len()),
+            Some(needed) => {
+                format!("needs {} of the {} drawn: {}", needed.len(), drawn.len(), needed.join(" "))
+            }
+        };
+        section("settings", &clean(&text), out);
+    }
+    let others = failure.shrunk.iter().filter(|[name, from, _]| !drawn.contains(&format!("{name}={from}")));
+    let changes: Vec<String> = others.map(|[name, from, to]| format!("{name}={to} (was {from})")).collect();
+    if !changes.is_empty() {
         section("shrunk", &clean(&changes.join(", ")), out);
     }
 }

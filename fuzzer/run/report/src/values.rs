@@ -35,6 +35,12 @@ pub struct Failure {
     pub settings: Vec<(String, String)>,
     /// The settings that minimizing changed: name, value before, value after.
     pub shrunk: Vec<[String; 3]>,
+    /// The unusual values that its execution drew, such as `nodes=5`.
+    #[serde(skip)]
+    pub settings_drawn: Vec<String>,
+    /// Those that it needs, if the minimizer has tried them all.
+    #[serde(skip)]
+    pub settings_needed: Option<Vec<String>>,
     /// The schedule's seed of draws.
     #[serde(skip)]
     pub seed: u64,

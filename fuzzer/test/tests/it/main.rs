@@ -6,3 +6,4 @@ mod builder;
 mod dependencies;
 mod election;
 mod election_fixed;
+mod vary;

@@ -2,9 +2,9 @@
 
 use super::Replication;
 use crate::Replicated;
-use crate::progress::waits_for;
+use crate::progress::{members, waits_for};
 use misrule_models::{NodeId, Replicas};
-use misrule_world::{Recovering, Recovers, Recovery};
+use misrule_world::{Duty, Recovering, Recovers, Recovery};
 
 impl<S: Replicated> Recovers<S> for Replication<S> {
     fn policy(&self) -> Recovery {
@@ -25,6 +25,17 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
 
     fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {
         waits_for(&self.memory.cluster, node)
+    }
+
+    fn duty(&self, now: &Recovering<'_, S>, operation: u8, node: NodeId) -> Duty {
+        let is_voter = members(&self.memory.cluster).voters >> node & 1 != 0;
+        if is_voter { now.system.duty(operation) } else { Duty::None }
+    }
+
+    fn owes(&self, now: &Recovering<'_, S>, operation: u8, argument: u32) -> bool {
+        now.system
+            .intent(operation, argument)
+            .is_some_and(|intent| intent.is_owed(&self.memory.cluster, now.core))
     }
 
     fn stopped(&self, _: &Recovering<'_, S>, node: NodeId) -> bool {

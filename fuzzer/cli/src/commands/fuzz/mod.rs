@@ -1,6 +1,7 @@
 //! `fuzz`: a campaign.
 
 mod summary;
+mod varied;
 
 use super::flags::{BUDGET, OUTPUT, SEARCH, SPECIFICATION, TARGET, WORKERS};
 use super::{SpecFlags, write_json};
@@ -28,7 +29,7 @@ use std::time::Duration;
                   misrule fuzz broadcast --set node=\"python3 broadcast.py\" --set nodes=5\n  \
                   misrule fuzz two-phase-commit --strategy random --seed $(git rev-parse HEAD) --steps 1e8 --json\n  \
                   misrule fuzz two-phase-commit --spec TwoPhaseCommitMap.tla --view Progress\n  \
-                  misrule fuzz raft --corpus seeds/raft --time 8h --stop-after 0\n  \
+                  misrule fuzz raft --vary all --corpus seeds/raft --time 8h --stop-after 0\n  \
                   misrule fuzz --resume runs/omnipaxos/latest --time 16h\n  \
                   misrule fuzz nightly --time 1h\n\n\
                   Named campaigns are tables in misrule.toml, beside corpus/. Keys are the flags; the command line wins:\n  \
@@ -52,6 +53,9 @@ pub(super) struct Arguments {
     /// Setting of the target, e.g. `nodes=5`; can be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = numbers::setting, help_heading = TARGET)]
     set: Vec<(String, String)>,
+    /// Let each execution draw settings: `all`, names like `nodes,contract`, or values like `nodes=3/5`; can be repeated
+    #[arg(long, value_name = "WHAT", help_heading = TARGET)]
+    vary: Vec<String>,
     /// Random seed: a number or a commit hash [default: random, printed]
     #[arg(long, value_parser = numbers::seed, help_heading = SEARCH)]
     seed: Option<u64>,
@@ -85,10 +89,13 @@ pub(super) struct Arguments {
     /// Keep failures as found
     #[arg(long, help_heading = SEARCH)]
     no_minimize: bool,
-    /// When to compare the implementation with the model and with --spec
-    #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
+    /// Keep failures as found, and write no report or page
+    #[arg(long, help_heading = SEARCH)]
+    no_explain: bool,
+    /// When to compare the implementation with the model and with --spec [default: always for a cheap model, else sampled]
+    #[arg(long, value_name = "WHEN", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
     #[arg(help_heading = SPECIFICATION)]
-    conformance: Conformance,
+    conformance: Option<Conformance>,
     /// When to end an execution without faults and check that the nodes make progress
     #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
@@ -139,6 +146,10 @@ pub(super) struct Arguments {
     /// With --corpus, `corpus` says how many `seeds` were read, `replayed` and `repaired`, how many files
     /// were `added`, and why others are `unused`. With --spec, `spec` has the `executions` and `steps`
     /// followed, `inconclusive` executions by reason, and `notes` on skipped parts. Both are null otherwise.
+    ///
+    /// With --vary, `varied` has the `executions` and `steps` of each of its `values`, and how many `pairs` of
+    /// values ran, out of `pairs_all`. A failure has its unusual values in `settings_drawn`, and those that it
+    /// needs in `settings_needed`, which is null if the minimizer has not tried them all.
     ///
     /// In a failure, `execution_found` and `steps_found` say when the campaign found it. `replays` counts its
     /// replays, and `replayed` those that failed alike. `class`, `explanation` and `shrunk` are the cause and
@@ -199,12 +210,14 @@ impl Arguments {
             contract: self.contract.clone(),
             faults: self.faults.clone(),
             set: self.set.clone(),
+            vary: self.vary.clone(),
             steps_max: self.steps_max,
             conformance: self.conformance,
             recovery: self.recovery,
             until: self.until.clone(),
             goal: self.goal.clone(),
-            minimize: !self.no_minimize,
+            minimize: !self.no_minimize && !self.no_explain,
+            no_explain: self.no_explain,
             spec: self.spec.given(),
             spec_text: None,
             views: self.view.clone(),

@@ -1,5 +1,6 @@
 //! What a campaign counted, in words and as JSON.
 
+use super::varied;
 use crate::build;
 use crate::commands::word;
 use misrule_campaign::followed::Followed;
@@ -168,7 +169,7 @@ impl Done<'_> {
             "guidance": plan.search.guidance,
             "lens": plan.setup.lenses,
             "contract": plan.setup.contract.to_string(),
-            "conformance": plan.options.conformance.word(),
+            "conformance": plan.search.conformance.word(),
             "fault_profile": plan.options.faults,
             "settings": plan.settings(),
             "executions": summary.executions,
@@ -204,6 +205,7 @@ impl Done<'_> {
         // The macro takes no more fields.
         object["requests"] = self.requests();
         object["corpus"] = self.corpus().into();
+        object["varied"] = varied::as_json(&plan.search.varied, summary);
         object["real_time"] = self.0.traffic.real_time.into();
         object
     }
@@ -333,6 +335,7 @@ impl Done<'_> {
         if !cells.is_empty() {
             let _ = writeln!(out, "cells      {}; {} schedules kept", cells.join(", "), summary.kept);
         }
+        out.push_str(&varied::in_words(&self.0.plan.search.varied, summary));
         out.extend(self.corpus_words());
         if let Some(share) = walked_share(summary) {
             let odd = |(outcome, name): &(Event, &str)| {

@@ -53,7 +53,7 @@ jobs:
       - name: Search for five hours
         # Before the job's own limit, so that the corpus is saved in any case.
         timeout-minutes: 310
-        run: cargo run --release -- fuzz "$TARGET" --time 5h --stop-after 0 --corpus seeds
+        run: cargo run --release -- fuzz "$TARGET" --vary all --time 5h --stop-after 0 --corpus seeds
       - name: Minimize the coverage corpus
         if: ${{ !cancelled() }}
         continue-on-error: true

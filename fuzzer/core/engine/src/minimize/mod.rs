@@ -24,7 +24,7 @@ mod pull;
 mod settings;
 mod simpler;
 
-pub(crate) use settings::minimize_with_settings;
+pub(crate) use settings::{Smaller, minimize_with_settings};
 
 use crate::capture::Capture;
 use crate::execute::apart;

@@ -1,7 +1,8 @@
 //! Shrinks the settings of a minimized schedule.
 //!
 //! The engine does not know what a setting means, and a smaller quorum or timeout may fail with the same
-//! fingerprint for another reason. So only three kinds of changes may change the steps:
+//! fingerprint for another reason. So only four kinds of changes may change the steps:
+//! - the usual value in place of one that the campaign drew;
 //! - fewer nodes;
 //! - a lower number that the target promises to [survive](Target::survives);
 //! - a move of all settings, or all but one, to the target's defaults.
@@ -9,6 +10,7 @@
 //! The result must have the same class, and need the same kinds of faults (or fewer, after such a promise).
 //! Any other change must leave all steps the same, and the failure must still need each of them.
 
+mod drawn;
 mod survived;
 
 use super::item::{Item, choices_of, faults};
@@ -18,11 +20,12 @@ use super::{Budget, Executor, GoesOn, Minimized, Search, Wanted};
 use crate::classify::{Class, classify};
 use crate::replay::{Replay, Step, replay};
 use crate::target::settings_with;
+use crate::varied::Drawn;
 use crate::watch::PLAIN;
 use misrule_history::sort::sort_by_number;
 use misrule_world::{
-    Choice, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, TOKIO_RULES, Tail, Target,
-    Vocabulary, whole_core,
+    Choice, Contract, FaultProfile, Run, Schedule, Setting, SettingKind, Settings, Setup, TOKIO_RULES, Tail,
+    Target, Vocabulary, whole_core,
 };
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -54,27 +57,37 @@ enum Trust {
     None,
     /// The target promises to survive them.
     Survived,
+    /// The campaign might as well have drawn them.
+    Drawn,
 }
 
 /// A target that is open with some settings.
 pub(crate) struct Variant {
     pub(crate) settings: Settings,
+    pub(crate) contract: Contract,
     pub(crate) run: Box<dyn Run>,
 }
 
+/// What shrinking has made of a setup.
+pub(crate) struct Smaller {
+    pub(crate) variant: Variant,
+    /// As in [`Failure`](crate::Failure::settings_needed).
+    pub(crate) settings_needed: Option<Vec<String>>,
+}
+
 /// Like [`minimize`](super::minimize), where `run` is `target` with `setup`. Also returns the target with
-/// smaller settings, if the choices are for those. `goes_on` sees only choices for `setup`.
+/// the settings that the choices are for. `goes_on` sees only choices for `setup`.
 pub(crate) fn minimize_with_settings(
     run: &mut dyn Run,
-    (target, setup): (&Target, &Setup),
+    (target, setup, drawn): (&Target, &Setup, Option<Drawn<'_>>),
     wanted: Wanted,
     choices: &[Choice],
     budget: Budget,
     goes_on: &mut GoesOn<'_>,
-) -> Option<(Minimized, Option<Variant>)> {
+) -> Option<(Minimized, Option<Smaller>)> {
     let mut search = Search::new(run, Executor::Here(wanted), choices, budget, goes_on);
     // The constants of a specification may repeat any setting.
-    if target.has_observer() || target.settings.is_empty() {
+    if target.has_observer() || (target.settings.is_empty() && drawn.is_none()) {
         return Some((search.minimize()?, None));
     }
     let may_lower = !survived::lower_values(target, &setup.settings).is_empty();
@@ -84,7 +97,7 @@ pub(crate) fn minimize_with_settings(
         if let Some(mut shrinker) = Shrinker::new(&mut search, target, setup, wanted)
             && shrinker.lower_early()
         {
-            return Some(shrinker.finish());
+            return Some(shrinker.finish(drawn));
         }
         if !search.exhausted() {
             minimized = search.minimize().unwrap_or(minimized);
@@ -93,7 +106,10 @@ pub(crate) fn minimize_with_settings(
     if !minimized.minimal {
         return Some((Minimized { executions: search.executions, ..minimized }, None));
     }
-    Some(Shrinker::new(&mut search, target, setup, wanted).map_or((minimized, None), Shrinker::finish))
+    Some(
+        Shrinker::new(&mut search, target, setup, wanted)
+            .map_or((minimized, None), |shrinker| shrinker.finish(drawn)),
+    )
 }
 
 struct Shrinker<'s, 'a> {
@@ -113,7 +129,7 @@ struct Shrinker<'s, 'a> {
 
 impl<'s, 'a> Shrinker<'s, 'a> {
     fn new(search: &'s mut Search<'a>, target: &'s Target, setup: &'s Setup, wanted: Wanted) -> Option<Self> {
-        let mut now = open(target, setup, &setup.settings, &[])?;
+        let mut now = open(target, setup.contract, &setup.settings, &[])?;
         let items = search.best.clone();
         let shown = show(search, &mut now, wanted, &items);
         let (class, _) = classify(&mut *now.run, wanted.seed, shown.violation.as_ref()?, &shown.choices);
@@ -121,10 +137,13 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     }
 
     /// Shrinks the settings of a minimal schedule, and returns both.
-    fn finish(mut self) -> (Minimized, Option<Variant>) {
+    fn finish(mut self, drawn: Option<Drawn<'_>>) -> (Minimized, Option<Smaller>) {
+        let needed = drawn.and_then(|drawn| self.undraw(drawn));
+        let steps = self.items.len();
         self.shrink();
-        let Self { search, setup, now, items, .. } = self;
-        assert!(items.len() <= search.best.len(), "smaller settings never cost steps");
+        let settings_needed = needed.map(|needed| self.still_needed(needed));
+        let Self { search, now, items, .. } = self;
+        assert!(items.len() <= steps, "smaller settings never cost steps");
         let choices = choices_of(&items);
         let minimized = Minimized {
             choices,
@@ -132,7 +151,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             minimal: !search.exhausted(),
             captured: None,
         };
-        (minimized, (now.settings != setup.settings).then_some(now))
+        (minimized, Some(Smaller { variant: now, settings_needed }))
     }
 
     /// Each change lowers a number or resets a word, so this ends.
@@ -155,7 +174,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         if self.search.exhausted() {
             return None;
         }
-        open(self.target, self.setup, &self.now.settings, changes)
+        open(self.target, self.now.contract, &self.now.settings, changes)
     }
 
     fn nodes(&self) -> u8 {
@@ -213,7 +232,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         let is_below = |setting: &&Setting| self.integer(setting).is_some_and(|it| it.value < it.default);
         // The default of a threshold fits the default number of nodes, and may be too low for more.
         let usual = Settings::resolve(&self.target.settings, &[]).ok();
-        let usual = usual.and_then(|usual| open(self.target, self.setup, &usual, &[]));
+        let usual = usual.and_then(|usual| open(self.target, self.now.contract, &usual, &[]));
         if departures.is_empty()
             || departures.iter().any(is_below)
             || usual.is_none_or(|usual| usual.run.enabled().nodes < self.nodes())
@@ -371,9 +390,11 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     fn carry_over(&mut self, mut variant: Variant, haste: u64, trust: Trust) -> bool {
         let enabled = self.now.run.enabled();
         let numbers = busiest(&self.items, enabled.nodes, variant.run.enabled().nodes);
-        let items: Vec<Item> =
+        let mut items: Vec<Item> =
             self.items.iter().filter_map(|item| renumbered(item, &numbers, enabled)).collect();
-        if variant.run.enabled().nodes > enabled.nodes || !self.means_the_same(&variant, &items) {
+        if trust == Trust::Drawn {
+            drawn::rename(&mut items, self.now.run.about().vocabulary, variant.run.about().vocabulary);
+        } else if variant.run.enabled().nodes > enabled.nodes || !self.means_the_same(&variant, &items) {
             return false;
         }
         let reduced = self.search.beside(&mut *variant.run, self.wanted, |other| {
@@ -390,6 +411,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             Trust::None => items.len() <= self.items.len() && needed == needed_before,
             // A value below the default is harder to believe, so it must save steps.
             Trust::Survived => items.len() < self.items.len() && needed & !needed_before == 0,
+            // A few more steps are a fair price for one setting less to think about.
+            Trust::Drawn => items.len() <= self.items.len() * 3 / 2 + 2,
         };
         if !is_gain {
             return false;
@@ -408,13 +431,13 @@ impl<'s, 'a> Shrinker<'s, 'a> {
 }
 
 /// The target with `changes` over `settings`, unless it refuses them.
-fn open(target: &Target, setup: &Setup, settings: &Settings, changes: &[Change]) -> Option<Variant> {
+fn open(target: &Target, contract: Contract, settings: &Settings, changes: &[Change]) -> Option<Variant> {
     let settings =
         settings_with(target, settings, changes.iter().map(|(name, value)| (*name, &**value))).ok()?;
-    let setup = Setup { settings, contract: setup.contract, lenses: Vec::new() };
+    let setup = Setup { settings, contract, lenses: Vec::new() };
     // Nobody may have tried these settings before, and an adapter may refuse them with an assertion.
     let run = catch_unwind(AssertUnwindSafe(|| target.open(&setup))).ok()?.ok()?;
-    Some(Variant { run, settings: setup.settings })
+    Some(Variant { run, contract, settings: setup.settings })
 }
 
 /// Replays items on a variant, at the cost of the search's budget.

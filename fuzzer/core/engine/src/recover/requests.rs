@@ -1,7 +1,7 @@
 //! The requests of a recovery. Progress shows only if clients ask for something.
 
 use super::{Driver, Over};
-use misrule_world::{Argument, Choice, Keyed, KeyedValues, NO_CLIENT, bits, nth_bit};
+use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NO_CLIENT, NodeId, bits, nth_bit};
 
 /// Rounds between two client requests.
 const REQUEST_EVERY: u32 = 4;
@@ -15,7 +15,7 @@ impl Driver<'_> {
         }
         let enabled = self.run.enabled();
         let Some(operation) = self.policy.operation else { return Ok(()) };
-        let Some((_, argument)) = enabled.operations.get(usize::from(operation)) else { return Ok(()) };
+        let Some((_, kind)) = enabled.operations.get(usize::from(operation)) else { return Ok(()) };
         let turn = self.requests;
         self.requests += 1;
 
@@ -45,18 +45,23 @@ impl Driver<'_> {
                 return self.step(Choice::Retry { node, client });
             }
         }
-        let argument = match argument {
-            Argument::Keyed { keys, values } => {
-                let key = (turn % u32::from(*keys).max(1)) as u8;
-                let fresh = enabled.fresh.min(u32::from(Keyed::VALUE_MAX)) as u16;
-                let value = if *values == KeyedValues::None { 0 } else { fresh };
-                Keyed { key, from: 0, value }.argument()
-            }
-            Argument::None => 0,
-            Argument::Fresh => enabled.fresh,
-            Argument::Below(bound) => turn % (*bound).max(1),
-            Argument::Peer => node_at(at + 1).map_or(0, u32::from),
-        };
+        let argument = argument(*kind, turn, node_at(at + 1).unwrap_or(0), enabled);
         self.step(Choice::Request { node, operation, argument, client: client.unwrap_or(NO_CLIENT) })
+    }
+}
+
+/// The argument of the request with this number. `peer` is another node than the one that is asked.
+pub(super) fn argument(kind: Argument, turn: u32, peer: NodeId, enabled: &Enabled) -> u32 {
+    match kind {
+        Argument::Keyed { keys, values } => {
+            let key = (turn % u32::from(keys).max(1)) as u8;
+            let fresh = enabled.fresh.min(u32::from(Keyed::VALUE_MAX)) as u16;
+            let value = if values == KeyedValues::None { 0 } else { fresh };
+            Keyed { key, from: 0, value }.argument()
+        }
+        Argument::None => 0,
+        Argument::Fresh => enabled.fresh,
+        Argument::Below(bound) => turn % bound.max(1),
+        Argument::Peer => peer.into(),
     }
 }

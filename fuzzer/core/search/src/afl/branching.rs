@@ -46,6 +46,7 @@ fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
         origin,
         root: exemplar.root,
         draws: input.recipe.draws,
+        combination: input.recipe.combination,
         ..Recipe::default()
     };
     *input = Candidate { recipe, steps: back + length, is_keyed: true, place, ..Candidate::default() };
@@ -98,8 +99,10 @@ fn splice(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     if input.place != Place::After || cx.lacks(Part::Mutants) || !cx.rng.chance(1, 8) {
         return false;
     }
-    // Only schedules that reached a new cell have an ending, so try several.
-    let other = (0..16).find_map(|_| cx.any_kept().filter(|other| !other.ending.is_empty()));
+    // Only schedules that reached a new cell have an ending, so try several. With other settings, one may
+    // ask for operations that are turned off here.
+    let fits = |other: &&Recipe| !other.ending.is_empty() && other.combination == input.recipe.combination;
+    let other = (0..16).find_map(|_| cx.any_kept().filter(fits));
     let Some(other) = other else { return false };
     let Some(here) = cx.turn.exemplar.event.node else { return false };
     let there = other.ending.last().and_then(Choice::node).unwrap_or(here);

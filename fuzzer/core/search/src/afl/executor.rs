@@ -4,26 +4,30 @@ use super::input::{Candidate, Sampler};
 use super::observer::RunObserver;
 use super::{Observers, Settings, State};
 use crate::archive::Archive;
+use crate::campaign::Campaign;
 use crate::disks::Disks;
 use crate::driver::{Driver, Leg, Route};
 use crate::observed::{KeyedStep, Observed};
 use crate::path::Path;
 use crate::recipe::Recipe;
 use crate::recovery::Sampler as Recoveries;
-use crate::seeds::Seed;
 use crate::snapshots::{Replay, Snapshots};
 use crate::step::Event;
 use crate::strategy::{Strategy, is_allowed};
+use crate::summary::Summary;
+use crate::varying::Worlds;
 use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
-use misrule_engine::{Capturing, Chooser, Watcher, apart, execute, recover, resume};
-use misrule_world::{Choice, Key, Report, Rng, Run};
+use misrule_engine::{Capturing, Chooser, Combination, Watcher, apart, execute, recover, resume};
+use misrule_world::{Choice, Key, Report, Rng, Run, SetupError};
 use std::cell::RefCell;
 
 pub(crate) struct WorldExecutor<'a> {
-    pub(crate) run: Box<dyn Run>,
+    pub(crate) worlds: Worlds,
+    /// The counts of the worlds that have made room for others.
+    pub(crate) closed: Summary,
     /// Within an execution, both the chooser and the watcher call it.
     pub(crate) strategy: RefCell<Box<dyn Strategy>>,
     pub(crate) settings: Settings,
@@ -33,42 +37,53 @@ pub(crate) struct WorldExecutor<'a> {
     /// The mutators that made the last input.
     pub(crate) mutators: u16,
     snapshots: &'a mut Snapshots,
-    seeds: &'a [Seed],
+    campaign: &'a Campaign<'a>,
     recoveries: Recoveries,
     report: Report,
 }
 
 impl<'a> WorldExecutor<'a> {
     pub(crate) fn new(
-        run: Box<dyn Run>,
+        worlds: Worlds,
         strategy: Box<dyn Strategy>,
         settings: Settings,
         observer: RunObserver,
         snapshots: &'a mut Snapshots,
-        seeds: &'a [Seed],
+        campaign: &'a Campaign<'a>,
     ) -> Self {
         Self {
-            recoveries: Recoveries::new(settings.recovery, &*run, settings.seed),
-            run,
+            recoveries: Recoveries::new(settings.recovery, settings.seed),
+            worlds,
+            closed: Summary::default(),
             strategy: RefCell::new(strategy),
             settings,
             observers: (observer, ()),
             disks: Disks::default(),
             mutators: 0,
             snapshots,
-            seeds,
+            campaign,
             report: Report::default(),
         }
     }
 
+    /// Makes the world of a combination the current one, unless the target refuses it.
+    pub(crate) fn enter(&mut self, combination: Combination) -> Result<&dyn Run, SetupError> {
+        if let Some(closed) = self.worlds.enter(combination, || self.campaign.open(combination))? {
+            self.closed.close(&closed.about());
+        }
+        Ok(self.worlds.current())
+    }
+
     fn execute(&mut self, input: &Candidate, archive: &Archive) {
-        let Self { run, strategy, settings, snapshots, seeds, recoveries, report, .. } = self;
+        let Self { worlds, strategy, settings, snapshots, campaign, recoveries, report, .. } = self;
+        let combination = input.recipe.combination;
         let mode = settings.mode(&input.recipe, input.is_keyed);
         let faults = settings.faults;
         let depth = input.recipe.depth();
         let has_snapshots = settings.has_snapshots(input.recipe.root);
         let origin = input.recipe.parent().filter(|_| has_snapshots);
-        let saved = origin.and_then(|point| snapshots.at(point, Replay { archive, mode, faults, seeds }));
+        let saved =
+            origin.and_then(|point| snapshots.at(point, Replay { archive, mode, campaign, combination }));
 
         let Observed { execution, capturing, keys, steps, before, returned, .. } =
             &mut self.observers.0.observed;
@@ -81,9 +96,9 @@ impl<'a> WorldExecutor<'a> {
         let mut recorder = Recorder { from, keys, steps, listener, capturing };
         let until = depth.saturating_add(input.steps).min(settings.steps_max);
         let legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
-        let mut route = Route { driver: Driver::new(faults), legs, seeds };
+        let mut route = Route { driver: Driver::new(faults), legs, seeds: &campaign.options.seeds };
 
-        apart(&mut **run, |run| {
+        apart(worlds.current_mut(), |run| {
             // Restoring into the existing world spares the allocations of a copy.
             if let Some(saved) = saved.filter(|saved| run.restore(&saved.snapshot, mode.watch)) {
                 route.driver = saved.driver;
@@ -99,7 +114,7 @@ impl<'a> WorldExecutor<'a> {
                 let chooser: &mut dyn Chooser = if strategy_picks { &mut drawn } else { drawn.route };
                 execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
             }
-            if let Some(core) = recoveries.draw(execution)
+            if let Some(core) = recoveries.draw(execution, run)
                 && !execution.disk_full
             {
                 recover(run, core, recorder.capturing, report, execution);
@@ -115,6 +130,7 @@ impl<'a> WorldExecutor<'a> {
         observed.is_keyed = mode.watch.keys;
         observed.has_snapshots = has_snapshots;
         observed.draws = mode.seed;
+        observed.combination = combination;
     }
 }
 
@@ -190,6 +206,8 @@ impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
     ) -> Result<ExitKind, Error> {
         *state.executions_mut() += 1;
         self.mutators = input.mutators;
+        // Whoever has put the combination into a recipe has opened it before.
+        self.enter(input.recipe.combination).map_err(|error| Error::illegal_state(error.0))?;
         self.execute(input, state.metadata::<Archive>()?);
         let observed = &self.observers.0.observed;
         Ok(if observed.execution.violation.is_some() { ExitKind::Crash } else { ExitKind::Ok })

@@ -63,7 +63,8 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
             // It is kept as a list of choices, up to the last step that a cell needs.
             let last = observed.exemplars.last().map_or(0, |(_, exemplar)| exemplar.point.depth);
             let listed = Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec());
-            recipe = Recipe { root: recipe.root, draws: recipe.draws, ..listed };
+            recipe =
+                Recipe { root: recipe.root, draws: recipe.draws, combination: recipe.combination, ..listed };
         }
         recipe.ending = match observed.new_points.last() {
             Some((step, _)) => observed.choices_up_to(*step, ENDING).to_vec(),

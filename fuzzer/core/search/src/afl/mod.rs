@@ -15,7 +15,7 @@ mod settings;
 mod turn;
 
 use crate::archive::Archive;
-use crate::campaign::CampaignError;
+use crate::campaign::{Campaign, CampaignError};
 use crate::disks::Disks;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
@@ -23,6 +23,8 @@ use crate::recipe::{Recipe, Twist};
 use crate::seeds::Seed;
 use crate::snapshots::Snapshots;
 use crate::strategy::{Mutants, Source, Strategy};
+use crate::summary::Summary;
+use crate::varying::{Combiner, Worlds};
 use executor::WorldExecutor;
 use feedback::{CellFeedback, FailureFeedback, Seen};
 use input::{Candidate, Sampler};
@@ -37,7 +39,7 @@ use libafl::{Error, HasMetadata};
 use libafl_bolts::impl_serdeany;
 use libafl_bolts::rands::StdRand;
 use libafl_bolts::tuples::Handled;
-use misrule_engine::Fingerprint;
+use misrule_engine::{Combination, Fingerprint};
 use misrule_models::stable_hash;
 use misrule_world::{Choice, Rng, Run, bits, mix};
 use mutators::Stack;
@@ -53,6 +55,9 @@ pub(crate) use settings::Settings;
 /// The version of LibAFL that campaigns run on, as pinned in the workspace.
 pub const LIBAFL_VERSION: &str = "0.16.1";
 
+/// After this many combinations that were refused or too large, an execution takes the usual one.
+const DRAWS_MAX: usize = 64;
+
 impl_serdeany!(Archive);
 
 type State = StdState<InMemoryCorpus<Candidate>, Candidate, StdRand, InMemoryCorpus<Candidate>>;
@@ -63,7 +68,8 @@ type Stage<'a> =
 
 /// What a task starts from.
 pub(crate) struct Start<'a> {
-    pub(crate) run: Box<dyn Run>,
+    /// Its current world has the usual settings.
+    pub(crate) worlds: Worlds,
     pub(crate) strategy: Box<dyn Strategy>,
     pub(crate) settings: Settings,
     pub(crate) archive: Archive,
@@ -71,7 +77,8 @@ pub(crate) struct Start<'a> {
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     pub(crate) focus: Option<Focus>,
     pub(crate) snapshots: &'a mut Snapshots,
-    pub(crate) seeds: &'a [Seed],
+    pub(crate) campaign: &'a Campaign<'a>,
+    pub(crate) generation: u32,
 }
 
 /// The fuzzer. Each call of [`Loop::once`] runs one execution.
@@ -83,6 +90,8 @@ pub(crate) struct Loop<'a> {
     stages: (Stage<'a>, ()),
     /// For plans and the ids of recipes.
     rng: Rng,
+    /// `None` if no setting varies.
+    combiner: Option<Combiner<'a>>,
     yields: Vec<MutatorYield>,
     is_done: bool,
 }
@@ -101,7 +110,9 @@ impl<'a> Loop<'a> {
     fn build(start: Start<'a>) -> Result<Self, Error> {
         /// LibAFL numbers its stages in a `static mut`, and tests run campaigns on several threads.
         static NUMBERING: Mutex<()> = Mutex::new(());
-        let Start { run, strategy, settings, archive, seen, focus, snapshots, seeds } = start;
+        let Start { worlds, strategy, settings, archive, seen, focus, snapshots, campaign, generation } =
+            start;
+        let varied = &campaign.options.varied;
         let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
         let observer = RunObserver { depth_max, ..RunObserver::default() };
         let mut feedback = CellFeedback(observer.handle());
@@ -125,11 +136,13 @@ impl<'a> Loop<'a> {
             state,
             manager: NopEventManager::new(),
             fuzzer,
-            executor: WorldExecutor::new(run, strategy, settings, observer, snapshots, seeds),
+            executor: WorldExecutor::new(worlds, strategy, settings, observer, snapshots, campaign),
             // One stage runs one execution, so that budgets and the crash journal count executions exactly.
             // The scheduler stays with a cell until its turn is over.
             stages: (StdMutationalStage::with_max_iterations(stack, NonZeroUsize::MIN), ()),
             rng: Rng::new(settings.seed),
+            combiner: (!varied.is_empty())
+                .then(|| Combiner::new(varied, settings.seed, settings.nodes, generation)),
             yields,
             is_done: false,
         })
@@ -137,12 +150,19 @@ impl<'a> Loop<'a> {
 
     /// Runs what the strategy plans. Returns whether that is a solution: a failure that is worth minimizing.
     pub(crate) fn once(&mut self) -> Result<bool, CampaignError> {
-        let Self { state, manager, fuzzer, executor, stages, rng, .. } = self;
+        let Self { state, manager, fuzzer, executor, stages, rng, combiner, .. } = self;
         let solutions = state.solutions().count();
         let archive = state.metadata::<Archive>().map_err(internal)?;
         let plan = executor.strategy.get_mut().plan(archive, rng);
+        let drawn = combiner.as_mut().filter(|_| plan.source != Source::Mutant).and_then(|combiner| {
+            (0..DRAWS_MAX).find_map(|_| {
+                let combination = combiner.draw(archive);
+                let nodes = executor.enter(combination).ok()?.enabled().nodes;
+                combiner.accepts(nodes).then_some(combination)
+            })
+        });
         let fresh = |recipe, sampler| Candidate {
-            recipe,
+            recipe: Recipe { combination: drawn.unwrap_or_default(), ..recipe },
             steps: plan.tail,
             sampler,
             is_keyed: plan.keys,
@@ -167,8 +187,18 @@ impl<'a> Loop<'a> {
     }
 
     /// Executes a known schedule, such as an entry of the regression corpus, so that it feeds the archive.
-    pub(crate) fn feed(&mut self, choices: &[Choice]) -> Result<(), CampaignError> {
-        let recipe = Recipe::of(stable_hash(&choices), choices.to_vec());
+    pub(crate) fn feed(&mut self, choices: &[Choice], combination: Combination) -> Result<(), CampaignError> {
+        // The campaign's lenses may not work with these settings.
+        if self.executor.enter(combination).is_err() {
+            return Ok(());
+        }
+        // Two entries may have the same choices under different settings.
+        let id = if self.combiner.is_some() {
+            stable_hash(&(choices, combination))
+        } else {
+            stable_hash(&choices)
+        };
+        let recipe = Recipe { combination, ..Recipe::of(id, choices.to_vec()) };
         let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
         self.evaluate(&input).map(drop)
     }
@@ -179,6 +209,7 @@ impl<'a> Loop<'a> {
         let recipe = Recipe {
             twists: vec![Twist::Seed(at as u32)],
             draws: Some(seed.draws),
+            combination: seed.combination,
             ..Recipe::root(id, Disks::default())
         };
         let is_edited = self.executor.settings.mutants == Some(Mutants::Edits);
@@ -219,9 +250,15 @@ impl<'a> Loop<'a> {
         self.is_done
     }
 
-    /// The world of the task, for its counts.
+    /// The world of the last execution.
     pub(crate) fn run(&self) -> &dyn Run {
-        &*self.executor.run
+        self.executor.worlds.current()
+    }
+
+    /// Adds the counts of all worlds to the task's.
+    pub(crate) fn close(&self, summary: &mut Summary) {
+        summary.add_closed(&self.executor.closed);
+        self.executor.worlds.all().for_each(|run| summary.close(&run.about()));
     }
 
     /// What each mutator has found.

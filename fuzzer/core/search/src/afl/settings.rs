@@ -4,7 +4,7 @@ use crate::campaign::{Campaign, CampaignError, Conformance};
 use crate::following::Following;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
-use crate::signal::{growth_facet, open};
+use crate::signal::growth_facet;
 use crate::snapshots::{CanSave, Snapshots};
 use crate::strategy::{Mutants, Part, StrategyEntry};
 use misrule_engine::{Misfit, Mode};
@@ -54,7 +54,7 @@ impl Settings {
         let returns =
             strategy.mutants == Some(Mutants::Branches) && strategy.without != Some(Part::Snapshots);
         let can_save = if returns && !target.processes {
-            snapshots.prepare(draw_seed, || open(target, setup))?
+            snapshots.prepare(draw_seed, campaign)?
         } else {
             CanSave::default()
         };

@@ -50,6 +50,11 @@ impl StrategyEntry {
         STRATEGIES.iter().chain(&VARIANTS).find(|strategy| strategy.name == name)
     }
 
+    /// Whether executions may differ in their settings. The others carry choices or states from one to the next.
+    pub fn can_vary(&self) -> bool {
+        self.division != Division::Whole && self.mutants != Some(Mutants::Edits)
+    }
+
     /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max`
     /// steps.
     pub fn make(&self, faults: FaultProfile, steps_max: u32, generation: u32) -> Box<dyn Strategy> {

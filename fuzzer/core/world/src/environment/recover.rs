@@ -6,7 +6,7 @@ use crate::bit_set::bits;
 use crate::choice::{Choice, ChoiceKind};
 use crate::enabled::Enabled;
 use crate::panics::guard;
-use crate::recovery::{Core, Direction, Standing, whole_core};
+use crate::recovery::{Core, Direction, Duty, Standing, whole_core};
 use crate::report::{Effect, Report, Violation};
 use crate::run::FaultCount;
 use misrule_interpose::CHECKER;
@@ -22,6 +22,10 @@ pub(crate) trait Progress {
     fn remaining(&self) -> Option<u64>;
 
     fn stopped(&self, node: NodeId) -> bool;
+
+    fn duty(&self, operation: u8, node: NodeId) -> Duty;
+
+    fn owes(&self, operation: u8, argument: u32) -> bool;
 
     fn direct(&self, enabled: &Enabled) -> Option<Direction>;
 }
@@ -39,6 +43,14 @@ pub(crate) struct Ongoing {
 /// The checker's measure of the work that is left. `None` if it has none, or panics.
 pub(crate) fn remaining(progress: &dyn Progress) -> Option<u64> {
     guard(CHECKER, || progress.remaining()).ok()?
+}
+
+pub(crate) fn duty(progress: &dyn Progress, operation: u8, node: NodeId) -> Result<Duty, Violation> {
+    guard(CHECKER, || progress.duty(operation, node)).map_err(|unwound| checker_violation(*unwound))
+}
+
+pub(crate) fn owes(progress: &dyn Progress, operation: u8, argument: u32) -> Result<bool, Violation> {
+    guard(CHECKER, || progress.owes(operation, argument)).map_err(|unwound| checker_violation(*unwound))
 }
 
 impl Environment {

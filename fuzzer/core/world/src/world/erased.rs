@@ -5,7 +5,7 @@ use crate::checker::Checker;
 use crate::enabled::Enabled;
 use crate::environment::{Progress, StepData, Which};
 use crate::observe::Datum;
-use crate::recovery::{Direction, Recovering, Recovers};
+use crate::recovery::{Direction, Duty, Recovering, Recovers};
 use crate::system::{Input, System};
 use misrule_models::{Fields, NodeId};
 use std::fmt::Display;
@@ -95,6 +95,14 @@ impl<S: System> Progress for Asked<'_, S> {
 
     fn stopped(&self, node: NodeId) -> bool {
         self.recovers.stopped(&self.now, node)
+    }
+
+    fn duty(&self, operation: u8, node: NodeId) -> Duty {
+        self.recovers.duty(&self.now, operation, node)
+    }
+
+    fn owes(&self, operation: u8, argument: u32) -> bool {
+        self.recovers.owes(&self.now, operation, argument)
     }
 
     fn direct(&self, enabled: &Enabled) -> Option<Direction> {

@@ -6,9 +6,9 @@ use crate::checker::Checker;
 use crate::choice::Choice;
 use crate::disk::CrashStates;
 use crate::enabled::Enabled;
-use crate::environment::Next;
+use crate::environment::{Next, duty, owes};
 use crate::links::Messages;
-use crate::recovery::{Direction, Recovering, Recovery, Standing};
+use crate::recovery::{Direction, Duty, Recovering, Recovery, Standing};
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::run::{About, Run, Snapshot};
 use crate::system::System;
@@ -120,6 +120,14 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
 
     fn remaining(&self) -> Option<u64> {
         crate::environment::remaining(&self.asked()?)
+    }
+
+    fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Violation> {
+        self.asked().map_or(Ok(Duty::None), |asked| duty(&asked, operation, node))
+    }
+
+    fn owes(&self, operation: u8, argument: u32) -> Result<bool, Violation> {
+        self.asked().map_or(Ok(false), |asked| owes(&asked, operation, argument))
     }
 
     fn direct(&self) -> Option<Direction> {

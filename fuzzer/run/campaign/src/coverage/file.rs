@@ -1,14 +1,15 @@
 //! One file of a coverage corpus: a schedule whose comments name its lenses, and the points that it was kept for.
 
 use misrule_files::listing::any_below;
-use misrule_files::schedules;
 use misrule_files::spec::Spec;
+use misrule_files::upgrade::add_former_settings;
+use misrule_files::{resolve, schedules};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Find, Point};
 use misrule_world::text::{self, print_with_spec};
 use misrule_world::{
-    Comment, CommentPlace, Expectation, Header, Schedule, ScheduleFile, Setup, Target, Vocabulary,
+    Comment, CommentPlace, Expectation, Header, Schedule, ScheduleFile, Settings, Setup, Target, Vocabulary,
 };
 use std::ffi::OsStr;
 use std::io::ErrorKind;
@@ -17,6 +18,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 const LENSES: &str = "lenses";
 const COVERS: &str = "covers";
+const VARIED: &str = "varied";
 
 /// What the files of one campaign share.
 pub(super) struct Writer<'a> {
@@ -25,6 +27,8 @@ pub(super) struct Writer<'a> {
     /// The specification, if a lens is one of its views.
     pub(super) spec: Option<&'a Spec>,
     pub(super) vocabulary: &'a Vocabulary,
+    /// The names of the settings that the campaign varies.
+    pub(super) varied: &'a [String],
 }
 
 impl Writer<'_> {
@@ -38,6 +42,10 @@ impl Writer<'_> {
             place: CommentPlace::OwnLine,
             text: format!("# {LENSES} {}", lenses.join(",")),
         }];
+        if !self.varied.is_empty() {
+            let text = format!("# {VARIED} {}", self.varied.join(","));
+            comments.push(Comment { after: 0, place: CommentPlace::OwnLine, text });
+        }
         for points in find.points.chunk_by(|one, other| one.0 == other.0) {
             let word = |(_, Point { facet: (lens, facet), code }): &(u32, Point)| {
                 format!("{}/{facet}/{code:x}", lenses[usize::from(*lens)])
@@ -69,14 +77,23 @@ pub(crate) fn is_named_by_content(path: &Path) -> bool {
 
 /// The lenses that a file names; none if it was not written for a coverage corpus.
 pub(super) fn lenses(text: &str) -> impl Iterator<Item = &str> {
-    let line = text.lines().find_map(|line| schedules::noted(line, LENSES));
+    names(text, LENSES)
+}
+
+/// The settings that its campaign varied.
+pub(super) fn varied(text: &str) -> impl Iterator<Item = &str> {
+    names(text, VARIED)
+}
+
+fn names<'a>(text: &'a str, keyword: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    let line = text.lines().find_map(|line| schedules::noted(line, keyword));
     line.into_iter().flatten().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
 }
 
 /// Whether somebody has written a comment into the file.
 pub(super) fn has_notes(file: &ScheduleFile) -> bool {
     let is_ours = |text: &str| {
-        text.is_empty() || [LENSES, COVERS].iter().any(|word| schedules::noted(text, word).is_some())
+        text.is_empty() || [LENSES, COVERS, VARIED].iter().any(|word| schedules::noted(text, word).is_some())
     };
     !file.comments.iter().all(|comment| is_ours(&comment.text))
 }
@@ -113,4 +130,12 @@ pub(super) fn header<'a>(path: &Path, bytes: &'a [u8]) -> Result<(Header, text::
     text::utf8(bytes)
         .and_then(text::parse_header)
         .map_err(|error| Error::parse(&path.display().to_string(), &error))
+}
+
+/// What a header says on this build. A setting that is gone is left out.
+pub(super) fn settings(target: &Target, header: &Header) -> Settings {
+    let mut header = header.clone();
+    add_former_settings(target, &mut header);
+    resolve::drop_unknown(target, &mut header.settings);
+    Settings::resolve(&target.settings, &header.settings).unwrap_or_default()
 }

@@ -9,7 +9,6 @@ use misrule_host::exit::Error;
 use misrule_host::files::write_unsynced;
 use misrule_host::session::Session;
 use misrule_search::Find;
-use misrule_world::Vocabulary;
 use misrule_world::observe::has_spec_lens;
 use std::collections::VecDeque;
 use std::path::PathBuf;
@@ -34,7 +33,6 @@ pub struct Growth {
 /// Writes finds, and holds those that could not be written yet.
 pub(crate) struct Keeper<'a> {
     plan: &'a Plan<'a>,
-    vocabulary: Vocabulary,
     path: PathBuf,
     waiting: VecDeque<Find>,
     /// When the last write failed, and why.
@@ -48,12 +46,11 @@ impl<'a> Keeper<'a> {
         plan: &'a Plan<'a>,
         folder: &Folder,
         unused: Vec<String>,
-    ) -> Result<Self, Error> {
+    ) -> Self {
         let directory = plan.options.corpus.clone().unwrap_or_else(|| folder.shown.join(OWN));
-        let vocabulary = plan.vocabulary()?;
         let path = session.at(&directory);
         let growth = Growth { directory, added: 0, unused };
-        Ok(Self { plan, vocabulary, path, waiting: VecDeque::new(), failed: None, growth })
+        Self { plan, path, waiting: VecDeque::new(), failed: None, growth }
     }
 
     /// Takes finds, and writes for a moment. Returns a warning if that fails.
@@ -82,26 +79,36 @@ impl<'a> Keeper<'a> {
     }
 
     fn write(&mut self, time: Duration) {
-        let plan = self.plan;
         let since = Stopwatch::start();
+        self.failed = self
+            .write_until(|| since.elapsed() >= time)
+            .err()
+            .map(|why| (Stopwatch::start(), why.to_string()));
+    }
+
+    fn write_until(&mut self, is_late: impl Fn() -> bool) -> Result<(), Error> {
+        let plan = self.plan;
         let spec = plan.spec().filter(|_| has_spec_lens(&plan.setup.lenses));
-        let writer = Writer { target: plan.target, setup: &plan.setup, spec, vocabulary: &self.vocabulary };
-        self.failed = None;
-        while let Some(find) = self.waiting.front().filter(|_| since.elapsed() < time) {
-            let text = writer.text(find);
+        let mut varied: Vec<String> =
+            plan.search.varied.axes.iter().map(|axis| axis.name().to_owned()).collect();
+        varied.dedup();
+        let mut last: Option<(_, _, _)> = None;
+        while let Some(find) = self.waiting.front().filter(|_| !is_late()) {
+            let drawn = find.combination;
+            let (_, setup, vocabulary) = match last.take().filter(|(known, ..)| *known == drawn) {
+                Some(same) => last.insert(same),
+                None => last.insert((drawn, plan.setup_of(drawn)?, plan.vocabulary(drawn)?)),
+            };
+            let text = Writer { target: plan.target, setup, spec, vocabulary, varied: &varied }.text(find);
             let path = self.path.join(file::name(&text));
             // A power failure may have left the file empty.
-            if path.metadata().is_ok_and(|file| file.len() == text.len() as u64) {
-                self.waiting.pop_front();
-                continue;
+            if !path.metadata().is_ok_and(|file| file.len() == text.len() as u64) {
+                let _ = std::fs::create_dir_all(&self.path);
+                write_unsynced(&path, &text)?;
+                self.growth.added += 1;
             }
-            let _ = std::fs::create_dir_all(&self.path);
-            if let Err(error) = write_unsynced(&path, &text) {
-                self.failed = Some((Stopwatch::start(), error.to_string()));
-                return;
-            }
-            self.growth.added += 1;
             self.waiting.pop_front();
         }
+        Ok(())
     }
 }

@@ -2,14 +2,14 @@
 
 use super::file::{self, Writer};
 use super::seeds;
+use misrule_engine::Axis;
 use misrule_files::spec::{self, Spec};
-use misrule_files::upgrade::add_former_settings;
 use misrule_files::{folder, resolve, schedules, shown};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_search::{Point, STRATEGIES};
 use misrule_world::observe::spec_lens_name;
-use misrule_world::{Contract, Expectation, FaultProfile, Run, Settings, Setup, Target, Vocabulary};
+use misrule_world::{Contract, Expectation, FaultProfile, Run, SettingKind, Setup, Target, Vocabulary};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -25,25 +25,40 @@ pub struct Group {
     pub contract: String,
     /// The specification whose views are among the lenses.
     pub spec: Option<String>,
+    /// The settings that their campaign varied. Files differ in those, so the group has their defaults.
+    pub varied: Vec<String>,
 }
 
-/// The group of a file on this build, and the lenses that it names. A setting that is gone is left out.
+/// The group of a file on this build, and the lenses that it names.
 pub(crate) fn group_of(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Error> {
+    let (mut group, lenses) = alone(session, path)?;
+    group.settings.retain(|(name, _)| !group.varied.contains(name));
+    if group.varied.iter().any(|name| name == Axis::CONTRACT) {
+        group.contract = session.target(&group.target)?.contract.to_string();
+    }
+    Ok((group, lenses))
+}
+
+/// The same, with the file's own values of the varied settings.
+fn alone(session: &Session<'_>, path: &Path) -> Result<(Group, Vec<String>), Error> {
     let bytes = folder::read(session, path)?;
-    let (mut header, body) = file::header(path, &bytes)?;
+    let (header, body) = file::header(path, &bytes)?;
     let line = body.header_lines().target;
     let target = session.target(&header.target);
     let target = target.map_err(|error| Error::Input(format!("{}:{line}:8: {error}", path.display())))?;
-    add_former_settings(target, &mut header);
-    resolve::drop_unknown(target, &mut header.settings);
-    let settings = Settings::resolve(&target.settings, &header.settings).unwrap_or_default();
+    let settings = file::settings(target, &header);
     let contract =
         Contract::default().overridden(&header.contract).map_or(header.contract, |it| it.to_string());
-    let lenses: Vec<String> = file::lenses(&String::from_utf8_lossy(&bytes)).map(str::to_owned).collect();
+    let text = String::from_utf8_lossy(&bytes);
+    // Text may be a command. Only those of a group are announced, so no comment may take one out of it.
+    let is_text =
+        |name: &&str| target.settings.iter().any(|it| it.name == *name && it.kind == SettingKind::Text);
+    let varied = file::varied(&text).filter(|name| !is_text(name)).map(str::to_owned).collect();
+    let lenses: Vec<String> = file::lenses(&text).map(str::to_owned).collect();
     let has_views = lenses.iter().any(|lens| spec_lens_name(lens).is_some());
     let spec = body.spec().filter(|_| has_views).map(|(lines, _)| lines.module.clone());
     Ok((
-        Group { target: header.target, settings: resolve::stated(target, &settings), contract, spec },
+        Group { target: header.target, settings: resolve::stated(target, &settings), contract, spec, varied },
         lenses,
     ))
 }
@@ -97,9 +112,15 @@ impl Measure {
         };
         let lenses = lens.iter().flat_map(|names| names.split(',')).map(str::to_owned).collect();
         let mut how = Self { group, lenses, spec };
-        let settings = resolve::settings(target, &how.group.settings)?;
+        let own = how.own(session, path)?;
+        let settings = resolve::settings(target, &own.settings)?;
         how.lenses = resolve::lenses(&how.attached(target)?, &settings, lens, STRATEGIES[0].name, true)?;
-        how.open(target).map(|_| how)
+        how.open(target, own).map(|_| how)
+    }
+
+    /// What one of the group's files runs with.
+    fn own(&self, session: &Session<'_>, path: &Path) -> Result<Group, Error> {
+        if self.group.varied.is_empty() { Ok(self.group.clone()) } else { Ok(alone(session, path)?.0) }
     }
 
     fn attached(&self, target: &Target) -> Result<Target, Error> {
@@ -107,13 +128,13 @@ impl Measure {
         spec::attached(target, self.spec.as_ref(), &views.collect::<Vec<_>>())
     }
 
-    fn open(&self, target: &Target) -> Result<Opened, Error> {
-        let settings = resolve::settings(target, &self.group.settings)?;
-        let contract = resolve::contract(Contract::default(), Some(&self.group.contract))?;
+    fn open(&self, target: &Target, group: Group) -> Result<Opened, Error> {
+        let settings = resolve::settings(target, &group.settings)?;
+        let contract = resolve::contract(Contract::default(), Some(&group.contract))?;
         let setup = Setup { settings, contract, lenses: self.lenses.clone() };
         let run = misrule_search::open(&self.attached(target)?, &setup)
             .map_err(|error| Error::Input(error.to_string()))?;
-        Ok(Opened { group: self.group.clone(), vocabulary: run.about().vocabulary.clone(), setup, run })
+        Ok(Opened { group, vocabulary: run.about().vocabulary.clone(), setup, run })
     }
 
     /// Executes a file, and makes its text for `keep`. `opened` only saves time.
@@ -126,9 +147,10 @@ impl Measure {
         alive: &mut dyn FnMut(),
     ) -> Result<Measured, Error> {
         let target = session.target(&self.group.target)?;
-        let Opened { setup, run, vocabulary, .. } = match opened.take().filter(|it| it.group == self.group) {
+        let own = self.own(session, path)?;
+        let Opened { setup, run, vocabulary, .. } = match opened.take().filter(|it| it.group == own) {
             Some(same) => opened.insert(same),
-            None => opened.insert(self.open(target)?),
+            None => opened.insert(self.open(target, own)?),
         };
         let (seed, file) = seeds::read(session, path, target, vocabulary, FaultProfile::Swarm)?;
         let (mut find, execution) = seed.measure(&mut **run, setup, alive);
@@ -159,7 +181,10 @@ impl Measure {
                 .violation
                 .as_ref()
                 .map(|it| format!("{}: {}", it.property, shown::headline(it))),
-            text: text.map(|_| Writer { target, setup, spec: self.spec.as_ref(), vocabulary }.text(&find)),
+            text: text.map(|_| {
+                Writer { target, setup, spec: self.spec.as_ref(), vocabulary, varied: &self.group.varied }
+                    .text(&find)
+            }),
         })
     }
 }

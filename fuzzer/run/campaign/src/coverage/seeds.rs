@@ -2,7 +2,7 @@
 
 use super::file;
 use crate::plan::Plan;
-use misrule_engine::Script;
+use misrule_engine::{Combination, Script};
 use misrule_files::{folder, schedules};
 use misrule_host::exit::Error;
 use misrule_host::interrupt;
@@ -11,8 +11,8 @@ use misrule_models::stable_hash;
 use misrule_search::Seed;
 use misrule_world::text::parse_foreign;
 use misrule_world::{
-    Argument, Choice, ChoiceKind, FaultProfile, Keyed, KeyedValues, NO_CLIENT, ScheduleFile, Target,
-    Vocabulary,
+    Argument, Choice, ChoiceKind, Contract, FaultProfile, Keyed, KeyedValues, NO_CLIENT, ScheduleFile,
+    Target, Vocabulary,
 };
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -29,22 +29,39 @@ pub(crate) struct Seeds {
 }
 
 impl Seeds {
-    /// Reads the campaign's `--corpus`. All seeds will run with the campaign's settings, contract and faults.
+    /// Reads the campaign's `--corpus`. A seed keeps those of its settings that the campaign might draw. For the others,
+    /// and for its faults, it gets the campaign's.
     pub(crate) fn read(session: &Session<'_>, plan: &Plan<'_>) -> Result<Self, Error> {
         let mut seeds = Self::default();
         let Some(directory) = &plan.options.corpus else { return Ok(seeds) };
-        let vocabulary = plan.vocabulary()?;
+        let usual = plan.vocabulary(Combination::default())?;
         let mut known = BTreeSet::new();
         for path in file::list(session, directory)?.iter().take_while(|_| !interrupt::requested()) {
-            match read(session, path, plan.target, &vocabulary, plan.search.faults) {
-                Ok((seed, _)) if !known.insert(stable_hash(&(seed.draws, seed.script.choices()))) => {}
-                Ok((seed, _)) => seeds.all.push(seed),
+            let own = drawn_by(session, plan, path);
+            let (combination, vocabulary) =
+                own.as_ref().map_or((Combination::default(), &usual), |own| (own.0, &own.1));
+            match read(session, path, plan.target, vocabulary, plan.search.faults) {
+                Ok((seed, _))
+                    if !known.insert((combination, stable_hash(&(seed.draws, seed.script.choices())))) => {}
+                Ok((seed, _)) => seeds.all.push(Seed { combination, ..seed }),
                 Err(error) => seeds.problems.push(format!("{error}; the file is not used")),
             }
         }
         seeds.all.sort_by_key(|seed| seed.script.choices().len());
         Ok(seeds)
     }
+}
+
+/// The combination that is nearest to a file's header, and the names that go with it. `None` if the usual one must do.
+fn drawn_by(session: &Session<'_>, plan: &Plan<'_>, path: &Path) -> Option<(Combination, Vocabulary)> {
+    if plan.search.varied.is_empty() {
+        return None;
+    }
+    let header = schedules::header_of(&folder::read(session, path).ok()?)?;
+    let contract = Contract::default().overridden(&header.contract).ok()?;
+    let combination =
+        plan.search.varied.nearest(&plan.setup, &file::settings(plan.target, &header), contract);
+    Some((combination, plan.open(combination).ok()?.about().vocabulary.clone()))
 }
 
 /// Reads one file as a seed that draws only these faults.
@@ -80,7 +97,7 @@ pub(super) fn read(
     let drawn = ChoiceKind::all().filter(|kind| faults.draws(*kind)).collect::<Vec<_>>();
     let mut used = BTreeSet::new();
     script.retain(|choice| drawn.contains(&choice.kind()) && is_asked(*choice, own, &mut used));
-    Ok((Seed { draws: file.header.seed, script }, file))
+    Ok((Seed { draws: file.header.seed, script, ..Seed::default() }, file))
 }
 
 /// A request of nobody becomes one of a client, if this build has clients: a history would miss it.

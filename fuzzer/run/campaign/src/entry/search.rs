@@ -226,7 +226,7 @@ impl Search<'_, '_> {
             stop_after_failures: 0,
             steps_max: target.steps_max,
             recovery: if self.recovery.is_some() { RecoveryWhen::Sampled } else { RecoveryWhen::Never },
-            seeds: [Seed { draws: file.header.seed, script: self.script.clone() }].into(),
+            seeds: [Seed { draws: file.header.seed, script: self.script.clone(), ..Seed::default() }].into(),
             ..misrule_search::Options::default()
         };
         let lenses = resolve::lenses(target, &setup.settings, None, &options.guidance, false).ok()?;

@@ -37,7 +37,8 @@ impl Witness {
         budget: Budget,
         goes_on: &mut GoesOn<'_>,
     ) -> Result<Option<Self>, Error> {
-        let run = open(saver.target, saver.setup).map_err(|error| Error::Internal(error.to_string()))?;
+        let setup = saver.own_setup()?;
+        let run = open(saver.target, &setup).map_err(|error| Error::Internal(error.to_string()))?;
         let mut seeking = Seeking { run, goal, before: 0, hides_failure: false };
         let fingerprint = Fingerprint::of(&reached(goal));
         // Prefer a schedule that passes. Run the model only if the goal is one of its own.
@@ -55,7 +56,7 @@ impl Witness {
         let expect = failed.map_or(Expectation::Pass, |violation| {
             schedules::expects(&violation.property, Fingerprint::of(violation))
         });
-        let mut header = schedules::header(saver.target, saver.setup, saver.seed, expect);
+        let mut header = schedules::header(saver.target, &setup, saver.seed, expect);
         header.trace_hash = saver.target.recorded(&replay.trace_hash);
         let comment =
             Comment { after: 0, place: CommentPlace::OwnLine, text: format!("# reaches the goal `{goal}`") };

@@ -1,20 +1,33 @@
 //! Writes down what each execution is about to do, for targets that end their process.
 
+use misrule_engine::Combination;
 use misrule_search::codec;
-use misrule_world::{Choice, Effect, Report, Run, SetupError, Snapshot, Target, Watch};
+use misrule_world::{Choice, Effect, Report, Run, Setup, SetupError, Snapshot, Target, Watch};
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-/// The number of finished executions stands before the seed and the choices of the one that runs.
+/// The number of finished executions stands before the seed, the combination and the choices of the one that runs.
 const HEAD: u64 = 8;
 
 /// The target, each of its executions written to `path` while it runs.
-pub(crate) fn journaled(target: &Target, path: PathBuf) -> Target {
-    target.wrapped(move |run| {
+pub(crate) fn journaled(
+    target: &Target,
+    path: PathBuf,
+    combination_of: impl Fn(&Setup) -> Combination + Send + Sync + 'static,
+) -> Target {
+    target.wrapped_by_setup(move |run, setup| {
         let problem = |error| SetupError(format!("{}: {error}", path.display()));
         let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(problem)?;
-        Ok(Box::new(Journal { run, file, seed: 0, choices: Vec::new(), end: HEAD, is_recovering: false }))
+        Ok(Box::new(Journal {
+            run,
+            file,
+            combination: combination_of(setup),
+            seed: 0,
+            choices: Vec::new(),
+            end: HEAD,
+            is_recovering: false,
+        }))
     })
 }
 
@@ -31,26 +44,29 @@ pub(crate) fn note_finished(path: &Path, executions: u64) {
 pub(crate) struct Noted {
     /// How many executions had finished.
     pub(crate) finished: u64,
-    /// The seed of the one that ran, and its choices.
+    /// The seed of the one that ran, its settings and its choices.
     pub(crate) seed: Option<u64>,
+    pub(crate) combination: Combination,
     pub(crate) choices: Vec<Choice>,
 }
 
 pub(crate) fn read_journal(path: &Path) -> Option<Noted> {
     let bytes = std::fs::read(path).ok()?;
     let (head, rest) = bytes.split_first_chunk()?;
-    let (seed, mut rest) = codec::take(rest).map_or((None, rest), |(seed, rest)| (Some(seed), rest));
+    let (seed, rest) = codec::take(rest).map_or((None, rest), |(seed, rest)| (Some(seed), rest));
+    let (combination, mut rest) = codec::take(rest).unwrap_or_default();
     let mut choices = Vec::new();
     while let Some((choice, more)) = codec::take(rest) {
         choices.push(choice);
         rest = more;
     }
-    Some(Noted { finished: u64::from_le_bytes(*head), seed, choices })
+    Some(Noted { finished: u64::from_le_bytes(*head), seed, combination, choices })
 }
 
 struct Journal {
     run: Box<dyn Run>,
     file: File,
+    combination: Combination,
     seed: u64,
     choices: Vec<Choice>,
     /// The length of the file.
@@ -66,7 +82,7 @@ struct Saved {
 
 impl Journal {
     fn begin(&mut self, seed: u64, choices: Vec<Choice>) {
-        let mut bytes = codec::encode(&seed);
+        let mut bytes = codec::encode(&(seed, self.combination));
         bytes.extend(choices.iter().flat_map(codec::encode));
         self.seed = seed;
         let _ = self.file.set_len(HEAD);

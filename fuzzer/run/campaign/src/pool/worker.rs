@@ -8,7 +8,7 @@ use crate::corpus;
 use crate::coverage::Opened;
 use crate::goals::Witness;
 use crate::plan::Plan;
-use misrule_engine::{Attempts, Class, Execution, Misfit, Mode, execute_explicit};
+use misrule_engine::{Attempts, Class, Combination, Execution, Misfit, Mode, execute_explicit};
 use misrule_files::failures::Saver;
 use misrule_files::folder::Folder;
 use misrule_files::schedules;
@@ -20,7 +20,7 @@ use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_search::codec::{decode, encode};
 use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Reaching, Snapshots};
-use misrule_world::Watch;
+use misrule_world::{Target, Watch};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -74,7 +74,7 @@ impl Worker<'_> {
         match order {
             Order::Run { job, journal } => {
                 let journal = journal.map(PathBuf::from);
-                let watched = journal.clone().map(|path| journaled(self.campaign.target, path));
+                let watched = journal.clone().map(|path| journaled_campaign(&self.campaign, path));
                 let corpus = journal.as_ref().map(|path| journaled_corpus(self.campaign.corpus, path));
                 let campaign = Campaign {
                     target: watched.as_ref().unwrap_or(self.campaign.target),
@@ -106,17 +106,17 @@ impl Worker<'_> {
                 }
             }
             Order::Save(failure, slot) => {
-                let saved = self.saver.seeded(failure.seed).save(&failure, slot, brake);
+                let saved = self.saver.of(failure.seed, failure.combination).save(&failure, slot, brake);
                 Ok(Answer::Saved(saved.map(Box::new).map_err(|error| error.to_string())))
             }
-            Order::Witness(Reaching { seed, choices }) => {
+            Order::Witness(Reaching { seed, combination, choices }) => {
                 let options = self.campaign.options;
                 let goal = options.goal.as_deref().ok_or_else(wrong_order)?;
                 let begun = Stopwatch::start();
                 let is_late = || has_processes && begun.elapsed() >= MINIMIZE_FOR;
                 let mut goes_on = |_: &Attempts<'_>| !reporter.tick(|| Progress::Alive) && !is_late();
                 let saved = Witness::save(
-                    &self.saver.seeded(Some(seed)),
+                    &self.saver.of(Some(seed), combination),
                     goal,
                     &choices,
                     options.minimize,
@@ -129,9 +129,16 @@ impl Worker<'_> {
     }
 }
 
+/// The campaign's target, with a journal that also says what each execution has drawn.
+fn journaled_campaign(campaign: &Campaign<'_>, journal: PathBuf) -> Target {
+    let varied = campaign.options.varied.clone();
+    let base = campaign.setup.clone();
+    journaled(campaign.target, journal, move |setup| varied.nearest(&base, &setup.settings, setup.contract))
+}
+
 /// Entries bring their own targets, which need the journal too.
 fn journaled_corpus(corpus: &[Entry], journal: &Path) -> Vec<Entry> {
-    let watched = |target| journaled(target, journal.to_owned());
+    let watched = |target| journaled(target, journal.to_owned(), |_| Combination::default());
     corpus.iter().map(|entry| Entry { target: entry.target.as_ref().map(watched), ..entry.clone() }).collect()
 }
 
@@ -269,7 +276,8 @@ impl Process<'_, '_> {
                     session.target(name)
                 })?;
                 self.confine(loaded.target.processes)?;
-                let run = journaled(&loaded.attached, journal.into()).open(&loaded.setup);
+                let run = journaled(&loaded.attached, journal.into(), |_| Combination::default())
+                    .open(&loaded.setup);
                 let mut run = run.map_err(|error| Error::Internal(error.to_string()))?;
                 let watch = Watch { model: true, conformance: true, ..Watch::default() };
                 let mode = Mode { seed: loaded.file.header.seed, watch, misfit: Misfit::Repair };

@@ -73,10 +73,11 @@ impl Identity {
         let program = paths.into_iter().find(|path| self.programs.get(*path) != theirs.programs.get(*path));
         let spec = |one: &Self| one.options.spec_text.as_ref().map(Spec::hash);
         Error::Usage(match (option, program) {
+            // Another build may have other settings, so this comes first.
+            _ if self.executable != theirs.executable => return other_executable(),
             (Some(((key, theirs), (_, mine))), _) => format!(
                 "the campaign has `{key} = {theirs}`, and this is `{key} = {mine}`: leave the option out, or start a new campaign"
             ),
-            _ if self.executable != theirs.executable => return other_executable(),
             _ if spec(self) != spec(theirs) => format!(
                 "the specification has changed since the campaign began ({}): restore it from {COPY}/ in the campaign's run \
                  directory, or start a new campaign",

@@ -104,7 +104,7 @@ impl<'a> Ledger<'a> {
             return Ok(());
         }
         sighting.steps = choices.len();
-        self.saver.seeded(found.seed).keep(&found.violation, choices, MINIMIZED).map(drop)
+        self.saver.of(found.seed, found.combination).keep(&found.violation, choices, MINIMIZED).map(drop)
     }
 
     /// The first execution of each fingerprint that was reported, whether its task has ended or not.
@@ -125,7 +125,7 @@ impl<'a> Ledger<'a> {
                 continue;
             }
             let found = Found::new(failure.violation.clone(), failure.found.clone(), execution, 0);
-            let found = Found { seed: failure.seed, ..found };
+            let found = Found { seed: failure.seed, combination: failure.combination, ..found };
             self.see(&found, now);
             let is_first = self.entries.iter().all(|entry| entry.fingerprint != fingerprint);
             let (name, record) = self.take_earlier(failure, is_first).unzip();

@@ -64,7 +64,8 @@ impl Supervisor<'_, '_> {
         self.note_ending();
         let Some(worker) = self.idle() else { return Ok(false) };
         let Some((failure, slot)) = self.ledger.next_unsaved() else { return Ok(false) };
-        let skips_replays = failure.capture().is_some() && !self.plan.options.minimize;
+        let skips_replays =
+            self.plan.options.no_explain || (failure.capture().is_some() && !self.plan.options.minimize);
         let asked = Asked::Save(failure.into(), slot);
         match &asked {
             Asked::Save(failure, _) if skips_replays || self.is_needless(&asked) => {
@@ -210,9 +211,9 @@ impl Supervisor<'_, '_> {
                 self.start(worker, Asked::Job(work, Attempt::Journal(violation)))?;
             }
             Some(Asked::Job(work, Attempt::Journal(_))) => {
-                let Noted { finished, seed, choices } =
+                let Noted { finished, seed, combination, choices } =
                     read_journal(&self.journal(worker)).unwrap_or_default();
-                let death = Box::new(Found { seed, ..Found::new(violation, choices, 0, 0) });
+                let death = Box::new(Found { seed, combination, ..Found::new(violation, choices, 0, 0) });
                 if finished == 0 {
                     self.end_task(work, *death);
                 } else {

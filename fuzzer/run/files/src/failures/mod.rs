@@ -17,7 +17,7 @@ use crate::folder::{AS_FOUND, FAILURES, Folder, MINIMIZED, Name, write};
 use crate::schedules::{self, Loaded};
 use crate::shown;
 use crate::spec::{Spec, evaluated};
-use misrule_engine::{Capture, Failure, Fingerprint, Replay, Source, replay_recorded};
+use misrule_engine::{Capture, Combination, Drawn, Failure, Fingerprint, Replay, Source, replay_recorded};
 use misrule_history::specifications::Named;
 use misrule_history::{History, Limits, Order};
 use misrule_host::brake::{Brake, EXPLAIN_FOR};
@@ -26,7 +26,7 @@ use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_report::{self as report, Style};
 use misrule_search::Found;
-use misrule_world::{Choice, Header, Run, Schedule, Setup, Target, Violation, histories};
+use misrule_world::{Choice, Run, Schedule, Setup, Target, Violation, histories};
 use origin::Origin;
 use record::RECORD;
 use serde::{Deserialize, Serialize};
@@ -91,6 +91,8 @@ pub struct Saver<'a> {
     pub setup: &'a Setup,
     /// The seed of the target's own random draws.
     pub seed: u64,
+    /// What the execution has drawn in place of `setup`, if the campaign varies settings.
+    pub drawn: Option<Drawn<'a>>,
     /// The regression corpus.
     pub corpus: &'a [Loaded<'a>],
     /// The run directory.
@@ -102,16 +104,23 @@ pub struct Saver<'a> {
 }
 
 impl Saver<'_> {
-    /// The same for an execution with its own seed, if it has one.
+    /// The same for an execution with this combination of settings, and with its own seed if it has one.
     #[must_use]
-    pub fn seeded(&self, seed: Option<u64>) -> Self {
-        Self { seed: seed.unwrap_or(self.seed), ..*self }
+    pub fn of(&self, seed: Option<u64>, combination: Combination) -> Self {
+        let drawn = self.drawn.map(|drawn| Drawn { combination, ..drawn });
+        Self { seed: seed.unwrap_or(self.seed), drawn, ..*self }
+    }
+
+    /// What the execution ran with.
+    pub fn own_setup(&self) -> Result<Setup, Error> {
+        let Some(Drawn { varied, base, combination }) = self.drawn else { return Ok(self.setup.clone()) };
+        varied.setup(self.target, base, combination).map_err(|error| Error::Internal(error.to_string()))
     }
 
     /// Writes one schedule of a pending failure. Returns its path as it is shown. Refuses a violation that is an error.
     pub fn keep(&self, violation: &Violation, choices: &[Choice], file: &str) -> Result<PathBuf, Error> {
         evaluated(self.spec, violation)?;
-        let origin = self.origin(violation);
+        let origin = self.origin(violation)?;
         let name = Name::pending(violation);
         self.write(&name, &[(file, origin.text(&*origin.open()?, choices))])?;
         Ok(self.shown(&name, file))
@@ -119,7 +128,11 @@ impl Saver<'_> {
 
     /// Writes the schedule of a failure that has just been found, and the nodes' log if its execution was captured.
     pub fn keep_found(&self, found: &Found) -> Result<PathBuf, Error> {
-        self.seeded(found.seed).keep_captured(&found.violation, &found.choices, found.captured.as_ref())
+        self.of(found.seed, found.combination).keep_captured(
+            &found.violation,
+            &found.choices,
+            found.captured.as_ref(),
+        )
     }
 
     /// The same, from its parts.
@@ -129,7 +142,7 @@ impl Saver<'_> {
         choices: &[Choice],
         captured: Option<&Capture>,
     ) -> Result<PathBuf, Error> {
-        let origin = self.origin(violation);
+        let origin = self.origin(violation)?;
         let name = Name::pending(violation);
         let run = origin.open()?;
         self.write(&name, &origin.files_found(&*run, choices, captured))?;
@@ -148,9 +161,9 @@ impl Saver<'_> {
         Slot { number: own.number, is_first }
     }
 
-    /// Saves a failure without running the target: there is no time, or its replay would end this process.
+    /// Saves a failure without running the target: no report is wanted, there is no time, or a replay would end this process.
     pub fn save_at_once(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
-        let saver = self.seeded(failure.seed);
+        let saver = self.of(failure.seed, failure.combination);
         match failure.capture() {
             Some(_) => saver.save(failure, slot, &Brake::for_processes(self.target, Duration::ZERO)),
             None => saver.save_unreplayed(failure, slot),
@@ -160,9 +173,9 @@ impl Saver<'_> {
     /// Saves only its schedules and its record.
     fn save_unreplayed(&self, failure: &Failure, slot: Slot) -> Result<Saved, Error> {
         let violation = &failure.violation;
-        let origin = self.origin(violation);
+        let origin = self.origin(violation)?;
         let name = Name::new(slot.number, violation);
-        let smaller = origin.shrunk(&failure.shrunk)?;
+        let smaller = origin.shrunk(failure)?;
         let path = self.shown(&name, MINIMIZED).display().to_string();
         let next = match self.program {
             Some(program) => format!("minimize   {program} minimize {}", quoted(&path)),
@@ -183,7 +196,7 @@ impl Saver<'_> {
             report::terminal::reasons(&shown::reasons(violation)),
             match Source::of(violation) {
                 Some(Source::Process) => format!("process    ended in step {steps}"),
-                _ => format!("steps      {steps}; their replay did not finish"),
+                _ => format!("steps      {steps}; saved without a report"),
             }
         );
         Ok(Saved { name: name.to_string(), text, record, problem })
@@ -194,8 +207,8 @@ impl Saver<'_> {
         if Source::of(&failure.violation) == Some(Source::Process) {
             return self.save_unreplayed(failure, slot);
         }
-        let as_found = self.origin(&failure.violation);
-        let mut origin = as_found.shrunk(&failure.shrunk)?;
+        let as_found = self.origin(&failure.violation)?;
+        let mut origin = as_found.shrunk(failure)?;
         let seed = origin.header.seed;
         let run = &mut brake.hold(origin.open()?, self.target.processes);
         let Some((replay, replayed)) = self.replay(failure, run, seed, brake) else {
@@ -310,13 +323,14 @@ impl Saver<'_> {
         commands
     }
 
-    fn origin(&self, violation: &Violation) -> Origin<'_> {
-        match self.recorded(violation) {
-            Some(Loaded { attached, setup, spec, file, .. }) => {
-                Origin::new(attached, setup, spec.as_ref(), file.header.clone())
-            }
-            None => Origin::new(self.target, self.setup, self.spec, self.header(violation)),
+    fn origin(&self, violation: &Violation) -> Result<Origin<'_>, Error> {
+        if let Some(Loaded { attached, setup, spec, file, .. }) = self.recorded(violation) {
+            return Ok(Origin::new(attached, setup, spec.as_ref(), file.header.clone()));
         }
+        let setup = self.own_setup()?;
+        let expect = schedules::expects(&violation.property, Fingerprint::of(violation));
+        let header = schedules::header(self.target, &setup, self.seed, expect);
+        Ok(Origin::new(self.target, &setup, self.spec, header))
     }
 
     /// The corpus entry that a failure of the regression replay is about.
@@ -331,13 +345,9 @@ impl Saver<'_> {
         self.target.specification.filter(|named| named.check(history, Order::RealTime, limits).is_ok())
     }
 
-    fn header(&self, violation: &Violation) -> Header {
-        let expect = schedules::expects(&violation.property, Fingerprint::of(violation));
-        schedules::header(self.target, self.setup, self.seed, expect)
-    }
-
     /// What reports tell of a failure, over what its replay has shown.
     fn told(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
+        let drawn = self.drawn.filter(|_| self.recorded(&failure.violation).is_none());
         report::Failure {
             checker: failure.violation.checker.to_owned(),
             property: failure.violation.property.clone(),
@@ -352,6 +362,8 @@ impl Saver<'_> {
             build: build::version(),
             steps_found: failure.found.len(),
             shrunk: shrunk::shown(&failure.shrunk),
+            settings_drawn: drawn.map(|drawn| drawn.varied.departures(drawn.combination)).unwrap_or_default(),
+            settings_needed: failure.settings_needed.clone(),
             executions_minimize: failure.executions_minimize,
             minimal: failure.minimal,
             ..shown

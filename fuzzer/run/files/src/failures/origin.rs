@@ -4,9 +4,9 @@ use super::{LOG_AS_FOUND, log_lines, shrunk};
 use crate::folder::AS_FOUND;
 use crate::spec::Spec;
 use crate::{resolve, schedules, shown};
-use misrule_engine::{Capture, Shrunk};
+use misrule_engine::{Capture, Failure};
 use misrule_host::exit::Error;
-use misrule_world::{Choice, Comment, Header, Run, Schedule, ScheduleFile, Setup, Target};
+use misrule_world::{Choice, Comment, Contract, Header, Run, Schedule, ScheduleFile, Setup, Target};
 
 /// What the schedules of a failure run on: the campaign's target, or that of a corpus entry.
 pub(super) struct Origin<'a> {
@@ -23,11 +23,16 @@ impl<'a> Origin<'a> {
     }
 
     /// What the minimized schedule runs on.
-    pub(super) fn shrunk(&self, changes: &[Shrunk]) -> Result<Self, Error> {
-        let setup = shrunk::setup(self.target, &self.setup, changes)?;
+    pub(super) fn shrunk(&self, failure: &Failure) -> Result<Self, Error> {
+        let changes = &failure.shrunk;
+        let mut setup = shrunk::setup(self.target, &self.setup, changes)?;
         let mut header = self.header.clone();
         if !changes.is_empty() {
             header.settings = resolve::stated(self.target, &setup.settings);
+        }
+        if let Some(contract) = &failure.contract {
+            setup.contract = resolve::contract(Contract::default(), Some(contract))?;
+            header.contract.clone_from(contract);
         }
         Ok(Self { setup, header, comments: shrunk::comments(changes), ..*self })
     }

@@ -23,14 +23,15 @@ pub fn replace(
     let Some((folder, name, before)) = home(session, loaded) else { return Ok(false) };
     let found = Path::new(&loaded.path).with_file_name(AS_FOUND);
     let found = schedules::load_with(session, &found, Some(loaded.target), loaded.spec.as_ref());
-    // The schedule that was found keeps its own settings.
-    let (settings, found) = match found {
-        Ok(found) => (found.setup.settings, found.file.schedule.choices),
-        Err(_) => (loaded.setup.settings.clone(), shorter.found.clone()),
+    // The schedule that was found keeps its own settings and contract.
+    let (setup, found) = match found {
+        Ok(found) => (found.setup, found.file.schedule.choices),
+        Err(_) => (loaded.setup.clone(), shorter.found.clone()),
     };
     let failure = Failure {
         found,
-        shrunk: Shrunk::between(&settings, &smallest.settings),
+        shrunk: Shrunk::between(&setup.settings, &smallest.settings),
+        contract: (smallest.contract != setup.contract).then(|| smallest.contract.to_string()),
         executions_minimize: before.executions_minimize + shorter.executions_minimize,
         execution_found: before.execution_found,
         steps_found: before.steps_found,
@@ -43,7 +44,8 @@ pub fn replace(
     let saver = Saver {
         target: &loaded.attached,
         spec: loaded.spec.as_ref(),
-        setup: &Setup { settings, ..loaded.setup.clone() },
+        setup: &setup,
+        drawn: None,
         seed: loaded.file.header.seed,
         corpus: &[],
         folder: &folder,
@@ -54,6 +56,8 @@ pub fn replace(
     saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
     saved.record.seconds_found = before.seconds_found;
     saved.record.cpu_seconds_found = before.cpu_seconds_found;
+    saved.record.settings_drawn = before.settings_drawn;
+    saved.record.settings_needed = before.settings_needed;
     saved.finish(&folder, before.count).map(|()| true)
 }
 

@@ -4,7 +4,7 @@ use super::place::{Source, Table};
 use super::spec::Specification;
 use super::{Arm, Budget, Bug, Experiment, Options};
 use misrule_host::exit::Error;
-use misrule_host::numbers;
+use misrule_host::{clock, numbers};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -16,8 +16,9 @@ const CAMPAIGNS_MIN: u64 = 2;
 /// More are no experiment but a mistake.
 const CAMPAIGNS_MAX: u64 = 10_000;
 
-const TOP: [&str; 8] = ["question", "seed", "campaigns", "budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 16] = [
+const TOP: [&str; 9] =
+    ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
+const BUG: [&str; 18] = [
     "name",
     "target",
     "version",
@@ -26,16 +27,18 @@ const BUG: [&str; 16] = [
     "set",
     "until",
     "budget",
+    "cpu-budget",
     "executions",
     "tier",
     "faults",
     "conformance",
     "recovery",
+    "vary",
     "spec",
     "spec-config",
     "spec-only",
 ];
-const ARM: [&str; 12] = [
+const ARM: [&str; 13] = [
     "name",
     "program",
     "guidance",
@@ -44,6 +47,7 @@ const ARM: [&str; 12] = [
     "faults",
     "conformance",
     "recovery",
+    "vary",
     "view",
     "spec",
     "spec-config",
@@ -129,21 +133,30 @@ fn seed(top: &Table<'_>) -> Result<u64, Error> {
     seed.ok_or_else(|| top.source.error(&top.at, "`seed` is missing: all seeds of campaigns come from it"))
 }
 
-/// `budget` in wall time or `executions`, not both.
+/// At most one of `budget` in wall time, `cpu-budget` and `executions`.
 fn budget(table: &Table<'_>) -> Result<Option<Budget>, Error> {
     let executions = table.count("executions")?;
-    let time = table.text("budget")?;
-    match (time, executions, table.get("budget")) {
+    let (key, of_time): (_, fn(u64) -> Budget) = match table.get("cpu-budget") {
+        Some(value) if table.get("budget").is_some() => {
+            return Err(table.wrong(value, "`budget` and `cpu-budget` exclude each other"));
+        }
+        Some(value) if clock::cpu_time_of(std::process::id()).is_none() => {
+            return Err(table.wrong(value, "`cpu-budget` needs Linux's /proc"));
+        }
+        Some(_) => ("cpu-budget", Budget::CpuMilliseconds),
+        None => ("budget", Budget::Milliseconds),
+    };
+    match (table.text(key)?, executions, table.get(key)) {
         (Some(_), Some((_, value)), _) => {
-            Err(table.wrong(value, "`budget` and `executions` exclude each other"))
+            Err(table.wrong(value, &format!("`{key}` and `executions` exclude each other")))
         }
         (Some(text), None, Some(value)) => {
             let time =
-                numbers::time(&text).map_err(|error| table.wrong(value, &format!("`budget`: {error}")))?;
+                numbers::time(&text).map_err(|error| table.wrong(value, &format!("`{key}`: {error}")))?;
             if time.is_zero() {
-                return Err(table.wrong(value, "`budget` is zero: nothing could be found"));
+                return Err(table.wrong(value, &format!("`{key}` is zero: nothing could be found")));
             }
-            Ok(Some(Budget::Milliseconds(time.as_millis() as u64)))
+            Ok(Some(of_time(time.as_millis() as u64)))
         }
         (_, Some((0, value)), _) => Err(table.wrong(value, "`executions` is zero: nothing could be found")),
         (_, Some((count, _)), _) => Ok(Some(Budget::Executions(count))),
@@ -224,6 +237,7 @@ fn options(table: &Table<'_>) -> Result<Options, Error> {
         faults: table.text("faults")?,
         conformance: table.text("conformance")?,
         recovery: table.text("recovery")?,
+        vary: table.text("vary")?,
         spec: Specification::of(table)?,
     })
 }

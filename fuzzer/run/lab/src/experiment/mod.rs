@@ -87,6 +87,8 @@ pub(crate) struct Options {
     pub(crate) conformance: Option<String>,
     pub(crate) recovery: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) vary: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) spec: Option<Specification>,
 }
 
@@ -96,6 +98,8 @@ pub(crate) struct Options {
 pub(crate) enum Budget {
     /// Wall time.
     Milliseconds(u64),
+    /// CPU time of the campaign's process, with its startup.
+    CpuMilliseconds(u64),
     /// This many executions.
     Executions(u64),
 }
@@ -163,6 +167,7 @@ impl<'a> Cell<'a> {
             ("--faults", given.faults.as_ref().or(own.faults.as_ref())),
             ("--conformance", given.conformance.as_ref().or(own.conformance.as_ref())),
             ("--recovery", given.recovery.as_ref().or(own.recovery.as_ref())),
+            ("--vary", given.vary.as_ref().or(own.vary.as_ref())),
         ] {
             if let Some(value) = value {
                 words.extend([option.to_owned(), value.clone()]);
@@ -176,15 +181,19 @@ impl<'a> Cell<'a> {
         }
         // One process, so that it can measure its CPU time.
         words.extend(["--workers", "0", "--no-minimize", "--stop-after", "1"].map(str::to_owned));
+        // Another program may be older than this flag.
+        words.extend(self.program().is_none().then(|| "--no-explain".to_owned()));
         words
     }
 }
 
 impl Budget {
-    /// As options of `fuzz`.
+    /// As options of `fuzz`. That counts only wall time, which is the same on an idle core.
     pub(crate) fn words(self) -> [String; 2] {
         match self {
-            Self::Milliseconds(time) => ["--time".to_owned(), format!("{time}ms")],
+            Self::Milliseconds(time) | Self::CpuMilliseconds(time) => {
+                ["--time".to_owned(), format!("{time}ms")]
+            }
             Self::Executions(count) => ["--executions".to_owned(), count.to_string()],
         }
     }
@@ -192,7 +201,7 @@ impl Budget {
     /// The most time that a campaign takes; none if unknown.
     pub(crate) fn time(self) -> Option<Duration> {
         match self {
-            Self::Milliseconds(time) => Some(Duration::from_millis(time)),
+            Self::Milliseconds(time) | Self::CpuMilliseconds(time) => Some(Duration::from_millis(time)),
             Self::Executions(_) => None,
         }
     }
@@ -202,6 +211,7 @@ impl Budget {
         match self {
             Self::Milliseconds(time) if time % 1000 == 0 => format!("{} s", time / 1000),
             Self::Milliseconds(time) => format!("{time} ms"),
+            Self::CpuMilliseconds(time) => format!("{} of CPU time", Self::Milliseconds(time).shown()),
             Self::Executions(count) => format!("{} executions", misrule_report::terminal::grouped(count)),
         }
     }

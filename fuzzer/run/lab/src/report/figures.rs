@@ -39,7 +39,7 @@ impl Budget {
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52 executions")]
     fn measured(self, row: &Row) -> f64 {
         match self {
-            Self::Milliseconds(_) => row.seconds,
+            Self::Milliseconds(_) | Self::CpuMilliseconds(_) => row.seconds,
             Self::Executions(_) => row.executions as f64,
         }
     }
@@ -48,7 +48,7 @@ impl Budget {
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52 executions")]
     pub(crate) fn horizon(self) -> f64 {
         match self {
-            Self::Milliseconds(time) => time as f64 / 1e3,
+            Self::Milliseconds(time) | Self::CpuMilliseconds(time) => time as f64 / 1e3,
             Self::Executions(count) => count as f64,
         }
     }
@@ -57,6 +57,7 @@ impl Budget {
     pub(crate) fn unit(self) -> &'static str {
         match self {
             Self::Milliseconds(_) => "s",
+            Self::CpuMilliseconds(_) => "CPU s",
             Self::Executions(_) => "executions",
         }
     }

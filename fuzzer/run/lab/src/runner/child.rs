@@ -4,6 +4,7 @@ use super::probe::{Resolved, last_line};
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, machine};
 use misrule_host::clock::{self, Stopwatch};
+use misrule_host::{exit, interrupt};
 use misrule_world::renamed;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -15,6 +16,8 @@ use std::time::Duration;
 
 /// A campaign with a budget of time is lost when it takes this much longer, and half of its budget.
 const GRACE: Duration = Duration::from_secs(30);
+/// One with a budget of CPU time is lost if it gets less than one part in this many of a core.
+const CORE_SHARED_BY: u32 = 20;
 /// A campaign with a budget of executions is lost after this time.
 const TIME_MAX: Duration = Duration::from_hours(1);
 
@@ -35,6 +38,8 @@ pub(crate) struct Running<'a> {
     stopwatch: Stopwatch,
     start: String,
     load: Option<f64>,
+    /// Whether it was told that its CPU time is over.
+    is_spent: bool,
 }
 
 impl<'a> Running<'a> {
@@ -52,7 +57,7 @@ impl<'a> Running<'a> {
             None => Command::new(program),
         };
         command
-            .args(words(&planned))
+            .args(words(&planned, true))
             .args(&planned.cell.spec.run)
             .args(["--json", "--quiet", "--out", "run"]);
         // Files, because a pipe would need a reader while it runs.
@@ -68,15 +73,14 @@ impl<'a> Running<'a> {
             stopwatch: Stopwatch::start(),
             start,
             load,
+            is_spent: false,
         })
     }
 
     /// Its row once it has ended or hangs; none while it runs.
     pub(crate) fn poll(&mut self, registration: &str) -> io::Result<Option<Row>> {
-        let limit = match self.planned.cell.cell.bug.budget.time() {
-            Some(time) => time + time / 2 + GRACE,
-            None => TIME_MAX,
-        };
+        let budget = self.planned.cell.cell.bug.budget;
+        let limit = in_wall_time(budget).time().map_or(TIME_MAX, |time| time + time / 2 + GRACE);
         let row = match self.child.try_wait()? {
             Some(status) => self.ended(status, registration),
             None if self.stopwatch.elapsed() > limit => {
@@ -84,10 +88,26 @@ impl<'a> Running<'a> {
                 let text = format!("it did not end within {} s", limit.as_secs());
                 self.lost(registration, text)
             }
-            None => return Ok(None),
+            None => {
+                self.end_if_spent(budget);
+                return Ok(None);
+            }
         };
         let _ = fs::remove_dir_all(&self.folder);
         Ok(Some(row))
+    }
+
+    /// CPU time is counted from outside, so that it works for older programs too.
+    fn end_if_spent(&mut self, budget: Budget) {
+        let Budget::CpuMilliseconds(time) = budget else { return };
+        // Once it has a run directory, a signal ends it with a result.
+        if !self.is_spent
+            && clock::cpu_time_of(self.child.id()) >= Some(Duration::from_millis(time))
+            && self.folder.join("run").exists()
+        {
+            self.is_spent = true;
+            interrupt::send(&self.child);
+        }
     }
 
     /// Ends it; there is no row.
@@ -99,8 +119,12 @@ impl<'a> Running<'a> {
     fn ended(&self, status: ExitStatus, registration: &str) -> Row {
         let read = |name: &str| fs::read(self.folder.join(name)).unwrap_or_default();
         let said: Result<Value, _> = serde_json::from_slice(&read("stdout"));
+        let is_regular = match status.code().and_then(|code| u8::try_from(code).ok()) {
+            Some(exit::INTERRUPTED) => self.is_spent,
+            code => matches!(code, Some(exit::OK | exit::FOUND)),
+        };
         match said {
-            Ok(said) if matches!(status.code(), Some(0 | 1)) && said["executions"].is_u64() => {
+            Ok(said) if is_regular && said["executions"].is_u64() => {
                 checked(&self.planned, &said, self.lost(registration, String::new()))
             }
             _ => self.lost(registration, format!("{status}: {}", last_line(&read("stderr")))),
@@ -143,11 +167,20 @@ impl<'a> Running<'a> {
     }
 }
 
-/// What `fuzz` is asked, but for the specification and the directory.
-fn words(planned: &Planned<'_>) -> Vec<String> {
+/// The budget that the campaign itself watches. It also ends one whose experiment was killed.
+fn in_wall_time(budget: Budget) -> Budget {
+    match budget {
+        Budget::CpuMilliseconds(time) => Budget::Milliseconds(time.saturating_mul(CORE_SHARED_BY.into())),
+        other => other,
+    }
+}
+
+/// What `fuzz` is asked, but for the specification and the directory. `is_watched` if we count its CPU time.
+fn words(planned: &Planned<'_>, is_watched: bool) -> Vec<String> {
+    let budget = planned.cell.cell.bug.budget;
     let mut words = planned.cell.cell.words();
     words.extend(["--seed".to_owned(), planned.seed.to_string()]);
-    words.extend(planned.cell.cell.bug.budget.words());
+    words.extend(if is_watched { in_wall_time(budget) } else { budget }.words());
     words
 }
 
@@ -156,7 +189,8 @@ fn command(planned: &Planned<'_>) -> String {
     let own = Path::new("misrule").to_owned();
     let program = planned.cell.cell.program().map_or(own, PathBuf::from);
     let quoted = |word: &String| misrule_host::files::quoted(word);
-    let words: Vec<String> = words(planned).iter().chain(&planned.cell.spec.shown).map(quoted).collect();
+    let words: Vec<String> =
+        words(planned, false).iter().chain(&planned.cell.spec.shown).map(quoted).collect();
     format!("{} {}", misrule_host::files::quoted(&program.display().to_string()), words.join(" "))
 }
 
@@ -172,8 +206,14 @@ fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
         bug.until.is_empty() || ["checker", "property", "fingerprint"].into_iter().any(named)
     };
     let failures = said["failures"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let counts_cpu = matches!(bug.budget, Budget::CpuMilliseconds(_));
+    let [seconds, seconds_found] =
+        if counts_cpu { ["cpu_seconds", "cpu_seconds_found"] } else { ["seconds", "seconds_found"] };
+    let spent = said[seconds].as_f64().unwrap_or_default();
+    // Samples of coverage have only wall time.
+    let pace = said["seconds"].as_f64().filter(|wall| *wall > 0.0).map_or(1.0, |wall| spent / wall);
     let within = |failure: &&Value| match bug.budget {
-        Budget::Milliseconds(time) => failure["seconds_found"]
+        Budget::Milliseconds(time) | Budget::CpuMilliseconds(time) => failure[seconds_found]
             .as_f64()
             .is_some_and(|found| Duration::from_secs_f64(found) <= Duration::from_millis(time)),
         Budget::Executions(count) => number(&failure["execution_found"]) <= count,
@@ -182,12 +222,17 @@ fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
     let cells = said["cells"].as_object().into_iter().flatten();
     let coverage = said["coverage"].as_array().into_iter().flatten();
     let sample = |sample: &Value| {
-        (number(&sample[0]), number(&sample[1]), sample[2].as_f64().unwrap_or_default(), number(&sample[3]))
+        (
+            number(&sample[0]),
+            number(&sample[1]),
+            sample[2].as_f64().unwrap_or_default() * pace,
+            number(&sample[3]),
+        )
     };
     let row = Row {
         reason: None,
         end: End::Censored,
-        seconds: said["seconds"].as_f64().unwrap_or_default(),
+        seconds: spent,
         cpu_seconds: said["cpu_seconds"].as_f64(),
         executions: number(&said["executions"]),
         steps: number(&said["steps"]),
@@ -200,14 +245,22 @@ fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
     let Some(found) = found else {
         // The last execution may end beyond the budget: all are censored at the same time.
         return match bug.budget {
-            Budget::Milliseconds(time) => Row { seconds: Duration::from_millis(time).as_secs_f64(), ..row },
+            Budget::CpuMilliseconds(time)
+                if Duration::from_secs_f64(spent) < Duration::from_millis(time)
+                    && said["exhausted"] != true =>
+            {
+                Row { end: End::Lost, reason: Some(format!("it got only {spent:.1} s of CPU time")), ..row }
+            }
+            Budget::Milliseconds(time) | Budget::CpuMilliseconds(time) => {
+                Row { seconds: Duration::from_millis(time).as_secs_f64(), ..row }
+            }
             Budget::Executions(count) => Row { executions: count, ..row },
         };
     };
     let text = |field: &str| found[field].as_str().map(str::to_owned);
     Row {
         end: End::Found,
-        seconds: found["seconds_found"].as_f64().unwrap_or_default(),
+        seconds: found[seconds_found].as_f64().unwrap_or_default(),
         cpu_seconds: found["cpu_seconds_found"].as_f64(),
         executions: number(&found["execution_found"]),
         steps: number(&found["steps_found"]),

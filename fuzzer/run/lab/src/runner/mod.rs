@@ -38,11 +38,14 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
 /// bugs and arms to the file; any other change needs a new directory. At the end it writes DIR/report.html. Exits with 2 if campaigns were lost.
 ///
-/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `spec`, `spec-config`
+/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `spec`, `spec-config`
 /// and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is skipped if missing.
 /// Paths are relative to the file. A bug takes `until` (the failures that count; by default any), its own
 /// `budget` or `executions`, the target's `version`, and a `tier`. An arm takes `lens` and `view`. Lists of
 /// `guidance`, `lens`, `view` or `contract` make one arm per combination.
+///
+/// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be busy.
+/// `seconds` are then CPU seconds. It does not count nodes that are processes.
 ///
 /// In a row, `registration` is the hash of the plan, which covers specifications but only the names of
 /// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died or hung; delete the

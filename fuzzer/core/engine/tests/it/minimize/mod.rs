@@ -40,7 +40,7 @@ fn minimized_on(
     let found =
         (0..100).map(|seed| drawn(&mut *run, &[], faults, seed, 4_000)).find(|it| it.violation.is_some());
     let Execution { violation, choices, .. } = found.unwrap();
-    let opened = Opened { target, setup, run: &mut *run };
+    let opened = Opened { target, setup, run: &mut *run, drawn: None };
     let failure =
         Failure::examine_captured(opened, MODE.seed, violation.unwrap(), choices, None, budget, goes_on);
 

@@ -1,5 +1,6 @@
 //! Recoveries: what the fair driver does, what stalls and what does not.
 
+mod errands;
 mod toy;
 
 use crate::common::{MODE, drawn, found, setup, two_phase_commit};

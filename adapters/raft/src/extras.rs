@@ -1,0 +1,76 @@
+//! Options and calls that only some users of the crate need. All are off by default, and older releases lack them.
+
+use misrule_world::{Setting, Settings, Target};
+
+const SWITCHES: [(&str, &str); 8] = [
+    ("small-messages", "whether a message, and a ready, has at most two entries to append or apply"),
+    ("batch-append", "whether a leader adds entries to a message that has not left yet"),
+    ("lazy-commit", "whether followers learn of commits only with the next message"),
+    ("uncommitted-limit", "whether a leader refuses proposals while a few are not committed"),
+    ("priorities", "whether nodes with higher numbers are preferred as leaders"),
+    (
+        "hints",
+        "whether operators start elections, ping, resize windows, and report peers and snapshots as lost",
+    ),
+    ("fresh-snapshots", "whether a leader makes a snapshot when a follower needs a newer one"),
+    ("ask-snapshots", "whether followers ask for snapshots; it needs fresh-snapshots"),
+];
+
+/// Adds their settings.
+pub(crate) fn declare(target: Target) -> Target {
+    let offered = SWITCHES.into_iter().filter(|_| cfg!(feature = "since-0-6"));
+    offered.fold(target, |target, (name, help)| {
+        target.setting(Setting::switch(name, false, help)).survives(name, &["on"])
+    })
+}
+
+/// Whether one of them is on.
+pub(crate) fn is_on(settings: &Settings, name: &str) -> bool {
+    debug_assert!(SWITCHES.iter().any(|(known, _)| *known == name), "no switch {name}");
+    settings.has(name, "on")
+}
+
+/// Sets the options of one node.
+#[cfg(feature = "since-0-6")]
+pub(crate) fn configure(mut config: raft::Config, settings: &Settings) -> raft::Config {
+    /// An entry with a command takes a little less.
+    const ENTRY_BYTES: u64 = 20;
+    if is_on(settings, "small-messages") {
+        config.max_size_per_msg = 2 * ENTRY_BYTES;
+        config.max_committed_size_per_ready = 2 * ENTRY_BYTES;
+    }
+    if is_on(settings, "uncommitted-limit") {
+        config.max_uncommitted_size = 2 * ENTRY_BYTES;
+        // The crate refuses a larger one.
+        config.max_size_per_msg = config.max_uncommitted_size;
+    }
+    if is_on(settings, "priorities") {
+        config.priority = config.id.cast_signed();
+    }
+    config.batch_append = is_on(settings, "batch-append");
+    config.skip_bcast_commit = is_on(settings, "lazy-commit");
+    config
+}
+
+/// Makes the call that an operator asks for. Returns false if it is none of these.
+#[cfg(feature = "since-0-6")]
+pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, asked: &str, argument: u32) -> bool {
+    let peer = u64::from(argument) + 1;
+    match asked {
+        // The crate lets even a learner campaign, and leaves this check to its user.
+        "campaign" => drop(node.raft.promotable().then(|| node.campaign())),
+        "ping" => node.ping(),
+        "unreachable" => node.report_unreachable(peer),
+        "snapshot-lost" => node.report_snapshot(peer, raft::SnapshotStatus::Failure),
+        "resize" => {
+            let peers: Vec<u64> = node.raft.prs().iter().map(|(id, _)| *id).collect();
+            for id in peers {
+                node.raft.adjust_max_inflight_msgs(id, argument as usize + 1);
+            }
+            node.raft.maybe_free_inflight_buffers();
+        }
+        "ask-snapshot" => drop(node.request_snapshot()),
+        _ => return false,
+    }
+    true
+}

@@ -1,0 +1,145 @@
+//! Settings as fuzz input, where processes and files matter.
+
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, Server, json, text};
+use serde_json::json;
+use std::fs;
+
+const FUZZ: &str = "fuzz two-phase-commit --vary all,contract=default/fifo --strategy frontier --steps-max 200 --seed 1 --json";
+
+fn read(folder: &Folder, path: &str) -> String {
+    fs::read_to_string(folder.path().join(path)).unwrap()
+}
+
+#[test]
+fn workers_and_resuming_change_nothing() {
+    let folder = Folder::new("vary-workers");
+    let alone = json(&folder.run(&format!("{FUZZ} --shards 2 --steps 60000 --workers 0")));
+    assert!(alone["varied"]["pairs"].as_u64() > Some(24), "{alone}");
+    assert_eq!(alone["varied"]["pairs_all"], 32);
+    folder.run(&format!("{FUZZ} --shards 2 --steps 20000 --workers 2 --out run"));
+    let resumed =
+        json(&folder.run("fuzz --resume run --vary all,contract=default/fifo --steps 60000 --json"));
+    assert_eq!((&resumed["corpus_digest"], &resumed["varied"]), (&alone["corpus_digest"], &alone["varied"]));
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn a_pulled_failure_has_its_settings() {
+    let folder = Folder::new("vary-redis");
+    let server = Server::start(&folder);
+    let url = server.url("varied");
+    let fuzz = "fuzz two-phase-commit --vary bug=none/commit-on-first-yes --seed 1 --workers 1";
+    assert_eq!(folder.run(&format!("{fuzz} --join {url}")).status.code(), Some(1));
+    let pulled = json(&folder.run(&format!("pull {url} --json")));
+    assert_eq!(pulled["failures"][0]["settings_needed"], json!(["bug=commit-on-first-yes"]), "{pulled}");
+}
+
+#[test]
+fn a_corpus_keeps_the_settings_of_each_file() {
+    let folder = Folder::new("vary-corpus");
+    let first = json(&folder.run(&format!("{FUZZ} --steps 4000 --workers 0 --corpus seeds")));
+    let minimized = json(&folder.run("corpus minimize seeds --workers 0 --json"));
+    assert!(
+        minimized["after"]["schedules"].as_u64() < minimized["before"]["schedules"].as_u64(),
+        "{minimized}"
+    );
+    let coverage = json(&folder.run("corpus coverage seeds --workers 0 --json"));
+    assert_eq!(
+        (coverage["groups"].as_array().unwrap().len(), &coverage["lost"]),
+        (1, &json!(0)),
+        "{coverage}"
+    );
+    let cells = first["cells"].as_object().unwrap().values().map(|count| count.as_u64().unwrap());
+    assert_eq!(coverage["points"], cells.sum::<u64>());
+    let second = json(&folder.run(&format!("{FUZZ} --steps 100 --workers 0 --corpus seeds")));
+    assert_eq!(
+        (&second["corpus"]["replayed"], &second["corpus"]["repaired"]),
+        (&minimized["after"]["schedules"], &json!(0))
+    );
+}
+
+#[test]
+fn both_schedules_of_a_failure_replay_with_their_own_settings() {
+    let folder = Folder::new("vary-failure");
+    let fuzz = "fuzz two-phase-commit --set bug=duplicate-vote-counts-twice --vary all,contract=fifo/reorder+dup --json";
+    for flags in ["--seed 1", "--seed 2", "--seed 3 --no-explain"] {
+        let told = json(&folder.run(&format!("{fuzz} {flags} --workers 0")));
+        let failure = &told["failures"][0];
+        let path = failure["path"].as_str().unwrap();
+        let is_explained = !flags.contains("--no-explain");
+        assert_eq!(failure["settings_needed"].is_array(), is_explained, "{failure}");
+        assert_eq!(folder.path().join(path).with_file_name("failure.html").exists(), is_explained);
+        for file in [path.to_owned(), path.replace("minimized", "found")] {
+            let replay = json(&folder.run(&format!("replay {file} --json")));
+            assert_eq!(replay["fingerprint"], failure["fingerprint"], "{}", read(&folder, &file));
+        }
+    }
+}
+
+#[test]
+fn bad_lists_are_refused() {
+    let folder = Folder::new("vary-errors");
+    let many: Vec<String> = (1..=17).map(|number| number.to_string()).collect();
+    for (flags, why) in [
+        ("kv --vary nodez", "did you mean `nodes`"),
+        ("kv --vary nodes=3/9", "does not take `9`"),
+        ("kv --vary nodes=", "does not take ``"),
+        ("kv --vary nodes=3/4,nodes=2/3", "given twice"),
+        ("kv --vary nodes --set nodes=5", "no values to draw"),
+        ("kv --vary contract=fifo/fofo", "unknown contract word"),
+        ("kv --vary all --strategy exhaustive", "same settings"),
+        ("kv --set nodes=5 --vary nodes=3/2", "--set gives"),
+        ("broadcast --vary node=a/b", "cannot vary"),
+        (&format!("kv --vary clients={}", many.join("/")), "more than 16"),
+    ] {
+        let output = folder.run(&format!("fuzz {flags} --steps 1"));
+        let said = text(&output.stderr);
+        assert!(output.status.code() == Some(64) && said.contains(why), "{flags}: {said}");
+    }
+}
+
+#[test]
+fn what_is_given_stays_and_a_value_that_never_ran_is_named() {
+    let folder = Folder::new("vary-fixed");
+    let said =
+        text(&folder.run("fuzz kv --vary all --set nodes=3 --contract fifo --steps 1 --workers 0").stdout);
+    let line = said.lines().find(|line| line.starts_with("vary ")).unwrap();
+    assert!(!line.contains("nodes") && !line.contains("tcp") && line.contains("fsyncgate"), "{line}");
+    for (flags, warning) in [
+        ("raft --vary nodes=3/4", "no execution ran with nodes=4 (raft runs with"),
+        ("small-raft --vary membership --recovery always", "no progress check ran with membership=on"),
+        ("canary-passes --vary all", "nothing varied"),
+    ] {
+        let output = folder.run(&format!("fuzz {flags} --seed 1 --steps 2000 --steps-max 100 --workers 0"));
+        assert!(text(&output.stderr).contains(warning), "{output:?}");
+    }
+}
+
+#[test]
+fn a_schedule_that_names_no_model_keeps_its_verdict() {
+    let folder = Folder::new("vary-former");
+    for (target, bug, stated) in
+        [("kv", "stale-read", "set model=on\n"), ("small-raft", "vote-ignores-log", "set model=judge\n")]
+    {
+        let fuzz = format!(
+            "fuzz {target} --set bug={bug} --seed 1 --recovery never --workers 0 --no-explain --json"
+        );
+        let told = json(&folder.run(&fuzz));
+        let path = told["failures"][0]["path"].as_str().unwrap();
+        assert_eq!(json(&folder.run(&format!("replay {path} --json")))["verdict"], "fail");
+        fs::write(folder.path().join("old.schedule"), read(&folder, path).replace(stated, "")).unwrap();
+        let replay = json(&folder.run("replay old.schedule --json"));
+        assert!(replay["steps"].is_u64() && replay["fingerprint"].is_null(), "{replay}");
+    }
+}
+
+#[test]
+fn an_execution_that_kills_its_worker_keeps_its_settings() {
+    let folder = Folder::new("vary-abort");
+    let told =
+        json(&folder.run("fuzz canary-passes --vary misbehaves=no/aborts --seed 1 --workers 1 --json"));
+    assert_eq!(told["failures"][0]["property"], "process-survives", "{told}");
+    assert!(read(&folder, told["failures"][0]["path"].as_str().unwrap()).contains("set misbehaves=aborts"));
+}

@@ -1,0 +1,45 @@
+//! What operators ask of a replicated log, and when it must comply.
+
+use crate::cluster::Cluster;
+use crate::progress::members;
+use misrule_models::{NodeId, Replicas};
+
+/// What an operator's request is to achieve.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Intent {
+    /// This voter becomes the leader.
+    Leads(NodeId),
+    /// This node becomes a voter.
+    Votes(NodeId),
+    /// This node, which is no member, becomes a learner.
+    Learns(NodeId),
+    /// This learner becomes a voter.
+    IsPromoted(NodeId),
+    /// This voter stops voting.
+    Leaves(NodeId),
+    /// A joint configuration ends.
+    EndsJoint,
+}
+
+impl Intent {
+    /// Whether it is not achieved, and no implementation has a reason to refuse it.
+    pub(crate) fn is_owed(self, cluster: &Cluster, core: u32) -> bool {
+        let members = members(cluster);
+        let has = |set: u64, node: NodeId| (set & u64::from(core)).unbounded_shr(node.into()) & 1 != 0;
+        // With nodes away, another configuration may have no quorum.
+        let is_whole = core.count_ones() == u32::from(cluster.count());
+        match self {
+            Self::Leads(node) => has(members.voters, node) && !cluster.replica(node).leads,
+            Self::EndsJoint => is_whole && members.outgoing != 0,
+            _ if !is_whole || members.outgoing != 0 => false,
+            Self::Votes(node) => has(!members.voters, node),
+            Self::Learns(node) => has(!members.voters & !members.learners, node),
+            Self::IsPromoted(node) => has(members.learners, node),
+            // Some refuse to remove the leader, or to go below two voters.
+            Self::Leaves(node) => {
+                has(members.voters, node) && members.voters.count_ones() > 2 && !cluster.replica(node).leads
+            }
+        }
+    }
+}

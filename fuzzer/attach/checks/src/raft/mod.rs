@@ -1,0 +1,68 @@
+//! Checks any Raft with fixed members against the [Raft model](misrule_models::raft).
+//!
+//! The kit knows each node's term, vote, log and commit index already. Translate your messages with [`Raft`],
+//! and call [`Replication::follows_raft`]. The model then refuses the first step that Raft forbids, which comes
+//! long before a client could see any harm.
+//!
+//! The model's disks are always synced here, since the kit's properties check durability. For membership
+//! changes, write a [`Mapping`](misrule_world::Mapping).
+
+mod floors;
+mod steps;
+
+pub use floors::ReadFloors;
+pub use misrule_models::raft::{LogEntry, Message};
+
+use crate::{Replicated, Replication};
+use misrule_models::raft::{self as model, Rules};
+use misrule_world::{Call, Setup, SetupError};
+
+/// An implementation of Raft.
+pub trait Raft: Replicated {
+    /// The message as the model has it. Return `None` for pre-votes, forwarded requests and all others that
+    /// change no vote, log or commit index.
+    fn message(&self, message: &Self::Message) -> Option<Message>;
+
+    /// A number for the content of the entry at an index, the same as in [`message`](Self::message). By
+    /// default, the model sees only the terms of entries.
+    fn value(&self, _view: &Self::View, _index: u64) -> u32 {
+        0
+    }
+
+    /// The value of the entry that must be committed before this call gets a result. Use it if all requests go
+    /// through the log.
+    fn value_of_call(&self, _call: Call) -> Option<u32> {
+        None
+    }
+
+    /// How many entries the node has applied, if it answers this operation from its own state. It must then have applied
+    /// all that was committed when the client first asked. Use it for reads that bypass the log.
+    fn applied(&self, _view: &Self::View, _operation: u8) -> Option<u64> {
+        None
+    }
+}
+
+impl<S: Raft> Replication<S> {
+    /// Checks the system against the Raft model. Give the target [`LENSES_AT_MODEL`](crate::LENSES_AT_MODEL).
+    ///
+    /// # Errors
+    /// More than seven nodes, or a lens that does not exist.
+    pub fn follows_raft(self, setup: &Setup, system: &S) -> Result<Self, SetupError> {
+        // Each of these only allows more, and is safe.
+        let rules = Rules {
+            check_quorum: true,
+            transfer: true,
+            snapshots: true,
+            learns_commit: true,
+            commit_kept: true,
+            commit_unsynced: true,
+            ..Rules::paper()
+        };
+        let too_many = || SetupError(format!("the Raft model has at most {} nodes", model::Raft::NODES_MAX));
+        let model = model::Raft::open(system.vocabulary().nodes, rules).ok_or_else(too_many)?;
+        // Raft assumes that a disk keeps what was synced.
+        let disk = setup.contract.disk;
+        let judges = !disk.lies && disk.media.outcomes().next().is_none();
+        self.follows(setup, model, steps::Steps::new(judges, setup.settings.has("batches", "on")))
+    }
+}

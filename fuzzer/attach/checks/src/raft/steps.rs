@@ -1,0 +1,268 @@
+//! Reads a step as actions of the model, from the node's replica before and after it.
+
+use super::floors::ReadFloors;
+use super::{LogEntry, Message, Raft};
+use misrule_models::raft::{self as model, Action, Envelope, Projection, Role, State};
+use misrule_models::{Event, NodeId, Replica};
+use misrule_world::{Answer, ClientEvent, Input, Mapping, Seen, differ};
+
+const BOOTSTRAP: &str = "nodes begin with a term or a log";
+const UNSYNCED: &str = "a node starts after it lost or failed a write";
+
+type Events = Vec<Event<Action>>;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Steps {
+    /// Each node after its last whole step. One that has halted is not up.
+    known: Vec<Replica>,
+    /// Whether the model has yet to read the nodes' first state.
+    is_bootstrapped: bool,
+    /// The node that the last deviation is about.
+    deviates: Option<NodeId>,
+    floors: ReadFloors,
+    judges: bool,
+    batches: bool,
+}
+
+fn replica<S: Raft>(seen: &Seen<'_, S>, node: NodeId) -> Replica {
+    let replica = seen.system.replica(&seen.views[usize::from(node)]);
+    Replica { up: seen.up >> node & 1 != 0 && !replica.halted, ..replica }
+}
+
+fn entry<S: Raft>(seen: &Seen<'_, S>, node: NodeId, index: u64) -> Option<LogEntry> {
+    let view = &seen.views[usize::from(node)];
+    let term = seen.system.entry(view, index)?.term as u32;
+    Some(LogEntry { term, value: seen.system.value(view, index) })
+}
+
+fn input<S: Raft>(seen: &Seen<'_, S>, to: NodeId) -> Option<Envelope> {
+    let Some(Input::Message { from, message }) = seen.input else { return None };
+    Some(Envelope { from: *from, to, message: seen.system.message(message)? })
+}
+
+impl Steps {
+    pub(super) fn new(judges: bool, batches: bool) -> Self {
+        Self { judges, batches, ..Self::default() }
+    }
+
+    fn started(&mut self, node: NodeId, before: &Replica, now: &Replica) -> Event<Action> {
+        let kept = |it: &Replica| (it.term, it.vote, it.length, it.log_term);
+        if kept(before) == kept(now) && now.commit <= before.commit && !before.halted && !now.leads {
+            return Event::Action(Action::Restart { node, commit: now.commit as u32 });
+        }
+        self.deviates = Some(node);
+        Event::Deviation(UNSYNCED)
+    }
+}
+
+/// A node has stopped, perhaps in the middle of a step. If it got to answer, it has taken its input.
+fn stopped<S: Raft>(seen: &Seen<'_, S>, node: NodeId, out: &mut Events) {
+    if !seen.sends.is_empty() {
+        out.extend(input(seen, node).map(|envelope| Event::Action(Action::Deliver(envelope))));
+        out.push(Event::Action(Action::Persist { node }));
+    }
+    out.push(Event::Action(Action::Crash { node }));
+}
+
+/// The input, and the term and role that follow from it.
+fn heard<S: Raft>(
+    seen: &Seen<'_, S>,
+    node: NodeId,
+    before: &Replica,
+    now: &Replica,
+    act: &mut dyn FnMut(Action),
+) {
+    let has_taken = |index: u32, term: u32| {
+        let is_there = || entry(seen, node, index.into()).is_none_or(|entry| entry.term == term);
+        (before.length, before.log_term) != (now.length, now.log_term)
+            || (u64::from(index) <= now.length && is_there())
+    };
+    let mut term = before.term;
+    // A node may ignore a message of a later term, for example while it trusts its leader.
+    if let Some(envelope) =
+        input(seen, node).filter(|envelope| u64::from(envelope.message.term()) <= now.term)
+    {
+        let heeds = match envelope.message {
+            // Refusing a vote is always safe.
+            Message::Vote { .. } => now.vote == Some(envelope.from),
+            Message::TimeoutNow { .. } => false,
+            // So is ignoring entries, as if they were lost.
+            Message::Append { previous, ref entries, .. } => {
+                entries.last().is_none_or(|last| has_taken(previous.0 + entries.len() as u32, last.term))
+            }
+            Message::Snapshot { last, .. } => has_taken(last.0, last.1),
+            _ => true,
+        };
+        term = term.max(envelope.message.term().into());
+        // A node may note the term's leader as its vote. That one has won already, so its log does not matter.
+        let adopts = is_of_leader(&envelope.message)
+            && u64::from(envelope.message.term()) == now.term
+            && now.vote == Some(envelope.from)
+            && (before.term, before.vote) != (now.term, now.vote);
+        if adopts {
+            let message = Message::Vote { term: now.term as u32, last: (u32::MAX, u32::MAX) };
+            act(Action::Deliver(Envelope { message, ..envelope }));
+        }
+        act(if heeds { Action::Deliver(envelope) } else { Action::Hear(envelope) });
+    }
+    let led = before.leads && term == before.term;
+    if led && (!now.leads || now.term > term) {
+        act(Action::StepDown { node });
+    }
+    let campaigns = now.term > term && now.vote == Some(node);
+    // A message that the model lacks may have brought a term.
+    let told = now.term - u64::from(campaigns);
+    if told > term {
+        act(Action::Hear(Envelope { from: node, to: node, message: Message::Note { term: told as u32 } }));
+    }
+    if campaigns {
+        act(Action::Timeout { node });
+    }
+    if now.leads && !(led && now.term == term) {
+        act(Action::Persist { node });
+        act(Action::BecomeLeader { node });
+    }
+}
+
+fn is_of_leader(message: &Message) -> bool {
+    matches!(message, Message::Append { .. } | Message::Heartbeat { .. } | Message::Snapshot { .. })
+}
+
+/// A whole step of a running node.
+fn ran<S: Raft>(
+    seen: &Seen<'_, S>,
+    node: NodeId,
+    before: &Replica,
+    now: &Replica,
+    batches: bool,
+    out: &mut Events,
+) {
+    let mut act = |action| out.push(Event::Action(action));
+    heard(seen, node, before, now, &mut act);
+    if now.leads {
+        for index in before.length + 1..=now.length {
+            act(Action::Propose { node, value: entry(seen, node, index).map_or(0, |entry| entry.value) });
+        }
+    }
+    if (before.term, before.vote, before.length, before.log_term)
+        != (now.term, now.vote, now.length, now.log_term)
+    {
+        act(Action::Persist { node });
+    }
+    if now.commit > before.commit {
+        act(Action::LearnCommit { node, index: now.commit as u32 });
+    }
+    // A message may have waited for a sync or a batch, so that the state that it speaks of is gone.
+    let is_checked = |message: &Message| match *message {
+        _ if u64::from(message.term()) < now.term => false,
+        Message::Vote { .. } => now.term > before.term,
+        Message::TimeoutNow { .. } => !batches,
+        // Only the leader can have made an entry of this term, and then all before it agree too.
+        Message::AppendReply { term, matched: Some(index @ 1..), .. } if u64::from(index) <= now.length => {
+            entry(seen, node, index.into()).is_none_or(|entry| entry.term != term)
+        }
+        _ => now.leads || !batches || !is_of_leader(message),
+    };
+    for (to, message) in seen.sends {
+        let message = seen.system.message(message).filter(|it| *to != node && is_checked(it));
+        if let Some(message) = message {
+            act(Action::Send(Envelope { from: node, to: *to, message }));
+        }
+    }
+}
+
+/// A result whose entry the model has not committed.
+fn early_answer<S: Raft>(seen: &Seen<'_, S>, state: &State, node: NodeId) -> Option<String> {
+    let is_early = |event: &ClientEvent| match *event {
+        ClientEvent::Answered { call, answer } if answer != Answer::Failed => {
+            let lacks = |value| state.committed().entries().iter().rev().all(|entry| entry.value != value);
+            seen.system.value_of_call(call).is_some_and(lacks)
+        }
+        _ => false,
+    };
+    let text = || format!("answer: n{} answers a call whose entry is not committed", node + 1);
+    seen.clients.iter().any(is_early).then(text)
+}
+
+impl<S: Raft> Mapping<S> for Steps {
+    type Model = model::Raft;
+
+    fn reset(&mut self, seen: &Seen<'_, S>) {
+        self.known.clear();
+        self.known.extend((0..seen.views.len() as NodeId).map(|node| replica(seen, node)));
+        self.is_bootstrapped = self.known.iter().any(|it| it.term > 0 || it.length > 0 || !it.up);
+        self.floors.reset();
+    }
+
+    fn events(&mut self, seen: &Seen<'_, S>, out: &mut Events) {
+        self.deviates = None;
+        let Some(node) = seen.node else { return };
+        let now = replica(seen, node);
+        let before = std::mem::replace(&mut self.known[usize::from(node)], now);
+        match (before.up, now.up) {
+            _ if std::mem::take(&mut self.is_bootstrapped) => out.push(Event::Deviation(BOOTSTRAP)),
+            (true, true) => ran(seen, node, &before, &now, self.batches, out),
+            (true, false) => stopped(seen, node, out),
+            (false, true) => out.push(self.started(node, &before, &now)),
+            (false, false) => {}
+        }
+    }
+
+    fn project(&self, seen: &Seen<'_, S>, state: &mut State, only: Option<NodeId>) {
+        let only = only.or(self.deviates);
+        for (node, now) in (0..).zip(&self.known).filter(|(node, _)| only.is_none_or(|only| only == *node)) {
+            // The view of a node that halts as it starts says nothing of its disk.
+            if only.is_some() && !now.up {
+                continue;
+            }
+            // A snapshot stands for committed entries. The node may have committed them in a step that was cut short.
+            let at = |index: u64| {
+                let known = [state.committed(), &state.node(node).log];
+                let known = known.iter().find_map(|log| log.entries().get(index as usize - 1).copied());
+                let seen = entry(seen, node, index);
+                known
+                    .filter(|known| seen.is_none_or(|seen| seen.term == known.term && index <= now.commit))
+                    .or(seen)
+            };
+            let log: Vec<LogEntry> = (1..=now.length).map(|index| at(index).unwrap_or_default()).collect();
+            let role = match (now.leads, now.vote == Some(node)) {
+                _ if !now.up => Role::Follower,
+                (true, _) => Role::Leader,
+                // It may have begun a term as it started. If not, it never uses the votes.
+                (false, true) => Role::Candidate,
+                (false, false) => Role::Follower,
+            };
+            let [term, commit, length] = [now.term, now.commit, now.length].map(|number| number as u32);
+            state.resync_node(
+                node,
+                &Projection { up: now.up, role, term, vote: now.vote, commit, length, log: 0 },
+                &log,
+            );
+        }
+    }
+
+    fn compare(&self, seen: &Seen<'_, S>, state: &State, _: bool) -> Option<String> {
+        let node = seen.node?;
+        let applied = |operation| seen.system.applied(&seen.views[usize::from(node)], operation);
+        let stale = self.floors.compare(seen.clients, state, node, applied);
+        let theirs = self.known.get(usize::from(node)).filter(|it| it.up)?;
+        let ours = state.node(node);
+        // Two logs that end alike are alike, which the kit checks.
+        let last = ours.log.entries().last().map_or(0, |entry| entry.term);
+        differ(node, "term", &theirs.term, &ours.term.into())
+            .or_else(|| differ(node, "vote", &theirs.vote, &ours.vote))
+            .or_else(|| {
+                differ(node, "log", &(theirs.length, theirs.log_term), &(ours.log.len().into(), last.into()))
+            })
+            .or_else(|| early_answer(seen, state, node))
+            .or(stale)
+    }
+
+    fn fork(&self) -> Option<Self> {
+        Some(self.clone())
+    }
+
+    fn judges(&self) -> bool {
+        self.judges
+    }
+}

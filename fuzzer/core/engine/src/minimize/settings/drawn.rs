@@ -1,0 +1,86 @@
+//! Finds out which of the values that a campaign drew a failure needs.
+
+use super::{HASTE, Shrinker, Trust, Variant, open};
+use crate::minimize::item::Item;
+use crate::varied::{Drawn, Subject};
+use misrule_world::{Choice, Vocabulary, whole_core};
+
+impl Shrinker<'_, '_> {
+    /// Returns each axis to its usual value, if the failure still shows then. The result has the values that
+    /// had to stay. `None` if the search ended first.
+    pub(super) fn undraw<'d>(&mut self, mut drawn: Drawn<'d>) -> Option<Drawn<'d>> {
+        let trust = self.trust;
+        // One value may be needed only because of another, so a change gives the others a second chance.
+        let axes = drawn.varied.axes.len();
+        let mut unchanged = 0;
+        for axis in (0..axes).cycle() {
+            if unchanged == axes || self.search.exhausted() {
+                break;
+            }
+            unchanged += 1;
+            let usual = Drawn { combination: drawn.combination.with(axis, 0), ..drawn };
+            if usual.combination != drawn.combination
+                && let Some(variant) = self.with_usual(usual, axis)
+                && self.carry_over(variant, HASTE, Trust::Drawn)
+            {
+                drawn = usual;
+                unchanged = 1;
+            }
+        }
+        self.trust = trust;
+        (!self.search.exhausted()).then_some(drawn)
+    }
+
+    /// The target with the usual value on one more axis.
+    fn with_usual(&self, usual: Drawn<'_>, axis: usize) -> Option<Variant> {
+        let axis = &usual.varied.axes[axis];
+        let variant = match axis.subject {
+            Subject::Setting(name) => self.with(&[(name, axis.values[0].clone())])?,
+            Subject::Contract => {
+                let contract = usual.varied.contract(usual.base.contract, usual.combination).ok()?;
+                open(self.target, contract, &self.now.settings, &[])?
+            }
+        };
+        // In a cluster of another size, the nodes that recover may be too few for a correct system.
+        let nodes = variant.run.enabled().nodes;
+        let fits = |core| nodes == self.nodes() || (nodes < self.nodes() && core == whole_core(self.nodes()));
+        self.core().is_none_or(fits).then_some(variant)
+    }
+
+    /// The values that had to stay, as later changes have left them.
+    pub(super) fn still_needed(&self, Drawn { varied, combination, .. }: Drawn<'_>) -> Vec<String> {
+        let needed = varied.axes.iter().enumerate().filter(|(at, _)| combination.on(*at) > 0);
+        let now = needed.filter_map(|(at, axis)| match axis.subject {
+            Subject::Setting(name) => {
+                let value = self.now.settings.word(name);
+                (value != axis.values[0]).then(|| format!("{name}={value}"))
+            }
+            Subject::Contract => Some(axis.assignment(combination.on(at))),
+        });
+        now.collect()
+    }
+}
+
+/// A setting may add operations, timers and local steps anywhere in their lists. This finds each by its name, and
+/// drops the items whose name is gone.
+pub(super) fn rename(items: &mut Vec<Item>, from: &Vocabulary, to: &Vocabulary) {
+    let find = |from: &[&str], to: &[&str], at: u8| {
+        to.iter().position(|name| Some(name) == from.get(usize::from(at)))
+    };
+    let renamed = |mut choice: Choice| {
+        match &mut choice {
+            Choice::Request { operation, .. } => {
+                let name = from.operations.get(usize::from(*operation))?.name;
+                *operation = to.operations.iter().position(|it| it.name == name && it.weight > 0)? as u8;
+            }
+            Choice::Timer { timer, .. } => *timer = find(&from.timers, &to.timers, *timer)? as u8,
+            Choice::Local { step, .. } => *step = find(&from.locals, &to.locals, *step)? as u8,
+            _ => {}
+        }
+        Some(choice)
+    };
+    items.retain_mut(|item| {
+        item.cause = item.cause.and_then(renamed);
+        renamed(item.choice).map(|choice| item.choice = choice).is_some()
+    });
+}

@@ -1,0 +1,61 @@
+//! Draws the combination of an execution from the start.
+
+use crate::archive::Archive;
+use misrule_engine::{Combination, Varied};
+use misrule_world::{NodeId, Rng, mix};
+
+/// Tells this generator from others with the same seed.
+const SALT: u64 = 44;
+
+/// The rarest of this many cells lends its combination.
+const RIVALS: usize = 16;
+
+/// Has its own generator, so that a campaign that varies nothing draws what it always would.
+pub(crate) struct Combiner<'a> {
+    varied: &'a Varied,
+    rng: Rng,
+    /// The size of the cluster with the usual values.
+    nodes: NodeId,
+    generation: u32,
+}
+
+impl<'a> Combiner<'a> {
+    pub(crate) fn new(varied: &'a Varied, seed: u64, nodes: NodeId, generation: u32) -> Self {
+        Self { varied, rng: Rng::new(mix(seed ^ SALT)), nodes, generation }
+    }
+
+    /// A quarter stay near the usual values, which the target's author has tuned. A quarter stay near a
+    /// combination that reached a rare cell. The others draw every value anew.
+    pub(crate) fn draw(&mut self, archive: &Archive) -> Combination {
+        let near = match self.rng.below(4) {
+            0 => Some(Combination::default()),
+            1 => self.rare(archive),
+            _ => None,
+        };
+        let mut combination = near.unwrap_or_default();
+        for (at, axis) in self.varied.axes.iter().enumerate() {
+            if near.is_none() || self.rng.chance(1, 3) {
+                combination = combination.with(at, self.rng.below(axis.values.len() as u32) as usize);
+            }
+        }
+        combination
+    }
+
+    fn rare(&mut self, archive: &Archive) -> Option<Combination> {
+        let cells = archive.cells();
+        let rivals = (0..RIVALS).filter_map(|_| cells.get(self.rng.below(cells.len() as u32) as usize));
+        let rarest = rivals.max_by(|one, other| one.weight().total_cmp(&other.weight()))?;
+        Some(archive.recipe(rarest.cheapest()?.point.recipe)?.combination)
+    }
+
+    /// Whether to run a cluster of this size. Most bugs need few nodes, and show sooner with few. So larger
+    /// clusters than the usual one are rare at first, and get their share as the campaign grows older.
+    pub(crate) fn accepts(&mut self, nodes: NodeId) -> bool {
+        let hurdles = match self.generation {
+            0..=1 => 4,
+            2..=24 => 3,
+            _ => 2,
+        };
+        nodes <= self.nodes || (0..hurdles).all(|_| self.rng.chance(self.nodes.into(), nodes.into()))
+    }
+}
