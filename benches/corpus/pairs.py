@@ -5,10 +5,10 @@ usage: pairs.py regain|bugs|repair|minimize OLD NEW DIRECTORY [TARGET_OR_BUG...]
 
 OLD is a misrule with omnipaxos 0.2.3, raft 0.4.3, openraft 0.9.24 and redb 4.1.0; or a directory with one
 misrule for each target, named after it. NEW has today's releases, and small-raft.patch applied. DIRECTORY keeps
-the corpora. Preload benches/experiments/processor_clock.c, so that `--time` counts CPU time.
+the corpora. Budgets are wall time, so give it an idle core.
 
 The patch adds a handshake before each election, and renames two messages. The rows in results/ come from builds
-with opt-level 2, in one process on a busy machine.
+with opt-level 2, in one process on a busy machine. A spinning thread took about half of each budget.
 
 regain    Each corpus comes from one campaign of 60 s on OLD, and is minimized. A campaign can exceed 100% of its
           points, since it finds others too. Reading and writing the corpus took up to 1.6 s beyond the budget.

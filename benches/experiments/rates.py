@@ -2,15 +2,14 @@
 
     rates.py save DIR > results/NAME.csv    the rows of an experiment's directory, without their coverage curves
     rates.py results/NAME.csv ARM [odd|even]    each arm against ARM, on all bugs or on every second one of NAME.toml
+    rates.py pairs results/settings.csv    each bug with varied settings against the same with its setting given
 
 A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
 per bug, so that neither easy nor unfound bugs decide it. Its 95% interval is bootstrapped over the campaigns of each bug.
 
-To run an experiment, from the root of the repository. The preloaded library makes budgets count CPU time.
+To run an experiment, from the root of the repository.
 
     cargo build --release --features misrule-adapters/openraft
-    gcc -O2 -shared -fPIC -o target/processor_clock.so benches/experiments/processor_clock.c
-    export LD_PRELOAD=$PWD/target/processor_clock.so
     target/release/misrule experiment benches/experiments/NAME.toml --out runs/NAME
     python3 benches/experiments/rates.py save runs/NAME > benches/experiments/results/NAME.csv
     python3 benches/experiments/rates.py benches/experiments/results/NAME.csv rounds
@@ -84,10 +83,23 @@ def compare(rows: Path, against: str, half: str) -> None:
             print(f"  {ratio(strata):.2f} [{samples[50]:.2f}, {samples[1950]:.2f}] times the rate of {against}")
 
 
+def pairs(rows: Path) -> None:
+    bugs: dict[str, dict[str, list[Campaign]]] = defaultdict(lambda: defaultdict(list))
+    for row in csv.DictReader(rows.read_text().splitlines()):
+        bug, _, side = row["bug"].rpartition(", ")
+        if row["end"] != "lost":
+            bugs[bug][side].append((row["end"] == "found", float(row["seconds"])))
+    for bug, sides in bugs.items():
+        words = ["{}: {} finds in {:.1f} s".format(side, *totals(campaigns)) for side, campaigns in sides.items()]
+        print(f"{bug}: {'; '.join(words)}; {ratio([(sides['given'], sides['varied'])]):.1f} times the CPU time per find")
+
+
 def main() -> None:
     match sys.argv[1:]:
         case ["save", directory]:
             save(Path(directory))
+        case ["pairs", rows]:
+            pairs(Path(rows))
         case [rows, against]:
             compare(Path(rows), against, "all")
         case [rows, against, "odd" | "even" as half]:
