@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""Checks our adapters with mechanical mutants of the crates that they drive.
+
+    run.py build NAME [--tree CHECKOUT]       builds target/mutants/NAME, with all mutants of all crates
+    run.py kill NAME CRATE ARM ROWS           runs a campaign for each mutant, and appends to the file ROWS
+    run.py list ROWS [--outcome unreached]    counts outcomes, and lists the survivors by function
+
+crates.toml has each crate's files, and the flags of each arm. A mutant forces a condition, drops an operand,
+moves the boundary of a comparison, or deletes a statement.
+
+`kill` first runs the crate unchanged, which must pass, and watches all mutants. Those that would have changed no
+value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the
+first N are a sample, and the same command resumes.
+"""
+
+import argparse
+import csv
+import json
+import os
+import random
+import resource
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import tomllib
+from collections import Counter
+from dataclasses import dataclass, field
+from itertools import groupby
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+OUT = ROOT / "target/mutants"
+CRATES = tomllib.loads((HERE / "crates.toml").read_text())
+SITE = ["mutant", "file", "line", "function", "change", "code"]
+COLUMNS = [*SITE, "outcome", "by", "cpu_seconds"]
+SEED = 44
+MEMORY = 4 << 30
+# A campaign that takes this much more CPU time to obey a signal hangs.
+GRACE = 5
+
+Row = dict[str, str]
+
+
+def build(name: str, tree: Path) -> None:
+    metadata = subprocess.check_output(["cargo", "metadata", "--locked", "--format-version=1"], cwd=ROOT)
+    sources = {it["name"]: Path(it["manifest_path"]).parent for it in json.loads(metadata)["packages"]}
+    mutate = ["cargo", "run", "--quiet", "--locked", f"--manifest-path={HERE}/Cargo.toml", f"--target-dir={OUT}/build"]
+    newest = max(path.stat().st_mtime for path in [HERE / "crates.toml", *HERE.glob("src/*")])
+    patches = []
+    for crate, plan in CRATES.items():
+        copy = OUT / sources[crate].name
+        sites = OUT / f"{crate}.tsv"
+        if not (copy.exists() and sites.exists() and sites.stat().st_mtime > newest):
+            shutil.copytree(sources[crate], copy, dirs_exist_ok=True)
+            sites.write_bytes(subprocess.check_output([*mutate, str(copy), *(f"src/{it}.rs" for it in plan["files"])]))
+        patches.append(f"--config=patch.crates-io.{crate}.path={json.dumps(str(copy))}")
+    # Patches change the lock file.
+    lock = (tree / "Cargo.lock").read_bytes()
+    try:
+        subprocess.run(["cargo", "build", "--release", "--target-dir=target", *patches], cwd=tree, check=True)
+    finally:
+        (tree / "Cargo.lock").write_bytes(lock)
+    shutil.move(tree / "target/release/misrule", OUT / name)
+
+
+@dataclass
+class Campaign:
+    # The property that failed, `abort` or `hang`; empty if it passed.
+    killed_by: str
+    cpu_seconds: float
+    # The mutants that were reached, and whether each was infected.
+    reached: dict[str, bool] = field(default_factory=dict)
+
+
+def cpu_seconds(process: int) -> float:
+    fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
+    """Watches the run directory from outside, so that releases of misrule are measured alike."""
+    with tempfile.TemporaryDirectory() as scratch, tempfile.TemporaryFile("w+") as output:
+        directory = Path(scratch)
+        environment = os.environ | {"MUTANT": mutant}
+        child = subprocess.Popen(command, cwd=directory, env=environment, stdout=output, stderr=subprocess.DEVNULL)
+        resource.prlimit(child.pid, resource.RLIMIT_AS, (MEMORY, MEMORY))
+        spent = 0.0
+        while child.poll() is None and spent < budget + GRACE and not any(directory.glob("run/failures/*/*")):
+            time.sleep(0.02)
+            was_within = spent < budget
+            spent = cpu_seconds(child.pid)
+            if was_within and spent >= budget:
+                child.terminate()
+        child.kill()
+        child.wait()
+        for failure in directory.glob("run/failures/*"):
+            # NUMBER-PROPERTY-ID
+            return Campaign(failure.name.partition("-")[2].rpartition("-")[0], spent)
+        if spent < budget and child.returncode < 0:
+            return Campaign("abort", spent)
+        output.seek(0)
+        said = output.read()
+        if spent < budget:
+            sys.exit(f"{mutant}: exit code {child.returncode}: {said}")
+        if '"executions"' not in said:
+            return Campaign("hang", spent)
+        lines = (line.split() for line in (directory / "mutants.log").read_text().splitlines())
+        return Campaign("", spent, {number: infected == "true" for number, infected in lines})
+
+
+def read(rows: Path) -> list[Row]:
+    return list(csv.DictReader(rows.read_text().splitlines()))
+
+
+def kill(asked: argparse.Namespace) -> None:
+    flags = f"{CRATES[asked.crate]['arms'][asked.arm]} --seed {SEED} --workers 0 --no-minimize --quiet --json --out run"
+    command = [str(OUT / asked.name), "fuzz", asked.crate, *flags.split()]
+    # Watching takes time too.
+    probe = campaign(command, f"{asked.crate}:probe", 1.5 * asked.seconds)
+    if probe.killed_by:
+        sys.exit(f"{asked.crate} fails without a mutant: {probe.killed_by}")
+    lines = (OUT / f"{asked.crate}.tsv").read_text().splitlines()
+    sites = [dict(zip(SITE, line.split("\t"), strict=True)) for line in lines]
+    random.Random(SEED).shuffle(sites)
+    if not asked.rows.exists():
+        asked.rows.write_text(",".join(COLUMNS) + "\n")
+    done = {row["mutant"] for row in read(asked.rows)}
+    with asked.rows.open("a", buffering=1) as file:
+        out = csv.DictWriter(file, COLUMNS, lineterminator="\n")
+        for site in sites[: asked.first]:
+            number = site["mutant"]
+            if number in done:
+                continue
+            own = Campaign("", 0, probe.reached)
+            if probe.reached.get(number):
+                own = campaign(command, f"{asked.crate}:{number}", asked.seconds)
+            spared = {True: "survived", False: "uninfected", None: "unreached"}[own.reached.get(number)]
+            outcome = "killed" if own.killed_by else spared
+            out.writerow(site | {"outcome": outcome, "by": own.killed_by, "cpu_seconds": own.cpu_seconds})
+
+
+def listing(rows: list[Row], outcome: str) -> None:
+    for column in ("outcome", "by"):
+        counts = Counter(row[column] for row in rows if row[column])
+        print(f"{column}:", ", ".join(f"{name} {count}" for name, count in counts.most_common()))
+    picked = sorted((row for row in rows if row["outcome"] == outcome), key=lambda row: int(row["mutant"]))
+    for (file, function), own in groupby(picked, lambda row: (row["file"], row["function"])):
+        print(f"{file} {function}")
+        for row in own:
+            print(f"  #{row['mutant']} line {row['line']} {row['change']}: {row['code']}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    commands = parser.add_subparsers(required=True)
+    command = commands.add_parser("build")
+    command.add_argument("name")
+    command.add_argument("--tree", type=Path, default=ROOT)
+    command.set_defaults(run=lambda asked: build(asked.name, asked.tree))
+    command = commands.add_parser("kill")
+    command.add_argument("name")
+    command.add_argument("crate", choices=CRATES)
+    command.add_argument("arm")
+    command.add_argument("rows", type=Path)
+    command.add_argument("--seconds", type=float, default=10, help="CPU time of a campaign")
+    command.add_argument("--first", type=int, help="size of the sample")
+    command.set_defaults(run=kill)
+    command = commands.add_parser("list")
+    command.add_argument("rows", type=Path)
+    command.add_argument("--outcome", default="survived", choices=["survived", "uninfected", "unreached", "killed"])
+    command.set_defaults(run=lambda asked: listing(read(asked.rows), asked.outcome))
+    asked = parser.parse_args()
+    asked.run(asked)
+
+
+if __name__ == "__main__":
+    main()
