@@ -1,6 +1,9 @@
 //! What the programs over openraft share: a node on the store in memory that the project publishes, and a network that
 //! hands each request for entries to the program, which delivers and answers it. Everybody votes for everybody.
 
+pub mod openraft_pair;
+pub mod raft_nodes;
+
 use openraft::error::{Fatal, InstallSnapshotError, NetworkError, RPCError, RaftError};
 use openraft::network::{RPCOption, RaftNetwork, RaftNetworkFactory};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest};
