@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Checks our adapters with mechanical mutants of the crates that they drive.
 
-    run.py build NAME [--tree CHECKOUT]       builds target/mutants/NAME, with all mutants of all crates
-    run.py kill NAME CRATE ARM ROWS           runs a campaign for each mutant, and appends to the file ROWS
-    run.py list ROWS [--outcome unreached]    counts outcomes, and lists the survivors by function
+    mutants.py build NAME [--tree CHECKOUT]       builds target/mutants/NAME, with all mutants of all crates
+    mutants.py kill NAME CRATE ARM ROWS           runs a campaign for each mutant, and appends to the file ROWS
+    mutants.py list ROWS [--outcome unreached]    counts outcomes, and lists the survivors by function
 
 crates.toml has each crate's files, and the flags of each arm. A mutant forces a condition, drops an operand,
 moves the boundary of a comparison, or deletes a statement.
