@@ -116,7 +116,9 @@ def read(rows: Path) -> list[Row]:
 
 
 def kill(asked: argparse.Namespace) -> None:
-    flags = f"{CRATES[asked.crate]['arms'][asked.arm]} --seed {SEED} --workers 0 --no-minimize --quiet --json --out run"
+    arms = CRATES[asked.crate]["arms"]
+    arms["no-model"] = f"{arms['varied']} --conformance off"
+    flags = f"{arms[asked.arm]} --seed {SEED} --workers 0 --no-minimize --quiet --json --out run"
     command = [str(OUT / asked.name), "fuzz", asked.crate, *flags.split()]
     # Watching takes time too.
     probe = campaign(command, f"{asked.crate}:probe", 1.5 * asked.seconds)
@@ -163,7 +165,7 @@ def main() -> None:
     command = commands.add_parser("kill")
     command.add_argument("name")
     command.add_argument("crate", choices=CRATES)
-    command.add_argument("arm")
+    command.add_argument("arm", choices=["fixed", "varied", "no-model"])
     command.add_argument("rows", type=Path)
     command.add_argument("--seconds", type=float, default=10, help="CPU time of a campaign")
     command.add_argument("--first", type=int, help="size of the sample")

@@ -1,8 +1,8 @@
 //! The parts of omnipaxos's interface that tend to change between releases. These fit 0.2.3 and 0.2.4.
 
 use crate::image::Operation;
-use crate::store::{Store, beyond_workload};
-use crate::value::Value;
+use crate::store::Store;
+use crate::value::{Value, Values};
 use omnipaxos::OmniPaxos;
 use omnipaxos::ServerConfig;
 use omnipaxos::ballot_leader_election::Ballot;
@@ -72,9 +72,8 @@ mod release {
             StorageOp::SetAcceptedRound(ballot) => store.stage(Operation::AcceptedRound(ballot)),
             StorageOp::SetCompactedIdx(index) => store.stage(Operation::Compacted(index)),
             StorageOp::Trim(index) => store.stage(Operation::Trim(index)),
-            StorageOp::SetStopsign(None) | StorageOp::SetSnapshot(None) => {}
-            StorageOp::SetStopsign(Some(_)) => return super::beyond_workload("stop signs"),
-            StorageOp::SetSnapshot(Some(_)) => return super::beyond_workload("snapshots"),
+            StorageOp::SetStopsign(sign) => store.stage_stop(sign.as_ref()),
+            StorageOp::SetSnapshot(snapshot) => store.stage_snapshot(snapshot),
         }
         Ok(())
     }
@@ -146,11 +145,12 @@ impl Storage<Value> for Store {
     }
 
     fn set_stopsign(&mut self, sign: Option<StopSign>) -> StorageResult<()> {
-        sign.map_or(Ok(()), |_| beyond_workload("stop signs"))
+        self.stage_stop(sign.as_ref());
+        self.commit()
     }
 
     fn get_stopsign(&self) -> StorageResult<Option<StopSign>> {
-        Ok(None)
+        Ok(self.stop_sign())
     }
 
     fn trim(&mut self, to: Index) -> StorageResult<()> {
@@ -165,11 +165,12 @@ impl Storage<Value> for Store {
         Ok(self.image.borrow().compacted() as Index)
     }
 
-    fn set_snapshot(&mut self, snapshot: Option<omnipaxos::storage::NoSnapshot>) -> StorageResult<()> {
-        snapshot.map_or(Ok(()), |_| beyond_workload("snapshots"))
+    fn set_snapshot(&mut self, snapshot: Option<Values>) -> StorageResult<()> {
+        self.stage_snapshot(snapshot);
+        self.commit()
     }
 
-    fn get_snapshot(&self) -> StorageResult<Option<omnipaxos::storage::NoSnapshot>> {
-        Ok(None)
+    fn get_snapshot(&self) -> StorageResult<Option<Values>> {
+        Ok(self.snapshot())
     }
 }

@@ -25,6 +25,8 @@ pub(crate) enum Operation<'a> {
     Trim(usize),
     /// The index up to which omnipaxos holds the log for compacted.
     Compacted(usize),
+    /// The stop sign, by the number of the next configuration, which is never 0.
+    Stop(Option<u32>),
 }
 
 /// Which of the two ballots an image took in last; tells the phase of a node apart.
@@ -42,6 +44,7 @@ pub struct Image {
     decided: usize,
     trimmed: usize,
     compacted: usize,
+    stop: Option<u32>,
     values: Vec<u32>,
     /// For each entry the hash of the log up to and with it, the model's; kept for trimmed entries too.
     hashes: Vec<u64>,
@@ -74,6 +77,11 @@ impl Image {
         self.compacted
     }
 
+    /// The stop sign behind the last entry, by the number of the next configuration.
+    pub fn stop(&self) -> Option<u32> {
+        self.stop
+    }
+
     /// The length of the log, trimmed entries included.
     pub fn length(&self) -> usize {
         self.values.len()
@@ -103,6 +111,7 @@ impl Image {
         self.decided = 0;
         self.trimmed = 0;
         self.compacted = 0;
+        self.stop = None;
         self.values.clear();
         self.hashes.clear();
         self.ballot_write = None;
@@ -127,6 +136,7 @@ impl Image {
             Operation::Decided(index) => self.decided = index,
             Operation::Trim(index) => self.trimmed = self.trimmed.max(index),
             Operation::Compacted(index) => self.compacted = index,
+            Operation::Stop(stop) => self.stop = stop,
         }
     }
 
@@ -157,6 +167,7 @@ impl Image {
                 DECIDED => self.decided = reader.index()?,
                 TRIM => self.trimmed = self.trimmed.max(reader.index()?),
                 COMPACTED => self.compacted = reader.index()?,
+                STOP => self.stop = Some(reader.value()?).filter(|id| *id != 0),
                 _ => return None,
             }
         }
@@ -170,6 +181,7 @@ const ACCEPTED_ROUND: u8 = 3;
 const DECIDED: u8 = 4;
 const TRIM: u8 = 5;
 const COMPACTED: u8 = 6;
+const STOP: u8 = 7;
 
 impl Operation<'_> {
     /// Appends the operation to a record.
@@ -189,6 +201,9 @@ impl Operation<'_> {
             }
             Self::Decided(index) => {
                 record.tag(DECIDED).index(index);
+            }
+            Self::Stop(stop) => {
+                record.tag(STOP).value(stop.unwrap_or(0));
             }
             Self::Trim(index) => {
                 record.tag(TRIM).index(index);
@@ -215,6 +230,7 @@ mod tests {
             Operation::Decided(3),
             Operation::Trim(2),
             Operation::Compacted(2),
+            Operation::Stop(Some(4)),
         ]
     }
 
@@ -227,6 +243,7 @@ mod tests {
         }
         assert_eq!(copy.replay(record.bytes()), Some(()));
         assert_eq!(copy.values(), [5, 6, 8, 9]);
+        assert_eq!(copy.stop(), Some(4));
         assert_eq!(copy.hashes, image.hashes);
         assert_eq!(copy.promise(), image.promise());
         assert_eq!((copy.decided(), copy.trimmed(), copy.compacted()), (3, 2, 2));

@@ -1,12 +1,13 @@
 //! The crate omnipaxos as a target: servers over a simulated disk, driven through the public interface as a
 //! user would.
 //!
-//! Left out: reconfiguration and snapshots (the workload asks for neither), custom priorities, flexible
-//! quorums. The crate's documentation does not say whether links keep the order of messages, so the default
+//! Left out: custom priorities, and the configuration that follows a stop sign.
+//! The crate's documentation does not say whether links keep the order of messages, so the default
 //! contract lets them reorder; the protocol's paper assumes that they do not: run with `fifo` for that.
 //!
 //! The model [`sequence_paxos`](misrule_models::sequence_paxos) follows every step, with no deviation, under
-//! every setting and contract. Over links that lose order its properties break at the step where a checker
+//! every contract, unless batches or one of the optional features are on.
+//! Over links that lose order its properties break at the step where a checker
 //! fails: the protocol does not survive such links. Releases before 0.2.3 have no model.
 //!
 //! A recovery that leaves servers out expects progress of a majority, not of each server in its core. One
@@ -31,6 +32,7 @@
 
 mod compat;
 mod convert;
+mod election;
 mod image;
 mod logger;
 mod mapping;
@@ -45,7 +47,7 @@ mod value;
 pub use image::{Image, SharedImage};
 pub use message::{Kind, Wire};
 pub use system::{Node, Omnipaxos, Role, View};
-pub use value::Value;
+pub use value::{Value, Values};
 
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_world::{Recovery, Setting, Settings, Target};
@@ -54,15 +56,24 @@ use misrule_world::{Recovery, Setting, Settings, Target};
 /// within two rounds: where ticks are faster no server ever hears of another in time.
 const TICK_ROUNDS: u32 = 3;
 
+/// Features that only some users of the crate need, and that the model lacks.
+const OPTIONAL: [(&str, &str); 4] = [
+    ("snapshots", "whether clients ask for snapshots, in place of trimming"),
+    ("reconfigure", "whether clients ask to end the log with a stop sign; no progress is checked then"),
+    ("takeovers", "whether clients ask servers to become the leader"),
+    ("flexible-quorums", "whether two servers decide an entry, and all but one elect a leader"),
+];
+
 /// The model compares the messages of each step. In a batch the crate hides them, and merges some.
 fn is_modelled(settings: &Settings) -> bool {
-    compat::MODELLED && !settings.is_on("batches")
+    compat::MODELLED && !settings.is_on("batches") && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
 }
 
 /// The target `omnipaxos`.
 pub fn omnipaxos() -> Target {
-    replicated("omnipaxos", |setup| {
-        let may_stay_down = (setup.settings.integer("nodes") as u8 - 1) / 2;
+    let target = replicated("omnipaxos", |setup| {
+        let is_flexible = setup.settings.is_on("flexible-quorums");
+        let may_stay_down = if is_flexible { 1 } else { (setup.settings.integer("nodes") as u8 - 1) / 2 };
         let policy = Recovery {
             may_stay_down,
             operation: Some(system::APPEND),
@@ -70,7 +81,12 @@ pub fn omnipaxos() -> Target {
             ..Recovery::default()
         };
         let mut checker = Replication::new(setup)?;
-        checker = if setup.settings.word("progress") == "all" {
+        if is_flexible {
+            checker = checker.flexible_quorums();
+        }
+        checker = if setup.settings.is_on("reconfigure") {
+            checker
+        } else if setup.settings.word("progress") == "all" {
             checker.recovers(policy)
         } else {
             checker.majority_recovers(policy)
@@ -109,5 +125,8 @@ pub fn omnipaxos() -> Target {
     .survives("resend", &["2", "20"])
     .survives_contracts(&["fifo", "fifo+loss", "tcp"])
     .lenses(&LENSES_AT_MODEL)
-    .modelled(is_modelled)
+    .modelled(is_modelled);
+    OPTIONAL.into_iter().fold(target, |target, (name, help)| {
+        target.setting(Setting::switch(name, false, help)).survives(name, &["on"])
+    })
 }

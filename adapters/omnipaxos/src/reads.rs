@@ -16,6 +16,11 @@ pub(crate) fn check(paxos: &OmniPaxos<Value, Store>, image: &Image) {
     assert_eq!(paxos.get_promise(), image.promise().unwrap_or_default(), "a server keeps its stored promise");
     let decided = image.decided();
     assert_eq!(compat::index(paxos.get_decided_idx()), decided, "a server knows what it has decided");
+    assert_eq!(
+        paxos.is_reconfigured().is_some(),
+        decided > image.length(),
+        "a server tells of a decided stop sign"
+    );
     let from = decided.saturating_sub(READ_MAX).max(image.trimmed());
     let Some(stored) = image.values().get(from..decided) else { return };
     let read = paxos.read_decided_suffix(from as _).unwrap_or_default();

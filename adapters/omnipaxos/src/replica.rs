@@ -5,7 +5,7 @@ use crate::compat;
 use crate::message::Wire;
 use crate::system::{Omnipaxos, Role, View};
 use misrule_checks::{Durable, Entry, Facts, Promise, Replica, Replicated};
-use misrule_models::NodeId;
+use misrule_models::{Log, NodeId};
 use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::messages::ballot_leader_election::HeartbeatMsg;
 use omnipaxos::messages::sequence_paxos::{Compaction, PaxosMsg};
@@ -21,7 +21,7 @@ impl Replicated for Omnipaxos {
         let durable = Durable {
             term: image.promise().map_or(0, rank),
             vote: image.promise().and_then(|ballot| ballot.pid.checked_sub(1)).map(|node| node as NodeId),
-            length: image.length() as u64,
+            length: image.length() as u64 + u64::from(image.stop().is_some()),
             commit: image.decided() as u64,
         };
         Replica {
@@ -41,7 +41,10 @@ impl Replicated for Omnipaxos {
 
     /// Trimmed entries, too: the world remembers them. Entries have no ballot, only the log has one.
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
-        Some(Entry { term: 0, hash: view.image().prefix_hash(index as usize) })
+        let image = view.image();
+        let hash = image.prefix_hash(index as usize);
+        let stop = image.stop().filter(|_| index as usize > image.length());
+        Some(Entry { term: 0, hash: stop.map_or(hash, |stop| Log::chain(hash, !stop)) })
     }
 
     fn timers_and_buffers(&self, view: &View) -> u64 {

@@ -3,9 +3,10 @@
 
 use crate::image::{Operation, SharedImage};
 use crate::record::Writer;
-use crate::value::Value;
+use crate::value::{SNAPSHOTS, Value, Values};
 use misrule_world::DiskHandle;
-use omnipaxos::storage::StorageResult;
+use omnipaxos::ClusterConfig;
+use omnipaxos::storage::{StopSign, StorageResult};
 
 /// A node's storage.
 #[derive(Debug)]
@@ -51,6 +52,31 @@ impl Store {
         self.stage_write(length, entries)
     }
 
+    /// The same for a snapshot, whose entries replace the compacted ones.
+    pub(crate) fn stage_snapshot(&mut self, snapshot: Option<Values>) {
+        let Some(Values(mut log)) = snapshot else { return };
+        let image = self.image.borrow();
+        assert_eq!(log.len(), image.compacted(), "a snapshot holds each compacted entry once");
+        log.extend(image.values().iter().skip(image.compacted()));
+        let from = log.iter().zip(image.values()).take_while(|(new, old)| new == old).count();
+        drop(image);
+        self.stage(Operation::Write { from, values: &log[from..] });
+    }
+
+    pub(crate) fn snapshot(&self) -> Option<Values> {
+        let image = self.image.borrow();
+        (SNAPSHOTS.get() && image.compacted() > 0)
+            .then(|| Values(image.values()[..image.compacted()].to_vec()))
+    }
+
+    pub(crate) fn stage_stop(&mut self, sign: Option<&StopSign>) {
+        self.stage(Operation::Stop(sign.map(|sign| sign.next_config.configuration_id)));
+    }
+
+    pub(crate) fn stop_sign(&self) -> Option<StopSign> {
+        self.image.borrow().stop().map(|id| StopSign::with(successor(id), None))
+    }
+
     /// Writes what was staged as one record and syncs the disk; nothing where nothing was staged.
     pub(crate) fn commit(&mut self) -> StorageResult<()> {
         if self.record.bytes().is_empty() {
@@ -90,7 +116,7 @@ impl Store {
     }
 }
 
-/// Why a stop sign or a snapshot is not stored: the workload asks for neither, and nothing is lost silently.
-pub(crate) fn beyond_workload(what: &str) -> StorageResult<()> {
-    Err(format!("{what} are not part of the workload and cannot be stored").into())
+/// The configuration that follows a stop sign. Its number tells stop signs apart; nobody starts it.
+pub(crate) fn successor(configuration_id: u32) -> ClusterConfig {
+    ClusterConfig { configuration_id, nodes: vec![1, 2, 3], flexible_quorum: None }
 }

@@ -1,14 +1,16 @@
 //! omnipaxos as a system of the world: the public interface, driven as a user would.
 
 use crate::compat;
+use crate::election::Election;
 use crate::image::{BallotWrite, Image, SharedImage};
 use crate::message::{KINDS, Kind, Wire};
-use crate::store::Store;
-use crate::value::Value;
+use crate::store::{Store, successor};
+use crate::value::{SNAPSHOTS, Value};
 use misrule_models::{Fields, NodeId};
 use misrule_world::{Argument, Batches, BootError, Context, Input, Operation, Setup, System, Vocabulary};
 use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::messages::Message;
+use omnipaxos::util::FlexibleQuorum;
 use omnipaxos::{ClusterConfig, OmniPaxos, OmniPaxosConfig, ServerConfig};
 use std::fmt::{self, Display};
 use std::rc::Rc;
@@ -34,6 +36,8 @@ pub struct Omnipaxos {
     vocabulary: Vocabulary,
     batches: Batches,
     checks_reads: bool,
+    snapshots: bool,
+    flexible: Option<FlexibleQuorum>,
     batch: usize,
     /// Ticks after which unanswered messages are sent again.
     resend: u16,
@@ -49,9 +53,18 @@ impl Omnipaxos {
             Operation { name: "append", argument: Argument::Fresh, weight: 8 },
             Operation { name: "reconnected", argument: Argument::Peer, weight: 2 },
         ];
-        if setup.settings.is_on("trim") {
-            operations.push(Operation { name: "trim", argument: Argument::None, weight: 1 });
+        let snapshots = setup.settings.is_on("snapshots");
+        let optional = [
+            // A snapshot would lack the trimmed entries.
+            (setup.settings.is_on("trim") && !snapshots, "trim", Argument::None),
+            (snapshots, "snapshot", Argument::Below(2)),
+            (setup.settings.is_on("reconfigure"), "reconfigure", Argument::Fresh),
+            (setup.settings.is_on("takeovers"), "take-over", Argument::None),
+        ];
+        for (is_on, name, argument) in optional {
+            operations.extend(is_on.then_some(Operation { name, argument, weight: 1 }));
         }
+        let flexible = FlexibleQuorum { read_quorum_size: usize::from(nodes) - 1, write_quorum_size: 2 };
         let mut vocabulary = Vocabulary {
             nodes,
             kinds: KINDS.to_vec(),
@@ -64,6 +77,8 @@ impl Omnipaxos {
             batches: Batches::new(setup, &mut vocabulary),
             vocabulary,
             checks_reads: setup.settings.is_on("reads"),
+            snapshots,
+            flexible: setup.settings.is_on("flexible-quorums").then_some(flexible),
             batch: setup.settings.integer("batch") as usize,
             resend: setup.settings.integer("resend") as u16,
             images: (0..nodes).map(|_| SharedImage::default()).collect(),
@@ -83,7 +98,7 @@ impl Omnipaxos {
             cluster_config: ClusterConfig {
                 configuration_id: 1,
                 nodes: (1..=u64::from(self.vocabulary.nodes)).collect(),
-                flexible_quorum: None,
+                flexible_quorum: self.flexible,
             },
             server_config: compat::finish(server, FLUSH_TICKS),
         }
@@ -100,6 +115,8 @@ pub struct Node {
     paxos: OmniPaxos<Value, Store>,
     image: SharedImage,
     outgoing: Vec<Message<Value>>,
+    /// None with batches, where a message may be of an earlier round.
+    election: Option<Election>,
     pid: u64,
     role: Role,
     tick: u16,
@@ -163,6 +180,9 @@ impl Node {
         let leader = self.leader();
         for message in self.outgoing.drain(..) {
             let (to, message) = Wire::pack(message);
+            if let Some(election) = &self.election {
+                election.sends(&message);
+            }
             if message.kind() == Kind::PrepareReq && to.map(pid) == Some(leader) {
                 self.role = Role::Recovering;
             }
@@ -186,6 +206,7 @@ impl System for Omnipaxos {
     }
 
     fn boot(&self, cx: &mut Context<Self::Message>) -> Result<Node, BootError> {
+        SNAPSHOTS.set(self.snapshots);
         let shared = &self.images[usize::from(cx.me())];
         let mut image = shared.borrow_mut();
         image.clear();
@@ -200,17 +221,30 @@ impl System for Omnipaxos {
             .map_err(|error| BootError(format!("{error:?}")))?;
         shared.borrow_mut().take_ballot_write();
         let image = Rc::clone(shared);
-        let mut node = Node { paxos, image, outgoing: Vec::new(), pid: pid(cx.me()), role, tick: 0 };
+        let quorum = self.flexible.map_or(usize::from(cx.nodes()) / 2 + 1, |sizes| sizes.read_quorum_size);
+        let election = (!self.batches.is_on()).then(|| Election::new(quorum));
+        let mut node =
+            Node { paxos, image, election, outgoing: Vec::new(), pid: pid(cx.me()), role, tick: 0 };
         node.settle(cx);
         cx.set_timer(TICK);
         Ok(node)
     }
 
     fn handle(&self, node: &mut Node, input: Input<Self::Message>, cx: &mut Context<Self::Message>) {
+        SNAPSHOTS.set(self.snapshots);
         match input {
-            Input::Message { message, .. } => node.paxos.handle_incoming(message.unpack()),
+            Input::Message { message, .. } => {
+                if let Some(election) = &mut node.election {
+                    election.receives(&message);
+                }
+                node.paxos.handle_incoming(message.unpack());
+            }
             Input::Timer(_) => {
+                let before = node.paxos.get_promise();
                 node.paxos.tick();
+                if let Some(election) = &mut node.election {
+                    election.ticked(Some(node.paxos.get_promise()).filter(|now| *now != before));
+                }
                 node.tick = (node.tick + 1) % (self.resend * FLUSH_TICKS as u16);
                 cx.set_timer(TICK);
             }
@@ -219,7 +253,15 @@ impl System for Omnipaxos {
             Input::Request { operation: RECONNECTED, argument, .. } => {
                 node.paxos.reconnected(u64::from(argument) + 1);
             }
-            Input::Request { .. } => drop(node.paxos.trim(None)),
+            Input::Request { operation, argument, .. } => match self.vocabulary.operations
+                [usize::from(operation)]
+            .name
+            {
+                "snapshot" => drop(node.paxos.snapshot(None, argument == 0)),
+                "reconfigure" => drop(node.paxos.reconfigure(successor(argument.saturating_add(2)), None)),
+                "take-over" => node.paxos.try_become_leader(),
+                _ => drop(node.paxos.trim(None)),
+            },
             Input::Local(_) => return node.settle(cx),
         }
         if self.checks_reads {
@@ -290,6 +332,9 @@ impl Fields for View {
         visit("log_hash", &format_args!("{:016x}", image.prefix_hash(image.length())));
         visit("decided", &image.decided());
         visit("trimmed", &image.trimmed());
+        if let Some(stop) = image.stop() {
+            visit("stop_sign", &stop);
+        }
     }
 }
 

@@ -1,14 +1,42 @@
-//! What clients append to the log.
+//! What clients append to the log, and its snapshots.
 
-use omnipaxos::macros::Entry;
+use omnipaxos::storage::{Entry, Snapshot};
+use std::cell::Cell;
 use std::fmt::{self, Display};
 
+thread_local! {
+    /// The setting `snapshots` of the server that runs. The crate asks a type for it, not a server.
+    pub(crate) static SNAPSHOTS: Cell<bool> = const { Cell::new(false) };
+}
+
 /// An entry of the log.
-#[derive(Clone, Entry)]
+#[derive(Clone)]
 pub struct Value(pub u32);
 
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Display::fmt(&self.0, f)
+    }
+}
+
+impl Entry for Value {
+    type Snapshot = Values;
+}
+
+/// A snapshot. It lists its entries, so that checkers can compare it with logs.
+#[derive(Clone, Debug)]
+pub struct Values(pub Vec<u32>);
+
+impl Snapshot<Value> for Values {
+    fn create(entries: &[Value]) -> Self {
+        Self(entries.iter().map(|entry| entry.0).collect())
+    }
+
+    fn merge(&mut self, delta: Self) {
+        self.0.extend(delta.0);
+    }
+
+    fn use_snapshots() -> bool {
+        SNAPSHOTS.get()
     }
 }

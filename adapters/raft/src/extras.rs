@@ -2,7 +2,7 @@
 
 use misrule_world::{Setting, Settings, Target};
 
-const SWITCHES: [(&str, &str); 8] = [
+const SWITCHES: [(&str, &str); 10] = [
     ("small-messages", "whether a message, and a ready, has at most two entries to append or apply"),
     ("batch-append", "whether a leader adds entries to a message that has not left yet"),
     ("lazy-commit", "whether followers learn of commits only with the next message"),
@@ -14,6 +14,8 @@ const SWITCHES: [(&str, &str); 8] = [
     ),
     ("fresh-snapshots", "whether a leader makes a snapshot when a follower needs a newer one"),
     ("ask-snapshots", "whether followers ask for snapshots; it needs fresh-snapshots"),
+    ("fetch-later", "whether a leader reads stored entries for a follower in a step of its own"),
+    ("group-commit", "whether a commit needs nodes of two groups, which operators assign"),
 ];
 
 /// Adds their settings.
@@ -69,8 +71,23 @@ pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, asked: &str, ar
             }
             node.raft.maybe_free_inflight_buffers();
         }
+        "group" => {
+            let groups: Vec<(u64, u64)> = node.raft.prs().iter().map(|(id, _)| (*id, id % 2 + 1)).collect();
+            node.raft.assign_commit_groups(&groups);
+        }
         "ask-snapshot" => drop(node.request_snapshot()),
         _ => return false,
     }
     true
+}
+
+/// Tells the crate that the entries are there which it had to wait for.
+#[cfg(feature = "since-0-6")]
+pub(crate) fn fetch(node: &mut raft::RawNode<crate::store::Store>) {
+    // Without the list, the store answers at once.
+    let Some(fetches) = node.mut_store().fetches.take() else { return };
+    for context in fetches.take() {
+        node.on_entries_fetched(context);
+    }
+    node.mut_store().fetches = Some(fetches);
 }

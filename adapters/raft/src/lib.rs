@@ -9,7 +9,8 @@
 //!
 //! What lives where: `system` sets up the cluster, and `node` drives the crate. `workload`, `node::client`
 //! and `machine` are the service on the log; `image` and `store` are the disk. `view` and `replica` are what
-//! checkers and lenses see, `own` what only this target promises. `mapping` tells the model what happened,
+//! checkers and lenses see, `own` and `node::audit` what only this target promises.
+//! `mapping` tells the model what happened,
 //! for which `steps` takes notes. `compat` is what differs between releases, and `extras` the crate's
 //! optional features.
 //!
@@ -103,6 +104,9 @@ fn recovery(settings: &Settings) -> Option<Recovery> {
     policy.timers = vec![TICK_ROUNDS];
     // Ticks slow down during a recovery, so twice as many take four times as many rounds.
     policy.rounds_max *= (settings.integer("election-ticks") as u32).div_ceil(3).pow(2);
+    if extras::is_on(settings, "group-commit") {
+        policy.may_stay_down = 0;
+    }
     if settings.word("membership") == "off" {
         return Some(policy);
     }
@@ -116,7 +120,8 @@ fn recovery(settings: &Settings) -> Option<Recovery> {
 }
 
 fn is_modelled(settings: &Settings) -> bool {
-    cfg!(feature = "since-0-6") && (!settings.is_on("batches") || settings.word("flush") == "at-once")
+    let shows_writes = !settings.is_on("batches") || settings.word("flush") == "at-once";
+    cfg!(feature = "since-0-6") && shows_writes && !extras::is_on(settings, "group-commit")
 }
 
 /// The target `raft`.
@@ -145,14 +150,8 @@ pub fn raft() -> Target {
     .setting(Setting::integer("nodes", 3, 7, 3, "nodes in the cluster: 3, 5 or 7"))
     .bugs(&BUGS)
     .specification(Named::KeyValue)
-    .properties(&[
-        (
-            "pre-vote-quorum",
-            "A node begins an election only after a majority has said that it would vote for it.",
-        ),
-        ("heartbeats-work", "A leader sends heartbeats at each tick, and its messages put off elections."),
-        ("reads-never-stale", "A read sees every write that was acknowledged before it began."),
-    ])
+    .properties(&node::PROPERTIES)
+    .properties(&[("reads-never-stale", "A read sees every write that was acknowledged before it began.")])
     .contract("reorder,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
     .modelled(is_modelled)

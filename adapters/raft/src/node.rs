@@ -1,5 +1,6 @@
 //! A running node: the crate's `RawNode`, driven in the order that its documentation prescribes.
 
+mod audit;
 mod batch;
 mod client;
 #[cfg(feature = "since-0-6")]
@@ -13,9 +14,8 @@ use crate::machine::{Machine, number};
 use crate::message::{Wire, node};
 use crate::steps::Turn;
 use crate::store::Store;
-use crate::view::{
-    CONFIGURATION_JOINT, HEEDLESS, LEADER_TRANSFERRED, SILENT, SNAPSHOT_INSTALLED, State, UNFOUNDED,
-};
+use crate::view::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, State};
+pub(crate) use audit::{Broken, PROPERTIES};
 use misrule_world::{Call, Context, DiskError};
 use raft::eraftpb::{Entry, EntryType, HardState, Message, MessageType, Snapshot};
 use raft::{RawNode, SnapshotStatus, StateRole};
@@ -26,8 +26,8 @@ use std::rc::Rc;
 /// The draw of an election timeout.
 const TIMEOUT: u8 = 0;
 
-/// The local step that tells the crate that snapshots have been handed over to the network, and makes one that
-/// the crate has missed.
+/// The local step that tells the crate that snapshots have been handed over to the network, and gets the
+/// snapshot or the entries that the crate has missed.
 pub(crate) const REPORT: u8 = 0;
 /// The local step that applies one entry.
 pub(crate) const APPLY: u8 = 1;
@@ -88,8 +88,7 @@ pub(crate) struct Node {
     pub(crate) reads: Vec<u32>,
     /// The term in which the node asked for votes since a leader told it to; 0 for none.
     transfer_term: u64,
-    /// Those who would vote for this node, since it asked last: bit set.
-    pre_votes: u64,
+    audit: audit::Audit,
     /// What it has done since it started: the bits of [`State::done`].
     pub(crate) done: u8,
     /// Whether the node does nothing any more: its disk refused an operation.
@@ -112,7 +111,7 @@ impl Node {
             asked: 0,
             reads: Vec::new(),
             transfer_term: 0,
-            pre_votes: 0,
+            audit: audit::Audit::default(),
             done: 0,
             halted: false,
         }
@@ -145,6 +144,7 @@ impl Node {
             done: self.done
                 | if was_told { LEADER_TRANSFERRED } else { 0 }
                 | if conf.is_joint() { CONFIGURATION_JOINT } else { 0 },
+            broken: self.audit.broken,
             halted: self.halted,
             unsynced: self.unsynced.is_some(),
             is_in_batch: self.batch.is_some(),
@@ -157,55 +157,19 @@ impl Node {
         if self.options.bug == Some("entries-not-synced") {
             self.halted |= self.raft.mut_store().sync().is_err();
         }
-        let led = self.raft.raft.state == StateRole::Leader;
-        let queued = self.raft.raft.msgs.len();
-        self.raft.tick();
-        let raft = &self.raft.raft;
-        if led && raft.state == StateRole::Leader {
-            let beats = raft.msgs[queued..].iter().filter(|sent| sent.msg_type == MessageType::MsgHeartbeat);
-            let peers = raft.prs().iter().filter(|(id, _)| **id != raft.id);
-            self.done |= if beats.count() < peers.count() { SILENT } else { 0 };
-        }
-        if self.raft.raft.election_elapsed == 0 {
-            self.note_campaign();
-        }
-    }
-
-    /// A node that asks for pre-votes again counts them from the beginning.
-    fn note_campaign(&mut self) {
-        let raft = &self.raft.raft;
-        if raft.state == StateRole::PreCandidate {
-            self.pre_votes = 1 << (raft.id - 1);
-        }
+        self.audited_tick();
     }
 
     /// Hands a message to the crate. What it refuses of it, it says, and nothing has changed then.
     pub(crate) fn step(&mut self, mut message: Message) {
         let kind = message.msg_type;
         let term = self.raft.raft.term;
-        let was_asking = self.raft.raft.state == StateRole::PreCandidate;
         if self.options.bug == Some("reject-lost") {
             message.reject &= kind != MessageType::MsgRequestVoteResponse;
         }
-        // The crate counts late answers of an earlier round too, where their term is not over.
-        if kind == MessageType::MsgRequestPreVoteResponse && !message.reject && message.term >= term {
-            self.pre_votes |= 1 << (message.from - 1);
-        }
-        let is_of_leader =
-            matches!(kind, MessageType::MsgAppend | MessageType::MsgHeartbeat | MessageType::MsgSnapshot);
-        let leader = (is_of_leader && message.term >= term).then_some(message.from);
-        self.watch_reads(|node| drop(node.raft.step(message)));
-        let raft = &self.raft.raft;
-        if raft.state == StateRole::Follower
-            && leader.is_some_and(|id| raft.leader_id != id || raft.election_elapsed > 0)
-        {
-            self.done |= HEEDLESS;
-        }
-        if kind == MessageType::MsgTimeoutNow && raft.term > term {
-            self.transfer_term = raft.term;
-        } else if was_asking && raft.state == StateRole::Candidate {
-            let is_founded = self.image.borrow().conf.0.is_quorum(self.pre_votes);
-            self.done |= if is_founded { 0 } else { UNFOUNDED };
+        self.audited_step(message);
+        if kind == MessageType::MsgTimeoutNow && self.raft.raft.term > term {
+            self.transfer_term = self.raft.raft.term;
         }
     }
 
@@ -225,7 +189,7 @@ impl Node {
                 break;
             }
         }
-        if self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::get) {
+        if self.raft.mut_store().has_work() {
             cx.enable_local(REPORT);
         }
         self.draw_timeout(cx);
@@ -397,6 +361,8 @@ impl Node {
         if self.batch.is_none() && self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::take) {
             self.halted |= self.compact().is_err();
         }
+        #[cfg(feature = "since-0-6")]
+        crate::extras::fetch(&mut self.raft);
         for node in std::mem::take(&mut self.sent_snapshots) {
             self.raft.report_snapshot(node, SnapshotStatus::Finish);
         }

@@ -1,10 +1,9 @@
 //! What only this target promises, and what of it is seen sometimes.
 
 use crate::system::Raft;
-use crate::view::{HEEDLESS, SILENT, UNFOUNDED};
 use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation};
 
-/// Names of the first bits of [`State::done`](crate::view::State::done).
+/// Names of the bits of [`State::done`](crate::view::State::done).
 const SOMETIMES: [&str; 4] =
     ["read-served", "snapshot-installed", "leader-transferred", "configuration-joint"];
 
@@ -34,6 +33,10 @@ impl Checker<Raft> for Own {
     fn after(&mut self, seen: &Seen<'_, Raft>, report: &mut Report) {
         let Some(node) = seen.node else { return };
         let state = &seen.views[usize::from(node)].state;
+        if let Some((property, what)) = state.broken {
+            let text = format!("n{} {what} in term {}", node + 1, state.term);
+            report.violation.get_or_insert(Violation::new("invariant", property, text));
+        }
         let new = state.done & !self.seen;
         if new == 0 {
             return;
@@ -41,21 +44,6 @@ impl Checker<Raft> for Own {
         self.seen |= new;
         for (at, executions) in self.executions.iter_mut().enumerate() {
             *executions += u64::from(new >> at & 1);
-        }
-        // Without these, leaders come and go, and each lasts long enough to pass a progress check.
-        for (bit, what) in
-            [(SILENT, "leads, and sends no heartbeat"), (HEEDLESS, "takes no note of its leader")]
-        {
-            if new & bit != 0 {
-                let text = format!("n{} {what} in term {}", node + 1, state.term);
-                report.violation.get_or_insert(Violation::new("invariant", "heartbeats-work", text));
-            }
-        }
-        // Ongaro, "Consensus: Bridging Theory and Practice", 2014, section 9.6.
-        if new & UNFOUNDED != 0 {
-            let text =
-                format!("n{} asks for votes in term {} without a quorum of pre-votes", node + 1, state.term);
-            report.violation.get_or_insert(Violation::new("invariant", "pre-vote-quorum", text));
         }
     }
 

@@ -5,7 +5,12 @@ use crate::image::{Change, SharedImage};
 use misrule_world::{DiskError, DiskHandle};
 use raft::eraftpb::{Entry, HardState, Snapshot};
 use raft::{Error, RaftState, Storage, StorageError};
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+
+#[cfg(feature = "since-0-6")]
+type Fetch = raft::GetEntriesContext;
+#[cfg(not(feature = "since-0-6"))]
+type Fetch = std::convert::Infallible;
 
 /// A node's storage: the image that the crate reads, and the disk.
 #[derive(Debug)]
@@ -16,9 +21,17 @@ pub(crate) struct Store {
     pub(crate) disk: DiskHandle,
     /// With `fresh-snapshots`: whether the crate has asked for a newer snapshot than there is.
     pub(crate) lacks_snapshot: Option<Cell<bool>>,
+    /// With `fetch-later`: the reads of entries that were put off.
+    pub(crate) fetches: Option<RefCell<Vec<Fetch>>>,
 }
 
 impl Store {
+    /// Whether the crate waits for a snapshot or for entries.
+    pub(crate) fn has_work(&self) -> bool {
+        self.lacks_snapshot.as_ref().is_some_and(Cell::get)
+            || self.fetches.as_ref().is_some_and(|fetches| !fetches.borrow().is_empty())
+    }
+
     pub(crate) fn write(&mut self, change: Change<'_>) -> Result<(), DiskError> {
         self.disk.append(&change.record())?;
         self.image.borrow_mut().apply(change);
@@ -79,9 +92,13 @@ impl Storage for Store {
         low: u64,
         high: u64,
         bytes_max: impl Into<Option<u64>>,
-        _: raft::GetEntriesContext,
+        context: Fetch,
     ) -> raft::Result<Vec<Entry>> {
         let mut entries = self.range(low, high)?;
+        if let Some(fetches) = self.fetches.as_ref().filter(|_| context.can_async()) {
+            fetches.borrow_mut().push(context);
+            return Err(Error::Store(StorageError::LogTemporarilyUnavailable));
+        }
         raft::util::limit_size(&mut entries, bytes_max.into());
         Ok(entries)
     }

@@ -120,13 +120,17 @@ impl System for Raft {
         #[cfg(feature = "since-0-6")]
         let config = extras::configure(config, &self.settings);
         let lacks_snapshot = extras::is_on(&self.settings, "fresh-snapshots").then(Cell::default);
+        let fetches = extras::is_on(&self.settings, "fetch-later").then(RefCell::default);
         let shown = self.batches.is_on().then(|| Rc::new(RefCell::new(image.clone())));
-        let store = Store { image: Rc::new(RefCell::new(image)), shown, disk: cx.disk(), lacks_snapshot };
+        let store =
+            Store { image: Rc::new(RefCell::new(image)), shown, disk: cx.disk(), lacks_snapshot, fetches };
         let image = Rc::clone(store.shown.as_ref().unwrap_or(&store.image));
         // The crate draws timeouts here and in `handle`; `Node::draw_timeout` puts others in their place.
         let raft = with_any_entropy(|| compat::open(&config, store, u64::from(cx.nodes())));
         let raft = raft.map_err(BootError)?;
         let mut node = Node::new(raft, image, machine, self.options);
+        #[cfg(feature = "since-0-6")]
+        node.raft.raft.enable_group_commit(extras::is_on(&self.settings, "group-commit"));
         with_any_entropy(|| node.settle(cx));
         cx.set_timer(TICK);
         Ok(node)

@@ -2,6 +2,7 @@
 
 use crate::image::SharedImage;
 use crate::message::Shown;
+use crate::node::Broken;
 use misrule_models::Fields;
 use misrule_models::raft::Configuration;
 use raft::StateRole;
@@ -12,12 +13,6 @@ pub(crate) const READ_SERVED: u8 = 1;
 pub(crate) const SNAPSHOT_INSTALLED: u8 = 2;
 pub(crate) const LEADER_TRANSFERRED: u8 = 4;
 pub(crate) const CONFIGURATION_JOINT: u8 = 8;
-/// It has asked for votes although no quorum had said that it would vote for it.
-pub(crate) const UNFOUNDED: u8 = 16;
-/// As a leader it has let a tick pass without a heartbeat for each member.
-pub(crate) const SILENT: u8 = 32;
-/// It has heard of its leader, and not noted who that is or restarted its election timeout.
-pub(crate) const HEEDLESS: u8 = 64;
 
 /// What is seen of a node. It shares the node's image: nothing is copied to look at it.
 #[derive(Clone, Debug, Default)]
@@ -51,6 +46,7 @@ pub(crate) struct State {
     pub(crate) reads: usize,
     /// What it has done since it started: [`READ_SERVED`] and the other bits.
     pub(crate) done: u8,
+    pub(crate) broken: Option<Broken>,
     /// Whether it does nothing any more, since its disk refused an operation.
     pub(crate) halted: bool,
     /// Whether something waits for a sync.

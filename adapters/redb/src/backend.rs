@@ -17,6 +17,7 @@ pub(crate) struct Health {
     failed: AtomicBool,
     repaired: AtomicBool,
     writes: AtomicU32,
+    syncs: AtomicU32,
 }
 
 impl Health {
@@ -40,6 +41,10 @@ impl Health {
         self.writes.load(Ordering::Relaxed)
     }
 
+    pub(crate) fn syncs(&self) -> u32 {
+        self.syncs.load(Ordering::Relaxed)
+    }
+
     /// Passes a result on, and remembers an error.
     pub(crate) fn checked<T>(&self, result: Result<T, DiskError>) -> Result<T, DiskError> {
         result.inspect_err(|_| self.failed.store(true, Ordering::Relaxed))
@@ -57,43 +62,60 @@ pub(crate) struct Backend {
     pub(crate) health: Arc<Health>,
 }
 
+#[cfg(not(feature = "since-5"))]
+type Failure = io::Error;
+#[cfg(feature = "since-5")]
+type Failure = redb::BackendError;
+
+fn failure<F: From<io::Error>>(error: impl Into<io::Error>) -> F {
+    F::from(error.into())
+}
+
+impl Backend {
+    /// A result of the disk as redb wants it.
+    fn told<T>(&self, result: Result<T, DiskError>) -> Result<T, Failure> {
+        self.health.checked(result).map_err(failure)
+    }
+}
+
 impl StorageBackend for Backend {
-    fn len(&self) -> io::Result<u64> {
-        Ok(self.health.checked(self.file.len())?)
+    fn len(&self) -> Result<u64, Failure> {
+        self.told(self.file.len())
     }
 
     /// As `read_exact_at`: a short read is continued, the end of the file is an error.
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), Failure> {
         let mut done = 0;
         while done < out.len() {
-            let read = self.health.checked(self.file.read_at(offset + done as u64, &mut out[done..]))?;
+            let read = self.told(self.file.read_at(offset + done as u64, &mut out[done..]))?;
             if read == 0 {
-                return Err(io::ErrorKind::UnexpectedEof.into());
+                return Err(failure(io::ErrorKind::UnexpectedEof));
             }
             done += read;
         }
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), Failure> {
         self.health.wrote();
-        Ok(self.health.checked(self.file.set_len(len))?)
+        self.told(self.file.set_len(len))
     }
 
-    fn sync_data(&self) -> io::Result<()> {
-        self.health.checked(self.file.sync_data())?;
+    fn sync_data(&self) -> Result<(), Failure> {
+        self.told(self.file.sync_data())?;
+        self.health.syncs.fetch_add(1, Ordering::Relaxed);
         self.health.writes.store(0, Ordering::Relaxed);
         Ok(())
     }
 
     /// As `write_all_at`: a short write is continued.
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), Failure> {
         self.health.wrote();
         let mut done = 0;
         loop {
             match self.file.write_at(offset + done as u64, &data[done..]) {
                 Err(DiskError::Short { done: more }) if more > 0 => done += more,
-                other => return Ok(self.health.checked(other)?),
+                other => return self.told(other),
             }
         }
     }

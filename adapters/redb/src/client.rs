@@ -1,33 +1,48 @@
 //! The node: a client that holds the database open and does what requests ask.
 
+mod savepoints;
+
 use crate::backend::{Backend, Health};
 use crate::contents::{Contents, SAVED, State, place, split};
 use crate::operations::{self, KEPT};
-use crate::tables;
 use crate::view::{Answer, Phase, Trouble, View};
+use crate::{index, tables};
 use misrule_world::{DiskError, DiskFile, DiskHandle, log};
-use redb::{
-    Builder, Database, Durability, Error, ReadTransaction, ReadableDatabase, Savepoint, WriteTransaction,
-};
+use redb::{Builder, Database, Durability, Error, ReadTransaction, ReadableDatabase, WriteTransaction};
+use savepoints::Kept;
 use std::sync::Arc;
 
 /// The name of the file.
 const FILE: &str = "redb";
+
+/// The first bytes of a database, which redb writes last (its `docs/design.md`).
+const MAGIC: &[u8] = b"redb\x1a\n\xa9\r\n";
+
+/// What does not change while a node runs.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Options {
+    /// Bytes that redb may cache.
+    pub(crate) cache: usize,
+    /// Whether the file is created by the first request instead of the first start.
+    pub(crate) creates_late: bool,
+    /// Whether a file without [`MAGIC`] is emptied.
+    pub(crate) recreates: bool,
+    /// Whether a multimap table repeats the others.
+    pub(crate) has_index: bool,
+}
 
 /// A running node. A crash drops it; only the file survives.
 pub struct Node {
     // Dropped in this order: before release 4.2 a database waits for its write transaction.
     writing: Option<WriteTransaction>,
     reads: Vec<(ReadTransaction, State)>,
-    savepoints: Vec<(Savepoint, Contents)>,
+    savepoints: Vec<Kept>,
     database: Option<Database>,
     /// Whether the database was given up after an error.
     stopped: bool,
     /// Whether a call runs, has panicked, or has met an error that the disk did not cause.
     broken: bool,
-    /// Whether a savepoint was restored since the database was opened. Only that makes others invalid.
-    has_restored: bool,
-    cache: usize,
+    options: Options,
     health: Arc<Health>,
     view: View,
     /// Room for values.
@@ -37,7 +52,7 @@ pub struct Node {
 impl Node {
     /// Starts: opens the database, and creates it where there is none, unless that is left to the first
     /// request.
-    pub(crate) fn start(cache: usize, creates_late: bool, disk: DiskHandle) -> Self {
+    pub(crate) fn start(options: Options, disk: DiskHandle) -> Self {
         let mut node = Self {
             writing: None,
             reads: Vec::new(),
@@ -45,13 +60,12 @@ impl Node {
             database: None,
             stopped: false,
             broken: true,
-            has_restored: false,
-            cache,
+            options,
             health: Arc::default(),
             view: View::default(),
             bytes: Vec::new(),
         };
-        if !creates_late || disk.open(FILE) != Err(DiskError::NotFound) {
+        if !options.creates_late || disk.open(FILE) != Err(DiskError::NotFound) {
             let opened = node.file(disk).map_err(disk_error).and_then(|file| node.open(file));
             node.finish(opened);
         }
@@ -74,9 +88,13 @@ impl Node {
     /// Takes note of what a call came to. After an error of the disk the database is closed; any other is a
     /// failure, and what the database would do in closing is of no use.
     fn finish(&mut self, result: Result<Answer, Error>) {
+        if matches!(result, Err(Error::Io(_))) && self.health.has_failed() {
+            self.writing = None;
+            let goes_on = self.database.as_ref().is_some_and(|database| database.begin_write().is_ok());
+            assert!(!goes_on, "after an I/O error, a database takes no writes until it is opened again");
+        }
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
-            Err(Error::InvalidSavepoint) if self.has_restored => (Answer::Refused, None),
             Err(Error::PersistentSavepointModified) => (Answer::Refused, None),
             Err(error) => (Answer::Stopped, Some(trouble(&error))),
         };
@@ -118,8 +136,20 @@ impl Node {
                 return Ok(opened);
             }
         }
+        let before = self.view.working.contents;
+        let answer = self.call(operation, argument)?;
+        let changes_tables =
+            matches!(operation, operations::INSERT | operations::REMOVE | operations::DELETE_TABLE);
+        if let Some(txn) = self.writing.as_ref().filter(|_| self.options.has_index && changes_tables) {
+            index::update(txn, &before, &self.view.working.contents, &mut self.bytes)?;
+        }
+        Ok(answer)
+    }
+
+    fn call(&mut self, operation: u8, argument: u32) -> Result<Answer, Error> {
         let at = argument as usize;
         match operation {
+            operations::RENAME => self.rename(at),
             operations::INSERT => self.insert(argument),
             operations::REMOVE => self.remove(split(at)),
             operations::DELETE_TABLE => self.delete_table(at),
@@ -142,6 +172,7 @@ impl Node {
     fn file(&self, disk: DiskHandle) -> Result<DiskFile, DiskError> {
         let opened = match disk.open(FILE) {
             Err(DiskError::NotFound) => disk.create(FILE).and_then(|file| disk.sync_dir().map(|()| file)),
+            Ok(file) if self.options.recreates => clear_unfinished(file).map(|()| file),
             other => other,
         };
         self.health.checked(opened)
@@ -151,11 +182,10 @@ impl Node {
         self.health = Arc::default();
         let health = Arc::clone(&self.health);
         let database = Builder::new()
-            .set_cache_size(self.cache)
+            .set_cache_size(self.options.cache)
             .set_repair_callback(move |_| health.note_repair())
             .create_with_backend(Backend { file, health: Arc::clone(&self.health) })?;
         self.database = Some(database);
-        self.has_restored = false;
         self.view.repaired = self.health.take_repaired();
         self.look()?;
         Ok(Answer::Opened)
@@ -166,13 +196,21 @@ impl Node {
         let database = self.database()?;
         let read = database.begin_read()?;
         let write = database.begin_write()?;
-        let contents = tables::read(&read, &mut self.bytes)?;
+        let contents = self.read(&read)?;
         let saved = tables::saved(&write)?;
         write.abort()?;
         self.view.found = State { contents, saved };
         self.view.latest = self.view.found;
         self.view.commits.1 = 0;
         Ok(())
+    }
+
+    fn read(&mut self, txn: &ReadTransaction) -> Result<Contents, Error> {
+        let contents = tables::read(txn, &mut self.bytes)?;
+        if self.options.has_index {
+            index::check(txn, &contents, &mut self.bytes)?;
+        }
+        Ok(contents)
     }
 
     fn close(&mut self) {
@@ -227,6 +265,12 @@ impl Node {
         Ok(Answer::Done)
     }
 
+    fn rename(&mut self, table: usize) -> Result<Answer, Error> {
+        tables::rename_and_back(self.begin()?, table)?;
+        self.view.phase = Phase::Dirty;
+        Ok(Answer::Done)
+    }
+
     fn commit(&mut self, operation: u8) -> Result<Answer, Error> {
         let txn = self.begin()?;
         let durable = operation != operations::COMMIT_NONE;
@@ -237,8 +281,17 @@ impl Node {
         txn.set_quick_repair(operation == operations::COMMIT_QUICK_REPAIR);
         if let Some(txn) = self.writing.take() {
             self.view.answer = Answer::Unsure;
+            let syncs = self.health.syncs();
             txn.commit()?;
+            // One phase fails only where an attacker forges a checksum, so no crash shows the difference.
+            let has_two_phases =
+                matches!(operation, operations::COMMIT_TWO_PHASE | operations::COMMIT_QUICK_REPAIR);
+            assert!(
+                !has_two_phases || self.health.syncs() >= syncs + 2,
+                "a commit in two phases syncs twice"
+            );
         }
+        self.savepoints.iter_mut().for_each(Kept::commit);
         self.view.latest = self.view.working;
         self.view.commits.0 += 1;
         self.view.commits.1 = if durable { 0 } else { self.view.commits.1 + 1 };
@@ -248,6 +301,7 @@ impl Node {
     fn abort(&mut self) -> Result<Answer, Error> {
         let Some(txn) = self.writing.take() else { return Ok(Answer::Refused) };
         txn.abort()?;
+        self.savepoints.iter_mut().for_each(Kept::abort);
         Ok(Answer::Done)
     }
 
@@ -267,7 +321,7 @@ impl Node {
         } else {
             (self.database()?.begin_read()?, self.view.latest)
         };
-        let contents = tables::read(&read, &mut self.bytes)?;
+        let contents = self.read(&read)?;
         self.view.found = State { contents, ..expected };
         self.view.expected = expected;
         Ok(Answer::Read)
@@ -286,7 +340,14 @@ impl Node {
         let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {
             return Ok(Answer::Refused);
         };
-        match database.compact().map_err(Error::from) {
+        #[cfg(not(feature = "since-5"))]
+        let compacted = database.compact();
+        #[cfg(feature = "since-5")]
+        let compacted = {
+            let modes = [redb::CompactionMode::Balanced, redb::CompactionMode::Maximum];
+            database.compact(modes[self.view.commits.0 as usize % modes.len()])
+        };
+        match compacted.map_err(Error::from) {
             Err(error) if busy && is_busy(&error) => Ok(Answer::Refused),
             other => other.map(|_| Answer::Done),
         }
@@ -303,88 +364,6 @@ impl Node {
             Ok(well) => self.look().map(|()| Answer::Checked(well)),
         }
     }
-
-    fn save(&mut self) -> Result<Answer, Error> {
-        if self.view.phase == Phase::Dirty {
-            return Ok(Answer::Refused);
-        }
-        let savepoint = self.begin()?.ephemeral_savepoint()?;
-        if self.savepoints.len() == KEPT {
-            self.savepoints.remove(0);
-        }
-        self.savepoints.push((savepoint, self.view.latest.contents));
-        Ok(Answer::Done)
-    }
-
-    fn restore(&mut self, at: usize) -> Result<Answer, Error> {
-        if at >= self.savepoints.len() {
-            return Ok(Answer::Refused);
-        }
-        self.begin()?;
-        let (Some(txn), (savepoint, contents)) = (&mut self.writing, &self.savepoints[at]) else {
-            return Ok(Answer::Refused);
-        };
-        txn.restore_savepoint(savepoint)?;
-        let contents = *contents;
-        self.look_at_working()?;
-        self.view.expected = State { contents, ..self.view.found };
-        Ok(Answer::Read)
-    }
-
-    /// Reads what a restored savepoint made of the write transaction, and believes it.
-    fn look_at_working(&mut self) -> Result<(), Error> {
-        self.has_restored = true;
-        let Some(txn) = &self.writing else { return Ok(()) };
-        let contents = tables::read_writing(txn, &mut self.bytes)?;
-        self.view.found = State { contents, saved: tables::saved(txn)? };
-        self.view.working = self.view.found;
-        self.view.phase = Phase::Dirty;
-        Ok(())
-    }
-
-    fn release(&mut self, at: usize) -> Answer {
-        if at >= self.savepoints.len() {
-            return Answer::Refused;
-        }
-        self.savepoints.remove(at);
-        Answer::Done
-    }
-
-    fn persist(&mut self) -> Result<Answer, Error> {
-        let free = self.view.working.saved.iter().position(|id| *id == 0);
-        let Some(free) = free.filter(|_| self.view.phase != Phase::Dirty) else {
-            return Ok(Answer::Refused);
-        };
-        let id = self.begin()?.persistent_savepoint()? + 1;
-        self.view.working.saved[free] = id;
-        Ok(Answer::Saved(id))
-    }
-
-    fn restore_persistent(&mut self, at: usize) -> Result<Answer, Error> {
-        let id = self.view.working.saved[at];
-        if id == 0 {
-            return Ok(Answer::Refused);
-        }
-        let txn = self.begin()?;
-        let savepoint = txn.get_persistent_savepoint(id - 1)?;
-        txn.restore_savepoint(&savepoint)?;
-        self.look_at_working()?;
-        Ok(Answer::Restored(id))
-    }
-
-    fn delete_persistent(&mut self, at: usize) -> Result<Answer, Error> {
-        let id = self.view.working.saved[at];
-        if id == 0 {
-            return Ok(Answer::Refused);
-        }
-        if !self.begin()?.delete_persistent_savepoint(id - 1)? {
-            return Err(tables::corrupted("a persistent savepoint is gone"));
-        }
-        let saved = &mut self.view.working.saved;
-        saved[at] = 0;
-        saved.sort_unstable_by_key(|id| (*id == 0, *id));
-        Ok(Answer::Done)
-    }
 }
 
 impl Drop for Node {
@@ -398,6 +377,13 @@ impl Drop for Node {
         }
         self.close();
     }
+}
+
+/// Empties a file whose creation was interrupted.
+fn clear_unfinished(file: DiskFile) -> Result<(), DiskError> {
+    let mut head = [0; MAGIC.len()];
+    let read = file.read_at(0, &mut head)?;
+    if head[..read] == MAGIC[..read] { Ok(()) } else { file.set_len(0).and_then(|()| file.sync_all()) }
 }
 
 /// Whether the error says that savepoints or transactions live.

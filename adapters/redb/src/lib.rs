@@ -7,10 +7,10 @@
 //! reads in transactions that stay open; compacts, checks the integrity, closes and opens again.
 //!
 //! The first start creates the file, and no crash falls into that, unless the setting `create` leaves it to
-//! the first request. Then `opens-after-crash` fails, up to release 4.6.0: a process that ends after redb has
+//! the first request. Then `opens-after-crash` fails, up to release 5.0.1: a process that ends after redb has
 //! set the length of the new file, and before its header is there, leaves a file that redb refuses as one
 //! that is not a database. No commit is lost, and redb does not promise to initialize a file that is not
-//! empty; but its user has to see that it may be removed, or has to create it under another name and rename
+//! empty; but its user has to see that it may be removed (`recreate`), or has to create it under another name and rename
 //! it.
 //!
 //! # What must hold
@@ -40,7 +40,7 @@
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
 //! sectors do. The name of the file is synced by the client, as redb leaves that to its user.
 //!
-//! Left out: multimap tables, renamed tables, several threads, the modes that share a file between processes.
+//! Left out: transactions of hundreds of pages, several threads, the modes that share a file between processes.
 //!
 //! ```
 //! use misrule_world::{Choice, Keep, NO_CLIENT, Report, Watch};
@@ -64,6 +64,7 @@ mod backend;
 mod checker;
 mod client;
 mod contents;
+mod index;
 mod ledger;
 mod operations;
 mod system;
@@ -95,12 +96,22 @@ pub fn redb() -> Target {
             false,
             "whether the first request creates the file, in reach of crashes",
         ))
+        .setting(Setting::switch(
+            "recreate",
+            false,
+            "whether a start empties a file whose creation was interrupted",
+        ))
+        .setting(Setting::switch("multimap", false, "whether a multimap table repeats the other tables"))
+        .setting(Setting::switch("rename", false, "whether clients rename tables"))
         .contract("fifo,posix-min,block=64")
         .survives("cache", &["0", "1024"])
         .survives("savepoints", &["off"])
         .survives("check", &["off"])
         .survives("compact", &["off"])
         .survives("create", &["on"])
+        .survives("recreate", &["on"])
+        .survives("multimap", &["on"])
+        .survives("rename", &["on"])
         .survives_contracts(&["posix-min,block=512", "fsync-keeps,block=64", "fsyncgate,block=64"])
         .steps_max(STEPS_MAX)
         .properties(&[

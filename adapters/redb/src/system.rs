@@ -1,7 +1,7 @@
 //! redb as a system of the world.
 
-use crate::client::Node;
-use crate::operations::{CHECK, COMPACT, OPERATIONS, SAVE};
+use crate::client::{Node, Options};
+use crate::operations::{CHECK, COMPACT, OPERATIONS, RENAME, SAVE};
 use crate::view::View;
 use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabulary};
 
@@ -9,10 +9,7 @@ use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabul
 #[derive(Debug)]
 pub struct Redb {
     vocabulary: Vocabulary,
-    /// Bytes that redb may cache.
-    cache: usize,
-    /// Whether the file is created by the first request instead of the first start.
-    creates_late: bool,
+    options: Options,
 }
 
 impl Redb {
@@ -22,18 +19,25 @@ impl Redb {
         let asked = |operation: u8| match operation {
             COMPACT => settings.is_on("compact"),
             CHECK => settings.is_on("check"),
+            RENAME => true,
             SAVE.. => settings.is_on("savepoints"),
             _ => true,
         };
-        let operations = (0..).zip(OPERATIONS).map(|(number, (name, argument, weight))| Operation {
+        // Without the setting, the vocabulary is the one that stored schedules were made with.
+        let known = (0..).zip(OPERATIONS).filter(|(number, _)| *number != RENAME || settings.is_on("rename"));
+        let operations = known.map(|(number, (name, argument, weight))| Operation {
             name,
             argument,
             weight: if asked(number) { weight } else { 0 },
         });
         Self {
             vocabulary: Vocabulary { nodes: 1, operations: operations.collect(), ..Vocabulary::default() },
-            cache: settings.integer("cache") as usize * 1024,
-            creates_late: settings.is_on("create"),
+            options: Options {
+                cache: settings.integer("cache") as usize * 1024,
+                creates_late: settings.is_on("create"),
+                recreates: settings.is_on("recreate"),
+                has_index: settings.is_on("multimap"),
+            },
         }
     }
 }
@@ -48,7 +52,7 @@ impl System for Redb {
     }
 
     fn boot(&self, cx: &mut Context<()>) -> Result<Node, BootError> {
-        Ok(Node::start(self.cache, self.creates_late, cx.disk()))
+        Ok(Node::start(self.options, cx.disk()))
     }
 
     fn handle(&self, node: &mut Node, input: Input<()>, cx: &mut Context<()>) {

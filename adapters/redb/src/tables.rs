@@ -38,6 +38,15 @@ pub(crate) fn delete(txn: &WriteTransaction, table: usize) -> Result<(), Error> 
     Ok(())
 }
 
+/// Renames a table, if it is there, and gives it its name back.
+pub(crate) fn rename_and_back(txn: &WriteTransaction, table: usize) -> Result<(), Error> {
+    let other = Definition::new("renamed");
+    match txn.rename_table(DEFINITIONS[table], other) {
+        Err(TableError::TableDoesNotExist(_)) => Ok(()),
+        renamed => Ok(renamed.and_then(|()| txn.rename_table(other, DEFINITIONS[table]))?),
+    }
+}
+
 /// What a read transaction sees.
 pub(crate) fn read(txn: &ReadTransaction, bytes: &mut Vec<u8>) -> Result<Contents, Error> {
     let mut contents = Contents::default();

@@ -56,6 +56,15 @@ impl<S: Replicated> Replication<S> {
         self
     }
 
+    /// For a protocol whose quorums are not majorities. Leaves out `commit-has-quorum` and
+    /// `election-keeps-committed`, which count majorities.
+    #[must_use]
+    pub fn flexible_quorums(mut self) -> Self {
+        self.memory.safety.leave_out(Safe::CommitHasQuorum);
+        self.memory.safety.leave_out(Safe::ElectionKeepsCommitted);
+        self
+    }
+
     /// Adds a checker of the adapter's own, such as one of clients' histories, or a model that follows.
     #[must_use]
     pub fn with(mut self, part: impl Checker<S>) -> Self {

@@ -66,6 +66,7 @@ pub trait Replicated: System {
     }
 
     /// What each voter owes a client that asks for this operation, once faults have stopped.
+    /// [`Duty::Answer`] binds learners too.
     fn duty(&self, _operation: u8) -> Duty {
         Duty::Usual
     }

@@ -96,6 +96,10 @@ impl Safety {
         self.lacking = 0;
     }
 
+    pub(crate) fn leave_out(&mut self, property: Safe) {
+        self.without |= 1 << property as u16;
+    }
+
     pub(crate) fn checks(&self, property: Safe) -> bool {
         self.without & 1 << property as u16 == 0
     }

@@ -29,6 +29,8 @@ pub struct CampaignResult {
     missed_goal: Option<String>,
     goal_schedule: Option<String>,
     never_taken: Vec<&'static str>,
+    /// The lines about varied settings.
+    varied: String,
     seed: u64,
     executions: u64,
     steps: u64,
@@ -75,6 +77,7 @@ impl CampaignResult {
             missed_goal: None,
             goal_schedule: None,
             never_taken: Vec::new(),
+            varied: String::new(),
             seed,
             executions: 0,
             steps: 0,
@@ -108,6 +111,7 @@ impl CampaignResult {
             });
         }
         let summary = outcome.summary;
+        self.varied = crate::vary::covered(&plan.search.varied, &summary);
         self.executions = summary.executions;
         self.steps = summary.steps;
         self.corpus_digest = summary.corpus_digest;
@@ -246,6 +250,7 @@ impl fmt::Display for CampaignResult {
         if self.executions == 0 {
             return Ok(());
         }
+        f.write_str(&self.varied)?;
         let executions = counted(self.executions, "execution");
         let steps = counted(self.steps, "step");
         writeln!(f, "campaign   seed {}, {executions}, {steps}", self.seed)

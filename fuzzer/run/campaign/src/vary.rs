@@ -1,5 +1,9 @@
 //! Reads `--vary`.
 
+mod covered;
+
+pub use covered::covered;
+
 use crate::options::{Options, Start};
 use misrule_engine::{Axis, Combination, Subject, Varied};
 use misrule_files::resolve;

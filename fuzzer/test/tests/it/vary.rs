@@ -83,7 +83,9 @@ fn counter() -> Target {
 #[test]
 fn a_failure_names_the_settings_that_it_needs() {
     let campaign = Campaign::new(counter()).steps(20_000);
-    campaign.clone().seed(1).vary("nodes,pings,coalesce,contract").run().assert_ok();
+    let passed = campaign.clone().seed(1).vary("nodes,pings,coalesce,contract").run();
+    passed.assert_ok();
+    assert!(passed.to_string().contains("pairs of values ran"), "{passed}");
     for seed in 1..=6 {
         let result = campaign.clone().seed(seed).vary("all").run();
         let failure = &result.failures()[0];

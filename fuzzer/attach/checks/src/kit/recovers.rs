@@ -28,8 +28,10 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
     }
 
     fn duty(&self, now: &Recovering<'_, S>, operation: u8, node: NodeId) -> Duty {
-        let is_voter = members(&self.memory.cluster).voters >> node & 1 != 0;
-        if is_voter { now.system.duty(operation) } else { Duty::None }
+        let members = members(&self.memory.cluster);
+        let duty = now.system.duty(operation);
+        let learners = if duty == Duty::Answer { members.learners } else { 0 };
+        if (members.voters | learners) >> node & 1 != 0 { duty } else { Duty::None }
     }
 
     fn owes(&self, now: &Recovering<'_, S>, operation: u8, argument: u32) -> bool {

@@ -335,7 +335,7 @@ impl Done<'_> {
         if !cells.is_empty() {
             let _ = writeln!(out, "cells      {}; {} schedules kept", cells.join(", "), summary.kept);
         }
-        out.push_str(&varied::in_words(&self.0.plan.search.varied, summary));
+        out.push_str(&misrule_campaign::vary::covered(&self.0.plan.search.varied, summary));
         out.extend(self.corpus_words());
         if let Some(share) = walked_share(summary) {
             let odd = |(outcome, name): &(Event, &str)| {

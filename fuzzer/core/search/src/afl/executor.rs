@@ -74,6 +74,13 @@ impl<'a> WorldExecutor<'a> {
         Ok(self.worlds.current())
     }
 
+    /// Whether the model follows the usual values, but not these.
+    pub(crate) fn loses_model(&self, combination: Combination) -> bool {
+        let Campaign { target, setup, .. } = self.campaign;
+        target.is_modelled(&setup.settings)
+            && self.campaign.setup_of(combination).is_ok_and(|drawn| !target.is_modelled(&drawn.settings))
+    }
+
     fn execute(&mut self, input: &Candidate, archive: &Archive) {
         let Self { worlds, strategy, settings, snapshots, campaign, recoveries, report, .. } = self;
         let combination = input.recipe.combination;

@@ -157,6 +157,9 @@ impl<'a> Loop<'a> {
         let drawn = combiner.as_mut().filter(|_| plan.source != Source::Mutant).and_then(|combiner| {
             (0..DRAWS_MAX).find_map(|_| {
                 let combination = combiner.draw(archive);
+                if combiner.wants_model() && executor.loses_model(combination) {
+                    return None;
+                }
                 let nodes = executor.enter(combination).ok()?.enabled().nodes;
                 combiner.accepts(nodes).then_some(combination)
             })

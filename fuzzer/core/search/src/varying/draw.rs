@@ -48,6 +48,12 @@ impl<'a> Combiner<'a> {
         Some(archive.recipe(rarest.cheapest()?.point.recipe)?.combination)
     }
 
+    /// Whether to skip a combination that the model cannot follow. Otherwise, each switch that it lacks would halve
+    /// its share of the executions.
+    pub(crate) fn wants_model(&mut self) -> bool {
+        self.rng.chance(2, 3)
+    }
+
     /// Whether to run a cluster of this size. Most bugs need few nodes, and show sooner with few. So larger
     /// clusters than the usual one are rare at first, and get their share as the campaign grows older.
     pub(crate) fn accepts(&mut self, nodes: NodeId) -> bool {

@@ -1,0 +1,178 @@
+//! Checks the rules that keep a leader in office and its followers up to date.
+//!
+//! A recovery cannot see them break. Its links all work, each of many leaders lasts long enough to commit, and each
+//! new request repairs a follower that has fallen behind. Sections are those of Ongaro, "Consensus: Bridging Theory
+//! and Practice", 2014.
+
+use super::Node;
+use raft::StateRole;
+use raft::eraftpb::{Message, MessageType};
+
+const PRE_VOTES: &str = "pre-vote-quorum";
+const HEARTBEATS: &str = "heartbeats-work";
+const CHECK_QUORUM: &str = "check-quorum-works";
+const AUTO_LEAVE: &str = "joint-ends-itself";
+
+pub(crate) const PROPERTIES: [(&str, &str); 4] = [
+    (PRE_VOTES, "A node begins an election only after a majority has said that it would vote for it."),
+    (
+        HEARTBEATS,
+        "A leader sends heartbeats at each tick. They put off elections, and let followers catch up.",
+    ),
+    (CHECK_QUORUM, "A leader stays while a majority answers it, and steps down when none does."),
+    (AUTO_LEAVE, "A leader ends a joint configuration that was entered with automatic leaving."),
+];
+
+/// A property, and what a node did against it.
+pub(crate) type Broken = (&'static str, &'static str);
+
+/// What the checks remember of a node.
+#[derive(Default)]
+pub(super) struct Audit {
+    pub(super) broken: Option<Broken>,
+    /// Those who would vote for this node, since it asked last: bit set.
+    pre_votes: u64,
+    ticks: usize,
+    /// The term and the tick at which each node last answered this one as its leader.
+    answers: [(u64, usize); 8],
+    /// The term, the index of the configuration and the election clock after the last tick as a leader.
+    office: (u64, u64, usize),
+    /// Ticks since anything else changed one of these. That puts off the crate's look for a quorum.
+    steady: usize,
+}
+
+impl Audit {
+    fn require(&mut self, holds: bool, property: &'static str, otherwise: &'static str) {
+        if !holds {
+            self.broken.get_or_insert((property, otherwise));
+        }
+    }
+}
+
+impl Node {
+    pub(super) fn audited_tick(&mut self) {
+        let led = self.raft.raft.state == StateRole::Leader;
+        let queued = self.raft.raft.msgs.len();
+        let office = self.office();
+        self.raft.tick();
+        self.audit.ticks += 1;
+        if led {
+            self.audit.steady = if office == self.audit.office { self.audit.steady + 1 } else { 0 };
+            self.audit.office = self.office();
+            self.audit_leader(queued);
+        }
+        self.audit_campaign(queued, false);
+        if self.raft.raft.election_elapsed == 0 {
+            self.note_campaign();
+        }
+    }
+
+    fn office(&self) -> (u64, u64, usize) {
+        (self.raft.raft.term, self.image.borrow().conf.1, self.raft.raft.election_elapsed)
+    }
+
+    /// After a tick of a leader, before which it had `queued` messages. Section 6.2.
+    fn audit_leader(&mut self, queued: usize) {
+        let raft = &self.raft.raft;
+        let timeout = self.options.shortest;
+        if raft.state != StateRole::Leader {
+            let is_alone = !self.has_heard_quorum(timeout);
+            return self.audit.require(is_alone, CHECK_QUORUM, "steps down although a majority answers it");
+        }
+        let may_stay =
+            !raft.check_quorum || self.audit.steady <= 2 * timeout || self.has_heard_quorum(2 * timeout);
+        self.audit.require(may_stay, CHECK_QUORUM, "leads on without a majority");
+
+        let beats = raft.msgs[queued..].iter().filter(|sent| sent.msg_type == MessageType::MsgHeartbeat);
+        let peers = raft.prs().iter().filter(|(id, _)| **id != raft.id);
+        self.audit.require(beats.count() >= peers.count(), HEARTBEATS, "leads, and sends no heartbeat");
+
+        let is_idle = raft.raft_log.applied == raft.raft_log.last_index();
+        let lingers = is_idle && self.image.borrow().conf.0.leaves_itself;
+        self.audit.require(!lingers, AUTO_LEAVE, "stays in a joint configuration");
+    }
+
+    fn has_heard_quorum(&self, ticks: usize) -> bool {
+        let raft = &self.raft.raft;
+        let is_recent = |(term, tick)| term == raft.term && self.audit.ticks - tick <= ticks;
+        let recent = (0..).zip(self.audit.answers).filter(|(_, answer)| is_recent(*answer));
+        let heard = recent.fold(1 << (raft.id - 1), |set, (node, _)| set | 1 << node);
+        self.image.borrow().conf.0.is_quorum(heard)
+    }
+
+    /// Only a leader's chosen successor may ask for votes against it. Section 4.2.3.
+    fn audit_campaign(&mut self, queued: usize, is_successor: bool) {
+        let sent = &self.raft.raft.msgs[queued..];
+        let mut requests = sent.iter().filter(|sent| sent.msg_type == MessageType::MsgRequestVote);
+        let is_true = requests.all(|request| request.context.is_empty() != is_successor);
+        self.audit.require(is_true, CHECK_QUORUM, "confuses an election with a transfer");
+    }
+
+    /// A node that asks for pre-votes again counts them from the beginning.
+    pub(super) fn note_campaign(&mut self) {
+        let raft = &self.raft.raft;
+        if raft.state == StateRole::PreCandidate {
+            self.audit.pre_votes = 1 << (raft.id - 1);
+        }
+    }
+
+    pub(super) fn audited_step(&mut self, message: Message) {
+        let Message { msg_type: kind, from, .. } = message;
+        let raft = &self.raft.raft;
+        let (role, term, queued) = (raft.state, raft.term, raft.msgs.len());
+        let is_current = message.term >= term;
+        let is_loyal =
+            raft.check_quorum && raft.leader_id != 0 && raft.election_elapsed < self.options.shortest;
+        let must_ignore = is_loyal && kind == MessageType::MsgRequestVote && message.context.is_empty();
+        // The crate counts late answers of an earlier round too, where their term is not over.
+        if kind == MessageType::MsgRequestPreVoteResponse && !message.reject && is_current {
+            self.audit.pre_votes |= 1 << (from - 1);
+        }
+        self.watch_reads(|node| drop(node.raft.step(message)));
+
+        self.audit_campaign(queued, kind == MessageType::MsgTimeoutNow);
+        let raft = &self.raft.raft;
+        self.audit.require(!must_ignore || raft.term == term, CHECK_QUORUM, "leaves a live leader");
+        match (raft.state, kind) {
+            (
+                StateRole::Follower,
+                MessageType::MsgAppend | MessageType::MsgHeartbeat | MessageType::MsgSnapshot,
+            ) => {
+                let heeds = raft.leader_id == from && raft.election_elapsed == 0;
+                self.audit.require(heeds || !is_current, HEARTBEATS, "takes no note of its leader");
+            }
+            (StateRole::Leader, MessageType::MsgAppendResponse | MessageType::MsgHeartbeatResponse)
+                if is_current =>
+            {
+                self.audit.answers[from as usize - 1] = (term, self.audit.ticks);
+                #[cfg(feature = "since-0-6")]
+                if kind == MessageType::MsgHeartbeatResponse {
+                    self.audit_catching_up(from);
+                }
+            }
+            // Section 9.6.
+            (StateRole::Candidate, _)
+                if role == StateRole::PreCandidate && kind != MessageType::MsgTimeoutNow =>
+            {
+                let is_founded = self.image.borrow().conf.0.is_quorum(self.audit.pre_votes);
+                self.audit.require(is_founded, PRE_VOTES, "asks for votes without a quorum of pre-votes");
+            }
+            _ => {}
+        }
+    }
+
+    /// Without new requests, only the answer to a heartbeat makes a leader send lost entries again.
+    #[cfg(feature = "since-0-6")]
+    fn audit_catching_up(&mut self, follower: u64) {
+        let raft = &self.raft.raft;
+        let Some(progress) = raft.prs().get(follower) else { return };
+        let lags = progress.matched < raft.raft_log.last_index() && !progress.is_paused();
+        let has_entries = progress.next_idx >= raft.raft_log.first_index() && !raft.store().has_work();
+        let is_served = raft.msgs.iter().any(|sent| sent.to == follower);
+        self.audit.require(
+            !(lags && has_entries) || is_served,
+            HEARTBEATS,
+            "sends nothing to a follower that lags",
+        );
+    }
+}
