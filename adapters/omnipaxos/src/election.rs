@@ -2,6 +2,7 @@
 //! enough to decide something.
 
 use crate::message::Wire;
+use misrule_goals::always;
 use omnipaxos::ballot_leader_election::Ballot;
 use omnipaxos::messages::ballot_leader_election::{BLEMessage, HeartbeatMsg, HeartbeatReply};
 
@@ -27,11 +28,8 @@ impl Election {
     pub(crate) fn ticked(&mut self, new: Option<Ballot>) {
         // Each server starts with a ballot of number 1.
         if new.is_some_and(|ballot| ballot.n > 1) {
-            assert!(self.replies.len() + 1 >= self.quorum, "a server takes over only if it hears a quorum");
-            assert!(
-                self.replies.iter().all(|reply| !reply.happy),
-                "a server takes over only if no peer has a leader"
-            );
+            always!("takeover-has-reason", self.replies.len() + 1 >= self.quorum);
+            always!("takeover-has-reason", self.replies.iter().all(|reply| !reply.happy));
         }
         self.round += 1;
         self.before.clear();
@@ -46,7 +44,7 @@ impl Election {
         } else {
             self.before.iter().any(|reply| reply.ballot == own.leader && reply.happy)
         };
-        assert!(!has_leader, "a server whose leader has a quorum asks for no other");
+        always!("working-leader-stays", !has_leader);
     }
 }
 

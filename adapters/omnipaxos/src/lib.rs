@@ -52,9 +52,18 @@ pub use value::{Value, Values};
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_world::{Recovery, Setting, Settings, Target};
 
+misrule_goals::goals_for!("omnipaxos");
+
 /// Rounds of a recovery between two ticks. An election takes one tick, and a heartbeat is there and back
 /// within two rounds: where ticks are faster no server ever hears of another in time.
 const TICK_ROUNDS: u32 = 3;
+
+const PROPERTIES: [(&str, &str); 4] = [
+    ("reads-match-storage", "A server tells its user what it has stored."),
+    ("snapshot-is-whole", "A snapshot holds each compacted entry once."),
+    ("takeover-has-reason", "A server takes over only if it hears a quorum, of which nobody has a leader."),
+    ("working-leader-stays", "A server whose leader has a quorum asks for no other."),
+];
 
 /// Features that only some users of the crate need, and that the model lacks.
 const OPTIONAL: [(&str, &str); 4] = [
@@ -82,7 +91,7 @@ pub fn omnipaxos() -> Target {
         };
         let mut checker = Replication::new(setup)?;
         if is_flexible {
-            checker = checker.flexible_quorums();
+            checker = checker.commit_quorum(system::WRITE_QUORUM);
         }
         checker = if setup.settings.is_on("reconfigure") {
             checker
@@ -124,6 +133,7 @@ pub fn omnipaxos() -> Target {
     .survives("batch", &["2", "4"])
     .survives("resend", &["2", "20"])
     .survives_contracts(&["fifo", "fifo+loss", "tcp"])
+    .properties(&PROPERTIES)
     .lenses(&LENSES_AT_MODEL)
     .modelled(is_modelled);
     OPTIONAL.into_iter().fold(target, |target, (name, help)| {

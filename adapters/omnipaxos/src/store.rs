@@ -4,6 +4,7 @@
 use crate::image::{Operation, SharedImage};
 use crate::record::Writer;
 use crate::value::{SNAPSHOTS, Value, Values};
+use misrule_goals::always;
 use misrule_world::DiskHandle;
 use omnipaxos::ClusterConfig;
 use omnipaxos::storage::{StopSign, StorageResult};
@@ -56,7 +57,8 @@ impl Store {
     pub(crate) fn stage_snapshot(&mut self, snapshot: Option<Values>) {
         let Some(Values(mut log)) = snapshot else { return };
         let image = self.image.borrow();
-        assert_eq!(log.len(), image.compacted(), "a snapshot holds each compacted entry once");
+        always!("snapshot-is-whole", log.len() == image.compacted());
+        log.resize(image.compacted(), 0);
         log.extend(image.values().iter().skip(image.compacted()));
         let from = log.iter().zip(image.values()).take_while(|(new, old)| new == old).count();
         drop(image);

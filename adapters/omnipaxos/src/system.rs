@@ -27,6 +27,9 @@ const TICK: u8 = 0;
 /// takes up to 4.
 const TICK_TICKS: u32 = 10;
 
+/// The servers that decide an entry, with flexible quorums.
+pub(crate) const WRITE_QUORUM: u32 = 2;
+
 pub(crate) const APPEND: u8 = 0;
 pub(crate) const RECONNECTED: u8 = 1;
 
@@ -64,7 +67,10 @@ impl Omnipaxos {
         for (is_on, name, argument) in optional {
             operations.extend(is_on.then_some(Operation { name, argument, weight: 1 }));
         }
-        let flexible = FlexibleQuorum { read_quorum_size: usize::from(nodes) - 1, write_quorum_size: 2 };
+        let flexible = FlexibleQuorum {
+            read_quorum_size: usize::from(nodes) - 1,
+            write_quorum_size: WRITE_QUORUM as usize,
+        };
         let mut vocabulary = Vocabulary {
             nodes,
             kinds: KINDS.to_vec(),

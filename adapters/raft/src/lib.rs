@@ -100,6 +100,10 @@ const TICK_ROUNDS: u32 = 3;
 
 /// The progress that the cluster promises with these settings.
 fn recovery(settings: &Settings) -> Option<Recovery> {
+    // A follower may wait for a snapshot of entries that cannot be committed without it.
+    if extras::is_on(settings, "ask-snapshots") {
+        return None;
+    }
     let mut policy = Recovery::of_majority(settings.integer("nodes") as NodeId);
     policy.timers = vec![TICK_ROUNDS];
     // Ticks slow down during a recovery, so twice as many take four times as many rounds.

@@ -171,6 +171,15 @@ impl Steps {
         match seen.input {
             Some(Input::Message { from, message }) => {
                 arrived((*from, me), message, before, view, &mut self.spare, out);
+                // A snapshot that the node has asked for brings its configuration, even if the log has that entry.
+                let index = message.get_snapshot().get_metadata().index;
+                if self.membership
+                    && before.wants_snapshot
+                    && index > 0
+                    && index == view.image.borrow().base()
+                {
+                    out.push(Event::Action(Action::Reconfigure { node: me, index: index as u32 }));
+                }
             }
             // Who votes alone need not ask.
             Some(Input::Timer(_) | Input::Request { .. }) if view.state.term > before.term => {
@@ -257,12 +266,6 @@ fn arrived(
         _ => true,
     };
     out.push(to_model(theirs, spare).map_or(Event::Unmapped(NO_MESSAGE), |it| delivery(link, it, heeds)));
-    // A snapshot that the node has asked for brings its configuration, even if the log has that entry.
-    if theirs.msg_type == MessageType::MsgSnapshot && before.wants_snapshot && view.state.conf != before.conf
-    {
-        let index = theirs.get_snapshot().get_metadata().index as u32;
-        out.push(Event::Action(Action::Reconfigure { node: me, index }));
-    }
 }
 
 /// The messages that the node keeps since this step, until its disk is synced or its batch ends.

@@ -7,6 +7,7 @@ use crate::contents::{Contents, SAVED, State, place, split};
 use crate::operations::{self, KEPT};
 use crate::view::{Answer, Phase, Trouble, View};
 use crate::{index, tables};
+use misrule_goals::always;
 use misrule_world::{DiskError, DiskFile, DiskHandle, log};
 use redb::{Builder, Database, Durability, Error, ReadTransaction, ReadableDatabase, WriteTransaction};
 use savepoints::Kept;
@@ -91,7 +92,7 @@ impl Node {
         if matches!(result, Err(Error::Io(_))) && self.health.has_failed() {
             self.writing = None;
             let goes_on = self.database.as_ref().is_some_and(|database| database.begin_write().is_ok());
-            assert!(!goes_on, "after an I/O error, a database takes no writes until it is opened again");
+            always!("io-error-stops-writes", !goes_on);
         }
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
@@ -286,10 +287,7 @@ impl Node {
             // One phase fails only where an attacker forges a checksum, so no crash shows the difference.
             let has_two_phases =
                 matches!(operation, operations::COMMIT_TWO_PHASE | operations::COMMIT_QUICK_REPAIR);
-            assert!(
-                !has_two_phases || self.health.syncs() >= syncs + 2,
-                "a commit in two phases syncs twice"
-            );
+            always!("two-phases-sync-twice", !has_two_phases || self.health.syncs() >= syncs + 2);
         }
         self.savepoints.iter_mut().for_each(Kept::commit);
         self.view.latest = self.view.working;

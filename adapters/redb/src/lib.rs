@@ -22,12 +22,15 @@
 //! - `integrity-check-passes`: `check_integrity` returns `Ok(true)`.
 //! - `reads-see-one-commit`: a read transaction sees what was committed when it began, a restored savepoint
 //!   is what was saved.
-//! - `requests-succeed`: no other error, and no panic (the world's checker).
+//! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the savepoints
+//!   that a restored older one made invalid, and a multimap holds what was put into it.
+//! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
+//! - `two-phases-sync-twice`: a commit in two phases syncs twice.
 //!
 //! Commits with `Durability::None` may be lost, the last ones first; a later durable commit makes them
 //! durable. What a client has seen after a start stays, whatever happens.
 //!
-//! Errors that are no failure: a savepoint that a restored older one made invalid, compaction and integrity
+//! Errors that are no failure: compaction and integrity
 //! checks while savepoints or read transactions live, a lower durability for a transaction that touched
 //! persistent savepoints. Where the contract lets the disk report an error, every error that follows is legal
 //! until the database was opened again, and the commit that met it may be there or not; a disk that returns
@@ -79,6 +82,8 @@ pub use view::{Answer, View};
 
 use misrule_world::{Control, Setting, Target, target};
 
+misrule_goals::goals_for!("redb");
+
 /// Longest execution: a step takes some 50 microseconds.
 const STEPS_MAX: u32 = 1_000;
 
@@ -99,7 +104,7 @@ pub fn redb() -> Target {
         .setting(Setting::switch(
             "recreate",
             false,
-            "whether a start empties a file whose creation was interrupted",
+            "with create: whether a start empties a file whose creation was interrupted",
         ))
         .setting(Setting::switch("multimap", false, "whether a multimap table repeats the other tables"))
         .setting(Setting::switch("rename", false, "whether clients rename tables"))
@@ -117,6 +122,10 @@ pub fn redb() -> Target {
         .properties(&[
             ("acknowledged-commits-survive", "A durable commit is there after every crash."),
             ("integrity-check-passes", "The database's own check finds nothing to repair."),
+            (
+                "io-error-stops-writes",
+                "After an I/O error, the database takes no writes until it is opened again.",
+            ),
             ("opens-after-close", "A database that was closed can be opened again."),
             ("opens-after-crash", "The database can be opened after every crash."),
             ("reads-see-one-commit", "A read transaction sees the state of one commit."),
@@ -125,6 +134,7 @@ pub fn redb() -> Target {
                 "transactions-are-atomic",
                 "After a crash the database is in a state that some commit has left.",
             ),
+            ("two-phases-sync-twice", "A commit in two phases syncs twice."),
         ])
         .lenses(&checker::LENSES)
         .controls(&[Control::Disk])

@@ -35,7 +35,7 @@ impl Redb {
             options: Options {
                 cache: settings.integer("cache") as usize * 1024,
                 creates_late: settings.is_on("create"),
-                recreates: settings.is_on("recreate"),
+                recreates: settings.is_on("create") && settings.is_on("recreate"),
                 has_index: settings.is_on("multimap"),
             },
         }

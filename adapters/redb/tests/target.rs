@@ -207,3 +207,11 @@ fn errors_of_the_disk_are_legal_until_the_database_is_opened_again() {
     let struck = run.about().faults[misrule_world::ChoiceKind::Disk as usize].applied;
     assert!(stopped > 500 && struck > 100, "{struck} of {stopped}");
 }
+
+#[test]
+fn multimaps_renames_and_interrupted_creations_survive_crashes() {
+    let mut run = open(&["multimap", "rename", "create", "recreate"].map(|name| (name, "on")), "");
+    for seed in 0..20 {
+        assert_eq!(drive(&mut *run, seed, 60, QUIET, with_crashes).0, None, "seed {seed}");
+    }
+}

@@ -143,3 +143,16 @@ fn an_execution_that_kills_its_worker_keeps_its_settings() {
     assert_eq!(told["failures"][0]["property"], "process-survives", "{told}");
     assert!(read(&folder, told["failures"][0]["path"].as_str().unwrap()).contains("set misbehaves=aborts"));
 }
+
+#[test]
+fn a_setting_that_only_turns_the_model_off_is_not_needed() {
+    let folder = Folder::new("vary-class");
+    let fuzz = "fuzz raft --set pre-vote=on --set priorities=on --vary group-commit=on/off --until no-panic --workers 0";
+    let mut has_drawn = false;
+    for seed in 1..=4 {
+        let told = json(&folder.run(&format!("{fuzz} --seed {seed} --json")));
+        has_drawn |= told["failures"][0]["settings_drawn"] == json!(["group-commit=off"]);
+        assert_eq!(told["failures"][0]["settings_needed"], json!([]), "{told}");
+    }
+    assert!(has_drawn);
+}

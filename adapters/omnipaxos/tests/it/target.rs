@@ -64,3 +64,12 @@ fn a_trace_grows_linearly_with_its_steps() {
     let (short, long) = (bytes_per_step(1_000), bytes_per_step(4_000));
     assert!(long < short * 3 / 2, "{short} bytes per step, then {long}");
 }
+
+#[test]
+fn flexible_quorums_and_takeovers_are_silent() {
+    let given =
+        [("trim", "off"), ("nodes", "5"), ("flexible-quorums", "on"), ("takeovers", "on"), ("reads", "on")];
+    let mut run = open(&omnipaxos(), &given, "fifo", &[]);
+    let drive = Drive { seed: 7, steps: 30_000, watch: QUIET, ..Drive::default() };
+    assert_eq!(Driver::default().drive(&mut *run, drive).violation, None);
+}

@@ -4,6 +4,9 @@
 //! new request repairs a follower that has fallen behind. Sections are those of Ongaro, "Consensus: Bridging Theory
 //! and Practice", 2014.
 
+#[cfg(all(test, feature = "since-0-6"))]
+mod tests;
+
 use super::Node;
 use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
@@ -19,7 +22,10 @@ pub(crate) const PROPERTIES: [(&str, &str); 4] = [
         HEARTBEATS,
         "A leader sends heartbeats at each tick. They put off elections, and let followers catch up.",
     ),
-    (CHECK_QUORUM, "A leader stays while a majority answers it, and steps down when none does."),
+    (
+        CHECK_QUORUM,
+        "With check-quorum, only a transfer deposes a leader that a majority answers. Any other steps down.",
+    ),
     (AUTO_LEAVE, "A leader ends a joint configuration that was entered with automatic leaving."),
 ];
 
@@ -105,7 +111,11 @@ impl Node {
         let sent = &self.raft.raft.msgs[queued..];
         let mut requests = sent.iter().filter(|sent| sent.msg_type == MessageType::MsgRequestVote);
         let is_true = requests.all(|request| request.context.is_empty() != is_successor);
-        self.audit.require(is_true, CHECK_QUORUM, "confuses an election with a transfer");
+        self.audit.require(
+            is_true || !self.raft.raft.check_quorum,
+            CHECK_QUORUM,
+            "confuses an election with a transfer",
+        );
     }
 
     /// A node that asks for pre-votes again counts them from the beginning.
@@ -119,7 +129,9 @@ impl Node {
     pub(super) fn audited_step(&mut self, message: Message) {
         let Message { msg_type: kind, from, .. } = message;
         let raft = &self.raft.raft;
-        let (role, term, queued) = (raft.state, raft.term, raft.msgs.len());
+        let role = raft.state;
+        let term = raft.term;
+        let queued = raft.msgs.len();
         let is_current = message.term >= term;
         let is_loyal =
             raft.check_quorum && raft.leader_id != 0 && raft.election_elapsed < self.options.shortest;

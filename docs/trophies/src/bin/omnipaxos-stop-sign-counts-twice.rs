@@ -14,10 +14,7 @@ fn main() -> ExitCode {
     assert!(servers.iter().all(|server| server.is_reconfigured().is_some()));
 
     servers[2].reconnected(1);
-    for _ in 0..1_000 {
-        settle(&mut servers);
-        servers.iter_mut().for_each(|server| server.tick());
-    }
+    settle(&mut servers);
     for server in &servers {
         println!("n{} is reconfigured: {}", server.get_pid(), server.is_reconfigured().is_some());
     }

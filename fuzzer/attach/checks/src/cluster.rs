@@ -13,8 +13,10 @@ const HIDDEN: Entry = Entry { term: 0, hash: 0 };
 pub struct Cluster {
     pub(crate) nodes: Vec<Node>,
     pub(crate) delivered: Option<Delivered>,
+    /// How many nodes commit an entry, if that is not a majority.
+    pub(crate) commit_quorum: Option<u32>,
 }
-misrule_world::clone_in_place!(Cluster { nodes, delivered });
+misrule_world::clone_in_place!(Cluster { nodes, delivered, commit_quorum });
 
 /// One node.
 #[derive(Debug, Default)]
@@ -53,6 +55,11 @@ impl Cluster {
             *node = Node { log: std::mem::take(&mut node.log), ..Node::default() };
         }
         self.delivered = None;
+    }
+
+    /// Whether this set of nodes is enough to commit an entry.
+    pub(crate) fn commits(&self, members: Members, set: u64) -> bool {
+        self.commit_quorum.map_or_else(|| members.is_quorum(set), |nodes| set.count_ones() >= nodes)
     }
 
     /// The node has stopped; `cut_short` says that it did in the middle of a step.

@@ -43,3 +43,31 @@ impl Intent {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Intent::{EndsJoint, IsPromoted, Leads, Learns, Leaves, Votes};
+    use crate::cluster::Cluster;
+    use misrule_models::presets::Members;
+
+    #[test]
+    fn only_what_nobody_may_refuse_is_owed() {
+        let owed = |outgoing, core| {
+            let mut cluster = Cluster::default();
+            cluster.reset(5);
+            let leader = &mut cluster.nodes[0].replica;
+            leader.up = true;
+            leader.leads = true;
+            leader.members = Members { voters: 0b111, learners: 0b1000, outgoing };
+            let all =
+                [Leads, Votes, Learns, IsPromoted, Leaves].into_iter().flat_map(|kind| (0..5).map(kind));
+            all.chain([EndsJoint]).filter(|intent| intent.is_owed(&cluster, core)).collect::<Vec<_>>()
+        };
+        assert_eq!(
+            owed(0, 0b11111),
+            [Leads(1), Leads(2), Votes(3), Votes(4), Learns(4), IsPromoted(3), Leaves(1), Leaves(2)]
+        );
+        assert_eq!(owed(0, 0b11011), [Leads(1)]);
+        assert_eq!(owed(0b11, 0b11111), [Leads(1), Leads(2), EndsJoint]);
+    }
+}

@@ -56,11 +56,11 @@ impl<S: Replicated> Replication<S> {
         self
     }
 
-    /// For a protocol whose quorums are not majorities. Leaves out `commit-has-quorum` and
-    /// `election-keeps-committed`, which count majorities.
+    /// For flexible quorums: any `nodes` commit an entry, in place of a majority. This leaves out
+    /// `election-keeps-committed`, which counts majorities.
     #[must_use]
-    pub fn flexible_quorums(mut self) -> Self {
-        self.memory.safety.leave_out(Safe::CommitHasQuorum);
+    pub fn commit_quorum(mut self, nodes: u32) -> Self {
+        self.memory.cluster.commit_quorum = Some(nodes);
         self.memory.safety.leave_out(Safe::ElectionKeepsCommitted);
         self
     }

@@ -95,7 +95,7 @@ impl Progress {
         if core.count_ones() == u32::from(cluster.count()) && !self.lets_minority_lag {
             (members.voters | members.outgoing | members.learners) & !done == 0
         } else {
-            members.is_quorum(done)
+            cluster.commits(members, done)
         }
     }
 
@@ -142,6 +142,17 @@ pub(crate) fn waits_for(cluster: &Cluster, node: NodeId) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_flexible_quorum_is_progress() {
+        let progress = Progress { wanted: Some(1), ..Progress::new(Recovery::default()) };
+        for (commit_quorum, is_made) in [(None, false), (Some(2), true), (Some(3), false)] {
+            let mut cluster = Cluster { commit_quorum, ..Cluster::default() };
+            cluster.reset(5);
+            cluster.nodes[..2].iter_mut().for_each(|node| node.replica.commit = 1);
+            assert_eq!(progress.is_made(&cluster, 0b1111), is_made, "{commit_quorum:?}");
+        }
+    }
 
     #[test]
     fn nodes_beyond_the_bits_of_a_core_count_for_no_majority() {

@@ -193,7 +193,7 @@ impl Safety {
         let stored = cluster.all().filter(|node| cluster.stores(*node, index, hash));
         let set = stored.fold(0, |set, node| set | 1 << node);
         // A step that commits may also change who decides.
-        if now.members.is_quorum(set) || before.up && before.members.is_quorum(set) {
+        if cluster.commits(now.members, set) || before.up && cluster.commits(before.members, set) {
             return None;
         }
         let text = format!(

@@ -268,7 +268,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             let shown = show(self.search, &mut variant, self.wanted, &self.items);
             if is_alike(&shown, &self.shown)
                 && self.is_gain(setting, &value, &mut variant, &shown)
-                && self.has_same_class(&mut variant, &shown)
+                && self.class_of(&mut variant, &shown) == Some(self.class)
                 && self.stays_minimal(&mut variant)
             {
                 self.now = variant;
@@ -371,9 +371,10 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         has_same_names && items.iter().all(is_asked)
     }
 
-    fn has_same_class(&self, variant: &mut Variant, shown: &Replay) -> bool {
+    /// `None` unless the replay shows the wanted failure.
+    fn class_of(&self, variant: &mut Variant, shown: &Replay) -> Option<Class> {
         let class = |violation| classify(&mut *variant.run, self.wanted.seed, violation, &shown.choices).0;
-        shown.violation.as_ref().map(class) == Some(self.class)
+        shown.violation.as_ref().filter(|_| shown.fingerprint() == Some(self.wanted.fingerprint)).map(class)
     }
 
     /// Whether the failure still needs each of its steps there. If not, it may be another bug.
@@ -418,9 +419,11 @@ impl<'s, 'a> Shrinker<'s, 'a> {
             return false;
         }
         let shown = show(self.search, &mut variant, self.wanted, &items);
-        let is_same =
-            shown.fingerprint() == Some(self.wanted.fingerprint) && self.has_same_class(&mut variant, &shown);
+        let Some(class) = self.class_of(&mut variant, &shown) else { return false };
+        // The model may follow only one of two drawn values. It then changes the class of the very same failure.
+        let is_same = class == self.class || trust == Trust::Drawn;
         if is_same {
+            self.class = class;
             self.now = variant;
             self.items = items;
             self.trust = trust;

@@ -24,12 +24,12 @@ impl<'a> Combiner<'a> {
         Self { varied, rng: Rng::new(mix(seed ^ SALT)), nodes, generation }
     }
 
-    /// A quarter stay near the usual values, which the target's author has tuned. A quarter stay near a
+    /// An eighth stay near the usual values, which the target's author has tuned. A quarter stay near a
     /// combination that reached a rare cell. The others draw every value anew.
     pub(crate) fn draw(&mut self, archive: &Archive) -> Combination {
-        let near = match self.rng.below(4) {
+        let near = match self.rng.below(8) {
             0 => Some(Combination::default()),
-            1 => self.rare(archive),
+            1 | 2 => self.rare(archive),
             _ => None,
         };
         let mut combination = near.unwrap_or_default();
