@@ -100,10 +100,7 @@ def fuzz(program: Path, line: str, seeds: Path | None = None) -> Row:
     with tempfile.TemporaryDirectory() as folder:
         if seeds:
             shutil.copytree(seeds, f"{folder}/seeds")
-        told = run(program, f"fuzz {line} --workers 0 --no-minimize {'--corpus seeds' if seeds else ''}", folder)
-    if "the failures so far" in told.get("error", "") and "--stop-after 0" not in line and "--time 1h" not in line:
-        # Explaining a long failure has outlasted the budget. The same seed finds it again.
-        return fuzz(program, re.sub(r"--time \S+", "--time 1h", line), seeds)
+        told = run(program, f"fuzz {line} --workers 0 --no-explain {'--corpus seeds' if seeds else ''}", folder)
     if "error" in told:
         sys.exit(f"fuzz {line}: {told['error']}")
     return told

@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
 """Checks our adapters with mechanical mutants of the crates that they drive.
 
-    mutants.py build NAME [--tree CHECKOUT]       builds target/mutants/NAME, with all mutants of all crates
-    mutants.py kill NAME CRATE ARM ROWS           runs a campaign for each mutant, and appends to the file ROWS
-    mutants.py list ROWS [--outcome unreached]    counts outcomes, and lists the survivors by function
+    mutants.py build NAME [--tree CHECKOUT]     builds target/mutants/NAME, with all mutants of all crates
+    mutants.py kill NAME CRATE ARM ROWS         runs a campaign for each mutant, and appends to the file ROWS
+    mutants.py list ROWS [--outcome unreached]  counts outcomes, and lists the survivors by function
+    mutants.py list ROWS --first 40             only a random sample of them
+    mutants.py compare ROWS ROWS                compares kills and CPU time, on the mutants that both have run
 
 crates.toml has each crate's files, and the flags of each arm. A mutant forces a condition, drops an operand,
 moves the boundary of a comparison, or deletes a statement.
 
 `kill` first runs the crate unchanged, which must pass, and watches all mutants. Those that would have changed no
 value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the
-first N are a sample, and the same command resumes.
+first N are a sample, and the same command resumes. Give each build, arm and budget a file of its own, and build
+again after changing `files`. A `hang` is a campaign that could not stop at the end of its budget.
 """
 
 import argparse
@@ -20,6 +23,7 @@ import os
 import random
 import resource
 import shutil
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -40,6 +44,8 @@ SEED = 44
 MEMORY = 4 << 30
 # A campaign that takes this much more CPU time to obey a signal hangs.
 GRACE = 5
+# Seconds between two looks at a campaign, and so the resolution of its time.
+POLL = 0.02
 
 Row = dict[str, str]
 
@@ -89,7 +95,7 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         resource.prlimit(child.pid, resource.RLIMIT_AS, (MEMORY, MEMORY))
         spent = 0.0
         while child.poll() is None and spent < budget + GRACE and not any(directory.glob("run/failures/*/*")):
-            time.sleep(0.02)
+            time.sleep(POLL)
             was_within = spent < budget
             spent = cpu_seconds(child.pid)
             if was_within and spent >= budget:
@@ -144,15 +150,29 @@ def kill(asked: argparse.Namespace) -> None:
             out.writerow(site | {"outcome": outcome, "by": own.killed_by, "cpu_seconds": own.cpu_seconds})
 
 
-def listing(rows: list[Row], outcome: str) -> None:
+def listing(rows: list[Row], outcome: str, first: int | None) -> None:
     for column in ("outcome", "by"):
         counts = Counter(row[column] for row in rows if row[column])
         print(f"{column}:", ", ".join(f"{name} {count}" for name, count in counts.most_common()))
-    picked = sorted((row for row in rows if row["outcome"] == outcome), key=lambda row: int(row["mutant"]))
+    picked = sorted([row for row in rows if row["outcome"] == outcome][:first], key=lambda row: int(row["mutant"]))
     for (file, function), own in groupby(picked, lambda row: (row["file"], row["function"])):
         print(f"{file} {function}")
         for row in own:
             print(f"  #{row['mutant']} line {row['line']} {row['change']}: {row['code']}")
+
+
+def compare(files: list[Path]) -> None:
+    sides = [{row["mutant"]: row for row in read(file)} for file in files]
+    common = sides[0].keys() & sides[1].keys()
+    kills = [{number for number in common if side[number]["outcome"] == "killed"} for side in sides]
+    shared = kills[0] & kills[1]
+    print(f"{len(common)} mutants; both kill {len(shared)}")
+    for file, side, killed in zip(files, sides, kills, strict=True):
+        infected = len(killed) + sum(side[number]["outcome"] == "survived" for number in common)
+        hangs = sum(side[number]["by"] == "hang" for number in killed)
+        mean = statistics.geometric_mean(max(float(side[number]["cpu_seconds"]), POLL) for number in shared)
+        print(f"{file.stem}: {infected} infected, {len(killed)} killed ({hangs} hang), {len(killed - shared)} only here;",
+              f"a shared kill takes {mean:.3f} CPU s (geometric mean)")
 
 
 def main() -> None:
@@ -173,7 +193,11 @@ def main() -> None:
     command = commands.add_parser("list")
     command.add_argument("rows", type=Path)
     command.add_argument("--outcome", default="survived", choices=["survived", "uninfected", "unreached", "killed"])
-    command.set_defaults(run=lambda asked: listing(read(asked.rows), asked.outcome))
+    command.add_argument("--first", type=int, help="size of the sample")
+    command.set_defaults(run=lambda asked: listing(read(asked.rows), asked.outcome, asked.first))
+    command = commands.add_parser("compare")
+    command.add_argument("rows", type=Path, nargs=2)
+    command.set_defaults(run=lambda asked: compare(asked.rows))
     asked = parser.parse_args()
     asked.run(asked)
 

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Runs a published crate for a CPU hour with varied settings, and prints a row for each failure.
+
+    soak.py TARGET PROGRAM DIRECTORY [--minutes N] > results/TARGET.csv
+
+PROGRAM has the crate's newest release: see adapters/*/history and adapters/examples. Half of the time varies
+everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
+where settings can. The time includes minimizing. Fill in the column `cause` from the reports in DIRECTORY.
+"""
+
+import argparse
+import csv
+import json
+import math
+import os
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+from typing import Any
+
+SEED = 20261228
+MUTATED = tomllib.loads((Path(__file__).resolve().parent.parent / "mutants/crates.toml").read_text())
+AVOIDING = {name: crate["arms"]["varied"] for name, crate in MUTATED.items()} | {
+    "openraft": "--vary all --set stale-appends=dropped --set flush=now --set purges=careful --set membership=off",
+}
+
+
+def cpu_seconds() -> float:
+    times = os.times()
+    return times.children_user + times.children_system
+
+
+def campaign(program: Path, flags: list[str], directory: Path, budget: float) -> tuple[Any, float]:
+    """`--time` is wall time, so this resumes until the CPU time is spent. Returns the summary and that time."""
+    began = cpu_seconds()
+    flags = [*flags, "--seed", str(SEED), "--stop-after", "0", "--out", str(directory)]
+    spent = wall = 0.0
+    while True:
+        limit = f"{math.ceil(wall + budget - spent) + 5}s"
+        command = [str(program), "fuzz", *flags, "--time", limit, "--workers", "1", "--quiet", "--json"]
+        done = subprocess.run(command, cwd=directory.parent, stdout=subprocess.PIPE, text=True, check=False)
+        if done.returncode not in (0, 1):
+            sys.exit(f"exit code {done.returncode}: {done.stdout}")
+        summary = json.loads(done.stdout)
+        spent = cpu_seconds() - began
+        if spent >= budget:
+            return summary, spent
+        wall = summary["seconds"]
+        flags = ["--resume", str(directory)]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("target")
+    parser.add_argument("program", type=Path)
+    parser.add_argument("directory", type=Path)
+    parser.add_argument("--minutes", type=float, default=60)
+    asked = parser.parse_args()
+    asked.directory.mkdir(parents=True, exist_ok=True)
+    arms = {"avoiding": AVOIDING[asked.target]} if asked.target in AVOIDING else {}
+    arms["all"] = "--vary all"
+    out = csv.writer(sys.stdout, lineterminator="\n")
+    out.writerow(["arm", "cpu_seconds", "steps", "failure", "count", "settings", "cause"])
+    for arm, flags in arms.items():
+        directory = asked.directory.resolve() / f"{asked.target}-{arm}"
+        budget = 60 * asked.minutes / len(arms)
+        summary, spent = campaign(asked.program.resolve(), [asked.target, *flags.split()], directory, budget)
+        rows = [
+            [Path(it["path"]).parent.name, it["count"], " ".join(it["settings_needed"] or [])]
+            for it in summary["failures"]
+        ]
+        out.writerows([arm, round(spent), summary["steps"], *row, ""] for row in rows or [["", 0, ""]])
+        sys.stdout.flush()
+
+
+if __name__ == "__main__":
+    main()
