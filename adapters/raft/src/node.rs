@@ -15,7 +15,7 @@ use crate::message::{Wire, node};
 use crate::steps::Turn;
 use crate::store::Store;
 use crate::view::{CONFIGURATION_JOINT, LEADER_TRANSFERRED, SNAPSHOT_INSTALLED, State};
-pub(crate) use audit::{Broken, PROPERTIES};
+pub(crate) use audit::PROPERTIES;
 use misrule_world::{Call, Context, DiskError};
 use raft::eraftpb::{Entry, EntryType, HardState, Message, MessageType, Snapshot};
 use raft::{RawNode, SnapshotStatus, StateRole};

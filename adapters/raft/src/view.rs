@@ -2,7 +2,6 @@
 
 use crate::image::SharedImage;
 use crate::message::Shown;
-use crate::node::Broken;
 use misrule_models::Fields;
 use misrule_models::raft::Configuration;
 use raft::StateRole;
@@ -13,6 +12,9 @@ pub(crate) const READ_SERVED: u8 = 1;
 pub(crate) const SNAPSHOT_INSTALLED: u8 = 2;
 pub(crate) const LEADER_TRANSFERRED: u8 = 4;
 pub(crate) const CONFIGURATION_JOINT: u8 = 8;
+
+/// A property, and what a node did against it.
+pub(crate) type Broken = (&'static str, &'static str);
 
 /// What is seen of a node. It shares the node's image: nothing is copied to look at it.
 #[derive(Clone, Debug, Default)]

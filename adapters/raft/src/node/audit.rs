@@ -8,6 +8,7 @@
 mod tests;
 
 use super::Node;
+use crate::view::Broken;
 use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
 
@@ -28,9 +29,6 @@ pub(crate) const PROPERTIES: [(&str, &str); 4] = [
     ),
     (AUTO_LEAVE, "A leader ends a joint configuration that was entered with automatic leaving."),
 ];
-
-/// A property, and what a node did against it.
-pub(crate) type Broken = (&'static str, &'static str);
 
 /// What the checks remember of a node.
 #[derive(Default)]
