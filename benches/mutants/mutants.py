@@ -4,7 +4,7 @@
     mutants.py build NAME [--tree CHECKOUT]     builds target/mutants/NAME, with all mutants of all crates
     mutants.py kill NAME CRATE ARM ROWS         runs a campaign for each mutant, and appends to the file ROWS
     mutants.py list ROWS [--outcome unreached]  counts outcomes, and lists the survivors by function
-    mutants.py list ROWS --first 40             only a random sample of them
+    mutants.py list ROWS --sample 40            only a random sample of them
     mutants.py compare ROWS ROWS                compares kills and CPU time, on the mutants that both have run
 
 crates.toml has each crate's files, and the flags of each arm. A mutant forces a condition, drops an operand,
@@ -19,6 +19,7 @@ again after changing `files`. A `hang` is a campaign that could not stop at the 
 import argparse
 import csv
 import json
+import math
 import os
 import random
 import resource
@@ -93,6 +94,9 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         environment = os.environ | {"MUTANT": mutant}
         child = subprocess.Popen(command, cwd=directory, env=environment, stdout=output, stderr=subprocess.DEVNULL)
         resource.prlimit(child.pid, resource.RLIMIT_AS, (MEMORY, MEMORY))
+        # The campaign has no budget of its own, and must not outlive this script for long.
+        limit = math.ceil(budget) + 2 * GRACE
+        resource.prlimit(child.pid, resource.RLIMIT_CPU, (limit, limit))
         spent = 0.0
         while child.poll() is None and spent < budget + GRACE and not any(directory.glob("run/failures/*/*")):
             time.sleep(POLL)
@@ -150,11 +154,14 @@ def kill(asked: argparse.Namespace) -> None:
             out.writerow(site | {"outcome": outcome, "by": own.killed_by, "cpu_seconds": own.cpu_seconds})
 
 
-def listing(rows: list[Row], outcome: str, first: int | None) -> None:
+def listing(rows: list[Row], outcome: str, sample: int | None) -> None:
     for column in ("outcome", "by"):
         counts = Counter(row[column] for row in rows if row[column])
         print(f"{column}:", ", ".join(f"{name} {count}" for name, count in counts.most_common()))
-    picked = sorted([row for row in rows if row["outcome"] == outcome][:first], key=lambda row: int(row["mutant"]))
+    picked = [row for row in rows if row["outcome"] == outcome]
+    # Any change of the survivors gives another sample, so mending a sample does not flatter the next.
+    random.Random(" ".join(row["mutant"] for row in picked)).shuffle(picked)
+    picked = sorted(picked[:sample], key=lambda row: int(row["mutant"]))
     for (file, function), own in groupby(picked, lambda row: (row["file"], row["function"])):
         print(f"{file} {function}")
         for row in own:
@@ -193,8 +200,8 @@ def main() -> None:
     command = commands.add_parser("list")
     command.add_argument("rows", type=Path)
     command.add_argument("--outcome", default="survived", choices=["survived", "uninfected", "unreached", "killed"])
-    command.add_argument("--first", type=int, help="size of the sample")
-    command.set_defaults(run=lambda asked: listing(read(asked.rows), asked.outcome, asked.first))
+    command.add_argument("--sample", type=int, help="how many to draw")
+    command.set_defaults(run=lambda asked: listing(read(asked.rows), asked.outcome, asked.sample))
     command = commands.add_parser("compare")
     command.add_argument("rows", type=Path, nargs=2)
     command.set_defaults(run=lambda asked: compare(asked.rows))

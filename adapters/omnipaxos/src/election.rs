@@ -1,5 +1,5 @@
-//! Checks that servers leave a working leader alone. A recovery cannot see that: each of many leaders lasts long
-//! enough to decide something.
+//! Checks that servers leave a working leader alone, and give up a lost one. A recovery sees neither: each of many
+//! leaders lasts long enough to decide something, and a lost leader comes back.
 
 use crate::message::Wire;
 use misrule_goals::always;
@@ -10,14 +10,18 @@ use omnipaxos::messages::ballot_leader_election::{BLEMessage, HeartbeatMsg, Hear
 pub(crate) struct Election {
     /// The servers that an election needs. They are enough to decide too.
     quorum: usize,
+    /// The servers that are enough to decide.
+    write_quorum: usize,
     round: u32,
     replies: Vec<HeartbeatReply>,
     before: Vec<HeartbeatReply>,
+    /// The leader that the server names, and the round in which it first did.
+    named: Option<(Ballot, u32)>,
 }
 
 impl Election {
-    pub(crate) fn new(quorum: usize) -> Self {
-        Self { quorum, round: 1, replies: Vec::new(), before: Vec::new() }
+    pub(crate) fn new(quorum: usize, write_quorum: usize) -> Self {
+        Self { quorum, write_quorum, round: 1, replies: Vec::new(), before: Vec::new(), named: None }
     }
 
     pub(crate) fn receives(&mut self, message: &Wire) {
@@ -37,14 +41,24 @@ impl Election {
     }
 
     /// The server has made this message in the current round.
-    pub(crate) fn sends(&self, message: &Wire) {
-        let Some(own) = reply(message).filter(|own| !own.happy) else { return };
-        let has_leader = if own.leader == own.ballot {
-            self.before.iter().filter(|reply| reply.leader == own.ballot).count() + 1 >= self.quorum
-        } else {
-            self.before.iter().any(|reply| reply.ballot == own.leader && reply.happy)
-        };
-        always!("working-leader-stays", !has_leader);
+    pub(crate) fn sends(&mut self, message: &Wire) {
+        let Some(own) = reply(message) else { return };
+        self.named.take_if(|(leader, _)| *leader != own.leader);
+        let (_, since) = *self.named.get_or_insert((own.leader, self.round));
+        if !own.happy {
+            always!("working-leader-stays", !self.has_leader(own, self.quorum));
+        } else if since < self.round {
+            // A new leader is trusted for one round.
+            always!("lost-leader-is-noticed", self.has_leader(own, self.write_quorum));
+        }
+    }
+
+    fn has_leader(&self, own: &HeartbeatReply, quorum: usize) -> bool {
+        if own.leader != own.ballot {
+            return self.before.iter().any(|reply| reply.ballot == own.leader && reply.happy);
+        }
+        let followers = self.before.iter().filter(|reply| reply.leader <= own.ballot).count();
+        followers + 1 >= quorum || self.before.iter().any(|reply| reply.leader > own.ballot && reply.happy)
     }
 }
 

@@ -58,11 +58,13 @@ misrule_goals::goals_for!("omnipaxos");
 /// within two rounds: where ticks are faster no server ever hears of another in time.
 const TICK_ROUNDS: u32 = 3;
 
-const PROPERTIES: [(&str, &str); 4] = [
+const PROPERTIES: [(&str, &str); 6] = [
     ("reads-match-storage", "A server tells its user what it has stored."),
     ("snapshot-is-whole", "A snapshot holds each compacted entry once."),
     ("takeover-has-reason", "A server takes over only if it hears a quorum, of which nobody has a leader."),
     ("working-leader-stays", "A server whose leader has a quorum asks for no other."),
+    ("lost-leader-is-noticed", "A server whose leader is silent or has no quorum asks for another."),
+    ("takeover-begins", "A server that is told to take over promises itself a ballot."),
 ];
 
 /// Features that only some users of the crate need, and that the model lacks.

@@ -22,6 +22,8 @@ pub(crate) fn check(paxos: &OmniPaxos<Value, Store>, image: &Image) {
     let is_same =
         |(read, stored): (&LogEntry<Value>, &u32)| matches!(read, LogEntry::Decided(it) if it.0 == *stored);
     always!("reads-match-storage", read.len() == stored.len() && read.iter().zip(stored).all(is_same));
+    // A stop sign may follow the last entry.
+    always!("reads-match-storage", paxos.read((image.length() + 1) as _).is_none());
     let next = paxos.read(decided as _);
     always!("reads-match-storage", !matches!(next, Some(LogEntry::Decided(_))));
 }

@@ -6,6 +6,7 @@ use crate::image::{BallotWrite, Image, SharedImage};
 use crate::message::{KINDS, Kind, Wire};
 use crate::store::{Store, successor};
 use crate::value::{SNAPSHOTS, Value};
+use misrule_goals::always;
 use misrule_models::{Fields, NodeId};
 use misrule_world::{Argument, Batches, BootError, Context, Input, Operation, Setup, System, Vocabulary};
 use omnipaxos::ballot_leader_election::Ballot;
@@ -186,7 +187,7 @@ impl Node {
         let leader = self.leader();
         for message in self.outgoing.drain(..) {
             let (to, message) = Wire::pack(message);
-            if let Some(election) = &self.election {
+            if let Some(election) = &mut self.election {
                 election.sends(&message);
             }
             if message.kind() == Kind::PrepareReq && to.map(pid) == Some(leader) {
@@ -228,7 +229,8 @@ impl System for Omnipaxos {
         shared.borrow_mut().take_ballot_write();
         let image = Rc::clone(shared);
         let quorum = self.flexible.map_or(usize::from(cx.nodes()) / 2 + 1, |sizes| sizes.read_quorum_size);
-        let election = (!self.batches.is_on()).then(|| Election::new(quorum));
+        let write_quorum = self.flexible.map_or(quorum, |sizes| sizes.write_quorum_size);
+        let election = (!self.batches.is_on()).then(|| Election::new(quorum, write_quorum));
         let mut node =
             Node { paxos, image, election, outgoing: Vec::new(), pid: pid(cx.me()), role, tick: 0 };
         node.settle(cx);
@@ -265,7 +267,10 @@ impl System for Omnipaxos {
             {
                 "snapshot" => drop(node.paxos.snapshot(None, argument == 0)),
                 "reconfigure" => drop(node.paxos.reconfigure(successor(argument.saturating_add(2)), None)),
-                "take-over" => node.paxos.try_become_leader(),
+                "take-over" => {
+                    node.paxos.try_become_leader();
+                    always!("takeover-begins", node.paxos.get_promise().pid == node.pid);
+                }
                 _ => drop(node.paxos.trim(None)),
             },
             Input::Local(_) => return node.settle(cx),

@@ -301,7 +301,7 @@ fn wrong_command_lines() {
         "fuzz",
         "fuzz nobody",
         "fuzz canary-passes kv",
-        "fuzz kv --conformance always",
+        "fuzz canary-passes --conformance always",
         "fuzz kv --until linearisable",
         "fuzz kv --until linearizable --stop-after 0",
         "fuzz canary-passes --recovery always",

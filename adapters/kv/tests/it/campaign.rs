@@ -102,6 +102,8 @@ fn each_bug_is_found() {
             // More snapshots make a crash in the middle of one likelier.
             "prefix-order" => given.push(("snapshot-every", "1")),
             "validated-before-commit" => given.extend([("workload", "cycle"), ("keys", "5")]),
+            // The model would refuse the answer before the history has it.
+            "stale-read" => given.push(("model", "off")),
             _ => {}
         }
         let outcome = run(&setup(&given, disk, &[]), &options("random", steps));

@@ -4,7 +4,10 @@
 //! new request repairs a follower that has fallen behind. Sections are those of Ongaro, "Consensus: Bridging Theory
 //! and Practice", 2014.
 
-#[cfg(all(test, feature = "since-0-6"))]
+#[cfg(feature = "since-0-6")]
+mod log;
+#[cfg(test)]
+#[cfg(feature = "since-0-6")]
 mod tests;
 
 use super::Node;
@@ -16,8 +19,11 @@ const PRE_VOTES: &str = "pre-vote-quorum";
 const HEARTBEATS: &str = "heartbeats-work";
 const CHECK_QUORUM: &str = "check-quorum-works";
 const AUTO_LEAVE: &str = "joint-ends-itself";
+const PROMPT: &str = "leader-is-prompt";
+const GROUPS: &str = "commit-spans-groups";
+const PERSISTED: &str = "persisted-is-stored";
 
-pub(crate) const PROPERTIES: [(&str, &str); 4] = [
+pub(crate) const PROPERTIES: [(&str, &str); 7] = [
     (PRE_VOTES, "A node begins an election only after a majority has said that it would vote for it."),
     (
         HEARTBEATS,
@@ -28,6 +34,9 @@ pub(crate) const PROPERTIES: [(&str, &str); 4] = [
         "With check-quorum, only a transfer deposes a leader that a majority answers. Any other steps down.",
     ),
     (AUTO_LEAVE, "A leader ends a joint configuration that was entered with automatic leaving."),
+    (PROMPT, "A leader commits, confirms reads and begins a transfer without waiting for another request."),
+    (GROUPS, "With group commit, nodes of two groups have each committed entry."),
+    (PERSISTED, "A node counts no entry as persisted that it has yet to write."),
 ];
 
 /// What the checks remember of a node.
@@ -94,6 +103,8 @@ impl Node {
         let is_idle = raft.raft_log.applied == raft.raft_log.last_index();
         let lingers = is_idle && self.image.borrow().conf.0.leaves_itself;
         self.audit.require(!lingers, AUTO_LEAVE, "stays in a joint configuration");
+        #[cfg(feature = "since-0-6")]
+        self.audit_backlog();
     }
 
     fn has_heard_quorum(&self, ticks: usize) -> bool {
@@ -116,6 +127,16 @@ impl Node {
         );
     }
 
+    /// The leader must remember a successor that lags. Section 3.10.
+    pub(super) fn audited_transfer(&mut self, to: u64) {
+        self.raft.transfer_leader(to);
+        let raft = &self.raft.raft;
+        let is_fit = to != raft.id && self.image.borrow().conf.0.has_voter((to - 1) as u8);
+        if raft.state == StateRole::Leader && is_fit {
+            self.audit.require(raft.lead_transferee == Some(to), PROMPT, "forgets a transfer");
+        }
+    }
+
     /// A node that asks for pre-votes again counts them from the beginning.
     pub(super) fn note_campaign(&mut self) {
         let raft = &self.raft.raft;
@@ -130,6 +151,8 @@ impl Node {
         let role = raft.state;
         let term = raft.term;
         let queued = raft.msgs.len();
+        #[cfg(feature = "since-0-6")]
+        let committed = raft.raft_log.committed;
         let is_current = message.term >= term;
         let is_loyal =
             raft.check_quorum && raft.leader_id != 0 && raft.election_elapsed < self.options.shortest;
@@ -141,6 +164,8 @@ impl Node {
         self.watch_reads(|node| drop(node.raft.step(message)));
 
         self.audit_campaign(queued, kind == MessageType::MsgTimeoutNow);
+        #[cfg(feature = "since-0-6")]
+        self.audit_persisted();
         let raft = &self.raft.raft;
         self.audit.require(!must_ignore || raft.term == term, CHECK_QUORUM, "leaves a live leader");
         match (raft.state, kind) {
@@ -156,9 +181,7 @@ impl Node {
             {
                 self.audit.answers[from as usize - 1] = (term, self.audit.ticks);
                 #[cfg(feature = "since-0-6")]
-                if kind == MessageType::MsgHeartbeatResponse {
-                    self.audit_catching_up(from);
-                }
+                self.audit_answer(kind, from, committed);
             }
             // Section 9.6.
             (StateRole::Candidate, _)
@@ -169,20 +192,5 @@ impl Node {
             }
             _ => {}
         }
-    }
-
-    /// Without new requests, only the answer to a heartbeat makes a leader send lost entries again.
-    #[cfg(feature = "since-0-6")]
-    fn audit_catching_up(&mut self, follower: u64) {
-        let raft = &self.raft.raft;
-        let Some(progress) = raft.prs().get(follower) else { return };
-        let lags = progress.matched < raft.raft_log.last_index() && !progress.is_paused();
-        let has_entries = progress.next_idx >= raft.raft_log.first_index() && !raft.store().has_work();
-        let is_served = raft.msgs.iter().any(|sent| sent.to == follower);
-        self.audit.require(
-            !(lags && has_entries) || is_served,
-            HEARTBEATS,
-            "sends nothing to a follower that lags",
-        );
     }
 }

@@ -19,7 +19,7 @@ impl Node {
             ("put" | "cas", Some(call)) => self.command(Command { compares: asked == "cas", argument, call }),
             ("get", Some(call)) => self.read(Keyed::of(argument).key, call, cx),
             ("put" | "cas" | "get", None) => {}
-            ("transfer", _) => self.raft.transfer_leader(u64::from(argument) + 1),
+            ("transfer", _) => self.audited_transfer(u64::from(argument) + 1),
             ("compact", _) => self.halted |= self.compact().is_err(),
             #[cfg(feature = "since-0-6")]
             _ if crate::extras::call(&mut self.raft, asked, argument) => {}

@@ -68,6 +68,8 @@ impl Node {
             later.is_valid = false;
         }
         let Some(txn) = &self.writing else { return Ok(()) };
+        // Before the read, which counts as a change too.
+        refused(txn.ephemeral_savepoint(), "a transaction makes a savepoint after a restore")?;
         let contents = tables::read_writing(txn, &mut self.bytes)?;
         let saved: [u64; SAVED] = self.view.working.saved.map(|id| if id > persistent { 0 } else { id });
         if tables::saved(txn)? != saved {

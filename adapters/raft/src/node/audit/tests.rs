@@ -1,6 +1,6 @@
 //! The crate keeps these rules, so each test breaks one through the crate's public fields.
 
-use super::{AUTO_LEAVE, CHECK_QUORUM, HEARTBEATS};
+use super::{AUTO_LEAVE, CHECK_QUORUM, GROUPS, HEARTBEATS, PERSISTED, PROMPT};
 use crate::image::Image;
 use crate::machine::Machine;
 use crate::node::{Flush, Node, Options};
@@ -80,4 +80,41 @@ fn an_idle_leader_of_a_joint_configuration_fails() {
         answer(node);
     };
     assert_eq!(broken(1, lingers), Some(AUTO_LEAVE));
+}
+
+#[test]
+fn a_leader_that_sits_on_a_majority_fails() {
+    let is_replicated = |node: &mut Node| {
+        for id in [2, 3] {
+            node.raft.raft.mut_prs().get_mut(id).unwrap().matched = 1;
+        }
+    };
+    assert_eq!(broken(1, is_replicated), Some(PROMPT));
+}
+
+#[test]
+fn a_commit_within_one_group_fails() {
+    let commits_with = |follower| {
+        broken(1, |node| {
+            let raft = &mut node.raft.raft;
+            raft.enable_group_commit(true);
+            raft.assign_commit_groups(&[(1, 1), (2, 2), (3, 1)]);
+            for id in [1, follower] {
+                raft.mut_prs().get_mut(id).unwrap().matched = 1;
+            }
+            raft.raft_log.committed = 1;
+            node.audit_answer(MessageType::MsgAppendResponse, follower, 0);
+        })
+    };
+    assert_eq!(commits_with(2), None);
+    assert_eq!(commits_with(3), Some(GROUPS));
+}
+
+#[test]
+fn an_unwritten_entry_that_counts_as_persisted_fails() {
+    let overcounts = |node: &mut Node| {
+        node.raft.raft.raft_log.persisted = 1;
+        answer(node);
+    };
+    assert_eq!(broken(1, overcounts), Some(PERSISTED));
 }
