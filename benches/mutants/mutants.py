@@ -8,7 +8,8 @@
     mutants.py compare ROWS ROWS                compares kills and CPU time, on the mutants that both have run
 
 crates.toml has each crate's files, and the flags of each arm. A mutant forces a condition, drops an operand,
-moves the boundary of a comparison, or deletes a statement.
+moves the boundary of a comparison, or deletes a statement. Forced conditions and the values of deleted
+assignments are still evaluated, with their side effects.
 
 `kill` first runs the crate unchanged, which must pass, and watches all mutants. Those that would have changed no
 value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the

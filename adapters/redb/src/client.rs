@@ -97,6 +97,9 @@ impl Node {
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
             Err(Error::PersistentSavepointModified) => (Answer::Refused, None),
+            // These releases refuse a savepoint after a persistent one in the same transaction. 4.3.0 fixed that.
+            #[cfg(feature = "until-4-2")]
+            Err(Error::InvalidSavepoint) => (Answer::Refused, None),
             Err(error) => (Answer::Stopped, Some(trouble(&error))),
         };
         self.view.disk_failed = self.health.has_failed();
