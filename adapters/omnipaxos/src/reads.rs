@@ -16,6 +16,16 @@ pub(crate) fn check(paxos: &OmniPaxos<Value, Store>, image: &Image) {
     let decided = image.decided();
     always!("reads-match-storage", compat::index(paxos.get_decided_idx()) == decided);
     always!("reads-match-storage", paxos.is_reconfigured().is_some() == (decided > image.length()));
+    if decided > image.length() {
+        let last = paxos.read((decided - 1) as _);
+        always!(
+            "reads-match-storage",
+            matches!(
+                last,
+                Some(LogEntry::StopSign(_, true) | LogEntry::Trimmed(_) | LogEntry::Snapshotted(_))
+            )
+        );
+    }
     let from = decided.saturating_sub(READ_MAX).max(image.trimmed());
     let Some(stored) = image.values().get(from..decided) else { return };
     let read = paxos.read_decided_suffix(from as _).unwrap_or_default();
