@@ -4,11 +4,15 @@
 //! all, what `fsync` covered is durable, bytes outside a write never change. It assumes nothing of the order of
 //! writes between two syncs, nor of sectors.
 
+use misrule_goals::always;
 use misrule_world::{DiskError, DiskFile};
 use redb::StorageBackend;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+
+/// The first bytes of a database, which redb writes last (its `docs/design.md`).
+pub(crate) const MAGIC: &[u8] = b"redb\x1a\n\xa9\r\n";
 
 /// What the client knows of its storage, shared with the backend that redb owns. redb wants `Send + Sync`; all of it
 /// runs on one thread.
@@ -16,6 +20,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 pub(crate) struct Health {
     failed: AtomicBool,
     repaired: AtomicBool,
+    /// Whether redb found the file empty.
+    is_new: AtomicBool,
     writes: AtomicU32,
     syncs: AtomicU32,
 }
@@ -80,7 +86,9 @@ impl Backend {
 
 impl StorageBackend for Backend {
     fn len(&self) -> Result<u64, Failure> {
-        self.told(self.file.len())
+        let len = self.told(self.file.len())?;
+        self.health.is_new.fetch_or(len == 0, Ordering::Relaxed);
+        Ok(len)
     }
 
     /// As `read_exact_at`: a short read is continued, the end of the file is an error.
@@ -110,6 +118,10 @@ impl StorageBackend for Backend {
 
     /// As `write_all_at`: a short write is continued.
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), Failure> {
+        // A file is created once in an execution, so few crashes would show this.
+        if offset == 0 && data.starts_with(MAGIC) && self.health.is_new.load(Ordering::Relaxed) {
+            always!("magic-comes-last", self.health.syncs() > 0);
+        }
         self.health.wrote();
         let mut done = 0;
         loop {

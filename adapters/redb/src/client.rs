@@ -2,7 +2,7 @@
 
 mod savepoints;
 
-use crate::backend::{Backend, Health};
+use crate::backend::{Backend, Health, MAGIC};
 use crate::contents::{Contents, SAVED, State, place, split};
 use crate::operations::{self, KEPT};
 use crate::view::{Answer, Phase, Trouble, View};
@@ -15,9 +15,6 @@ use std::sync::Arc;
 
 /// The name of the file.
 const FILE: &str = "redb";
-
-/// The first bytes of a database, which redb writes last (its `docs/design.md`).
-const MAGIC: &[u8] = b"redb\x1a\n\xa9\r\n";
 
 /// What does not change while a node runs.
 #[derive(Clone, Copy, Debug)]
@@ -91,8 +88,8 @@ impl Node {
     fn finish(&mut self, result: Result<Answer, Error>) {
         if matches!(result, Err(Error::Io(_))) && self.health.has_failed() {
             self.writing = None;
-            let goes_on = self.database.as_ref().is_some_and(|database| database.begin_write().is_ok());
-            always!("io-error-stops-writes", !goes_on);
+            let begun = self.database.as_ref().map(|database| database.begin_write().map_err(Error::from));
+            always!("io-error-stops-writes", matches!(begun, None | Some(Err(Error::PreviousIo))));
         }
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
@@ -328,16 +325,23 @@ impl Node {
         Ok(Answer::Read)
     }
 
-    /// Whether something lives that keeps redb from compacting and checking: before release 4.2 also commits
-    /// that are not durable.
-    fn is_busy(&self) -> bool {
-        let saved = self.view.latest.saved != [0; SAVED];
-        saved || self.view.commits.1 > 0 || !self.reads.is_empty() || !self.savepoints.is_empty()
+    /// Whether the error names something that lives, and keeps redb from compacting and checking. Before release 4.2,
+    /// commits that are not durable do so too.
+    fn is_busy(&self, error: &Error) -> bool {
+        let persistent = self.view.latest.saved != [0; SAVED];
+        let ephemeral = !self.savepoints.is_empty();
+        match error {
+            Error::PersistentSavepointExists => persistent,
+            Error::EphemeralSavepointExists => ephemeral,
+            Error::TransactionInProgress => {
+                persistent || ephemeral || self.view.commits.1 > 0 || !self.reads.is_empty()
+            }
+            _ => false,
+        }
     }
 
     /// Compacts, but not beside a write transaction of its own, for which releases before 4.4 wait for ever.
     fn compact(&mut self) -> Result<Answer, Error> {
-        let busy = self.is_busy();
         let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {
             return Ok(Answer::Refused);
         };
@@ -349,18 +353,17 @@ impl Node {
             database.compact(modes[self.view.commits.0 as usize % modes.len()])
         };
         match compacted.map_err(Error::from) {
-            Err(error) if busy && is_busy(&error) => Ok(Answer::Refused),
+            Err(error) if self.is_busy(&error) => Ok(Answer::Refused),
             other => other.map(|_| Answer::Done),
         }
     }
 
     fn check(&mut self) -> Result<Answer, Error> {
-        let busy = self.is_busy();
         let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {
             return Ok(Answer::Refused);
         };
         match database.check_integrity().map_err(Error::from) {
-            Err(error) if busy && is_busy(&error) => Ok(Answer::Refused),
+            Err(error) if self.is_busy(&error) => Ok(Answer::Refused),
             Err(error) => Err(error),
             Ok(well) => self.look().map(|()| Answer::Checked(well)),
         }
@@ -385,14 +388,6 @@ fn clear_unfinished(file: DiskFile) -> Result<(), DiskError> {
     let mut head = [0; MAGIC.len()];
     let read = file.read_at(0, &mut head)?;
     if head[..read] == MAGIC[..read] { Ok(()) } else { file.set_len(0).and_then(|()| file.sync_all()) }
-}
-
-/// Whether the error says that savepoints or transactions live.
-fn is_busy(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::TransactionInProgress | Error::PersistentSavepointExists | Error::EphemeralSavepointExists
-    )
 }
 
 fn disk_error(error: DiskError) -> Error {

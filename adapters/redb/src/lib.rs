@@ -25,6 +25,7 @@
 //! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the savepoints
 //!   that a restored older one made invalid, and a multimap holds what was put into it.
 //! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
+//! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
 //!
 //! Commits with `Durability::None` may be lost, the last ones first; a later durable commit makes them
@@ -126,6 +127,7 @@ pub fn redb() -> Target {
                 "io-error-stops-writes",
                 "After an I/O error, the database takes no writes until it is opened again.",
             ),
+            ("magic-comes-last", "A new file is synced before it is marked as a database."),
             ("opens-after-close", "A database that was closed can be opened again."),
             ("opens-after-crash", "The database can be opened after every crash."),
             ("reads-see-one-commit", "A read transaction sees the state of one commit."),
