@@ -325,7 +325,7 @@ impl Node {
         Ok(Answer::Read)
     }
 
-    /// Whether the error names something that lives, and keeps redb from compacting and checking. Before release 4.2,
+    /// Whether an open savepoint or transaction explains this refusal to compact or check. Before release 4.2,
     /// commits that are not durable do so too.
     fn is_busy(&self, error: &Error) -> bool {
         let persistent = self.view.latest.saved != [0; SAVED];

@@ -6,7 +6,7 @@ use raft::Progress;
 use raft::eraftpb::MessageType;
 
 impl Node {
-    /// After a leader, which had `committed` so much, took the answer of a follower.
+    /// Checks a leader after a follower's response. `committed` is its commit index from before.
     pub(super) fn audit_answer(&mut self, kind: MessageType, follower: u64, committed: u64) {
         if kind == MessageType::MsgHeartbeatResponse {
             self.audit_catching_up(follower);
@@ -16,7 +16,7 @@ impl Node {
         }
     }
 
-    /// The crate documents this invariant of `RaftLog`. Commits rest on it, but few break when it does.
+    /// The crate documents this invariant of `RaftLog`. Breaking it rarely loses a commit, so check it directly.
     pub(super) fn audit_persisted(&mut self) {
         let log = &self.raft.raft.raft_log;
         self.audit.require(
@@ -52,7 +52,7 @@ impl Node {
         self.audit.require(spans, GROUPS, "commits what only one group has");
     }
 
-    /// The voters whose progress is so, as a bit set.
+    /// The voters whose progress matches, as a bit set.
     fn voters(&self, is_so: impl Fn(&Progress) -> bool) -> u64 {
         let conf = self.image.borrow().conf.0;
         let nodes =
