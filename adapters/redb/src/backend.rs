@@ -69,9 +69,9 @@ pub(crate) struct Backend {
 }
 
 #[cfg(not(feature = "since-5"))]
-type Failure = io::Error;
+pub(crate) type Failure = io::Error;
 #[cfg(feature = "since-5")]
-type Failure = redb::BackendError;
+pub(crate) type Failure = redb::BackendError;
 
 fn failure<F: From<io::Error>>(error: impl Into<io::Error>) -> F {
     F::from(error.into())

@@ -1,5 +1,7 @@
 //! The node: a client that holds the database open and does what requests ask.
 
+#[cfg(not(feature = "until-4-2"))]
+mod peer;
 mod savepoints;
 
 use crate::backend::{Backend, Health, MAGIC};
@@ -16,6 +18,15 @@ use std::sync::Arc;
 /// The name of the file.
 const FILE: &str = "redb";
 
+/// What a second process may do with the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Peer {
+    None,
+    Refused,
+    Reader,
+    Writer,
+}
+
 /// What does not change while a node runs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Options {
@@ -27,6 +38,7 @@ pub(crate) struct Options {
     pub(crate) recreates: bool,
     /// Whether a multimap table repeats the others.
     pub(crate) has_index: bool,
+    pub(crate) peer: Peer,
 }
 
 /// A running node. A crash drops it; only the file survives.
@@ -36,6 +48,8 @@ pub struct Node {
     reads: Vec<(ReadTransaction, State)>,
     savepoints: Vec<Kept>,
     database: Option<Database>,
+    #[cfg(not(feature = "until-4-2"))]
+    sharing: peer::Sharing,
     /// Whether the database was given up after an error.
     stopped: bool,
     /// Whether a call runs, has panicked, or has met an error that the disk did not cause.
@@ -56,6 +70,8 @@ impl Node {
             reads: Vec::new(),
             savepoints: Vec::new(),
             database: None,
+            #[cfg(not(feature = "until-4-2"))]
+            sharing: peer::Sharing::default(),
             stopped: false,
             broken: true,
             options,
@@ -86,7 +102,9 @@ impl Node {
     /// Takes note of what a call came to. After an error of the disk the database is closed; any other is a
     /// failure, and what the database would do in closing is of no use.
     fn finish(&mut self, result: Result<Answer, Error>) {
-        if matches!(result, Err(Error::Io(_))) && self.health.has_failed() {
+        // The error of one process does not stop the other.
+        if matches!(result, Err(Error::Io(_))) && self.health.has_failed() && self.options.peer == Peer::None
+        {
             self.writing = None;
             let begun = self.database.as_ref().map(|database| database.begin_write().map_err(Error::from));
             always!("io-error-stops-writes", matches!(begun, None | Some(Err(Error::PreviousIo))));
@@ -94,6 +112,12 @@ impl Node {
         let (answer, trouble) = match result {
             Ok(answer) => (answer, None),
             Err(Error::PersistentSavepointModified) => (Answer::Refused, None),
+            #[cfg(not(feature = "until-4-2"))]
+            Err(Error::NonDurableCommitUnsupported | Error::EphemeralSavepointUnsupported)
+                if matches!(self.options.peer, Peer::Reader | Peer::Writer) =>
+            {
+                (Answer::Refused, None)
+            }
             // These releases refuse a savepoint after a persistent one in the same transaction. 4.3.0 fixed that.
             #[cfg(feature = "until-4-2")]
             Err(Error::InvalidSavepoint) => (Answer::Refused, None),
@@ -137,6 +161,10 @@ impl Node {
                 return Ok(opened);
             }
         }
+        #[cfg(not(feature = "until-4-2"))]
+        if operation == operations::PEER {
+            return self.ask_peer(disk);
+        }
         let before = self.view.working.contents;
         let answer = self.call(operation, argument)?;
         let changes_tables =
@@ -172,20 +200,31 @@ impl Node {
     /// The file. A new one is made with a name that survives: redb leaves that to its user.
     fn file(&self, disk: DiskHandle) -> Result<DiskFile, DiskError> {
         let opened = match disk.open(FILE) {
-            Err(DiskError::NotFound) => disk.create(FILE).and_then(|file| disk.sync_dir().map(|()| file)),
+            Err(DiskError::NotFound) => create(disk),
             Ok(file) if self.options.recreates => clear_unfinished(file).map(|()| file),
             other => other,
         };
         self.health.checked(opened)
     }
 
+    fn builder(&self) -> Builder {
+        let health = Arc::clone(&self.health);
+        let mut builder = Builder::new();
+        builder.set_cache_size(self.options.cache).set_repair_callback(move |_| health.note_repair());
+        builder
+    }
+
+    fn backend(&self, file: DiskFile) -> Backend {
+        Backend { file, health: Arc::clone(&self.health) }
+    }
+
     fn open(&mut self, file: DiskFile) -> Result<Answer, Error> {
         self.health = Arc::default();
-        let health = Arc::clone(&self.health);
-        let database = Builder::new()
-            .set_cache_size(self.options.cache)
-            .set_repair_callback(move |_| health.note_repair())
-            .create_with_backend(Backend { file, health: Arc::clone(&self.health) })?;
+        let database = match self.options.peer {
+            #[cfg(not(feature = "until-4-2"))]
+            Peer::Refused | Peer::Reader | Peer::Writer => self.open_writer(self.backend(file))?,
+            _ => self.builder().create_with_backend(self.backend(file))?,
+        };
         self.database = Some(database);
         self.view.repaired = self.health.take_repaired();
         self.look()?;
@@ -219,6 +258,8 @@ impl Node {
         self.reads.clear();
         self.savepoints.clear();
         self.database = None;
+        #[cfg(not(feature = "until-4-2"))]
+        self.sharing.close();
     }
 
     fn database(&self) -> Result<&Database, Error> {
@@ -378,9 +419,21 @@ impl Drop for Node {
         if self.broken {
             std::mem::forget((self.writing.take(), self.database.take()));
             std::mem::forget((std::mem::take(&mut self.reads), std::mem::take(&mut self.savepoints)));
+            #[cfg(not(feature = "until-4-2"))]
+            std::mem::forget(std::mem::take(&mut self.sharing));
         }
         self.close();
     }
+}
+
+/// Leaves no file if its name cannot be synced, since the next open would trust that name.
+fn create(disk: DiskHandle) -> Result<DiskFile, DiskError> {
+    let file = disk.create(FILE)?;
+    if let Err(error) = disk.sync_dir() {
+        disk.remove(FILE)?;
+        return Err(error);
+    }
+    Ok(file)
 }
 
 /// Empties a file whose creation was interrupted.

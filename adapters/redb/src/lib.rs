@@ -25,6 +25,7 @@
 //! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the savepoints
 //!   that a restored older one made invalid, and a multimap holds what was put into it.
 //! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
+//! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one allows.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
 //!
@@ -44,7 +45,8 @@
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
 //! sectors do. The name of the file is synced by the client, as redb leaves that to its user.
 //!
-//! Left out: transactions of hundreds of pages, several threads, the modes that share a file between processes.
+//! Left out: transactions of hundreds of pages, several threads, calls of two processes that overlap, and a process
+//! that dies while the other goes on.
 //!
 //! ```
 //! use misrule_world::{Choice, Keep, NO_CLIENT, Report, Watch};
@@ -70,6 +72,8 @@ mod client;
 mod contents;
 mod index;
 mod ledger;
+#[cfg(not(feature = "until-4-2"))]
+mod locks;
 mod operations;
 mod system;
 mod tables;
@@ -87,6 +91,10 @@ misrule_goals::goals_for!("redb");
 
 /// Longest execution: a step takes some 50 microseconds.
 const STEPS_MAX: u32 = 1_000;
+
+/// The values of the setting `peer`. Old releases ask a backend for no locks.
+const PEERS: &[&str] =
+    if cfg!(feature = "until-4-2") { &["none"] } else { &["none", "refused", "reader", "writer"] };
 
 /// The target `redb`.
 pub fn redb() -> Target {
@@ -109,6 +117,7 @@ pub fn redb() -> Target {
         ))
         .setting(Setting::switch("multimap", false, "whether a multimap table repeats the other tables"))
         .setting(Setting::switch("rename", false, "whether clients rename tables"))
+        .setting(Setting::words("peer", PEERS.to_vec(), "none", "what a second process may do with the file"))
         .contract("fifo,posix-min,block=64")
         .survives("cache", &["0", "1024"])
         .survives("savepoints", &["off"])
@@ -118,7 +127,13 @@ pub fn redb() -> Target {
         .survives("recreate", &["on"])
         .survives("multimap", &["on"])
         .survives("rename", &["on"])
-        .survives_contracts(&["posix-min,block=512", "fsync-keeps,block=64", "fsyncgate,block=64"])
+        .survives("peer", &PEERS[1..])
+        .survives_contracts(&[
+            "posix-min,block=512",
+            "fsync-keeps,block=64",
+            "media=write-error+no-space+read-error",
+            "fsyncgate,block=64",
+        ])
         .steps_max(STEPS_MAX)
         .properties(&[
             ("acknowledged-commits-survive", "A durable commit is there after every crash."),
@@ -126,6 +141,10 @@ pub fn redb() -> Target {
             (
                 "io-error-stops-writes",
                 "After an I/O error, the database takes no writes until it is opened again.",
+            ),
+            (
+                "locks-keep-others-out",
+                "A second process cannot open the file unless the first one shares it.",
             ),
             ("magic-comes-last", "A new file is synced before it is marked as a database."),
             ("opens-after-close", "A database that was closed can be opened again."),

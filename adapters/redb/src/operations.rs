@@ -23,12 +23,13 @@ pub(crate) const PERSIST: u8 = 16;
 pub(crate) const RESTORE_PERSISTENT: u8 = 17;
 pub(crate) const DELETE_PERSISTENT: u8 = 18;
 pub(crate) const RENAME: u8 = 19;
+pub(crate) const PEER: u8 = 20;
 
 /// Savepoints and read transactions that a client keeps at once.
 pub(crate) const KEPT: usize = SAVED;
 
 /// The operations by number. The setting that switches one off sets its weight to 0.
-pub(crate) const OPERATIONS: [(&str, Argument, u16); 20] = [
+pub(crate) const OPERATIONS: [(&str, Argument, u16); 21] = [
     ("insert", Argument::Fresh, 20),
     ("remove", Argument::Below(PLACES as u32), 8),
     ("delete-table", Argument::Below(TABLES as u32), 1),
@@ -49,6 +50,7 @@ pub(crate) const OPERATIONS: [(&str, Argument, u16); 20] = [
     ("restore-persistent", Argument::Below(SAVED as u32), 1),
     ("delete-persistent", Argument::Below(SAVED as u32), 1),
     ("rename", Argument::Below(TABLES as u32), 2),
+    ("peer", Argument::None, 10),
 ];
 
 /// Whether the operation commits.

@@ -1,7 +1,7 @@
 //! redb as a system of the world.
 
-use crate::client::{Node, Options};
-use crate::operations::{CHECK, COMPACT, OPERATIONS, RENAME, SAVE};
+use crate::client::{Node, Options, Peer};
+use crate::operations::{CHECK, COMPACT, OPERATIONS, PEER, RENAME, SAVE};
 use crate::view::View;
 use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabulary};
 
@@ -16,15 +16,23 @@ impl Redb {
     /// The database that the settings describe.
     pub(crate) fn new(setup: &Setup) -> Self {
         let settings = &setup.settings;
+        let peer = match settings.word("peer") {
+            "refused" => Peer::Refused,
+            "reader" => Peer::Reader,
+            "writer" => Peer::Writer,
+            _ => Peer::None,
+        };
         let asked = |operation: u8| match operation {
             COMPACT => settings.is_on("compact"),
             CHECK => settings.is_on("check"),
-            RENAME => true,
+            RENAME => settings.is_on("rename"),
+            PEER => peer != Peer::None,
             SAVE.. => settings.is_on("savepoints"),
             _ => true,
         };
-        // Without the setting, the vocabulary is the one that stored schedules were made with.
-        let known = (0..).zip(OPERATIONS).filter(|(number, _)| *number != RENAME || settings.is_on("rename"));
+        // Without these settings, the vocabulary is the one that stored schedules were made with.
+        let last = [PEER, RENAME].into_iter().find(|operation| asked(*operation)).unwrap_or(RENAME - 1);
+        let known = (0..=last).zip(OPERATIONS);
         let operations = known.map(|(number, (name, argument, weight))| Operation {
             name,
             argument,
@@ -37,6 +45,7 @@ impl Redb {
                 creates_late: settings.is_on("create"),
                 recreates: settings.is_on("create") && settings.is_on("recreate"),
                 has_index: settings.is_on("multimap"),
+                peer,
             },
         }
     }

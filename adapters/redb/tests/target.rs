@@ -7,6 +7,7 @@ use misrule_world::{Choice, Enabled, Keep, NO_CLIENT, Report, Rng, Run, TraceHas
 const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
 
 const COMMIT: u8 = 3;
+const REOPEN: u8 = 10;
 
 fn open(given: &[(&str, &str)], contract: &str) -> Box<dyn Run> {
     let target = misrule_redb::redb();
@@ -213,5 +214,38 @@ fn multimaps_renames_and_interrupted_creations_survive_crashes() {
     let mut run = open(&["multimap", "rename", "create", "recreate"].map(|name| (name, "on")), "");
     for seed in 0..20 {
         assert_eq!(drive(&mut *run, seed, 60, QUIET, with_crashes).0, None, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_second_process_survives_crashes() {
+    for peer in ["refused", "reader", "writer"] {
+        let mut run = open(&[("peer", peer)], "");
+        assert_eq!(run.about().vocabulary.operations.last().unwrap().name, "peer");
+        for seed in 0..10 {
+            assert_eq!(drive(&mut *run, seed, 200, QUIET, with_crashes).0, None, "{peer}, seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_commit_survives_whichever_sync_of_the_creation_fails() {
+    let mut run = open(&[("create", "on"), ("recreate", "on")], "fsync-keeps");
+    let mut report = Report::default();
+    for at in 1..=4 {
+        run.reset(1, QUIET, &mut report);
+        let choices = [
+            Choice::Disk { node: 0, outcome: misrule_world::DiskOutcome::SyncFails, at },
+            request(0, 1),
+            request(REOPEN, 0),
+            request(0, 2),
+            request(COMMIT, 0),
+            Choice::Crash { node: 0, keep: Keep::NONE },
+            Choice::Restart { node: 0 },
+        ];
+        for choice in choices {
+            run.step(choice, &mut report);
+            assert_eq!(report.violation, None, "sync {at}");
+        }
     }
 }

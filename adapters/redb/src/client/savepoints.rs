@@ -1,6 +1,6 @@
 //! Requests about savepoints. Restoring one ends all that were made after it, once its transaction commits.
 
-use super::Node;
+use super::{Node, Peer};
 use crate::contents::{Contents, SAVED, State};
 use crate::operations::KEPT;
 use crate::tables;
@@ -69,7 +69,9 @@ impl Node {
         }
         let Some(txn) = &self.writing else { return Ok(()) };
         // Before the read, which counts as a change too.
-        refused(txn.ephemeral_savepoint(), "a transaction makes a savepoint after a restore")?;
+        if self.options.peer != Peer::Writer {
+            refused(txn.ephemeral_savepoint(), "a transaction makes a savepoint after a restore")?;
+        }
         let contents = tables::read_writing(txn, &mut self.bytes)?;
         let saved: [u64; SAVED] = self.view.working.saved.map(|id| if id > persistent { 0 } else { id });
         if tables::saved(txn)? != saved {
