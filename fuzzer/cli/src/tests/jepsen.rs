@@ -86,7 +86,8 @@ fn a_lost_write_is_a_read_of_null() {
     let ran = check(&text, "register");
     assert!(ran.code == 1 && ran.out.contains("> line 3-4         process 0: read -> null\n"), "{ran:?}");
     expect(&text, "register --format json", 1, "add --ignore-nil-reads");
-    expect(&text, "register --ignore-nil-reads", 0, "");
+    let seen = read.replace(r#""ok", "f": "read", "value": null"#, r#""ok", "f": "read", "value": 7"#);
+    expect(&format!("{text}\n{seen}"), "register --ignore-nil-reads", 0, "");
     let ran = check(&format!("[{}]", text.replace('\n', ",")), "register");
     assert!(ran.out.contains("> event 3-4 "), "{ran:?}");
 }
@@ -285,6 +286,12 @@ fn writes_alone_check_nothing() {
         expect(&(written.replace('1', "2") + &written), spec, 0, "only writes");
         for end in ["fail", "info"] {
             expect(&format!("{written}0 :invoke {read}\n0 :{end} {read}\n"), spec, 2, "no read succeeded");
+        }
+        if ["register", "multi-register"].contains(&spec) {
+            for end in ["ok", "fail", "info"] {
+                let text = format!("{written}0 :invoke {read}\n0 :{end} {read}\n");
+                expect(&text, &format!("{spec} --ignore-nil-reads"), 2, "with a value other than nil");
+            }
         }
     }
     let early_read = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :add 1\n0 :ok :add 1\n";

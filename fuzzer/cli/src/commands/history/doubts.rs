@@ -45,10 +45,11 @@ impl Reading<'_> {
         }
         let observers = || history.operations().iter().filter(|it| observes(it));
         if found.verdict == Verdict::Pass && !observers().any(|it| self.has_result(it)) {
-            // A `cas` may fail for good reasons, and `--ignore-nil-reads` drops results on purpose.
-            if observers().any(|it| it.function != "cas") && !self.arguments.ignore_nil_reads {
+            // A `cas` may fail for good reasons.
+            if observers().any(|it| it.function != "cas") {
                 found.withdraw();
-                warnings.push("the verdict is unknown: no read succeeded".to_owned());
+                let with = if self.arguments.ignore_nil_reads { " with a value other than nil" } else { "" };
+                warnings.push(format!("the verdict is unknown: no read succeeded{with}"));
             } else if successes > 1 {
                 warnings.push("only writes succeeded, so nothing has checked their order".to_owned());
             }
@@ -88,7 +89,9 @@ impl Reading<'_> {
     }
 
     fn has_result(&self, operation: &Operation) -> bool {
-        match operation.outcome {
+        match &operation.outcome {
+            // `--ignore-nil-reads` may have removed all its reads.
+            Outcome::Ok(Value::List(parts)) if operation.function == "txn" => parts.iter().any(is_read),
             Outcome::Ok(_) => true,
             // Such a `cas` has found another value.
             Outcome::Failed { error: None } => {
@@ -114,12 +117,14 @@ impl Reading<'_> {
     }
 }
 
+/// Whether a part of a transaction is a read.
+fn is_read(part: &Value) -> bool {
+    let Value::List(fields) = part else { return false };
+    matches!(fields.first(), Some(Value::Text(function)) if function == "r" || function == "read")
+}
+
 /// Whether the result of an operation depends on the state.
 fn observes(operation: &Operation) -> bool {
-    let is_read = |part: &Value| {
-        let Value::List(fields) = part else { return false };
-        matches!(fields.first(), Some(Value::Text(function)) if function == "r" || function == "read")
-    };
     match (&*operation.function, &operation.argument) {
         ("write" | "put" | "delete" | "enqueue" | "add" | "transfer", _) => false,
         // A log may answer with the position.

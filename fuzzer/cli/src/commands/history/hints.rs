@@ -56,7 +56,7 @@ pub(super) fn find(
     }
     if has_failed && !is_ours && jepsen::ignore_nil_reads(history) && flips(spec, history) {
         hints.push(
-            "Knossos accepts a read of nil in any state, and then the history passes: add --ignore-nil-reads"
+            "Knossos accepts a read of nil in any state, and then this failure goes away: add --ignore-nil-reads"
                 .to_owned(),
         );
     }
