@@ -134,6 +134,11 @@ pub struct CallCounts {
 }
 
 impl CallCounts {
+    /// Answers other than [`Answer::Failed`].
+    pub fn succeeded(self) -> u64 {
+        self.answered.saturating_sub(self.failed)
+    }
+
     /// Adds other counts to these.
     pub fn add(&mut self, other: Self) {
         self.asked += other.asked;

@@ -41,7 +41,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
         ));
     }
     let calls = summary.calls;
-    let succeeded = calls.answered.saturating_sub(calls.failed);
+    let succeeded = calls.succeeded();
     if succeeded > 0 && succeeded * RARELY <= calls.asked {
         problems.push(format!(
             "only {} of {} requests succeeded, so the checkers saw little",
@@ -81,7 +81,7 @@ fn nothing_succeeded(summary: &Summary, traffic: &[&Traffic]) -> Option<String> 
     let calls = summary.calls;
     // Processes count their requests themselves, also those of the steady execution.
     let (asked, succeeded) = match requests().map(|requests| requests.asked).sum() {
-        0 => (calls.asked, calls.answered.saturating_sub(calls.failed)),
+        0 => (calls.asked, calls.succeeded()),
         asked => (asked, requests().map(|requests| requests.succeeded).sum()),
     };
     (asked > 0 && succeeded == 0).then(|| {
@@ -222,7 +222,7 @@ pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exerc
     };
     let tally = &summary.tally;
     let calls = summary.calls;
-    let succeeded = calls.answered.saturating_sub(calls.failed);
+    let succeeded = calls.succeeded();
     let requests = [("asked", calls.asked), ("asked again", calls.retried), ("succeeded", succeeded)];
     let is_followed = tally.steps_followed > 0;
     let groups: [(bool, &str, Vec<_>); 4] = [

@@ -51,5 +51,5 @@ fn at_least_half_of_all_calls_are_answered() {
     let outcome =
         campaign(&Campaign { target: &target, setup: &setup, options: &options, corpus: &[] }, &mut ());
     let calls = outcome.unwrap().summary.calls;
-    assert!(calls.asked > 200 && 2 * (calls.answered - calls.failed) >= calls.asked, "{calls:?}");
+    assert!(calls.asked > 200 && 2 * calls.succeeded() >= calls.asked, "{calls:?}");
 }

@@ -79,12 +79,16 @@ fn recovery_words(summary: &Summary) -> String {
     if recovery.executions == 0 {
         return String::new();
     }
-    let inconclusive = match recovery.inconclusive {
+    let unless_zero = |count, what| match count {
         0 => String::new(),
-        count => format!(", {} inconclusive", grouped(count)),
+        _ => format!(", {} {what}", grouped(count)),
     };
+    let inconclusive = unless_zero(recovery.inconclusive, "inconclusive");
+    // In most of these, another property has failed.
+    let others = recovery.executions - recovery.progressed - recovery.stalled - recovery.inconclusive;
+    let others = unless_zero(others, "without a verdict");
     format!(
-        "recovery   {} executions ended in one: {} progressed, {} stalled{inconclusive}; {} steps besides\n",
+        "recovery   {} executions ended in one: {} progressed, {} stalled{inconclusive}{others}; {} steps besides\n",
         grouped(recovery.executions),
         grouped(recovery.progressed),
         grouped(recovery.stalled),

@@ -33,7 +33,8 @@ pub const SIGNALS: [(&str, &str); 5] = [
     (GOALS, "the goals that a step reached, alone and in pairs (docs/goals.md)"),
 ];
 
-const EDGES: &str = "edges";
+/// The name of the lens of code coverage.
+pub const EDGES: &str = "edges";
 /// The name of the signal of step shapes.
 pub const SHAPE: &str = "shape";
 

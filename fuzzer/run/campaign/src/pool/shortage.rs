@@ -22,6 +22,10 @@ impl Shortages {
 
     /// What the machine lacked, if a worker ended for that.
     pub(super) fn cause(&self, death: &Death) -> Option<String> {
+        self.cause_with(death, oom_kills())
+    }
+
+    fn cause_with(&self, death: &Death, oom_kills: u64) -> Option<String> {
         let memory = self.memory;
         let advice = "to blame the target for that, lower --memory";
         if death.errors.contains(NO_MEMORY) {
@@ -31,8 +35,7 @@ impl Shortages {
             ));
         }
         // The count is the whole machine's, so it must cover every attempt at the order.
-        if death.how == How::Signal(libc::SIGKILL)
-            && oom_kills() > self.oom_kills + u64::from(super::KILLS_MAX)
+        if death.how == How::Signal(libc::SIGKILL) && oom_kills > self.oom_kills + u64::from(super::KILLS_MAX)
         {
             return Some(format!(
                 "Linux kills it for lack of memory before it has its {memory} MiB; {advice}"
@@ -56,4 +59,23 @@ fn lowest_limit() -> Option<(&'static str, u64)> {
 fn oom_kills() -> u64 {
     let counts = std::fs::read_to_string("/proc/vmstat").unwrap_or_default();
     counts.lines().find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok()).unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::KILLS_MAX;
+    use super::{Death, How, Shortages};
+
+    #[test]
+    fn linux_is_blamed_only_if_it_has_killed_at_every_attempt() {
+        let shortages = Shortages { memory: 100, oom_kills: 7 };
+        let cause = |signal, kills: u64| {
+            let death = Death { how: How::Signal(signal), errors: String::new(), was_ready: true };
+            shortages.cause_with(&death, 7 + kills)
+        };
+        let attempts = u64::from(KILLS_MAX) + 1;
+        assert!(cause(libc::SIGKILL, attempts).is_some_and(|cause| cause.contains("lack of memory")));
+        assert_eq!(cause(libc::SIGKILL, attempts - 1), None);
+        assert_eq!(cause(libc::SIGSEGV, attempts), None);
+    }
 }

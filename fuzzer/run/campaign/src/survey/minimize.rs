@@ -94,7 +94,7 @@ pub fn check_losses(directory: &Path, survey: &Survey) -> Result<(), Error> {
         let recorded: usize = reach.lenses.iter().map(|(_, _, recorded)| recorded).sum();
         let still_reached = |(lens, reached, recorded): &(String, usize, usize)| match &**lens {
             // Each build numbers the edges of its code anew, so only their counts compare.
-            "edges" => *reached.min(recorded),
+            misrule_search::EDGES => *reached.min(recorded),
             _ => recorded - reach.lost.iter().filter(|loss| loss.lens == *lens).count(),
         };
         let reached: usize = reach.lenses.iter().map(still_reached).sum();
