@@ -29,9 +29,11 @@
 use misrule_models::{Key, Lens, LensSet};
 use misrule_world::{
     BootError, Checker, Context, Fields, Input, Report, Seen, Setting, System, Target, Violation, Vocabulary,
-    target,
+    cancel, outside, target,
 };
 use std::fmt::Display;
+use std::sync::Once;
+use std::time::{Duration, Instant};
 
 /// The counter's bound.
 pub const COUNT_MAX: u32 = 4;
@@ -177,7 +179,7 @@ impl Checker<PingPong> for Bound {
 }
 
 /// What a target can do to its process, by name.
-const MISDEEDS: [(&str, Misdeed); 5] = [
+const MISDEEDS: [(&str, Misdeed); 7] = [
     ("aborts", || std::process::abort()),
     ("overflows-stack", || {
         std::hint::black_box(deeper(0));
@@ -188,6 +190,8 @@ const MISDEEDS: [(&str, Misdeed); 5] = [
             std::hint::spin_loop();
         }
     }),
+    ("searches", || search(Duration::from_secs(2))),
+    ("searches-forever", || search(Duration::MAX)),
     ("starts-thread", || {
         #[expect(clippy::disallowed_methods, reason = "what a target must not do")]
         drop(std::thread::spawn(|| ()));
@@ -202,6 +206,16 @@ const UNSUPPORTED: &str = "calls-unsupported";
 fn deeper(depth: u64) -> u64 {
     let frame = std::hint::black_box([depth; 64]);
     if frame[0] == u64::MAX { 0 } else { deeper(frame[0] + 1) + frame[1] }
+}
+
+/// Takes long, once in a process, and asks whether to stop as a checker does. That is no hang.
+#[expect(clippy::disallowed_methods, reason = "it must outlast --hang-after on any machine")]
+fn search(time: Duration) {
+    static ONCE: Once = Once::new();
+    ONCE.call_once(|| {
+        let begun = outside(Instant::now);
+        while outside(|| begun.elapsed()) < time && !cancel::requested() {}
+    });
 }
 
 fn allocate() {

@@ -227,3 +227,33 @@ fn time_ends_a_hang_in_a_worker() {
 fn time_ends_a_hang_without_workers() {
     time_ends_a_hang(0);
 }
+
+#[test]
+fn a_long_search_in_a_step_ends_with_the_time() {
+    for workers in [0, 1] {
+        let folder = Folder::new(&format!("budgets-searches-{workers}"));
+        let line =
+            "fuzz canary-passes --set misbehaves=searches-forever --seed 1 --time 1s --executions 24 --json";
+        let output = ended(start(folder.command(&format!("{line} --workers {workers}"))));
+        let told = json(&output);
+        assert!(told["failures"] == Value::Array(Vec::new()), "{output:?}");
+        assert!(told["executions"].as_u64().unwrap() < 24, "{told}");
+        assert!(!text(&output.stderr).contains("hang"), "{output:?}");
+    }
+}
+
+/// The same flags give a failure with `misbehaves=hangs`, so these reach the search.
+#[test]
+fn a_long_search_in_a_step_is_no_hang() {
+    let folder = Folder::new("budgets-searches");
+    let schedule = crate::regress::misbehaving("searches", "expect pass");
+    fs::write(folder.path().join("long.schedule"), schedule).unwrap();
+    for line in [
+        "fuzz canary-passes --set misbehaves=searches --seed 1 --executions 24 --workers 1",
+        "check canary-passes --set misbehaves=searches --faults none --steps 20000 --executions 1",
+        "regress long.schedule --workers 1",
+    ] {
+        let output = folder.run(&format!("{line} --hang-after 1s"));
+        assert_eq!(output.status.code(), Some(0), "{line}: {output:?}");
+    }
+}

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// A schedule in which the canary does this to its process: it needs 150 repeats of a count.
-fn misbehaving(misdeed: &str, expect: &str) -> String {
+pub(crate) fn misbehaving(misdeed: &str, expect: &str) -> String {
     let mut text = format!(
         "misrule schedule 1\ntarget canary-passes 0.1.0\nset misbehaves={misdeed}\ncontract reorder\nseed 1\n{expect}\n\n"
     );

@@ -93,8 +93,8 @@ impl Promises {
             play.is_congested = self.limits_backlog
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
-        self.undecided.note(play.workload.is_undecided());
         // An execution that the end of a campaign cuts short does not count.
+        self.undecided.note(play.workload.is_undecided() && !cancel::requested());
         self.unwatched.note(play.is_unwatched && !cancel::requested());
         if let Some(lens) = self.lens.filter(|_| seen.watch.keys) {
             for to in bits(seen.touched) {

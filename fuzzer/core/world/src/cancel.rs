@@ -1,8 +1,9 @@
-//! Lets the caller of a step call it off while it waits for the real world. For misrule's other crates; it
-//! may change in any release.
+//! Lets the caller of a step call it off while it waits for the real world, or while a checker searches. For
+//! misrule's other crates; it may change in any release.
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::OnceLock;
 
 /// Tells whether to give up.
 pub type Check = Rc<dyn Fn() -> bool>;
@@ -11,8 +12,17 @@ thread_local! {
     static CHECK: RefCell<Option<Check>> = const { RefCell::new(None) };
 }
 
-/// Whether the step should return at once. Nobody looks at its result then. Call it in every loop that waits.
+static PULSE: OnceLock<fn()> = OnceLock::new();
+
+/// Makes each call of [`requested`] in this process call `pulse`. A step that asks is slow, but does not hang.
+pub fn pulse_with(pulse: fn()) {
+    let _ = PULSE.set(pulse);
+}
+
+/// Whether the step should return at once. Nobody looks at its result then. Call it in every loop that waits,
+/// and now and then in a long search.
 pub fn requested() -> bool {
+    PULSE.get().inspect(|pulse| pulse());
     CHECK.with_borrow(Clone::clone).is_some_and(|check| check())
 }
 

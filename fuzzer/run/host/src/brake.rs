@@ -85,8 +85,7 @@ impl Brake {
     /// Holds one run.
     pub fn hold<R>(&self, run: R, has_processes: bool) -> Held<R> {
         let brake = self.clone();
-        let check = has_processes.then(|| Rc::new(move || brake.cuts()) as Check);
-        Held { run, brake: self.clone(), check, steps: 0 }
+        Held { run, brake: self.clone(), check: Rc::new(move || brake.cuts()), has_processes, steps: 0 }
     }
 
     fn cuts(&self) -> bool {
@@ -109,16 +108,18 @@ impl Brake {
 pub struct Held<R> {
     run: R,
     brake: Brake,
-    /// For nodes that are processes: their steps wait, and can be called off in the middle.
-    check: Option<Check>,
+    /// Calls off a step that waits for a process, or whose checker searches.
+    check: Check,
+    has_processes: bool,
     steps: u32,
 }
 
 impl<R: DerefMut<Target = dyn Run>> Held<R> {
-    /// Calls into nodes that are processes, unless the brake is pulled.
-    fn call(&mut self, check: &Check, report: &mut Report, call: impl FnOnce(&mut dyn Run, &mut Report)) {
-        if !check() {
-            cancel::during(check, || call(&mut *self.run, report));
+    /// Calls into the run, unless the brake has cut it. If `is_due`, it reads the clock first.
+    fn call(&mut self, is_due: bool, report: &mut Report, call: impl FnOnce(&mut dyn Run, &mut Report)) {
+        let is_cut = if is_due { self.brake.cuts() } else { self.brake.has_cut() };
+        if !is_cut {
+            cancel::during(&self.check, || call(&mut *self.run, report));
         }
         if self.brake.has_cut() {
             cut(report);
@@ -135,22 +136,17 @@ impl<R: DerefMut<Target = dyn Run>> Run for Held<R> {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
-        match self.check.clone() {
-            Some(check) => self.call(&check, report, |run, report| run.reset(seed, watch, report)),
-            None => self.run.reset(seed, watch, report),
+        if self.has_processes {
+            self.call(true, report, |run, report| run.reset(seed, watch, report));
+        } else {
+            self.run.reset(seed, watch, report);
         }
     }
 
     fn step(&mut self, choice: Choice, report: &mut Report) {
-        if let Some(check) = self.check.clone() {
-            return self.call(&check, report, |run, report| run.step(choice, report));
-        }
         self.steps = self.steps.wrapping_add(1);
-        if self.brake.has_cut() || self.steps.is_multiple_of(STEPS_BETWEEN) && self.brake.cuts() {
-            cut(report);
-        } else {
-            self.run.step(choice, report);
-        }
+        let is_due = self.has_processes || self.steps.is_multiple_of(STEPS_BETWEEN);
+        self.call(is_due, report, |run, report| run.step(choice, report));
     }
 
     fn save(&self) -> Option<Snapshot> {

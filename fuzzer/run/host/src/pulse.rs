@@ -5,7 +5,7 @@
 //! hang of the target.
 
 use crate::clock::Stopwatch;
-use misrule_world::{Choice, Report, Run, Snapshot, Target, Watch, outside};
+use misrule_world::{Choice, Report, Run, Snapshot, Target, Watch, cancel, outside};
 use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
 
@@ -26,6 +26,7 @@ struct Heart {
 /// Makes this process a worker. `beat` sends a pulse, and says whether the supervisor has sent a stop.
 pub fn connect(beat: fn() -> bool, every: Duration) {
     let _ = HEART.set(Mutex::new(Heart { beat, every, beaten: Stopwatch::start(), is_stopped: false }));
+    cancel::pulse_with(|| _ = outside(is_stopped));
 }
 
 /// A stop holds for one order only.

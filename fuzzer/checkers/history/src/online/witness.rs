@@ -344,7 +344,7 @@ impl<S: Specification> Witness<S> {
                 } else {
                     Turn::Other
                 };
-                if own != turn || (is_open && specification.overwrites(call)) || self.has_twin(next) {
+                if own != turn || (is_open && specification.overwrites(call)) {
                     continue;
                 }
                 let Some(state) = specification.step(&self.state, call) else { continue };
@@ -356,7 +356,7 @@ impl<S: Specification> Witness<S> {
         false
     }
 
-    /// Places an operation unless it is open and changes nothing, or was tried here.
+    /// Places an operation unless it is open and changes nothing, was tried here, or has a twin.
     fn try_place(&mut self, specification: &S, next: usize, state: S::State) -> bool {
         let at = self.waiting[next];
         let asked = &self.operations[at];
@@ -372,6 +372,10 @@ impl<S: Specification> Witness<S> {
         let last = if asked.answered() { 0 } else { LAST_OPEN };
         let marks = self.marks.wrapping_add(mark(PLACED, at, 0)).wrapping_add(promise).wrapping_add(last);
         if !self.failed.is_empty() && self.failed.contains(&(marks, number(&mut self.numbers, &state))) {
+            return false;
+        }
+        // This scans all that wait, and most were tried already. So it comes last.
+        if self.has_twin(next) {
             return false;
         }
         self.operations[at].promise = promise;

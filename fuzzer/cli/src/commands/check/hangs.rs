@@ -3,10 +3,12 @@
 use super::{Arguments, word};
 use crate::exit::FOUND;
 use crate::session::{Session, plain};
+use misrule_world::cancel::{self, Check};
 use misrule_world::text::choice_line;
 use misrule_world::{Choice, Effect, Report, Run, Snapshot, Target, Vocabulary, Watch};
 use serde_json::json;
 use std::io::{self, Write};
+use std::rc::Rc;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -77,7 +79,12 @@ impl Hangs {
         let running = self.running.clone();
         target.wrapped(move |run| {
             running.lock().vocabulary.clone_from(run.about().vocabulary);
-            Ok(Box::new(Watched { run, running: running.clone() }))
+            let shared = running.clone();
+            let pulse = Rc::new(move || {
+                shared.lock().looks = Some(0);
+                false
+            });
+            Ok(Box::new(Watched { run, running: running.clone(), pulse }))
         })
     }
 }
@@ -116,6 +123,8 @@ impl Running {
 struct Watched {
     run: Box<dyn Run>,
     running: Shared,
+    /// A checker calls it during a long search, which is no hang.
+    pulse: Check,
 }
 
 impl Run for Watched {
@@ -135,7 +144,7 @@ impl Run for Watched {
         running.choices.push(choice);
         running.looks = Some(0);
         drop(running);
-        self.run.step(choice, report);
+        cancel::during(&self.pulse, || self.run.step(choice, report));
         let mut running = self.running.lock();
         running.looks = None;
         if report.effect != Effect::Applied {

@@ -1,6 +1,7 @@
 //! The checker of linearizability.
 
 use super::{Processes, describe, nothing, outcome};
+use crate::cancel;
 use crate::clients::{Answer, Call, ClientEvent};
 use crate::report::{Report, Violation};
 use crate::vocabulary::Vocabulary;
@@ -133,7 +134,7 @@ impl<S: Specification> Linearizable<S> {
     pub fn within(vocabulary: &Vocabulary, specification: S, configurations_max: usize) -> Self {
         Self {
             vocabulary: vocabulary.clone(),
-            online: Online::new(specification, configurations_max).stopped_by(crate::cancel::requested),
+            online: Online::new(specification, configurations_max).stopped_by(cancel::requested),
             calls: Calls::new(vocabulary),
             undecided: 0,
         }
@@ -193,7 +194,8 @@ impl<S: Specification> Linearizable<S> {
         }
         match self.online.answer(number, asked)? {
             OnlineVerdict::Holds => {}
-            OnlineVerdict::Unknown => self.undecided += 1,
+            // A step that is called off does not count.
+            OnlineVerdict::Unknown => self.undecided += u64::from(!cancel::requested()),
             OnlineVerdict::Broken => {
                 let allowed = self.online.allowed().join(" or ");
                 report_answer(call, asked, answer, &allowed, report);

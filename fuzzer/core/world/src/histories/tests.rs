@@ -173,6 +173,10 @@ fn beyond_its_limit_the_checker_does_not_know() {
         assert_eq!(report.violation, None);
         assert_eq!(checker.undecided(), ("linearizable", executions));
     }
+    checker.reset();
+    let called_off: crate::cancel::Check = std::rc::Rc::new(|| true);
+    crate::cancel::during(&called_off, || checker.after(&events, &mut Report::default()));
+    assert_eq!(checker.undecided(), ("linearizable", 2));
 }
 
 #[test]

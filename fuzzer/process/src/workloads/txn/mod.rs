@@ -192,7 +192,8 @@ impl Workload for Transactions {
 
     fn conclude(&mut self) -> Option<Violation> {
         self.checked = self.askers.len();
-        let limits = Limits { stop_after_steps: STEPS_MAX * self.checked as u64, expired: &mut || false };
+        let expired = &mut misrule_world::cancel::requested;
+        let limits = Limits { stop_after_steps: STEPS_MAX * self.checked as u64, expired };
         let checked = check(&self.history, self.requests.kind, &self.models, limits).ok();
         self.is_undecided |= checked.as_ref().is_none_or(|checked| checked.verdict == Verdict::Unknown);
         let checked = checked?;
