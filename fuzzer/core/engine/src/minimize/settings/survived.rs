@@ -30,10 +30,27 @@ impl Shrinker<'_, '_> {
             .any(|change| self.lower(change, HASTE))
     }
 
-    /// Lowers a number as far as possible, for a schedule that is not minimal yet. Only its end carries over,
+    /// Lowers numbers as far as possible, for a schedule that is not minimal yet. Only its end carries over,
     /// and a low value reaches that soonest.
+    ///
+    /// Any further search saves a few steps, whatever the setting. So each try is short, and they go on until
+    /// one halves the schedule.
     pub(super) fn lower_early(&mut self) -> bool {
-        lower_values(self.target, &self.now.settings).into_iter().any(|change| self.lower(change, 1))
+        let whole = self.search.budget;
+        for change in lower_values(self.target, &self.now.settings) {
+            if !lower_values(self.target, &self.now.settings).contains(&change) {
+                continue;
+            }
+            let steps = self.items.len();
+            self.search.budget.stop_after_steps =
+                whole.stop_after_steps.min(self.search.steps + LOWER_AFTER_STEPS);
+            self.lower(change, 1);
+            self.search.budget = whole;
+            if 2 * self.items.len() <= steps {
+                break;
+            }
+        }
+        self.now.settings != self.setup.settings
     }
 
     fn lower(&mut self, change: Change, haste: u64) -> bool {

@@ -109,10 +109,15 @@ fn a_number_that_keeps_every_schedule_long_is_lowered_before_the_budget_ends() {
     target.settings.retain(|setting| setting.name != "batch");
     let target = target
         .setting(Setting::integer("batch", 1, 1_000, 300, "sizes in a batch"))
-        .survives("batch", &["2"]);
-    let budget = Budget { stop_after_steps: 1_100_000, ..Budget::default() };
-    let failure = minimized_on(&target, &[("nodes", "2")], FaultProfile::None, budget, &mut |_| true);
-    assert_eq!((failure.minimized.len(), failure.minimal), (4, true));
+        .survives("batch", &["2"])
+        .survives("spare", &["0"]);
+    // A lower `spare` is tried first, and saves only a few steps.
+    for (spare, steps) in [("0", 1_100_000), ("5", 2_100_000)] {
+        let budget = Budget { stop_after_steps: steps, ..Budget::default() };
+        let settings = [("nodes", "2"), ("spare", spare)];
+        let failure = minimized_on(&target, &settings, FaultProfile::None, budget, &mut |_| true);
+        assert_eq!((failure.minimized.len(), failure.minimal), (4, true), "{steps}");
+    }
 }
 
 #[test]

@@ -48,7 +48,8 @@ impl System for Relay {
         match input {
             Input::Request { operation: 0, argument, .. } if is_lucky => {
                 node.batch.push(argument);
-                if node.batch.len() as u64 >= self.settings.integer("batch") {
+                if node.batch.len() as u64 >= self.settings.integer("batch") + self.settings.integer("spare")
+                {
                     let message = (std::mem::take(&mut node.batch), self.settings.integer("padding"));
                     cx.send((cx.me() + 1) % cx.nodes(), message);
                 }
@@ -99,6 +100,7 @@ pub(super) fn relay() -> Target {
     .setting(Setting::integer("nodes", 1, 8, 3, "nodes in the ring"))
     .setting(Setting::integer("clients", 0, 16, 0, "clients; nobody answers them"))
     .setting(Setting::integer("batch", 1, 16, 1, "sizes in a batch"))
+    .setting(Setting::integer("spare", 0, 5, 0, "more sizes in a batch"))
     .setting(Setting::integer("padding", 1, 100, 50, "bytes behind a batch"))
     .setting(Setting::switch("pings", true, "whether clients ping"))
     .setting(Setting::switch("noise", false, "whether most steps do nothing"))
