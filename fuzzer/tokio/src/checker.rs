@@ -137,7 +137,7 @@ impl Recovers<Cluster> for Watcher {
 
     /// A client that got an error has finished, though it has no answer. The error may be a failed comparison.
     fn duty(&self, now: &Recovering<'_, Cluster>, _: u8, node: NodeId) -> Duty {
-        if now.system.has_client_error(node) { Duty::None } else { Duty::Usual }
+        if now.system.has_erred(node) { Duty::Erred } else { Duty::Usual }
     }
 
     fn stopped(&self, now: &Recovering<'_, Cluster>, node: NodeId) -> bool {

@@ -94,11 +94,20 @@ impl Clients {
             expected: Some(keyed.from.into()).filter(|from| *from > 0),
             id: call.map_or((self.count, argument), |call| (call.client(), call.number())),
         };
+        let number = call.and_then(|_| {
+            host::with(|process| {
+                process.calls += 1;
+                process.calls
+            })
+        });
         let asking = (self.ask)(request);
         crate::task::spawn_local(async move {
             // A client that sees an error does not know what became of its request.
             let answer = asking.await.map_err(|error| with_causes(&error));
-            host::with(|process| process.client_error = answer.as_ref().err().cloned());
+            host::with(|process| {
+                process.client_error = answer.as_ref().err().cloned();
+                process.erred_call = process.erred_call.max(number.filter(|_| answer.is_err()));
+            });
             let answer = match answer {
                 Ok(answer) => answer,
                 Err(error) => return log::line(format_args!("a client's `{operation}` fails: {error}")),

@@ -29,6 +29,9 @@ pub(crate) struct Process {
     pub(crate) recovered: u32,
     /// The error of the last request, if it had one.
     pub(crate) client_error: Option<String>,
+    /// How many calls of clients have begun here, and which of them last had an error.
+    pub(crate) calls: u64,
+    pub(crate) erred_call: Option<u64>,
     pub(crate) reported: Vec<(&'static str, String)>,
     /// How the service ended, if it has: with an error, or without one.
     pub(crate) ended: Option<Result<(), String>>,

@@ -157,9 +157,12 @@ impl Cluster {
         }
     }
 
-    /// Whether the node's last client ended with an error.
-    pub(crate) fn has_client_error(&self, node: NodeId) -> bool {
-        self.host(node).is_some_and(|host| host.process().client_error.is_some())
+    /// Whether the node's latest call has ended with an error.
+    pub(crate) fn has_erred(&self, node: NodeId) -> bool {
+        self.host(node).is_some_and(|host| {
+            let process = host.process();
+            process.erred_call == Some(process.calls)
+        })
     }
 
     /// Does one step of a node.

@@ -158,10 +158,12 @@ impl Driver<'_> {
         }
         let result = self.rounds_until_progress();
         let Some(overtime) = self.overtime.take() else {
-            return match result.and_then(|()| self.quiet()).and_then(|()| self.errands()) {
-                Ok(()) => Over::Progressed,
-                Err(over) => over,
+            let result = match result.and_then(|()| self.quiet()) {
+                // The step limit may cut the quiet rounds short. Errands have steps of their own.
+                Ok(()) | Err(Over::Progressed) => self.errands(),
+                over => over,
             };
+            return result.err().unwrap_or(Over::Progressed);
         };
         debug_assert!(self.promised && self.steps >= self.policy.steps_max, "overtime begins at the limit");
         // Overtime can only withdraw the stall. Progress in it is no pass, because no watcher has seen those

@@ -219,6 +219,9 @@ pub enum Duty {
     Usual,
     /// This node must answer.
     Answer,
+    /// Like [`Usual`](Self::Usual), but the node has ended its latest call with an error that leaves the outcome
+    /// unknown. The call is still open, and counts as refused.
+    Erred,
 }
 
 /// What comes next in a recovery that a checker [directs](Recovers::direct).

@@ -53,3 +53,31 @@ fn at_least_half_of_all_calls_are_answered() {
     let calls = outcome.unwrap().summary.calls;
     assert!(calls.asked > 200 && 2 * calls.succeeded() >= calls.asked, "{calls:?}");
 }
+
+#[test]
+fn an_error_finishes_its_own_request_and_no_other() {
+    // A `cas` errs everywhere but on n1, where it waits forever. So does a `get` on every node, if it `hangs`.
+    for (hangs, expected) in [(false, None), (true, Some("get"))] {
+        let ask = move |request: misrule_tokio::Request| async move {
+            match request.operation {
+                "cas" if request.node != "n1" => Err(ErrorKind::InvalidInput.into()),
+                "cas" => std::future::pending().await,
+                "get" if hangs => std::future::pending().await,
+                "get" => Ok(Answer::Failed),
+                _ => Ok(Answer::Nothing),
+            }
+        };
+        let target = Service::new("errs", 3, serve).clients(1, &["put", "cas", "get"], ask).target();
+        let setup = target.setup(&[], "no-crash", &[]).unwrap();
+        let options = Options {
+            stop_after_executions: Some(3),
+            steps_max: 20,
+            recovery: RecoveryWhen::Always,
+            ..Options::default()
+        };
+        let outcome =
+            campaign(&Campaign { target: &target, setup: &setup, options: &options, corpus: &[] }, &mut ());
+        let failures = outcome.unwrap().failures;
+        assert_eq!(failures.first().map(|failure| &*failure.violation.detail), expected);
+    }
+}

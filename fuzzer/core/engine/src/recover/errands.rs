@@ -66,7 +66,7 @@ impl Driver<'_> {
             for node in Core(self.core).nodes() {
                 let duty = self.duty(operation, node)?;
                 let is_known = operation == usual || (is_answered && deaf >> node & 1 != 0);
-                if duty == Duty::None || (duty == Duty::Usual && is_known) {
+                if duty == Duty::None || (duty != Duty::Answer && is_known) {
                     continue;
                 }
                 deaf |= u32::from(!self.visit(node, operation, usual)?) << node;
@@ -96,7 +96,9 @@ impl Driver<'_> {
                     self.awaited = None;
                     return Ok(false);
                 }
-                Duty::Usual if !self.serves(node, operation, usual, rounds)? => return Ok(false),
+                Duty::Usual | Duty::Erred if !self.serves(node, operation, usual, rounds)? => {
+                    return Ok(false);
+                }
                 _ => {}
             }
         }
@@ -163,20 +165,24 @@ impl Driver<'_> {
         }
         // A call that is lost at once still lets its time pass, or the next attempt would meet the same state.
         for _ in 0..rounds {
-            if self.reply() != Reply::Lost {
+            if self.reply(operation, node)? != Reply::Lost {
                 break;
             }
             self.round()?;
         }
-        Ok(self.reply())
+        self.reply(operation, node)
     }
 
     fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Over> {
         self.run.duty(operation, node).map_err(Over::Failed)
     }
 
-    fn reply(&self) -> Reply {
-        self.awaited.as_ref().and_then(|awaited| awaited.reply).unwrap_or(Reply::Lost)
+    /// What has become of the last call, which went to `node`.
+    fn reply(&mut self, operation: u8, node: NodeId) -> Result<Reply, Over> {
+        let has_erred = self.duty(operation, node)? == Duty::Erred;
+        let Some(awaited) = &mut self.awaited else { return Ok(Reply::Lost) };
+        awaited.reply = awaited.reply.or(has_erred.then_some(Reply::Refusal));
+        Ok(awaited.reply.unwrap_or(Reply::Lost))
     }
 
     /// Asks the nodes in turn for a request of an operator, if the system owes one of this kind.

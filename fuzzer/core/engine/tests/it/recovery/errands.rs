@@ -1,7 +1,7 @@
 //! Every kind of request must finish, on a service whose nodes answer what a table says.
 
 use super::{ALL, replayed};
-use misrule_engine::RecoveryEnd;
+use misrule_engine::{RecoveryEnd, Replay};
 use misrule_models::fields;
 use misrule_world::{
     Answer, Argument, BootError, Call, Checker, Context, Duty, Input, NodeId, Operation, Recovering,
@@ -11,7 +11,7 @@ use misrule_world::{
 const GET: u8 = 1;
 const MOVE: u8 = 2;
 
-/// For `put`, `get` and `move`, a letter for each node: it serves at once, `s`lowly, `r`efuses, or ignores (`-`).
+/// For `put`, `get` and `move`, a letter for each node: it serves at once, `s`lowly, `r`efuses, `e`rrs, or ignores (`-`).
 type Table = [&'static str; 3];
 
 struct Service(Vocabulary, Table);
@@ -19,6 +19,7 @@ struct Service(Vocabulary, Table);
 #[derive(Clone, Default)]
 struct Node {
     served: u8,
+    has_erred: bool,
     slow: Option<(Call, u32)>,
 }
 
@@ -33,14 +34,18 @@ impl System for Service {
         &self.0
     }
 
-    fn boot(&self, _: &mut Context<()>) -> Result<Node, BootError> {
+    fn boot(&self, cx: &mut Context<()>) -> Result<Node, BootError> {
+        cx.set_timer(0);
         Ok(Node::default())
     }
 
     fn handle(&self, node: &mut Node, input: Input<()>, cx: &mut Context<()>) {
+        cx.set_timer(0);
         if let Input::Request { operation, call, .. } = input {
+            node.has_erred = false;
             match (self.1[usize::from(operation)].as_bytes()[usize::from(cx.me())], call) {
                 (b'-', _) => {}
+                (b'e', _) => node.has_erred = true,
                 (b'r', Some(call)) => cx.answer(call, Answer::Failed),
                 // Each retry starts the wait again.
                 (b's', Some(call)) => node.slow = Some((call, 100)),
@@ -71,8 +76,8 @@ impl System for Service {
     }
 }
 
-/// The duty for `get`.
-struct Promise(Duty);
+/// The duty for `get`, and the number of quiet rounds.
+struct Promise(Duty, u32);
 
 impl Checker<Service> for Promise {
     fn reset(&mut self, _: &Seen<'_, Service>, _: &mut Report) {}
@@ -86,7 +91,7 @@ impl Checker<Service> for Promise {
 
 impl Recovers<Service> for Promise {
     fn policy(&self) -> Recovery {
-        Recovery { operation: Some(0), ..Recovery::default() }
+        Recovery { operation: Some(0), quiet_rounds: self.1, steps_max: 2_000, ..Recovery::default() }
     }
 
     fn progressed(&self, now: &Recovering<'_, Service>) -> bool {
@@ -97,13 +102,35 @@ impl Recovers<Service> for Promise {
         String::new()
     }
 
-    fn duty(&self, _: &Recovering<'_, Service>, operation: u8, _: NodeId) -> Duty {
+    fn duty(&self, now: &Recovering<'_, Service>, operation: u8, node: NodeId) -> Duty {
+        if now.views[usize::from(node)].has_erred {
+            return Duty::Erred;
+        }
         if operation == GET { self.0 } else { Duty::Usual }
     }
 
     fn owes(&self, now: &Recovering<'_, Service>, _: u8, argument: u32) -> bool {
         argument == 1 && now.core_views().all(|node| node.served >> MOVE == 0)
     }
+}
+
+#[expect(clippy::unwrap_used, reason = "a helper of tests")]
+fn recover(table: Table, duty: Duty, quiet_rounds: u32) -> Replay {
+    let service = target("service", move |_| {
+        let operations = ["put", "get", "move"].map(|name| Operation::new(name, Argument::Below(2))).to_vec();
+        let usual = Vocabulary {
+            nodes: 3,
+            clients: 2,
+            timers: vec!["tick"],
+            locals: vec!["work"],
+            ..Vocabulary::default()
+        };
+        Ok((
+            Service(Vocabulary { operations, operators: 1 << MOVE, ..usual }, table),
+            Promise(duty, quiet_rounds),
+        ))
+    });
+    replayed(&mut *service.open(&service.setup(&[], "", &[]).unwrap()).unwrap(), &[ALL])
 }
 
 #[test]
@@ -118,22 +145,25 @@ fn each_kind_finishes_where_it_is_owed() {
         (["yyy", "yss", "y--"], Duty::Usual, None),
         (["y--", "s--", "y--"], Duty::Usual, None),
         (["yyy", "---", "y--"], Duty::None, None),
+        (["-y-", "-e-", "y--"], Duty::Usual, None),
+        (["yee", "eee", "y--"], Duty::Usual, None),
+        (["yee", "---", "y--"], Duty::Usual, Some("no node answers `get`")),
         (["y--", "---", "y--"], Duty::Usual, Some("no node answers `get`")),
         (["yyy", "yy-", "y--"], Duty::Usual, Some("n3 does not answer `get`")),
         (["y--", "y--", "y--"], Duty::Answer, Some("n2 does not answer `get`")),
         (["yyy", "yyy", "---"], Duty::Usual, Some("with argument 1, no node carries out `move`")),
     ] {
-        let service = target("service", move |_| {
-            let operations =
-                ["put", "get", "move"].map(|name| Operation::new(name, Argument::Below(2))).to_vec();
-            let usual = Vocabulary { nodes: 3, clients: 2, locals: vec!["work"], ..Vocabulary::default() };
-            Ok((Service(Vocabulary { operations, operators: 1 << MOVE, ..usual }, table), Promise(duty)))
-        });
-        let replay = replayed(&mut *service.open(&service.setup(&[], "", &[]).unwrap()).unwrap(), &[ALL]);
+        let replay = recover(table, duty, 16);
         let said = replay.violation.as_ref().and_then(|violation| violation.message.split(" in ").next());
         assert_eq!(said, failure, "{table:?} {duty:?}");
         // Waiting for a slow node may use up the steps.
         let end = replay.recovery.unwrap().end;
         assert!(end == RecoveryEnd::Progressed || failure.is_some() || table[1].contains('s'), "{table:?}");
     }
+}
+
+#[test]
+fn quiet_rounds_that_use_up_the_steps_excuse_no_errand() {
+    let replay = recover(["y--", "---", "y--"], Duty::Usual, u32::MAX);
+    assert_eq!(replay.violation.unwrap().property, "requests-finish");
 }
