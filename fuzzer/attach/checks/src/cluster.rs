@@ -24,7 +24,7 @@ pub(crate) struct Node {
     pub(crate) replica: Replica,
     /// Its log in memory, or the last that it had there.
     log: Vec<Entry>,
-    /// How much of the log it has ever known to be committed: that stays when a snapshot hides it.
+    /// How much of the log it has known to be committed: that stays when a snapshot hides it.
     settled: u64,
     /// What is on its disk is not known before it starts again: it stopped in the middle of a step, or its
     /// disk has failed.
@@ -96,7 +96,8 @@ impl Cluster {
         let from = if same_end { now.length + 1 } else { known.mirror(now.length, entry) };
         let kept = known.unsure || known.agrees(before.durable.length, last_durable);
         known.unsure = now.halted || (known.unsure && !started);
-        known.settled = known.settled.max(now.commit);
+        // A crash may bring back an entry that a committed one had replaced.
+        known.settled = known.settled.min(from - 1).max(now.commit);
         Some(Changed { node, before, from, started, kept })
     }
 

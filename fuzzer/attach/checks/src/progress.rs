@@ -25,7 +25,8 @@ pub(crate) struct Progress {
     /// clients, it is one more than the length of the log that first committed something new, because only
     /// then is it known which log survives.
     wanted: Option<u64>,
-    /// The length of the longest log when the recovery began. New entries commit only after these.
+    /// The length of the longest log when the recovery began, and then when its first new call was made. That call
+    /// commits only after these, and retries of older calls may have added many.
     backlog: u64,
 }
 
@@ -56,7 +57,7 @@ impl Progress {
     /// Takes note that a recovery begins.
     pub(crate) fn begin(&mut self, cluster: &Cluster, has_clients: bool) {
         self.calls_before = Some(self.calls);
-        self.backlog = cluster.all().map(|node| cluster.replica(node).length).max().unwrap_or(0);
+        self.backlog = longest(cluster);
         self.committed_before = (!has_clients).then(|| farthest(cluster).commit);
         self.wanted = None;
     }
@@ -71,7 +72,12 @@ impl Progress {
         }
         for event in clients {
             match *event {
-                ClientEvent::Asked { call, .. } => self.calls = call.number(),
+                ClientEvent::Asked { call, .. } => {
+                    if self.calls_before == Some(self.calls) {
+                        self.backlog = longest(cluster);
+                    }
+                    self.calls = call.number();
+                }
                 ClientEvent::Answered { call, answer } => {
                     // An older call may have been committed before the faults stopped, so its answer proves
                     // nothing.
@@ -100,13 +106,22 @@ impl Progress {
     }
 
     /// The entries that the nodes of `core` have yet to commit: first of the backlog, then of what is wanted.
-    /// Both goals are fixed, so terms and logs that grow forever do not count as advancing.
+    /// The goals are fixed, so terms and logs that grow forever do not count as advancing.
     pub(crate) fn remaining(&self, cluster: &Cluster, core: u32) -> u64 {
         let goal = self.wanted.unwrap_or(self.backlog);
-        let base = if self.wanted.is_some() { 0 } else { NOTHING_NEW };
+        // Each goal begins below all that was left of the one before.
+        let base = match self.wanted {
+            None if self.calls_before == Some(self.calls) => NOTHING_NEW,
+            None => NOTHING_NEW / 2,
+            Some(_) => 0,
+        };
         let lacks = Core(core).nodes().map(|node| goal.saturating_sub(cluster.replica(node).commit));
         lacks.fold(base, u64::saturating_add)
     }
+}
+
+fn longest(cluster: &Cluster) -> u64 {
+    cluster.all().map(|node| cluster.replica(node).length).max().unwrap_or(0)
 }
 
 /// The node that has committed the most.
@@ -142,6 +157,22 @@ pub(crate) fn waits_for(cluster: &Cluster, node: NodeId) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn entries_in_front_of_the_first_new_call_are_work_left() {
+        let mut cluster = Cluster::default();
+        cluster.reset(1);
+        let mut progress = Progress::new(Recovery::default());
+        progress.begin(&cluster, true);
+        let mut left = vec![progress.remaining(&cluster, 1)];
+        for (number, length, commit) in [(1, 50, 10), (2, 90, 30), (3, 130, 50), (4, 170, 70)] {
+            cluster.nodes[0].replica = Replica { length, commit, ..Replica::default() };
+            let call = misrule_world::Call::new(0, number).unwrap();
+            progress.after(&cluster, &[ClientEvent::Asked { call, node: 0, operation: 0, argument: 0 }]);
+            left.push(progress.remaining(&cluster, 1));
+        }
+        assert!(left[..4].is_sorted_by(|before, after| before > after) && left[4] == left[3], "{left:?}");
+    }
 
     #[test]
     fn a_flexible_quorum_is_progress() {

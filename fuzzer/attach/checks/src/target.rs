@@ -37,7 +37,8 @@ pub fn replicated<S: Replicated>(
 fn refuse_lenses_at_model(name: &str, setup: &Setup) -> Result<(), SetupError> {
     let Some(lens) = setup.lenses.iter().find(|lens| model_lens_name(lens).is_some()) else { return Ok(()) };
     Err(SetupError(format!(
-        "no model follows {name} with these settings, which `{lens}` needs; take lenses such as pairs@impl"
+        "no model follows {name} with these settings, which `{lens}` needs; take lenses such as pairs@impl, \
+         or say with `Target::modelled` when the model follows"
     )))
 }
 

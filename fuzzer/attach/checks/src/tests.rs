@@ -111,6 +111,16 @@ fn what_is_committed_is_committed_everywhere_and_stays() {
 }
 
 #[test]
+fn a_snapshot_hides_an_entry_that_a_crash_brought_back() {
+    let mut replaced = follower(&[1, 2], 2);
+    replaced.0.durable = Durable { term: 1, length: 1, ..Durable::default() };
+    let mut checked = Checked::all(&[follower(&[1, 2], 2), replaced, follower(&[1, 2], 0)]);
+    checked.cluster.stop(1, true);
+    assert_eq!(checked.shows(1, follower(&[1, 1], 0)), None);
+    assert_eq!(checked.shows_behind(1, follower(&[1, 2], 2), 2), None);
+}
+
+#[test]
 fn a_leader_commits_what_a_majority_has_on_its_disks() {
     let others = [follower(&[1], 0), follower(&[], 0)];
     let mut checked = Checked::all(&[leader(&[1], 0, 1), others[0].clone(), others[1].clone()]);

@@ -9,6 +9,8 @@
 
 mod floors;
 mod steps;
+#[cfg(test)]
+mod tests;
 
 pub use floors::ReadFloors;
 pub use misrule_models::raft::{LogEntry, Message};
@@ -40,6 +42,12 @@ pub trait Raft: Replicated {
     fn applied(&self, _view: &Self::View, _operation: u8) -> Option<u64> {
         None
     }
+
+    /// Whether a follower that rejects an append removes the entry that conflicts with its `previous`, and all after
+    /// it. By default it truncates only when it takes entries.
+    fn truncates_on_rejection(&self) -> bool {
+        false
+    }
 }
 
 impl<S: Raft> Replication<S> {
@@ -48,7 +56,7 @@ impl<S: Raft> Replication<S> {
     /// # Errors
     /// More than seven nodes, or a lens that does not exist.
     pub fn follows_raft(self, setup: &Setup, system: &S) -> Result<Self, SetupError> {
-        // Each of these only allows more, and is safe.
+        // Each of these is safe, and all but the last only allow more.
         let rules = Rules {
             check_quorum: true,
             transfer: true,
@@ -56,6 +64,7 @@ impl<S: Raft> Replication<S> {
             learns_commit: true,
             commit_kept: true,
             commit_unsynced: true,
+            cuts_refused: system.truncates_on_rejection(),
             ..Rules::paper()
         };
         let too_many = || SetupError(format!("the Raft model has at most {} nodes", model::Raft::NODES_MAX));

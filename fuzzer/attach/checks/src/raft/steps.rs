@@ -24,6 +24,13 @@ pub(super) struct Steps {
     batches: bool,
 }
 
+/// The last entry of a log.
+#[derive(Debug, PartialEq)]
+struct End {
+    index: u64,
+    term: u64,
+}
+
 fn replica<S: Raft>(seen: &Seen<'_, S>, node: NodeId) -> Replica {
     let replica = seen.system.replica(&seen.views[usize::from(node)]);
     Replica { up: seen.up >> node & 1 != 0 && !replica.halted, ..replica }
@@ -224,7 +231,13 @@ impl<S: Raft> Mapping<S> for Steps {
                     .filter(|known| seen.is_none_or(|seen| seen.term == known.term && index <= now.commit))
                     .or(seen)
             };
-            let log: Vec<LogEntry> = (1..=now.length).map(|index| at(index).unwrap_or_default()).collect();
+            // Of a snapshot that the model has never seen, only the last term is known.
+            let hidden = |index| LogEntry {
+                term: if index == now.length { now.log_term as u32 } else { 0 },
+                value: 0,
+            };
+            let log: Vec<LogEntry> =
+                (1..=now.length).map(|index| at(index).unwrap_or(hidden(index))).collect();
             let role = match (now.leads, now.vote == Some(node)) {
                 _ if !now.up => Role::Follower,
                 (true, _) => Role::Leader,
@@ -252,7 +265,8 @@ impl<S: Raft> Mapping<S> for Steps {
         differ(node, "term", &theirs.term, &ours.term.into())
             .or_else(|| differ(node, "vote", &theirs.vote, &ours.vote))
             .or_else(|| {
-                differ(node, "log", &(theirs.length, theirs.log_term), &(ours.log.len().into(), last.into()))
+                let model = End { index: ours.log.len().into(), term: last.into() };
+                differ(node, "log", &End { index: theirs.length, term: theirs.log_term }, &model)
             })
             .or_else(|| early_answer(seen, state, node))
             .or(stale)
