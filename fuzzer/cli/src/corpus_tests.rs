@@ -6,6 +6,7 @@ use crate::session::Session;
 use crate::{Target, in_session};
 use clap::{Args, Parser};
 use misrule_campaign::regress::{Tested, replay_all, schedules_below};
+use misrule_files::listing::any_below;
 use misrule_report::terminal::clean;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -90,7 +91,9 @@ pub fn corpus_tests(targets: Vec<Target>, folder: &str) -> ExitCode {
 
 fn run(arguments: &Arguments, session: &mut Session<'_>, folder: &Path) -> Result<u8, Error> {
     let folders: Vec<PathBuf> = session.targets.iter().map(|target| folder.join(target.name)).collect();
-    let mut files = schedules_below(session, &folders)?;
+    // A filter that is meant for other tests may leave nothing, so it may find nothing too.
+    let list = if arguments.filters.is_empty() { schedules_below } else { any_below };
+    let mut files = list(session, &folders)?;
     let all = files.len();
     let name = |file: &Path| file.strip_prefix(folder).unwrap_or(file).display().to_string();
     let fits =

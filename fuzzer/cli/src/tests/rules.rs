@@ -58,3 +58,15 @@ fn a_test_replays_its_saved_schedules_under_any_rules() {
         assert_eq!((result.executions(), result.failures().len()), (0, 1));
     }
 }
+
+#[test]
+fn a_former_default_excuses_only_files_that_do_not_state_it() {
+    let sandbox = Sandbox::new();
+    let old = sandbox.read(&sandbox.found());
+    let target = || toy().setting(Setting::switch("new", true, "")).formerly("new", "off");
+    for (text, executions) in [(old.clone(), 0), (old.replace("\ncontract", "\nset new=off\ncontract"), 1)] {
+        sandbox.write("saved/toy/old.schedule", &text);
+        let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
+        assert_eq!(result.executions(), executions);
+    }
+}

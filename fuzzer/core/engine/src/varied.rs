@@ -114,11 +114,11 @@ impl Varied {
         })
     }
 
-    pub(crate) fn contract(
-        &self,
-        mut contract: Contract,
-        combination: Combination,
-    ) -> Result<Contract, SetupError> {
+    /// `contract` with the words of this combination over it.
+    ///
+    /// # Errors
+    /// Words that do not go together.
+    pub fn contract(&self, mut contract: Contract, combination: Combination) -> Result<Contract, SetupError> {
         for (at, axis) in self.axes.iter().enumerate() {
             let words = &axis.values[combination.on(at)];
             if axis.subject == Subject::Contract && words != Axis::UNCHANGED {

@@ -16,7 +16,7 @@ use misrule_models::stable_hash;
 use misrule_report::Style;
 use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, STRATEGIES};
 use misrule_world::observe::{at_spec, has_spec_lens, spec_lens_name};
-use misrule_world::{Run, Settings, Setup, Target, Vocabulary, mix};
+use misrule_world::{Contract, Run, Settings, Setup, Target, Vocabulary, mix};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
 use std::sync::Arc;
@@ -124,6 +124,14 @@ impl<'a> Plan<'a> {
             faults,
             started,
         })
+    }
+
+    /// The contract with the usual values of `--vary`.
+    pub fn usual_contract(&self) -> Contract {
+        self.search
+            .varied
+            .contract(self.setup.contract, Combination::default())
+            .unwrap_or(self.setup.contract)
     }
 
     /// The specification that follows executions.
@@ -255,7 +263,7 @@ impl<'a> Plan<'a> {
             ("seed", search.seed.to_string()),
             ("target", format!("{} {}", self.target.name, self.target.version)),
             ("settings", or_none(settings.join(" "))),
-            ("contract", self.setup.contract.to_string()),
+            ("contract", self.usual_contract().to_string()),
             ("faults", format!("{}{file}", options.faults)),
             ("strategy", search.guidance.clone()),
             ("lens", or_none(self.setup.lenses.join(",")) + unfollowed),

@@ -2,6 +2,7 @@
 
 use crate::goals::{self, Unreached};
 use crate::plan::Plan;
+use crate::vary;
 use misrule_engine::{Combination, Subject};
 use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
@@ -182,7 +183,10 @@ pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
         for value in 0..axis.values.len() {
             let counts = summary.covered.of(at, value);
             if counts.executions == 0 {
-                let refusal = plan.open(Combination::default().with(at, value)).err();
+                // The value may need another unusual one.
+                let can_run =
+                    || vary::probes(&plan.search.varied).any(|it| plan.open(it.with(at, value)).is_ok());
+                let refusal = plan.open(Combination::default().with(at, value)).err().filter(|_| !can_run());
                 missing.push(
                     axis.assignment(value) + &refusal.map(|why| format!(" ({why})")).unwrap_or_default(),
                 );
@@ -207,8 +211,15 @@ pub(crate) fn full_lenses(lenses: &[String], summary: &Summary) -> Vec<String> {
 
 /// What the campaign could do, in groups: how often it did, or why it never did.
 pub(crate) fn exercised(summary: &Summary, campaign: &Campaign<'_>) -> Vec<Exercised> {
+    let varied = &campaign.options.varied;
+    let is_allowed = |kind| {
+        let mut drawn = std::iter::once(Combination::default()).chain(vary::probes(varied));
+        drawn.any(|it| {
+            varied.contract(campaign.setup.contract, it).is_ok_and(|contract| contract.allows(kind))
+        })
+    };
     let why = |kind: ChoiceKind, drawn: u64| match drawn {
-        _ if !campaign.setup.contract.allows(kind) => "the contract excludes it".to_owned(),
+        _ if !is_allowed(kind) => "the contract excludes it".to_owned(),
         _ if !campaign.options.faults.draws(kind) => "the fault profile leaves it out".to_owned(),
         0 => "it was never possible".to_owned(),
         drawn => format!("drawn {} times, without an effect", grouped(drawn)),

@@ -13,7 +13,7 @@ use misrule_host::session::Session;
 use misrule_report::{self as report, Style};
 use misrule_search::{Conformance, RecoveryWhen};
 use misrule_world::text::SpecLines;
-use misrule_world::{Choice, Contract, Settings, Setup, TOKIO_RULES, Target};
+use misrule_world::{Choice, Contract, Settings, Setup, TOKIO_RULES};
 use std::path::Path;
 
 /// Replays the schedules in `directory` that this campaign could have found, and adds those that fail to `result`.
@@ -26,24 +26,26 @@ pub(crate) fn replay(
     for path in schedules_in(session, directory)? {
         let name = path.display().to_string();
         let bytes = folder::read(session, &path)?;
-        let is_of_this_test = |settings: &Settings| {
+        let is_of_this_test = |settings: &Settings, former: &[(String, String)]| {
             let found = shrunk::as_found(plan.target, settings, String::from_utf8_lossy(&bytes).lines());
             [settings, &found].iter().any(|settings| {
                 nearest(plan, settings, plan.setup.contract)
-                    .is_some_and(|own| is_same_test(plan.target, settings, &own.settings))
+                    .is_some_and(|own| is_same_test(settings, &own.settings, former))
             })
         };
         // Other tests of this target save their schedules here too.
         match schedules::header_of(&bytes).map(|mut header| {
+            let stated = header.settings.len();
             add_former_settings(plan.target, &mut header);
-            Settings::resolve(&plan.target.settings, &header.settings)
+            let settings = Settings::resolve(&plan.target.settings, &header.settings);
+            settings.map(|settings| is_of_this_test(&settings, &header.settings[stated..]))
         }) {
-            Some(Ok(settings)) if !is_of_this_test(&settings) => continue,
+            Some(Ok(false)) => continue,
             Some(Err(error)) => {
                 result.warnings.push(format!("{name} is not replayed: {error}"));
                 continue;
             }
-            Some(Ok(_)) | None => {}
+            Some(Ok(true)) | None => {}
         }
         let recorded = schedules::spec_lines(&bytes).map(|(lines, _)| lines);
         let own = plan.spec();
@@ -89,12 +91,11 @@ fn nearest(plan: &Plan<'_>, settings: &Settings, contract: Contract) -> Option<S
     plan.setup_of(plan.search.varied.nearest(&plan.setup, settings, contract)).ok()
 }
 
-/// Whether two settings differ at most in the rules of the simulation, and in defaults that have changed. A schedule
-/// keeps guarding its test under its own rules.
-fn is_same_test(target: &Target, one: &Settings, other: &Settings) -> bool {
-    one.iter()
-        .zip(other.iter())
-        .all(|(one, other)| one == other || one.0 == TOKIO_RULES || target.former_defaults.contains(&one))
+/// Whether two settings differ at most in the rules of the simulation, and in the `former` defaults that an older file
+/// implies. A schedule keeps guarding its test under its own rules.
+fn is_same_test(one: &Settings, other: &Settings, former: &[(String, String)]) -> bool {
+    let is_excused = |name| name == TOKIO_RULES || former.iter().any(|(implied, _)| implied == name);
+    one.iter().zip(other.iter()).all(|(one, other)| one == other || is_excused(one.0))
 }
 
 /// A renamed message or timer makes a saved schedule unreadable.

@@ -76,7 +76,7 @@ impl Steady {
         set.push(("load".to_owned(), pace.seconds.to_string()));
         set.push(("interval".to_owned(), format!("{:.0}", (1e6 / pace.rate).clamp(1.0, 3.6e9))));
         let settings = resolve::settings(plan.target, &set)?;
-        let setup = Setup { settings, contract: plan.setup.contract, lenses: Vec::new() };
+        let setup = Setup { settings, contract: plan.usual_contract(), lenses: Vec::new() };
         let mut run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
         let nodes = run.about().vocabulary.nodes;
         let numbering = run.about().vocabulary.numbering();

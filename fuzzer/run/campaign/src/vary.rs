@@ -155,10 +155,10 @@ fn axis<'a>(
 
 /// Whether the user has fixed a setting. A run directory states all, so only those count that are not at their default.
 fn is_set(target: &Target, asked: &Options, name: &str) -> bool {
-    let resumes = matches!(asked.start, Start::Resume(_));
+    let is_stored = matches!(asked.start, Start::Resume(_)) && asked.set.len() == target.settings.len();
     asked.set.iter().any(|(given, value)| {
         Setting::find(&target.settings, given)
-            .is_some_and(|it| it.name == name && !(resumes && it.default_value() == *value))
+            .is_some_and(|it| it.name == name && !(is_stored && it.default_value() == *value))
     })
 }
 

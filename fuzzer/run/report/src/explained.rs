@@ -216,8 +216,15 @@ fn settings(failure: &Failure, out: &mut String) {
         };
         section("settings", &clean(&text), out);
     }
-    let others = failure.shrunk.iter().filter(|[name, from, _]| !drawn.contains(&format!("{name}={from}")));
-    let changes: Vec<String> = others.map(|[name, from, to]| format!("{name}={to} (was {from})")).collect();
+    // The minimizer returns a drawn setting to its usual value first, and shrinks it from there.
+    let told = failure.settings_needed.as_ref().unwrap_or(drawn);
+    let change = |(name, to): &(String, String)| {
+        let usual = failure.settings_usual.iter().find(|(known, _)| known == name).map(|(_, usual)| usual);
+        let from = usual.or_else(|| failure.shrunk.iter().find(|it| it[0] == *name).map(|it| &it[1]))?;
+        let now = format!("{name}={to}");
+        (from != to && !told.contains(&now)).then(|| format!("{now} (was {from})"))
+    };
+    let changes: Vec<String> = failure.settings.iter().filter_map(change).collect();
     if !changes.is_empty() {
         section("shrunk", &clean(&changes.join(", ")), out);
     }

@@ -41,6 +41,9 @@ pub struct Failure {
     /// Those that it needs, if the minimizer has tried them all.
     #[serde(skip)]
     pub settings_needed: Option<Vec<String>>,
+    /// The usual value of each drawn setting.
+    #[serde(skip)]
+    pub settings_usual: Vec<(String, String)>,
     /// The schedule's seed of draws.
     #[serde(skip)]
     pub seed: u64,

@@ -89,7 +89,7 @@ pub(super) struct Arguments {
     /// Keep failures as found
     #[arg(long, help_heading = SEARCH)]
     no_minimize: bool,
-    /// Keep failures as found, and write no report or page
+    /// Keep failures as found, and write no report or page for them
     #[arg(long, help_heading = SEARCH)]
     no_explain: bool,
     /// When to compare the implementation with the model and with --spec [default: always for a cheap model, else sampled]

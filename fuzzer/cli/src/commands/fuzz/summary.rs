@@ -172,7 +172,7 @@ impl Done<'_> {
             "seed": plan.search.seed,
             "guidance": plan.search.guidance,
             "lens": plan.setup.lenses,
-            "contract": plan.setup.contract.to_string(),
+            "contract": plan.usual_contract().to_string(),
             "conformance": plan.search.conformance.word(),
             "fault_profile": plan.options.faults,
             "settings": plan.settings(),

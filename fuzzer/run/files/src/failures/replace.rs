@@ -57,7 +57,12 @@ pub fn replace(
     saved.record.seconds_found = before.seconds_found;
     saved.record.cpu_seconds_found = before.cpu_seconds_found;
     saved.record.settings_drawn = before.settings_drawn;
-    saved.record.settings_needed = before.settings_needed;
+    // Minimizing may have changed a needed setting once more. The contract stays.
+    let holds = |needed: &String| {
+        let (name, value) = needed.split_once('=').unwrap_or_default();
+        smallest.settings.iter().all(|it| it.0 != name || it.1 == value)
+    };
+    saved.record.settings_needed = before.settings_needed.filter(|needed| needed.iter().all(holds));
     saved.finish(&folder, before.count).map(|()| true)
 }
 
