@@ -21,9 +21,7 @@ from typing import Any
 
 SEED = 20261228
 MUTATED = tomllib.loads((Path(__file__).resolve().parent.parent / "mutants/crates.toml").read_text())
-AVOIDING = {name: crate["arms"]["varied"] for name, crate in MUTATED.items()} | {
-    "openraft": "--vary all --set stale-appends=dropped --set flush=now --set purges=careful --set membership=off",
-}
+AVOIDING = {name: crate["arms"]["varied"] for name, crate in MUTATED.items()}
 
 
 def cpu_seconds() -> float:

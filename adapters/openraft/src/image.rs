@@ -1,19 +1,22 @@
 //! What a node keeps: in memory, and of it what is surely on its disk.
 
-use crate::members::{Members, configuration};
+use crate::members::Members;
 use crate::registers::Registers;
-use crate::types::{Entry, LogFlushed, LogId, Membership, SnapshotMeta, Vote, number};
+use crate::types::{Entry, LeaderId, LogFlushed, LogId, Membership, SnapshotMeta, Vote, number};
 use misrule_executor::OneshotSender;
 use misrule_models::NodeId;
 use misrule_world::{DiskError, DiskHandle};
-use openraft::{CommittedLeaderId, EntryPayload, LogIdOptionExt};
+use openraft::{EmptyNode, EntryPayload, LogIdOptionExt};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The bits of [`Image::done`].
 pub(crate) const SNAPSHOT_INSTALLED: u8 = 1;
 pub(crate) const CONFIGURATION_JOINT: u8 = 2;
+
+/// The vote of a node that has none.
+pub(crate) const NO_VOTE: Vote = Vote { leader_id: LeaderId { term: 0, node_id: 0 }, committed: false };
 
 /// A change of what a node keeps; one record of the disk's log.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -111,11 +114,12 @@ impl Image {
             image.apply(change.map_err(|error| format!("a disk record cannot be read: {error}"))?);
         }
         image.keep();
-        let kept = image.snapshot.as_ref().and_then(|(meta, _)| meta.last_log_id);
-        image.started = image.committed.max(kept);
+        image.started = image.committed.max(image.in_snapshot());
         if let Some(voters) = voters.filter(|_| image.durable == Summary::default()) {
-            let membership = Membership::new(vec![(0..voters).map(number).collect()], BTreeSet::new());
-            let log_id = LogId::new(CommittedLeaderId::default(), 0);
+            let voters = (0..voters).map(|node| (number(node), EmptyNode {}));
+            #[expect(clippy::zero_sized_map_values, reason = "what all releases of the library take")]
+            let membership = Membership::from(voters.collect::<BTreeMap<_, _>>());
+            let log_id = LogId::new(NO_VOTE.leader_id, 0);
             let first = Entry { log_id, payload: EntryPayload::Membership(membership) };
             let written = image.write(Change::Append(vec![first])).and_then(|()| image.sync());
             written.map_err(|error| error.to_string())?;
@@ -161,7 +165,7 @@ impl Image {
     /// Everything is on the disk.
     fn keep(&mut self) {
         self.durable = self.summary();
-        self.stored = self.length();
+        self.stored = self.length().max(self.in_snapshot().next_index());
         self.has_truncated = false;
     }
 
@@ -239,11 +243,9 @@ impl Image {
     /// The last membership among the entries below an index, or that of the snapshot in front of them.
     pub(crate) fn members_below(&self, index: u64) -> Members {
         let mut entries = self.entries.iter().rev().filter(|entry| entry.log_id.index < index);
-        let said = |entry: &Entry| {
-            membership(entry).map(|it| Members { id: Some(entry.log_id), configuration: configuration(it) })
-        };
+        let said = |entry: &Entry| membership(entry).map(|it| Members::new(Some(entry.log_id), it));
         let kept = || self.snapshot.as_ref().map(|(meta, _)| Members::of(&meta.last_membership));
-        entries.find_map(said).or_else(kept).unwrap_or_default()
+        entries.find_map(said).filter(|_| !self.is_replaced()).or_else(kept).unwrap_or_default()
     }
 
     /// Notes a contradiction, the first one of the node.
@@ -254,6 +256,16 @@ impl Image {
     /// The last entry, or the last that was purged.
     pub(crate) fn last(&self) -> Option<LogId> {
         self.entries.last().map(|entry| entry.log_id).or(self.purged)
+    }
+
+    /// The last entry that the snapshot holds.
+    pub(crate) fn in_snapshot(&self) -> Option<LogId> {
+        self.snapshot.as_ref().and_then(|(meta, _)| meta.last_log_id)
+    }
+
+    /// Whether a leader's snapshot stands for the whole log, which is yet to be purged.
+    pub(crate) fn is_replaced(&self) -> bool {
+        self.in_snapshot().next_index() > self.length()
     }
 
     /// How many entries there are, with those that were purged.

@@ -44,12 +44,15 @@ mod members;
 mod message;
 mod network;
 mod node;
+mod post;
 mod registers;
 mod replica;
+mod storage;
 mod store;
 mod system;
 #[cfg(test)]
 mod tests;
+mod ticket;
 mod types;
 mod view;
 mod workload;
@@ -99,12 +102,9 @@ pub fn openraft() -> Target {
     .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence)))
     .specification(Named::KeyValue)
     .properties(&[
-        (
-            "contract-of-storage",
-            "Entries are appended to the log without a hole, as openraft's storage interface says.",
-        ),
+        replica::CONTRACT_OF_STORAGE,
         ("no-deadlock", "A task of openraft does not wait for what nobody will do."),
-        ("node-runs", "A node stops only if its disk fails."),
+        replica::NODE_RUNS,
     ])
     .contract("reorder+loss+dup,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
@@ -132,7 +132,7 @@ pub fn openraft() -> Target {
 
 /// The settings, but for the nodes and the bug.
 fn settings() -> Vec<Setting> {
-    vec![
+    let mut settings = vec![
         Setting::words(
             "elections",
             vec!["ticks", "trigger"],
@@ -151,17 +151,9 @@ fn settings() -> Vec<Setting> {
             "any",
             "order of a node's tasks: drawn, as they are woken, or a local step for each poll",
         ),
-        Setting::integer("keys", 1, registers::KEYS_MAX as u64, 3, "how many keys"),
-        Setting::integer("clients", 1, registers::CLIENTS_MAX as u64, 3, "clients that ask at the same time"),
-        Setting::switch("snapshots", true, "whether nodes are asked for snapshots"),
-        Setting::switch("transfer", true, "whether operators ask nodes to stand for election"),
-        Setting::integer("learners", 0, 2, 0, "further nodes, which operators may add as learners"),
-        Setting::words(
-            "membership",
-            vec!["off", "single", "joint"],
-            "off",
-            "whether operators change the voters: one node at a time, or also to any set of them",
-        ),
+    ];
+    settings.extend(workload::settings());
+    settings.extend([
         Setting::words(
             "reads",
             vec!["careful", "at-once"],
@@ -189,5 +181,6 @@ fn settings() -> Vec<Setting> {
             "whether the model checks the index that a client is answered from",
         ),
         Setting::switch("history", true, "check what clients saw"),
-    ]
+    ]);
+    settings
 }

@@ -74,7 +74,6 @@ use crate::image::Image;
 use crate::system::Openraft;
 use crate::view::View;
 use crate::workload::changes;
-pub(crate) use messages::to_entry;
 use messages::{commit_of, rank_of};
 use misrule_checks::raft::ReadFloors;
 use misrule_models::raft::{self as model, Action, Configuration, Membership, Projection, Rules, State};

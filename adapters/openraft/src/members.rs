@@ -1,7 +1,9 @@
-//! Who is a member, in the words of the model.
+//! Memberships and entries, in the words of the model.
 
-use crate::types::{LogId, Membership, StoredMembership};
-use misrule_models::raft::Configuration;
+use crate::types::{Entry, LogId, Membership, StoredMembership};
+use misrule_models::raft::{Change, Configuration};
+use misrule_world::mix;
+use openraft::EntryPayload;
 
 /// A membership, and the entry that says it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -10,16 +12,26 @@ pub(crate) struct Members {
     pub(crate) id: Option<LogId>,
     /// Who decides, and who only listens.
     pub(crate) configuration: Configuration,
+    /// Whether it has more than two sets of voters, as 0.10 allows. Its configuration has only the first and the last.
+    pub(crate) is_wider: bool,
 }
 
 impl Members {
+    pub(crate) fn new(id: Option<LogId>, membership: &Membership) -> Self {
+        Self {
+            id,
+            configuration: configuration(membership),
+            is_wider: membership.get_joint_config().len() > 2,
+        }
+    }
+
     pub(crate) fn of(stored: &StoredMembership) -> Self {
-        Self { id: *stored.log_id(), configuration: configuration(stored.membership()) }
+        Self::new(*stored.log_id(), stored.membership())
     }
 }
 
 /// A membership of the library: one set of voters, or those before a joint one and those of it. The other nodes listen.
-pub(crate) fn configuration(membership: &Membership) -> Configuration {
+fn configuration(membership: &Membership) -> Configuration {
     // Nodes beyond the eighth are learners, which the model does not follow.
     let set = |ids: &mut dyn Iterator<Item = &u64>| {
         ids.fold(0, |set, id| set | 1_u8.checked_shl(*id as u32 - 1).unwrap_or(0))
@@ -29,6 +41,18 @@ pub(crate) fn configuration(membership: &Membership) -> Configuration {
     let outgoing = if sets.len() > 1 { set(&mut sets[0].iter()) } else { 0 };
     let all = set(&mut membership.nodes().map(|(id, _)| id));
     Configuration { voters, outgoing, learners: all & !(voters | outgoing), ..Configuration::default() }
+}
+
+/// What an entry says: an empty one is 0, a membership a change, any other is told by a hash of its content.
+pub(crate) fn value(entry: &Entry) -> u32 {
+    match &entry.payload {
+        EntryPayload::Blank => 0,
+        EntryPayload::Normal(command) => {
+            let call = command.call.map_or(0, |call| u64::from(call.number()));
+            mix(mix(u64::from(command.argument) << 1 | command.action as u64) ^ call) as u32 | 1
+        }
+        EntryPayload::Membership(membership) => Change::whole(configuration(membership)).value(),
+    }
 }
 
 #[cfg(test)]

@@ -1,11 +1,13 @@
 //! Messages: a request of openraft, and its answer. Each is on its way by itself.
 
-use crate::types::{LogId, Types, Vote};
+use crate::ticket::{Asked, Ticket};
+use crate::types::{Types, Vote};
+use misrule_checks::Promise;
 use openraft::error::InstallSnapshotError;
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, VoteRequest, VoteResponse,
 };
-use openraft::{EntryPayload, MessageSummary};
+use openraft::{EntryPayload, LogIdOptionExt, MessageSummary};
 use std::fmt;
 use std::sync::Arc;
 
@@ -26,29 +28,6 @@ pub(crate) enum Body {
     Install(InstallSnapshotRequest<Types>),
     /// With the vote of the node that answers.
     Installed(Result<Vote, InstallSnapshotError>),
-}
-
-/// A request, by its number: requests are the same only where they are of the same start of a node. A node that has started
-/// again does not know the requests that it had made before, as if their connections were closed.
-#[derive(Clone, Debug)]
-pub(crate) struct Ticket(pub(crate) Arc<u64>);
-
-impl PartialEq for Ticket {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-    }
-}
-
-/// What a request is about; of an answer, what the request was about, which no answer says itself.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Asked {
-    pub(crate) vote: Option<Vote>,
-    /// The last entry that it brings or speaks of.
-    pub(crate) upto: Option<LogId>,
-    /// Whether it is the last part of a snapshot.
-    pub(crate) done: bool,
-    /// The entry with the membership for which the leader sends it.
-    pub(crate) members: Option<LogId>,
 }
 
 /// A message between nodes.
@@ -95,6 +74,32 @@ impl Body {
     /// Whether it answers a request.
     pub(crate) fn is_answer(&self) -> bool {
         matches!(self, Self::Appended(_) | Self::Voted(_) | Self::Installed(_))
+    }
+}
+
+impl Wire {
+    /// The sender's vote, and what it promises.
+    pub(crate) fn promise(&self) -> (Option<Vote>, Promise) {
+        let asked = self.asked;
+        let nothing = |vote| (Some(vote), Promise::Nothing);
+        match &self.body {
+            Body::Vote(_) => (asked.vote, Promise::Term),
+            Body::Voted(response) if response.vote_granted => (Some(response.vote), Promise::Vote),
+            Body::Voted(response) => nothing(response.vote),
+            Body::Appended(response) => match **response {
+                AppendEntriesResponse::Success => (asked.vote, Promise::Stored(asked.upto.next_index())),
+                AppendEntriesResponse::PartialSuccess(last) => {
+                    (asked.vote, Promise::Stored(last.next_index()))
+                }
+                AppendEntriesResponse::HigherVote(vote) => nothing(vote),
+                AppendEntriesResponse::Conflict => (asked.vote, Promise::Nothing),
+            },
+            Body::Installed(Ok(vote)) if asked.done && asked.vote == Some(*vote) => {
+                (asked.vote, Promise::Stored(asked.upto.next_index()))
+            }
+            Body::Installed(Ok(vote)) => nothing(*vote),
+            _ => (asked.vote, Promise::Nothing),
+        }
     }
 }
 

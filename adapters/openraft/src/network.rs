@@ -1,10 +1,9 @@
-//! The network: a request goes out as a message, and its future waits for the message that answers it.
+//! The network interface of openraft 0.9, over a node's [post](crate::post).
 
 use crate::image::{SharedImage, lock};
-use crate::message::{Asked, Body, Ticket, Wire};
-use crate::types::{LogId, Types, node};
-use misrule_executor::{OneshotReceiver, OneshotSender, oneshot};
-use misrule_models::NodeId;
+use crate::message::Body;
+use crate::post::SharedPost;
+use crate::types::{LogId, Types};
 use openraft::error::{InstallSnapshotError, NetworkError, RPCError, RaftError, RemoteError};
 use openraft::network::RPCOption;
 use openraft::raft::{
@@ -12,78 +11,11 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use openraft::{AnyError, CommittedLeaderId, EmptyNode, LogIdOptionExt, RaftNetwork, RaftNetworkFactory};
-use std::sync::{Arc, Mutex};
-
-/// What a node sends, and who waits for answers.
-pub(crate) struct Post {
-    /// Its journal is told what is sent.
-    image: SharedImage,
-    last: u64,
-    outbox: Vec<(NodeId, Wire)>,
-    waiting: Vec<(Ticket, OneshotSender<Body>)>,
-}
-
-/// A node's post, shared by its clients and the tasks that answer.
-#[derive(Clone)]
-pub(crate) struct SharedPost(Arc<Mutex<Post>>);
-
-impl Post {
-    fn send(&mut self, to: NodeId, wire: Wire) {
-        let mut image = lock(&self.image);
-        let before = image.deeds.len();
-        image.sends.push(before);
-        self.outbox.push((to, wire));
-    }
-}
-
-impl SharedPost {
-    /// The post of the node that keeps this.
-    pub(crate) fn new(image: SharedImage) -> Self {
-        Self(Arc::new(Mutex::new(Post { image, last: 0, outbox: Vec::new(), waiting: Vec::new() })))
-    }
-
-    /// Sends a request of a client that was made with these members.
-    fn ask(&self, to: u64, members: Option<LogId>, body: Body) -> OneshotReceiver<Body> {
-        let (sender, receiver) = oneshot();
-        let mut post = lock(&self.0);
-        post.last += 1;
-        let ticket = Ticket(Arc::new(post.last));
-        post.waiting.push((ticket.clone(), sender));
-        let asked = Asked { members, ..body.asks() };
-        post.send(node(to).unwrap_or(NodeId::MAX), Wire { ticket, asked, body });
-        receiver
-    }
-
-    /// Sends the answer to a request.
-    pub(crate) fn answer(&self, to: NodeId, answer: Wire) {
-        lock(&self.0).send(to, answer);
-    }
-
-    /// Hands an answer to who waits for it; nobody does after a timeout, a restart, or a first answer. Returns whether
-    /// somebody did.
-    pub(crate) fn take_in(&self, answer: Wire) -> bool {
-        let sender = {
-            let mut post = lock(&self.0);
-            let asked = post.waiting.iter().position(|(ticket, _)| *ticket == answer.ticket);
-            asked.map(|at| post.waiting.remove(at))
-        };
-        // A request whose timeout has passed is gone.
-        sender.is_some_and(|(_, sender)| sender.send(answer.body).is_ok())
-    }
-
-    /// Calls `send` with all that is to be sent, in order.
-    pub(crate) fn send_all(&self, mut send: impl FnMut(NodeId, Wire)) {
-        let mut post = lock(&self.0);
-        for (to, wire) in post.outbox.drain(..) {
-            send(to, wire);
-        }
-        post.waiting.retain(|(_, sender)| !sender.is_closed());
-    }
-}
 
 /// Makes clients.
 pub(crate) struct Network {
     pub(crate) post: SharedPost,
+    pub(crate) image: SharedImage,
     /// Whether nothing is sent that [is stale](is_stale) or [has a hole](Client::has_hole).
     pub(crate) drops_stale: bool,
 }
@@ -91,6 +23,7 @@ pub(crate) struct Network {
 /// A node's way to another one.
 pub(crate) struct Client {
     post: SharedPost,
+    image: SharedImage,
     to: u64,
     /// The entry with the membership that it was made for: the library drops answers to what it asked before.
     members: Option<LogId>,
@@ -101,8 +34,14 @@ impl RaftNetworkFactory<Types> for Network {
     type Network = Client;
 
     async fn new_client(&mut self, to: u64, _: &EmptyNode) -> Client {
-        let members = lock(&lock(&self.post.0).image).members.id;
-        Client { post: self.post.clone(), to, members, drops_stale: self.drops_stale }
+        let members = lock(&self.image).members.id;
+        Client {
+            post: self.post.clone(),
+            image: self.image.clone(),
+            to,
+            members,
+            drops_stale: self.drops_stale,
+        }
     }
 }
 
@@ -129,7 +68,7 @@ impl Client {
     fn has_hole(&self, request: &AppendEntriesRequest<Types>) -> bool {
         let next = request.prev_log_id.next_index();
         request.entries.first().is_some_and(|first| first.log_id.index != next)
-            && lock(&lock(&self.post.0).image).vote != Some(request.vote)
+            && lock(&self.image).vote != Some(request.vote)
     }
 }
 

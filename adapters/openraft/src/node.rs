@@ -4,14 +4,15 @@ mod client;
 
 use crate::image::lock;
 use crate::message::{Body, Wire};
-use crate::network::SharedPost;
+use crate::post::SharedPost;
 use crate::store::Store;
-use crate::types::{Types, Vote};
+use crate::types::{Raft, Vote};
+use crate::workload::PICK;
 pub(crate) use client::Outcomes;
 use misrule_executor::{EventId, EventKind, Executor, spawn_named};
 use misrule_models::NodeId;
 use misrule_world::Context;
-use openraft::Raft;
+use openraft::LogIdOptionExt;
 use openraft::error::RaftError;
 use std::time::Duration;
 
@@ -21,14 +22,11 @@ pub(crate) const HEARTBEAT_MS: u64 = 50;
 /// How much later than it should a timeout may be.
 const LATEST: Duration = Duration::from_millis(2 * HEARTBEAT_MS);
 
-/// The draw that picks which of several tasks or timeouts comes first.
-pub(crate) const PICK: u8 = 0;
-
 /// A running node.
 pub(crate) struct Node {
     /// Dropped first: with its tasks everything goes that the library has.
     pub(crate) executor: Executor,
-    pub(crate) raft: Raft<Types>,
+    pub(crate) raft: Raft,
     pub(crate) store: Store,
     pub(crate) post: SharedPost,
     /// What clients are to be told.
@@ -44,6 +42,15 @@ const TICK_LOOP: &str = "::tick_loop";
 
 /// The names of tasks that answer requests: what they wait for is the node itself.
 const ANSWERS: &str = "answer";
+
+async fn elect(raft: Raft) {
+    drop(raft.trigger().elect().await);
+}
+
+/// How many entries a read must see, if the node confirms that it leads.
+async fn read_floor(raft: Raft) -> Option<u64> {
+    raft.get_read_log_id().await.ok().map(|(upto, _)| upto.next_index())
+}
 
 impl Node {
     /// Runs a call of the library as a task.

@@ -4,18 +4,17 @@
 //! default): terms are votes here, ordered by term and node. Entry 0, the membership that the cluster starts
 //! with, is the first one of the kit.
 
-use crate::image::{CONFIGURATION_JOINT, SNAPSHOT_INSTALLED};
-use crate::mapping::to_entry;
-use crate::message::{Body, HEARTBEAT, Wire};
+use crate::image::{CONFIGURATION_JOINT, NO_VOTE, SNAPSHOT_INSTALLED};
+use crate::members::value;
+use crate::message::{HEARTBEAT, Wire};
 use crate::system::Openraft;
-use crate::types::node;
+use crate::types::{LeaderId, node};
 use crate::view::View;
-use misrule_checks::{Durable, Entry, Facts, Intent, Promise, Replica, Replicated};
+use misrule_checks::{Durable, Entry, Facts, Intent, Replica, Replicated};
 use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation, mix};
-use openraft::raft::AppendEntriesResponse;
-use openraft::{CommittedLeaderId, LogIdOptionExt, ServerState};
+use openraft::{LogIdOptionExt, ServerState};
 
-fn rank(leader: CommittedLeaderId<u64>) -> u64 {
+fn rank(leader: LeaderId) -> u64 {
     leader.term << 8 | leader.node_id
 }
 
@@ -26,7 +25,7 @@ impl Replicated for Openraft {
         // A snapshot that was installed stands for the log before the library purges that.
         let is_ahead = image.applied.next_index() > image.length();
         let last = if is_ahead { image.applied } else { image.last() };
-        let synced = image.durable.0.unwrap_or_default().leader_id;
+        let synced = image.durable.0.unwrap_or(NO_VOTE).leader_id;
         Replica {
             role: view.role as u8,
             leads: view.role == ServerState::Leader,
@@ -36,7 +35,7 @@ impl Replicated for Openraft {
             length: last.next_index(),
             commit: image.commit(),
             members: members.members(),
-            electable: members.has_voter(view.me),
+            electable: members.has_voter(view.me) && !image.members.is_wider,
             halted: view.stopped.is_some() || image.disk_failed || image.contradiction.is_some(),
             durable: Durable {
                 term: rank(synced),
@@ -51,11 +50,11 @@ impl Replicated for Openraft {
     /// The hash has the name of the entry before, which names all before that.
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         let image = view.image();
-        let entry = image.entry(index - 1)?;
+        let entry = image.entry(index - 1).filter(|_| !image.is_replaced())?;
         let before = index.checked_sub(2).and_then(|before| image.entry(before)).map(|entry| entry.log_id);
         let before = before.or(image.purged).map_or(0, |id| rank(id.leader_id));
         let term = rank(entry.log_id.leader_id);
-        Some(Entry { term, hash: mix(mix(before) ^ term << 32 ^ u64::from(to_entry(entry).value)) | 1 })
+        Some(Entry { term, hash: mix(mix(before) ^ term << 32 ^ u64::from(value(entry))) | 1 })
     }
 
     /// The library shows no timers.
@@ -67,6 +66,7 @@ impl Replicated for Openraft {
     fn intent(&self, operation: u8, argument: u32) -> Option<Intent> {
         let node = argument as u8;
         match self.vocabulary.operations[usize::from(operation)].name {
+            "transfer" => Some(Intent::Leads(node)),
             "add-learner" => Some(Intent::Learns(node)),
             "add-voter" => Some(Intent::IsPromoted(node)),
             "demote" | "remove" => Some(Intent::Leaves(node)),
@@ -75,34 +75,21 @@ impl Replicated for Openraft {
     }
 
     fn facts(&self, wire: &Wire) -> Facts {
-        let asked = wire.asked;
-        let nothing = |vote| (Some(vote), Promise::Nothing);
-        let (vote, promise) = match &wire.body {
-            Body::Vote(_) => (asked.vote, Promise::Term),
-            Body::Voted(response) if response.vote_granted => (Some(response.vote), Promise::Vote),
-            Body::Voted(response) => nothing(response.vote),
-            Body::Appended(response) => match **response {
-                AppendEntriesResponse::Success => (asked.vote, Promise::Stored(asked.upto.next_index())),
-                AppendEntriesResponse::PartialSuccess(last) => {
-                    (asked.vote, Promise::Stored(last.next_index()))
-                }
-                AppendEntriesResponse::HigherVote(vote) => nothing(vote),
-                AppendEntriesResponse::Conflict => (asked.vote, Promise::Nothing),
-            },
-            Body::Installed(Ok(vote)) if asked.done && asked.vote == Some(*vote) => {
-                (asked.vote, Promise::Stored(asked.upto.next_index()))
-            }
-            Body::Installed(Ok(vote)) => nothing(*vote),
-            _ => (asked.vote, Promise::Nothing),
-        };
+        let (vote, promise) = wire.promise();
         Facts {
             term: vote.map(|vote| rank(vote.leader_id)),
-            index: asked.upto.map(|id| id.index + 1),
+            index: wire.asked.upto.map(|id| id.index + 1),
             heartbeat: wire.body.kind() == HEARTBEAT,
             promise,
         }
     }
 }
+
+pub(crate) const CONTRACT_OF_STORAGE: (&str, &str) = (
+    "contract-of-storage",
+    "Entries are appended to the log without a hole, as openraft's storage interface says.",
+);
+pub(crate) const NODE_RUNS: (&str, &str) = ("node-runs", "A node stops only if its disk fails.");
 
 /// Names of the bits of [`Image::done`](crate::image::Image::done).
 const SOMETIMES: [&str; 2] = ["snapshot-installed", "configuration-joint"];
@@ -145,8 +132,8 @@ impl Checker<Openraft> for Own {
         }
         let broken = [
             ("no-deadlock", view.deadlock.as_ref()),
-            ("node-runs", view.stopped.as_ref().filter(|_| !image.disk_failed)),
-            ("contract-of-storage", image.contradiction.as_ref()),
+            (NODE_RUNS.0, view.stopped.as_ref().filter(|_| !image.disk_failed)),
+            (CONTRACT_OF_STORAGE.0, image.contradiction.as_ref()),
         ];
         if let Some((property, text)) =
             broken.into_iter().find_map(|(property, text)| Some((property, text?)))

@@ -1,15 +1,14 @@
-//! The storage: openraft's second storage interface over an [`Image`](crate::Image) and the disk below it.
+//! A node's log and vote, over an [`Image`](crate::image::Image) and the disk below it.
 //!
 //! A write is one record of the disk's log. With late flushes it waits for a local step that syncs the disk, and openraft
 //! hears then that it is durable; else the disk is synced at once.
 
 use crate::image::{Change, SharedImage, Waiter, lock};
-use crate::types::{Entry, LogFlushed, LogId, StorageError, Types, Vote};
-use misrule_executor::oneshot;
+use crate::types::{Entry, LogFlushed, LogId, Types, Vote, completed};
+use misrule_executor::{OneshotReceiver, oneshot};
 use misrule_world::DiskError;
-use openraft::storage::RaftLogStorage;
-use openraft::{AnyError, LogState, OptionalSend, RaftLogReader, StorageIOError};
-use std::fmt::Debug;
+use openraft::LogState;
+use std::io;
 use std::ops::{Bound, RangeBounds};
 
 /// A bug that a user may write: in the storage, in the state machine, or in what answers clients.
@@ -56,11 +55,6 @@ pub(crate) struct Store {
     pub(crate) bug: Bug,
 }
 
-/// A disk's error as openraft wants it.
-fn failed(error: &DiskError) -> StorageError {
-    StorageIOError::write(AnyError::error(error)).into()
-}
-
 impl Store {
     /// Syncs the disk and tells everybody who waits for it.
     ///
@@ -83,9 +77,7 @@ impl Store {
         for waiter in waiters {
             match waiter {
                 Waiter::Log(callback) => {
-                    callback.log_io_completed(
-                        result.clone().map_err(|error| std::io::Error::other(error.to_string())),
-                    );
+                    completed(callback, result.clone().map_err(|error| io::Error::other(error.to_string())));
                 }
                 // A node that has stopped waits for nothing.
                 Waiter::Vote(sender) => drop(sender.send(result.clone())),
@@ -93,11 +85,6 @@ impl Store {
             }
         }
         result
-    }
-
-    #[expect(clippy::result_large_err, reason = "the library's error")]
-    fn write(&self, change: Change) -> Result<(), StorageError> {
-        lock(&self.image).write(change).map_err(|error| failed(&error))
     }
 
     fn wait(&self, waiter: Waiter) {
@@ -108,26 +95,8 @@ impl Store {
         }
     }
 
-    /// Waits until a snapshot is installed that is to replace entries up to this one.
-    async fn wait_for_snapshot(&self, upto: LogId) -> Result<(), StorageError> {
-        let receiver = {
-            let mut image = lock(&self.image);
-            if image.snapshot.as_ref().is_some_and(|(meta, _)| meta.last_log_id >= Some(upto)) {
-                return Ok(());
-            }
-            let (sender, receiver) = oneshot();
-            image.purger = Some(sender);
-            receiver
-        };
-        receiver.await.map_err(|error| StorageIOError::write_logs(AnyError::error(error)).into())
-    }
-}
-
-impl RaftLogReader<Types> for Store {
-    async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
-        &mut self,
-        range: RB,
-    ) -> Result<Vec<Entry>, StorageError> {
+    /// The entries of a range, as far as they are there.
+    pub(crate) fn entries(&self, range: &impl RangeBounds<u64>) -> Vec<Entry> {
         let from = match range.start_bound() {
             Bound::Included(from) => *from,
             Bound::Excluded(before) => before.saturating_add(1),
@@ -138,56 +107,35 @@ impl RaftLogReader<Types> for Store {
             Bound::Excluded(to) => *to,
             Bound::Unbounded => u64::MAX,
         };
-        Ok(lock(&self.image).entries(from, to).to_vec())
+        lock(&self.image).entries(from, to).to_vec()
     }
-}
 
-impl RaftLogStorage<Types> for Store {
-    type LogReader = Self;
-
-    async fn get_log_state(&mut self) -> Result<LogState<Types>, StorageError> {
+    pub(crate) fn state(&self) -> LogState<Types> {
         let image = lock(&self.image);
-        Ok(LogState { last_purged_log_id: image.purged, last_log_id: image.last() })
+        LogState { last_purged_log_id: image.purged, last_log_id: image.last() }
     }
 
-    async fn get_log_reader(&mut self) -> Self {
-        self.clone()
+    pub(crate) fn write(&self, change: Change) -> Result<(), DiskError> {
+        lock(&self.image).write(change)
     }
 
-    async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
-        self.write(Change::Vote(*vote))?;
-        if self.bug == Bug::VoteNotSynced {
-            self.wait(Waiter::Nobody);
-            return Ok(());
-        }
+    /// Writes a vote. The receiver hears when it is durable.
+    pub(crate) fn write_vote(&self, vote: Vote) -> Result<OneshotReceiver<Result<(), DiskError>>, DiskError> {
+        self.write(Change::Vote(vote))?;
         let (sender, receiver) = oneshot();
-        self.wait(Waiter::Vote(sender));
-        match receiver.await {
-            Ok(result) => result.map_err(|error| failed(&error)),
-            Err(error) => Err(StorageIOError::write_vote(AnyError::error(error)).into()),
+        if self.bug == Bug::VoteNotSynced {
+            drop(sender.send(Ok(())));
+            self.wait(Waiter::Nobody);
+        } else {
+            self.wait(Waiter::Vote(sender));
         }
+        Ok(receiver)
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        Ok(lock(&self.image).vote)
-    }
-
-    async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
-        self.write(Change::Committed(committed))
-    }
-
-    async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
-        Ok(lock(&self.image).committed)
-    }
-
-    async fn append<I>(&mut self, entries: I, callback: LogFlushed) -> Result<(), StorageError>
-    where
-        I: IntoIterator<Item = Entry> + OptionalSend,
-        I::IntoIter: OptionalSend,
-    {
-        self.write(Change::Append(entries.into_iter().collect()))?;
+    pub(crate) fn write_entries(&self, entries: Vec<Entry>, callback: LogFlushed) -> Result<(), DiskError> {
+        self.write(Change::Append(entries))?;
         if self.bug == Bug::EarlyFlush {
-            callback.log_io_completed(Ok(()));
+            completed(callback, Ok(()));
             self.wait(Waiter::Nobody);
         } else {
             self.wait(Waiter::Log(callback));
@@ -195,23 +143,17 @@ impl RaftLogStorage<Types> for Store {
         Ok(())
     }
 
-    async fn truncate(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        self.write(Change::Truncate(log_id.index))?;
-        if !self.flushes_late {
-            self.flush().map_err(|error| failed(&error))?;
-        }
-        Ok(())
+    /// Removes all entries from an index on.
+    pub(crate) fn cut(&self, from: u64) -> Result<(), DiskError> {
+        self.write(Change::Truncate(from))?;
+        if self.flushes_late { Ok(()) } else { self.flush() }
     }
 
-    /// The library purges the log before the snapshot is installed that replaces it: it does not wait for its state machine.
-    /// After a crash in between the node would have neither.
-    async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        if !self.purges_at_once {
-            self.wait_for_snapshot(log_id).await?;
-        }
-        if lock(&self.image).purged >= Some(log_id) {
+    /// Removes all entries up to this one.
+    pub(crate) fn discard(&self, upto: LogId) -> Result<(), DiskError> {
+        if lock(&self.image).purged >= Some(upto) {
             return Ok(());
         }
-        self.write(Change::Purge(log_id))
+        self.write(Change::Purge(upto))
     }
 }

@@ -3,15 +3,16 @@
 use crate::image::{Image, SharedImage, lock};
 use crate::machine::Machine;
 use crate::message::{Body, KINDS, Wire};
-use crate::network::{Network, SharedPost};
-use crate::node::{HEARTBEAT_MS, Node, Outcomes, PICK};
+use crate::network::Network;
+use crate::node::{HEARTBEAT_MS, Node, Outcomes};
+use crate::post::SharedPost;
 use crate::store::{Bug, Store};
 use crate::types::number;
 use crate::view::View;
-use crate::workload::{OF_CLIENTS, workload};
+use crate::workload::{PICK, SEED, vocabulary, workload};
 use misrule_executor::{Executor, spawn_named};
 use misrule_models::NodeId;
-use misrule_world::{BootError, Context, DrawName, Input, Setup, SetupError, System, Vocabulary};
+use misrule_world::{BootError, Context, Input, Setup, SetupError, System, Vocabulary};
 use openraft::{Config, Raft, SnapshotPolicy};
 use std::sync::{Arc, Mutex};
 
@@ -33,11 +34,6 @@ const ELECT: u8 = 2;
 const FLUSH: u8 = 0;
 /// A task that can run, where tasks run by choice.
 const RUN: u8 = 1;
-
-/// The bound of [`PICK`]. Divisible by each number up to 10, so that none of several has a better chance.
-const PICK_BELOW: u32 = 2_520;
-/// Where a node's random numbers begin.
-const SEED: u8 = 1;
 
 /// In which order tasks of a node run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,23 +79,13 @@ impl Openraft {
             ..Config::default()
         };
         let config = config.validate().map_err(|error| SetupError(error.to_string()))?;
-        let operations = workload(settings);
-        let vocabulary = Vocabulary {
-            nodes: (settings.integer("nodes") + settings.integer("learners")) as NodeId,
-            kinds: KINDS.to_vec(),
-            timers: vec!["tick", "timeout", "elect"],
-            locals: vec!["flush", "run"],
-            operators: ((1 << operations.len()) - 1) & !OF_CLIENTS,
-            operations,
-            draws: vec![
-                DrawName { name: "pick", below: PICK_BELOW },
-                DrawName { name: "seed", below: u32::MAX },
-            ],
-            clients: settings.integer("clients") as u8,
-            ..Vocabulary::default()
-        };
         Ok(Self {
-            vocabulary,
+            vocabulary: Vocabulary {
+                kinds: KINDS.to_vec(),
+                timers: vec!["tick", "timeout", "elect"],
+                locals: vec!["flush", "run"],
+                ..vocabulary(settings, workload(settings))
+            },
             voters: settings.integer("nodes") as NodeId,
             tasks: match settings.word("tasks") {
                 "fifo" => Tasks::Fifo,
@@ -131,7 +117,8 @@ impl Openraft {
         let mut executor = Executor::new(seed);
         let id = number(cx.me());
         let config = self.config.clone();
-        let network = Network { post: post.clone(), drops_stale: self.drops_stale };
+        let network =
+            Network { post: post.clone(), image: store.image.clone(), drops_stale: self.drops_stale };
         let log = store.clone();
         let starting = executor.enter(|| spawn_named("start", Raft::new(id, config, network, log, machine)));
         executor.settle(|_| 0).map_err(|endless| BootError(endless.to_string()))?;

@@ -23,6 +23,8 @@ openraft::declare_raft_types!(
         AsyncRuntime = Runtime,
 );
 
+pub(crate) type Raft = openraft::Raft<Types>;
+pub(crate) type LeaderId = openraft::CommittedLeaderId<u64>;
 pub(crate) type LogId = openraft::LogId<u64>;
 pub(crate) type Vote = openraft::Vote<u64>;
 pub(crate) type Entry = openraft::Entry<Types>;
@@ -31,6 +33,11 @@ pub(crate) type StoredMembership = openraft::StoredMembership<u64, EmptyNode>;
 pub(crate) type Membership = openraft::Membership<u64, EmptyNode>;
 pub(crate) type SnapshotMeta = openraft::SnapshotMeta<u64, EmptyNode>;
 pub(crate) type LogFlushed = openraft::storage::LogFlushed<Types>;
+
+/// Tells the library how a flush went.
+pub(crate) fn completed(callback: LogFlushed, result: std::io::Result<()>) {
+    callback.log_io_completed(result);
+}
 
 /// The number by which openraft knows a node: they count from 1.
 pub(crate) fn number(node: misrule_models::NodeId) -> u64 {

@@ -1,6 +1,6 @@
 //! What is seen of a node.
 
-use crate::image::{Image, SharedImage, lock};
+use crate::image::{Image, NO_VOTE, SharedImage, lock};
 use crate::members::Members;
 use crate::node::Node;
 use crate::types::{Entry, LogId, Vote, node as node_of};
@@ -10,7 +10,7 @@ use std::fmt::{self, Display};
 use std::sync::{Arc, MutexGuard};
 
 /// What is seen of a node. It shares the node's image: nothing is copied to look at it.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(crate) struct View {
     image: SharedImage,
     pub(crate) me: NodeId,
@@ -26,6 +26,21 @@ pub(crate) struct View {
     pub(crate) deadlock: Option<String>,
     /// Whether somebody waited for the answer that came in last.
     pub(crate) heard: bool,
+}
+
+impl Default for View {
+    fn default() -> Self {
+        Self {
+            image: SharedImage::default(),
+            me: 0,
+            role: ServerState::default(),
+            vote: NO_VOTE,
+            members: Members::default(),
+            stopped: None,
+            deadlock: None,
+            heard: false,
+        }
+    }
 }
 
 impl View {

@@ -1,9 +1,46 @@
 //! What clients and operators ask for.
 
-use misrule_world::{Argument, KeyedValues, Operation, Settings};
+use crate::registers;
+use misrule_world::{Argument, DrawName, KeyedValues, NodeId, Operation, Setting, Settings, Vocabulary};
 
 /// The operations of clients, as bits; the others are those of operators.
-pub(crate) const OF_CLIENTS: u64 = 0b111;
+const OF_CLIENTS: u64 = 0b111;
+
+/// The draw that picks which of several tasks or timeouts comes first.
+pub(crate) const PICK: u8 = 0;
+/// The bound of [`PICK`]. Divisible by each number up to 10, so that none of several has a better chance.
+const PICK_BELOW: u32 = 2_520;
+/// Where a node's random numbers begin.
+pub(crate) const SEED: u8 = 1;
+
+/// The settings that shape the workload.
+pub(crate) fn settings() -> Vec<Setting> {
+    vec![
+        Setting::integer("keys", 1, registers::KEYS_MAX as u64, 3, "how many keys"),
+        Setting::integer("clients", 1, registers::CLIENTS_MAX as u64, 3, "clients that ask at the same time"),
+        Setting::switch("snapshots", true, "whether nodes are asked for snapshots"),
+        Setting::switch("transfer", true, "whether operators ask nodes to stand for election"),
+        Setting::integer("learners", 0, 2, 0, "further nodes, which operators may add as learners"),
+        Setting::words(
+            "membership",
+            vec!["off", "single", "joint"],
+            "off",
+            "whether operators change the voters: one node at a time, or also to any set of them",
+        ),
+    ]
+}
+
+/// The nodes, clients and draws that go with these operations.
+pub(crate) fn vocabulary(settings: &Settings, operations: Vec<Operation>) -> Vocabulary {
+    Vocabulary {
+        nodes: (settings.integer("nodes") + settings.integer("learners")) as NodeId,
+        operators: ((1 << operations.len()) - 1) & !OF_CLIENTS,
+        operations,
+        draws: vec![DrawName { name: "pick", below: PICK_BELOW }, DrawName { name: "seed", below: u32::MAX }],
+        clients: settings.integer("clients") as u8,
+        ..Vocabulary::default()
+    }
+}
 
 /// Whether operators change the membership.
 pub(crate) fn changes(settings: &Settings) -> bool {

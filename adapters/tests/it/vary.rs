@@ -25,6 +25,29 @@ fn workers_and_resuming_change_nothing() {
 }
 
 #[test]
+fn the_flags_that_began_a_campaign_resume_it() {
+    let folder = Folder::new("vary-resume");
+    let flags = "--set nodes=3 --vary all --vary contract=fifo/tcp --seed 1 --workers 1 --json";
+    let first = json(&folder.run(&format!("fuzz kv {flags} --executions 1 --out run")));
+    assert!(first["contract"].as_str().unwrap().starts_with("fifo,"), "{first}");
+    let resumed = json(&folder.run(&format!("fuzz {flags} --executions 2 --resume run")));
+    assert_eq!(resumed["contract"], first["contract"], "{resumed}");
+}
+
+#[test]
+fn a_report_names_each_unusual_setting_of_its_schedule() {
+    let folder = Folder::new("vary-shrunk");
+    let told = text(
+        &folder.run("fuzz kv --set bug=ack-before-sync --vary all --seed 1 --workers 0 --out run").stdout,
+    );
+    let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
+    let schedule = fs::read_to_string(failure.path().join("minimized.schedule")).unwrap();
+    let stated = schedule.lines().filter_map(|line| line.strip_prefix("set "));
+    let shrunk: Vec<&str> = stated.filter(|set| set.ends_with(|last: char| last.is_ascii_digit())).collect();
+    assert!(shrunk.len() > 1 && shrunk.iter().all(|set| told.contains(&format!("{set} (was"))), "{told}");
+}
+
+#[test]
 #[ignore = "needs redis-server"]
 fn a_pulled_failure_has_its_settings() {
     let folder = Folder::new("vary-redis");

@@ -1,13 +1,12 @@
 //! Messages and entries of the crate as those of the model.
 
 use crate::image::Image;
-use crate::members::configuration;
+use crate::members::value;
 use crate::message::{Body, Wire};
 use crate::types::{Entry, LogId, Vote, node};
-use misrule_models::raft::{Change, LogEntry, Message, owned_term};
-use misrule_world::mix;
+use misrule_models::raft::{LogEntry, Message, owned_term};
+use openraft::CommittedLeaderId;
 use openraft::raft::AppendEntriesResponse;
-use openraft::{CommittedLeaderId, EntryPayload};
 
 /// Term and node of a leader as a term of the model.
 pub(super) fn rank(leader: CommittedLeaderId<u64>) -> u32 {
@@ -33,17 +32,8 @@ fn place(id: Option<&LogId>) -> (u32, u32) {
     id.map_or((0, 0), |id| (id.index as u32, rank(id.leader_id)))
 }
 
-/// An entry as the model has it: an empty one is 0, a membership a change, any other is told by a hash of its content.
-pub(crate) fn to_entry(entry: &Entry) -> LogEntry {
-    let value = match &entry.payload {
-        EntryPayload::Blank => 0,
-        EntryPayload::Normal(command) => {
-            let call = command.call.map_or(0, |call| u64::from(call.number()));
-            mix(mix(u64::from(command.argument) << 1 | command.action as u64) ^ call) as u32 | 1
-        }
-        EntryPayload::Membership(membership) => Change::whole(configuration(membership)).value(),
-    };
-    LogEntry { term: place(Some(&entry.log_id)).1, value }
+pub(super) fn to_entry(entry: &Entry) -> LogEntry {
+    LogEntry { term: place(Some(&entry.log_id)).1, value: value(entry) }
 }
 
 /// The message as the model has it; `None` where it has none such: an error in place of an answer.

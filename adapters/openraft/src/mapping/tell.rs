@@ -12,7 +12,7 @@ use super::messages::{rank_of, to_entry, to_model, upto};
 use super::pending::{Pending, Request, members_before, term};
 use super::{DISK_REFUSED, Events, HALTED, KEPT_UNSYNCED, LATE, QUIET, REFUSED, Steps};
 use crate::image::{Change, Deed, Image};
-use crate::members::{Members, configuration};
+use crate::members::Members;
 use crate::message::{Body, Wire};
 use crate::system::Openraft;
 use crate::types::{Entry, Vote, node};
@@ -300,8 +300,7 @@ impl<'a> Teller<'a> {
         for entry in entries {
             self.push(Action::Propose { node: self.me, value: to_entry(entry).value });
             if let EntryPayload::Membership(membership) = &entry.payload {
-                let members = Members { id: Some(entry.log_id), configuration: configuration(membership) };
-                self.pending.reconfigure(members);
+                self.pending.reconfigure(Members::new(Some(entry.log_id), membership));
             }
         }
     }

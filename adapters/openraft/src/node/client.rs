@@ -5,7 +5,7 @@
 //! answers; a read once the node has applied what it is to have seen. Errors are told to nobody, since a call
 //! that came twice may have taken effect: of a call that comes twice the registers know.
 
-use super::Node;
+use super::{Node, elect, read_floor};
 use crate::command::{Action, Command};
 use crate::image::{Image, lock};
 use crate::message::Wire;
@@ -62,7 +62,7 @@ impl Node {
             "get" => self.read(Keyed::of(argument).key, call),
             // What a node that has stopped says is told by its metrics.
             "snapshot" => self.call("snapshot", async move { drop(raft.trigger().snapshot().await) }),
-            "elect" => self.call("elect", async move { drop(raft.trigger().elect().await) }),
+            "elect" => self.call("elect", elect(raft)),
             "add-learner" => {
                 self.call("change", async move { drop(raft.add_learner(id, EmptyNode {}, false).await) });
             }
@@ -111,8 +111,8 @@ impl Node {
         let outcomes = self.outcomes.clone();
         let least = outcomes.least(&lock(&self.store.image));
         self.call("read", async move {
-            if let Ok((upto, _)) = raft.get_read_log_id().await {
-                outcomes.tell(call, Outcome::Read(key, upto.next_index().max(least)));
+            if let Some(upto) = read_floor(raft).await {
+                outcomes.tell(call, Outcome::Read(key, upto.max(least)));
             }
         });
     }
