@@ -50,13 +50,13 @@ BUG_SEEDS = range(201, 221)
 BUG_SECONDS = 5
 # The corpus of each is from the old build, without the bug.
 DEEP_BUGS = [
-    ("small-raft", "--set nodes=5 --contract ordered", "vote-torn", ""),
-    ("small-raft", "--set nodes=5 --contract fifo,clock=within-10%", "read-confirmed-in-older-term", ""),
+    ("small-raft", "--set model=guide --set nodes=5 --contract ordered", "vote-torn", ""),
+    ("small-raft", "--set model=guide --set nodes=5 --contract fifo,clock=within-10%", "read-confirmed-in-older-term", ""),
     ("raft", "", "read-asked-again", "--until linearizable"),
-    ("kv", "--set snapshot-every=500", "snapshot-ahead", ""),
-    ("small-raft", "", "commit-old-term", ""),
-    ("small-raft", "", "commit-term-of-acknowledged", ""),
-    ("small-raft", "", "progress-kept-from-older-term", ""),
+    ("kv", "--set model=off --set snapshot-every=500", "snapshot-ahead", ""),
+    ("small-raft", "--set model=guide", "commit-old-term", ""),
+    ("small-raft", "--set model=guide", "commit-term-of-acknowledged", ""),
+    ("small-raft", "--set model=guide", "progress-kept-from-older-term", ""),
 ]
 # Campaigns that find bugs of the old releases themselves.
 REAL_BUGS = {
