@@ -43,7 +43,7 @@ pub trait Raft: Replicated {
         None
     }
 
-    /// Whether a follower that rejects an append removes the entry that conflicts with its `previous`, and all after
+    /// Whether a follower that rejects an append may remove the entry that conflicts with its `previous`, and all after
     /// it. By default it truncates only when it takes entries.
     fn truncates_on_rejection(&self) -> bool {
         false
@@ -56,7 +56,7 @@ impl<S: Raft> Replication<S> {
     /// # Errors
     /// More than seven nodes, or a lens that does not exist.
     pub fn follows_raft(self, setup: &Setup, system: &S) -> Result<Self, SetupError> {
-        // Each of these is safe, and all but the last only allow more.
+        // Each of these only allows more, and is safe.
         let rules = Rules {
             check_quorum: true,
             transfer: true,

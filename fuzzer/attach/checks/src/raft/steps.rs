@@ -15,6 +15,8 @@ type Events = Vec<Event<Action>>;
 pub(super) struct Steps {
     /// Each node after its last whole step. One that has halted is not up.
     known: Vec<Replica>,
+    /// Where the logs ended as the execution began.
+    first: Vec<End>,
     /// Whether the model has yet to read the nodes' first state.
     is_bootstrapped: bool,
     /// The node that the last deviation is about.
@@ -25,10 +27,16 @@ pub(super) struct Steps {
 }
 
 /// The last entry of a log.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 struct End {
     index: u64,
     term: u64,
+}
+
+impl End {
+    fn of(replica: &Replica) -> Self {
+        Self { index: replica.length, term: replica.log_term }
+    }
 }
 
 fn replica<S: Raft>(seen: &Seen<'_, S>, node: NodeId) -> Replica {
@@ -94,9 +102,13 @@ fn heard<S: Raft>(
             Message::Vote { .. } => now.vote == Some(envelope.from),
             Message::TimeoutNow { .. } => false,
             // So is ignoring entries, as if they were lost.
-            Message::Append { previous, ref entries, .. } => {
-                entries.last().is_none_or(|last| has_taken(previous.0 + entries.len() as u32, last.term))
-            }
+            Message::Append { previous, ref entries, .. } => match entries.last() {
+                Some(last) => has_taken(previous.0 + entries.len() as u32, last.term),
+                None if previous.0 > 0 && seen.system.truncates_on_rejection() => {
+                    has_taken(previous.0, previous.1)
+                }
+                None => true,
+            },
             Message::Snapshot { last, .. } => has_taken(last.0, last.1),
             _ => true,
         };
@@ -197,6 +209,8 @@ impl<S: Raft> Mapping<S> for Steps {
     fn reset(&mut self, seen: &Seen<'_, S>) {
         self.known.clear();
         self.known.extend((0..seen.views.len() as NodeId).map(|node| replica(seen, node)));
+        self.first.clear();
+        self.first.extend(self.known.iter().map(End::of).filter(|end| end.index > 0));
         self.is_bootstrapped = self.known.iter().any(|it| it.term > 0 || it.length > 0 || !it.up);
         self.floors.reset();
     }
@@ -232,9 +246,12 @@ impl<S: Raft> Mapping<S> for Steps {
                     .or(seen)
             };
             // Of a snapshot that the model has never seen, only the last term is known.
-            let hidden = |index| LogEntry {
-                term: if index == now.length { now.log_term as u32 } else { 0 },
-                value: 0,
+            let hidden = |index| {
+                let mut ends = [End::of(now)].into_iter().chain(self.first.iter().copied());
+                LogEntry {
+                    term: ends.find(|end| end.index == index).map_or(0, |end| end.term as u32),
+                    value: 0,
+                }
             };
             let log: Vec<LogEntry> =
                 (1..=now.length).map(|index| at(index).unwrap_or(hidden(index))).collect();
@@ -266,7 +283,7 @@ impl<S: Raft> Mapping<S> for Steps {
             .or_else(|| differ(node, "vote", &theirs.vote, &ours.vote))
             .or_else(|| {
                 let model = End { index: ours.log.len().into(), term: last.into() };
-                differ(node, "log", &End { index: theirs.length, term: theirs.log_term }, &model)
+                differ(node, "log", &End::of(theirs), &model)
             })
             .or_else(|| early_answer(seen, state, node))
             .or(stale)

@@ -16,6 +16,7 @@ fields!(Node { last });
 struct Pair {
     vocabulary: Vocabulary,
     declares_cut: bool,
+    cuts: bool,
     /// Whether a snapshot stands for the entry of n1.
     hides: bool,
 }
@@ -37,7 +38,7 @@ impl System for Pair {
     fn handle(&self, node: &mut Node, input: Input<()>, cx: &mut Context<()>) {
         match input {
             Input::Timer(_) if cx.me() == 0 => cx.send(1, ()),
-            Input::Message { .. } => node.last = 0,
+            Input::Message { .. } if self.cuts => node.last = 0,
             _ => {}
         }
     }
@@ -80,13 +81,16 @@ impl Raft for Pair {
 
 #[test]
 fn a_declared_cut_and_a_first_snapshot_are_followed() {
-    for (declares_cut, hides, refused) in
-        [(true, false, None), (true, true, None), (false, false, Some("log"))]
-    {
+    for (declares_cut, cuts, hides, refused) in [
+        (true, true, false, None),
+        (true, false, false, None),
+        (true, true, true, None),
+        (false, true, false, Some("log")),
+    ] {
         let target = replicated("pair", move |setup| {
             let vocabulary =
                 Vocabulary { nodes: 2, kinds: vec!["Append"], timers: vec!["tick"], ..Vocabulary::default() };
-            let pair = Pair { vocabulary, declares_cut, hides };
+            let pair = Pair { vocabulary, declares_cut, cuts, hides };
             let checker = Replication::new(setup)?.follows_raft(setup, &pair)?;
             Ok((pair, checker))
         });
