@@ -14,7 +14,7 @@ assignments are still evaluated, with their side effects.
 `kill` first runs the crate unchanged, which must pass, and watches all mutants. Those that would have changed no
 value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the
 first N are a sample, and the same command resumes. Give each build, arm and budget a file of its own, and build
-again after changing `files`. A `hang` is a campaign that could not stop at the end of its budget.
+again after changing `files`. A `hang` is a campaign that was blocked, or could not stop at the end of its budget.
 """
 
 import argparse
@@ -46,6 +46,8 @@ SEED = 44
 MEMORY = 4 << 30
 # A campaign that takes this much more CPU time to obey a signal hangs.
 GRACE = 5
+# A campaign that gets less of a core than this is blocked, and hangs too.
+LEAST_SHARE = 0.1
 # Seconds between two looks at a campaign, and so the resolution of its time.
 POLL = 0.02
 
@@ -99,7 +101,12 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         limit = math.ceil(budget) + 2 * GRACE
         resource.prlimit(child.pid, resource.RLIMIT_CPU, (limit, limit))
         spent = 0.0
+        began = time.monotonic()
+        is_blocked = False
         while child.poll() is None and spent < budget + GRACE and not any(directory.glob("run/failures/*/*")):
+            is_blocked = time.monotonic() - began > 2 * GRACE + spent / LEAST_SHARE
+            if is_blocked:
+                break
             time.sleep(POLL)
             was_within = spent < budget
             spent = cpu_seconds(child.pid)
@@ -110,6 +117,8 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         for failure in directory.glob("run/failures/*"):
             # NUMBER-PROPERTY-ID
             return Campaign(failure.name.partition("-")[2].rpartition("-")[0], spent)
+        if is_blocked:
+            return Campaign("hang", spent)
         if spent < budget and child.returncode < 0:
             return Campaign("abort", spent)
         output.seek(0)
@@ -129,6 +138,8 @@ def read(rows: Path) -> list[Row]:
 def kill(asked: argparse.Namespace) -> None:
     arms = CRATES[asked.crate]["arms"]
     arms["no-model"] = f"{arms['varied']} --conformance off"
+    if asked.arm not in arms:
+        sys.exit(f"crates.toml has no arm `{asked.arm}` for {asked.crate}")
     flags = f"{arms[asked.arm]} --seed {SEED} --workers 0 --no-minimize --quiet --json --out run"
     command = [str(OUT / asked.name), "fuzz", asked.crate, *flags.split()]
     # Watching takes time too.
@@ -141,6 +152,8 @@ def kill(asked: argparse.Namespace) -> None:
     if not asked.rows.exists():
         asked.rows.write_text(",".join(COLUMNS) + "\n")
     done = {row["mutant"] for row in read(asked.rows)}
+    if asked.after:
+        done |= {row["mutant"] for row in read(asked.after) if row["outcome"] == "killed"}
     with asked.rows.open("a", buffering=1) as file:
         out = csv.DictWriter(file, COLUMNS, lineterminator="\n")
         for site in sites[: asked.first]:
@@ -193,10 +206,11 @@ def main() -> None:
     command = commands.add_parser("kill")
     command.add_argument("name")
     command.add_argument("crate", choices=CRATES)
-    command.add_argument("arm", choices=["fixed", "varied", "no-model"])
+    command.add_argument("arm", choices=["fixed", "varied", "no-model", "batches"])
     command.add_argument("rows", type=Path)
     command.add_argument("--seconds", type=float, default=10, help="CPU time of a campaign")
     command.add_argument("--first", type=int, help="size of the sample")
+    command.add_argument("--after", type=Path, metavar="ROWS", help="leave out the mutants that ROWS has killed")
     command.set_defaults(run=kill)
     command = commands.add_parser("list")
     command.add_argument("rows", type=Path)
