@@ -14,6 +14,9 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 /// The first bytes of a database, which redb writes last (its `docs/design.md`).
 pub(crate) const MAGIC: &[u8] = b"redb\x1a\n\xa9\r\n";
 
+/// The bit of the next byte that makes a start recover the file.
+const RECOVERY_REQUIRED: u8 = 2;
+
 /// What the client knows of its storage, shared with the backend that redb owns. redb wants `Send + Sync`; all of it
 /// runs on one thread.
 #[derive(Debug, Default)]
@@ -22,6 +25,8 @@ pub(crate) struct Health {
     repaired: AtomicBool,
     /// Whether redb found the file empty.
     is_new: AtomicBool,
+    /// Whether the last header that redb wrote asks for a recovery.
+    is_marked: AtomicBool,
     writes: AtomicU32,
     syncs: AtomicU32,
 }
@@ -40,6 +45,11 @@ impl Health {
     /// Whether redb has repaired the file since the last call of this.
     pub(crate) fn take_repaired(&self) -> bool {
         self.repaired.swap(false, Ordering::Relaxed)
+    }
+
+    /// Whether a crash now would lead to a recovery.
+    pub(crate) fn is_marked(&self) -> bool {
+        self.is_marked.load(Ordering::Relaxed)
     }
 
     /// Writes and changes of length since the last sync.
@@ -121,6 +131,9 @@ impl StorageBackend for Backend {
         // A file is created once in an execution, so few crashes would show this.
         if offset == 0 && data.starts_with(MAGIC) && self.health.is_new.load(Ordering::Relaxed) {
             always!("magic-comes-last", self.health.syncs() > 0);
+        }
+        if let Some(flags) = data.get(MAGIC.len()).filter(|_| offset == 0) {
+            self.health.is_marked.store(flags & RECOVERY_REQUIRED != 0, Ordering::Relaxed);
         }
         self.health.wrote();
         let mut done = 0;

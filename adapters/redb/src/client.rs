@@ -226,6 +226,8 @@ impl Node {
             _ => self.builder().create_with_backend(self.backend(file))?,
         };
         self.database = Some(database);
+        // Without the mark, only a crash that tears the header in one way would show harm.
+        always!("open-file-is-marked", self.health.is_marked());
         self.view.repaired = self.health.take_repaired();
         self.look()?;
         Ok(Answer::Opened)

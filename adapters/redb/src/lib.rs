@@ -26,6 +26,8 @@
 //!   that a restored older one made invalid, and a multimap holds what was put into it.
 //! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
 //! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one allows.
+//! - `header-is-locked`: with `peer`, a process writes the header only under its lock.
+//! - `open-file-is-marked`: an open database has asked for a recovery at the next start.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
 //!
@@ -137,6 +139,7 @@ pub fn redb() -> Target {
         .steps_max(STEPS_MAX)
         .properties(&[
             ("acknowledged-commits-survive", "A durable commit is there after every crash."),
+            ("header-is-locked", "A process that shares the file writes the header only under its lock."),
             ("integrity-check-passes", "The database's own check finds nothing to repair."),
             (
                 "io-error-stops-writes",
@@ -147,6 +150,7 @@ pub fn redb() -> Target {
                 "A second process cannot open the file unless the first one shares it.",
             ),
             ("magic-comes-last", "A new file is synced before it is marked as a database."),
+            ("open-file-is-marked", "An open database has asked for a recovery at the next start."),
             ("opens-after-close", "A database that was closed can be opened again."),
             ("opens-after-crash", "The database can be opened after every crash."),
             ("reads-see-one-commit", "A read transaction sees the state of one commit."),

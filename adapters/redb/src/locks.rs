@@ -1,9 +1,13 @@
 //! Locks on byte ranges of the file, as Linux keeps them for each open file description.
 
 use crate::backend::{Backend, Failure};
+use misrule_goals::always;
 use redb::{BackendError, StorageBackend};
 use std::ops::{Bound, RangeInclusive};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The bytes of the header, and of its lock (redb's `docs/design.md`).
+const HEADER: RangeInclusive<u64> = 0..=319;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
@@ -53,6 +57,16 @@ impl Locking {
         })
     }
 
+    /// Calls of two processes never overlap here, so no reader would see half a header.
+    fn check_header_lock(&self) {
+        let covers = |lock: &Lock| lock.bytes.contains(HEADER.start()) && lock.bytes.contains(HEADER.end());
+        let is_held = self
+            .held()
+            .iter()
+            .any(|lock| lock.owner == self.owner && lock.mode == Mode::Exclusive && covers(lock));
+        always!("header-is-locked", is_held);
+    }
+
     fn try_take(&self, bytes: RangeInclusive<u64>, mode: Mode) -> bool {
         let is_free = !self.conflicts(&bytes, mode);
         if is_free {
@@ -100,6 +114,9 @@ impl StorageBackend for Locking {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), Failure> {
+        if HEADER.contains(&offset) {
+            self.check_header_lock();
+        }
         self.backend.write(offset, data)
     }
 
