@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a published crate for a CPU hour with varied settings, and prints a row for each failure.
 
-    soak.py TARGET PROGRAM DIRECTORY [--minutes N] > results/TARGET.csv
+    soak.py TARGET PROGRAM DIRECTORY [--minutes N] [--arm NAME] > results/TARGET.csv
 
 PROGRAM has the crate's newest release: see adapters/*/history and adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
@@ -54,6 +54,7 @@ def main() -> None:
     parser.add_argument("program", type=Path)
     parser.add_argument("directory", type=Path)
     parser.add_argument("--minutes", type=float, default=60)
+    parser.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
     asked = parser.parse_args()
     asked.directory.mkdir(parents=True, exist_ok=True)
     arms = {"avoiding": AVOIDING[asked.target]} if asked.target in AVOIDING else {}
@@ -61,6 +62,8 @@ def main() -> None:
     out = csv.writer(sys.stdout, lineterminator="\n")
     out.writerow(["arm", "cpu_seconds", "steps", "failure", "count", "settings", "cause"])
     for arm, flags in arms.items():
+        if asked.arm not in (None, arm):
+            continue
         directory = asked.directory.resolve() / f"{asked.target}-{arm}"
         budget = 60 * asked.minutes / len(arms)
         summary, spent = campaign(asked.program.resolve(), [asked.target, *flags.split()], directory, budget)

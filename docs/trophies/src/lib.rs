@@ -2,6 +2,7 @@
 //! hands each request for entries to the program, which delivers and answers it. Everybody votes for everybody.
 
 pub mod omnipaxos_servers;
+pub mod openraft_10;
 pub mod openraft_pair;
 pub mod raft_nodes;
 
