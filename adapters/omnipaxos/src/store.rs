@@ -32,12 +32,13 @@ impl Store {
 
     /// The same for entries that follow the first `from` ones.
     pub(crate) fn stage_write(&mut self, from: usize, entries: &[Value]) -> StorageResult<()> {
+        // This comes first, since the crate may trim its stop sign, which lies beyond the log.
+        if entries.is_empty() && from >= self.image.borrow().length() {
+            return Ok(());
+        }
         let trimmed = self.image.borrow().trimmed();
         if from < trimmed {
             return Err(format!("entries from {from} on cannot be replaced: trimmed up to {trimmed}").into());
-        }
-        if entries.is_empty() && from >= self.image.borrow().length() {
-            return Ok(());
         }
         let mut values = std::mem::take(&mut self.values);
         values.clear();
