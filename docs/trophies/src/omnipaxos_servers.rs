@@ -1,10 +1,38 @@
 //! Three servers of omnipaxos, on the storage in memory that the project publishes.
 
-use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig, storage::Entry};
+use omnipaxos::storage::{Entry, Snapshot};
+use omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig};
 use omnipaxos_storage::memory_storage::MemoryStorage;
+use std::collections::BTreeSet;
 
 /// A server with entries of type `T`.
 pub type Server<T> = OmniPaxos<T, MemoryStorage<T>>;
+
+/// An entry that adds a letter to a [`Set`].
+#[derive(Clone, Debug)]
+pub struct Add(pub char);
+
+/// A snapshot.
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+pub struct Set(pub BTreeSet<char>);
+
+impl Entry for Add {
+    type Snapshot = Set;
+}
+
+impl Snapshot<Add> for Set {
+    fn create(entries: &[Add]) -> Self {
+        Self(entries.iter().map(|add| add.0).collect())
+    }
+
+    fn merge(&mut self, delta: Self) {
+        self.0.extend(delta.0);
+    }
+
+    fn use_snapshots() -> bool {
+        true
+    }
+}
 
 /// The configuration with this number.
 pub fn cluster(configuration_id: u32) -> ClusterConfig {

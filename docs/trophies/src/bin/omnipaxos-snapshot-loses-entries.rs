@@ -1,34 +1,8 @@
 //! omnipaxos 0.2.4 loses decided entries when a server catches up through a delta snapshot.
 
-use misrule_trophies::omnipaxos_servers::{settle, start};
-use omnipaxos::storage::{Entry, Snapshot};
+use misrule_trophies::omnipaxos_servers::{Add, settle, start};
 use omnipaxos::util::LogEntry;
-use std::collections::BTreeSet;
 use std::process::ExitCode;
-
-#[derive(Clone, Debug)]
-struct Add(char);
-
-#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
-struct Set(BTreeSet<char>);
-
-impl Entry for Add {
-    type Snapshot = Set;
-}
-
-impl Snapshot<Add> for Set {
-    fn create(entries: &[Add]) -> Self {
-        Self(entries.iter().map(|add| add.0).collect())
-    }
-
-    fn merge(&mut self, delta: Self) {
-        self.0.extend(delta.0);
-    }
-
-    fn use_snapshots() -> bool {
-        true
-    }
-}
 
 fn main() -> ExitCode {
     let mut servers = start();
