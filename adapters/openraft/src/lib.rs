@@ -42,8 +42,10 @@ mod machine;
 mod mapping;
 mod members;
 mod message;
+mod moment;
 mod network;
 mod node;
+mod numbers;
 mod post;
 mod registers;
 mod replica;
@@ -139,12 +141,7 @@ fn settings() -> Vec<Setting> {
             "ticks",
             "who asks for elections: openraft's clock, or the operator",
         ),
-        Setting::words(
-            "flush",
-            vec!["now", "late"],
-            "now",
-            "when writes are synced: at once, or in a local step",
-        ),
+        store::flush(),
         Setting::words(
             "tasks",
             vec!["any", "fifo", "step"],

@@ -6,10 +6,15 @@
 use crate::image::{Change, SharedImage, Waiter, lock};
 use crate::types::{Entry, LogFlushed, LogId, Types, Vote, completed};
 use misrule_executor::{OneshotReceiver, oneshot};
-use misrule_world::DiskError;
+use misrule_world::{DiskError, Setting};
 use openraft::LogState;
 use std::io;
 use std::ops::{Bound, RangeBounds};
+
+/// The setting that makes flushes late.
+pub(crate) fn flush() -> Setting {
+    Setting::words("flush", vec!["now", "late"], "now", "when writes are synced: at once, or in a local step")
+}
 
 /// A bug that a user may write: in the storage, in the state machine, or in what answers clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

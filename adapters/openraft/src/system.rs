@@ -250,6 +250,8 @@ impl System for Openraft {
 
     fn view(&self, node: &Node, out: &mut View) {
         out.show(node);
+        out.heard = node.heard;
+        out.deadlock = node.deadlock();
     }
 
     fn kind(&self, message: &Wire) -> u8 {

@@ -1,6 +1,7 @@
 //! The types that openraft is generic in, and the runtime: everything async goes to the node's executor.
 
 use crate::command::Command;
+use crate::moment::Moment;
 use misrule_executor::{
     Elapsed, JoinError, JoinHandle, OneshotReceiver, OneshotSender, RecvError, Sleep, Timeout,
 };
@@ -9,8 +10,9 @@ use openraft::{AsyncRuntime, EmptyNode, OptionalSend};
 use rand::RngCore;
 use std::fmt;
 use std::io::Cursor;
-use std::ops::{Add, AddAssign, Sub, SubAssign};
 use std::time::Duration;
+
+pub(crate) use crate::numbers::{node, number};
 
 openraft::declare_raft_types!(
     /// The types of this adapter.
@@ -39,59 +41,9 @@ pub(crate) fn completed(callback: LogFlushed, result: std::io::Result<()>) {
     callback.log_io_completed(result);
 }
 
-/// The number by which openraft knows a node: they count from 1.
-pub(crate) fn number(node: misrule_models::NodeId) -> u64 {
-    u64::from(node) + 1
-}
-
-/// The node of a number; `None` for 0, which stands for nobody.
-pub(crate) fn node(number: u64) -> Option<misrule_models::NodeId> {
-    number.checked_sub(1).map(|node| node as misrule_models::NodeId)
-}
-
 /// The runtime: tasks, timers and channels are those of the executor that runs.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Runtime;
-
-/// A moment of the executor's time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Moment(misrule_executor::Instant);
-
-impl Add<Duration> for Moment {
-    type Output = Self;
-
-    fn add(self, duration: Duration) -> Self {
-        Self(self.0 + duration)
-    }
-}
-
-impl AddAssign<Duration> for Moment {
-    fn add_assign(&mut self, duration: Duration) {
-        self.0 += duration;
-    }
-}
-
-impl Sub<Duration> for Moment {
-    type Output = Self;
-
-    fn sub(self, duration: Duration) -> Self {
-        Self(self.0 - duration)
-    }
-}
-
-impl SubAssign<Duration> for Moment {
-    fn sub_assign(&mut self, duration: Duration) {
-        self.0 -= duration;
-    }
-}
-
-impl Sub for Moment {
-    type Output = Duration;
-
-    fn sub(self, earlier: Self) -> Duration {
-        self.0 - earlier.0
-    }
-}
 
 impl openraft::Instant for Moment {
     fn now() -> Self {

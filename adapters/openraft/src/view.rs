@@ -48,8 +48,6 @@ impl View {
         if !Arc::ptr_eq(&self.image, &node.store.image) {
             self.image = Arc::clone(&node.store.image);
         }
-        self.heard = node.heard;
-        self.deadlock = node.deadlock();
         let metrics = node.raft.metrics();
         let metrics = metrics.borrow();
         self.me = node_of(metrics.id).unwrap_or_default();

@@ -7,6 +7,8 @@
 //! # What is left out
 //!
 //! No model follows it. There are no lease reads, since clocks run independently, and no reads at followers.
+//! Some timer always runs, so only a recovery shows tasks that wait for each other. Of a membership with more than two
+//! sets of voters, the checks know the first and the last.
 
 #[path = "../../../src/command.rs"]
 mod command;
@@ -18,8 +20,12 @@ mod machine;
 #[path = "../../../src/members.rs"]
 mod members;
 mod message;
+#[path = "../../../src/moment.rs"]
+mod moment;
 mod network;
 mod node;
+#[path = "../../../src/numbers.rs"]
+mod numbers;
 #[path = "../../../src/post.rs"]
 mod post;
 #[path = "../../../src/registers.rs"]
@@ -36,7 +42,7 @@ mod system;
 #[path = "../../../src/ticket.rs"]
 mod ticket;
 mod types;
-#[expect(dead_code, reason = "only the model of 0.9 asks whether a node has halted")]
+#[expect(dead_code, reason = "only the model of 0.9 asks what a node has heard, and whether it has halted")]
 #[path = "../../../src/view.rs"]
 mod view;
 mod watch;
@@ -106,12 +112,7 @@ fn settings() -> Vec<Setting> {
     let mut settings = workload::settings();
     settings.extend([
         Setting::integer("nodes", 3, 7, 3, "voters in the cluster"),
-        Setting::words(
-            "flush",
-            vec!["now", "late"],
-            "now",
-            "when writes are synced: at once, or in a local step",
-        ),
+        store::flush(),
         Setting::words(
             "work",
             vec!["fast", "slow"],

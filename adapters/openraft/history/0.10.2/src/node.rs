@@ -29,8 +29,6 @@ pub(crate) struct Node {
     pub(crate) post: SharedPost,
     /// What clients are to be told.
     pub(crate) outcomes: Outcomes,
-    /// Whether somebody waited for the answer that came in last.
-    pub(crate) heard: bool,
     /// Its [`READINGS`](crate::runtime::READINGS) between steps.
     pub(crate) readings: u64,
 }
@@ -61,7 +59,7 @@ impl Node {
     pub(crate) fn receive(&mut self, from: NodeId, wire: Wire) {
         let post = self.post.clone();
         if wire.body.is_answer() {
-            self.heard = self.executor.enter(|| post.take_in(wire));
+            self.executor.enter(|| post.take_in(wire));
             return;
         }
         let raft = self.raft.clone();
@@ -84,10 +82,5 @@ impl Node {
                 post.answer(from, Wire { body, ..wire });
             }
         });
-    }
-
-    /// None is seen here: some timer always runs, so only a recovery shows that tasks wait for each other.
-    pub(crate) fn deadlock(&self) -> Option<String> {
-        None
     }
 }

@@ -1,10 +1,10 @@
 //! The runtime: tasks, timers and random numbers are those of the node's executor. tokio's channels and locks need none.
 
+use crate::moment::Moment;
 use misrule_executor::{Elapsed, Instant, JoinError, JoinHandle, Sleep, Timeout};
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
 use std::cell::Cell;
 use std::convert::Infallible;
-use std::ops::{Add, AddAssign, Sub, SubAssign};
 use std::time::Duration;
 
 thread_local! {
@@ -16,64 +16,23 @@ thread_local! {
 /// The uptime of a machine when its node starts. The library subtracts from the time.
 const UPTIME: Duration = Duration::from_hours(1);
 
-/// A time since the machine started.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Moment(Duration);
-
-impl Moment {
-    fn instant(self) -> Instant {
-        Instant::START + self.0.saturating_sub(UPTIME)
-    }
-}
-
-impl Add<Duration> for Moment {
-    type Output = Self;
-
-    fn add(self, duration: Duration) -> Self {
-        Self(self.0 + duration)
-    }
-}
-
-impl AddAssign<Duration> for Moment {
-    fn add_assign(&mut self, duration: Duration) {
-        self.0 += duration;
-    }
-}
-
-impl Sub<Duration> for Moment {
-    type Output = Self;
-
-    fn sub(self, duration: Duration) -> Self {
-        Self(self.0 - duration)
-    }
-}
-
-impl SubAssign<Duration> for Moment {
-    fn sub_assign(&mut self, duration: Duration) {
-        self.0 -= duration;
-    }
-}
-
-impl Sub for Moment {
-    type Output = Duration;
-
-    fn sub(self, earlier: Self) -> Duration {
-        self.0.saturating_sub(earlier.0)
-    }
+/// The executor's time at a deadline of the library.
+fn instant(deadline: Moment) -> Instant {
+    deadline.0 - UPTIME
 }
 
 impl openraft::Instant for Moment {
     fn now() -> Self {
         let readings = READINGS.replace(READINGS.get() + 1);
-        Self(UPTIME + Instant::now().since_start() + Duration::from_nanos(readings))
+        Self(Instant::now() + UPTIME + Duration::from_nanos(readings))
     }
 
     fn checked_add(&self, duration: Duration) -> Option<Self> {
-        self.0.checked_add(duration).map(Self)
+        self.0.since_start().checked_add(duration).map(|_| *self + duration)
     }
 
     fn checked_sub(&self, duration: Duration) -> Option<Self> {
-        self.0.checked_sub(duration).map(Self)
+        self.0.since_start().checked_sub(duration).map(|_| *self - duration)
     }
 }
 
@@ -143,10 +102,10 @@ impl AsyncRuntime for Runtime {
     }
 
     fn sleep_until(deadline: Moment) -> Sleep {
-        misrule_executor::sleep_until(deadline.instant())
+        misrule_executor::sleep_until(instant(deadline))
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(deadline: Moment, future: F) -> Timeout<F> {
-        misrule_executor::timeout_at(deadline.instant(), future)
+        misrule_executor::timeout_at(instant(deadline), future)
     }
 }

@@ -168,7 +168,7 @@ impl System for Openraft {
             let next = work(&executor).first().copied();
             executor.fire(next.ok_or_else(|| BootError("the start does not end".to_owned()))?);
         };
-        let mut node = Node { executor, raft, store, post, outcomes, heard: false, readings: 0 };
+        let mut node = Node { executor, raft, store, post, outcomes, readings: 0 };
         self.settle(&mut node, cx);
         Ok(node)
     }

@@ -2,10 +2,11 @@
 
 use crate::command::Command;
 use crate::runtime::Runtime;
-use misrule_models::NodeId;
 use openraft::EmptyNode;
 use openraft::type_config::alias;
 use std::fmt;
+
+pub(crate) use crate::numbers::{node, number};
 
 openraft::declare_raft_types!(
     pub(crate) Types: D = Command, R = (), Node = EmptyNode, AsyncRuntime = Runtime,
@@ -30,14 +31,4 @@ impl fmt::Display for Command {
 /// Tells the library how a flush went.
 pub(crate) fn completed(callback: LogFlushed, result: std::io::Result<()>) {
     callback.io_completed(result);
-}
-
-/// The number by which openraft knows a node: they count from 1.
-pub(crate) fn number(node: NodeId) -> u64 {
-    u64::from(node) + 1
-}
-
-/// The node of a number; `None` for 0, which stands for nobody.
-pub(crate) fn node(number: u64) -> Option<NodeId> {
-    number.checked_sub(1).map(|node| node as NodeId)
 }
