@@ -50,7 +50,7 @@ pub use system::{Node, Omnipaxos, Role, View};
 pub use value::{Value, Values};
 
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
-use misrule_world::{Recovery, Setting, Settings, Target};
+use misrule_world::{Batches, Recovery, Setting, Settings, Target};
 
 misrule_goals::goals_for!("omnipaxos");
 
@@ -77,7 +77,7 @@ const OPTIONAL: [(&str, &str); 4] = [
 
 /// The model compares the messages of each step. In a batch the crate hides them, and merges some.
 fn is_modelled(settings: &Settings) -> bool {
-    compat::MODELLED && !settings.is_on("batches") && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
+    compat::MODELLED && !Batches::are_on(settings) && !OPTIONAL.iter().any(|(name, _)| settings.is_on(name))
 }
 
 /// The target `omnipaxos`.

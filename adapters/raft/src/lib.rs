@@ -55,7 +55,7 @@ mod workload;
 use misrule_checks::{LENSES_AT_MODEL, Replication, replicated};
 use misrule_history::specifications::{Cell, Named};
 use misrule_world::histories::Linearizable;
-use misrule_world::{Control, NodeId, Recovery, Setting, Settings, System, Target};
+use misrule_world::{Batches, Control, NodeId, Recovery, Setting, Settings, System, Target};
 
 /// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one
 /// place.
@@ -124,7 +124,7 @@ fn recovery(settings: &Settings) -> Option<Recovery> {
 }
 
 fn is_modelled(settings: &Settings) -> bool {
-    let shows_writes = !settings.is_on("batches") || settings.word("flush") == "at-once";
+    let shows_writes = !Batches::are_on(settings) || settings.word("flush") == "at-once";
     cfg!(feature = "since-0-6") && shows_writes && !extras::is_on(settings, "group-commit")
 }
 

@@ -52,7 +52,9 @@ use misrule_models::raft::{
     self as model, Action, Envelope, LogEntry, Membership, Projection, Reads, Rules, State,
 };
 use misrule_models::{Event, Log, NodeId};
-use misrule_world::{Choice, DiskOperation, Input, Keep, Mapping, Seen, Settings, Setup, SetupError, differ};
+use misrule_world::{
+    Batches, Choice, DiskOperation, Input, Keep, Mapping, Seen, Settings, Setup, SetupError, differ,
+};
 use progress::{proposed, read, steps_down};
 use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
@@ -76,7 +78,7 @@ pub(crate) fn model(setup: &Setup) -> Result<model::Raft, SetupError> {
     let rules = Rules {
         pre_vote: has_pre_vote(settings),
         check_quorum: settings.is_on("check-quorum"),
-        late_flush: settings.word("flush") != "at-once" || settings.is_on("batches"),
+        late_flush: settings.word("flush") != "at-once" || Batches::are_on(settings),
         membership: match settings.word("membership") {
             "single" => Membership::Single,
             "joint" => Membership::Joint,

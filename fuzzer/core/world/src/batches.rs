@@ -1,7 +1,7 @@
 //! Batches: a node takes several inputs before it writes and sends, as real event loops do.
 
 use crate::context::Context;
-use crate::settings::Setting;
+use crate::settings::{Setting, Settings};
 use crate::setup::Setup;
 use crate::system::Input;
 use crate::target::Target;
@@ -47,6 +47,11 @@ impl Batches {
         let step = vocabulary.locals.len() as u8;
         vocabulary.locals.push("end-batch");
         Self { step, is_on: setup.settings.is_on(SETTING) }
+    }
+
+    /// Whether the target has the setting `batches`, and it is on.
+    pub fn are_on(settings: &Settings) -> bool {
+        settings.has(SETTING, "on")
     }
 
     /// Whether the setting `batches` is on.

@@ -17,7 +17,7 @@ pub use misrule_models::raft::{LogEntry, Message};
 
 use crate::{Replicated, Replication};
 use misrule_models::raft::{self as model, Rules};
-use misrule_world::{Call, Setup, SetupError};
+use misrule_world::{Batches, Call, Setup, SetupError};
 
 /// An implementation of Raft.
 pub trait Raft: Replicated {
@@ -72,6 +72,6 @@ impl<S: Raft> Replication<S> {
         // Raft assumes that a disk keeps what was synced.
         let disk = setup.contract.disk;
         let judges = !disk.lies && disk.media.outcomes().next().is_none();
-        self.follows(setup, model, steps::Steps::new(judges, setup.settings.has("batches", "on")))
+        self.follows(setup, model, steps::Steps::new(judges, Batches::are_on(&setup.settings)))
     }
 }
