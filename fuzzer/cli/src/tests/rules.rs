@@ -70,3 +70,20 @@ fn a_former_default_excuses_only_files_that_do_not_state_it() {
         assert_eq!(result.executions(), executions);
     }
 }
+
+#[test]
+fn a_repaired_file_still_implies_a_former_default() {
+    let sandbox = Sandbox::new();
+    let old = sandbox.read(&sandbox.found());
+    let stale: String = old
+        .lines()
+        .map(|line| if line.starts_with("trace ") { "trace 0000000000000000" } else { line })
+        .flat_map(|line| [line, "\n"])
+        .collect();
+    let target = || toy().setting(Setting::switch("new", true, "")).formerly("new", "off");
+    sandbox.write("saved/toy/old.schedule", &stale);
+    sandbox.run_with(&[target()], "regress --repair --update saved/toy/old.schedule");
+    assert_ne!(sandbox.read("saved/toy/old.schedule"), stale);
+    let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
+    assert_eq!((result.executions(), result.failures().len()), (0, 1));
+}

@@ -36,6 +36,8 @@ pub struct Loaded<'a> {
     pub file: ScheduleFile,
     /// What the file was before it was converted.
     pub origin: Origin,
+    /// The former defaults that the file implies by not stating them.
+    implied: Vec<(String, String)>,
 }
 
 /// Reads a schedule, given by its path or the name of its failure. Its target must be `only` where that is given.
@@ -138,7 +140,10 @@ pub fn parse<'a>(
     let at =
         |line: usize, column: usize, text: &str| Error::Input(format!("{shown}:{line}:{column}: {text}"));
     let target = find(&header.target).map_err(|error| at(lines.target, 8, &error.to_string()))?;
+    let stated = header.settings.len();
     add_former_settings(target, &mut header);
+    let is_former = |(name, value): &&(String, String)| target.former_defaults.contains(&(name, value));
+    let implied = header.settings[stated..].iter().filter(is_former).cloned().collect();
     let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
     let recorded = body.spec().map(|(lines, _)| lines.clone());
     let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
@@ -153,7 +158,7 @@ pub fn parse<'a>(
         // That was recorded with other checkers.
         file.header.trace_hash = None;
     }
-    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin })
+    Ok(Loaded { path: shown, target, spec, recorded, attached, setup, run, file, origin, implied })
 }
 
 /// What a header opens its target with, or line, column and text of what is wrong.
@@ -209,7 +214,10 @@ impl Loaded<'_> {
 
     /// The text of the file, with the specification that follows it now.
     pub fn text(&self) -> String {
-        print_file(&*self.run, &self.file, self.spec.as_ref())
+        // Stated, a former default would give the file to another test.
+        let mut file = self.file.clone();
+        file.header.settings.retain(|setting| !self.implied.contains(setting));
+        print_file(&*self.run, &file, self.spec.as_ref())
     }
 
     /// Whether the specification has another content than the header records.
