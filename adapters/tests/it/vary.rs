@@ -48,6 +48,20 @@ fn a_report_names_each_unusual_setting_of_its_schedule() {
 }
 
 #[test]
+fn a_failure_that_is_minimized_later_keeps_what_it_drew() {
+    let folder = Folder::new("vary-minimized");
+    let fuzz = "fuzz two-phase-commit --vary bug=none/commit-on-first-yes --seed 1 --workers 0 --no-minimize";
+    let told = json(&folder.run(&format!("{fuzz} --json")));
+    let path = told["failures"][0]["path"].as_str().unwrap();
+    let page = folder.path().join(path).with_file_name("failure.html");
+    let before = fs::read_to_string(&page).unwrap();
+    assert!(folder.run(&format!("minimize {path}")).status.success());
+    let after = fs::read_to_string(&page).unwrap();
+    assert_ne!(after, before);
+    assert!(after.contains("drew bug=commit-on-first-yes"), "{after}");
+}
+
+#[test]
 #[ignore = "needs redis-server"]
 fn a_pulled_failure_has_its_settings() {
     let folder = Folder::new("vary-redis");

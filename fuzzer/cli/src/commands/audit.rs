@@ -100,6 +100,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         setup,
         seed: options.seed,
         drawn: None,
+        drew: &[],
         corpus: &[],
         folder: &folder,
         program: Some(&program),

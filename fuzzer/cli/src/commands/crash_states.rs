@@ -176,6 +176,7 @@ fn save(
         setup: &loaded.setup,
         seed,
         drawn: None,
+        drew: &[],
         corpus: &[],
         folder,
         program: Some(&program),

@@ -164,3 +164,15 @@ pub struct Drawn<'a> {
     /// The execution's values.
     pub combination: Combination,
 }
+
+impl Drawn<'_> {
+    /// The settings in which it departs from the campaign's own setup, each with its usual value.
+    pub fn usual(&self) -> Vec<(String, String)> {
+        let axes = self.varied.axes.iter().enumerate().filter(|(at, _)| self.combination.on(*at) > 0);
+        let names = axes.filter_map(|(_, axis)| match axis.subject {
+            Subject::Setting(name) => Some(name),
+            Subject::Contract => None,
+        });
+        names.map(|name| (name.to_owned(), self.base.settings.word(name).to_owned())).collect()
+    }
+}

@@ -155,6 +155,7 @@ impl<'a> Plan<'a> {
             setup: &self.setup,
             seed: mix(self.search.seed),
             drawn: (!varied.is_empty()).then_some(usual),
+            drew: &[],
             corpus,
             folder,
             program,

@@ -93,6 +93,8 @@ pub struct Saver<'a> {
     pub seed: u64,
     /// What the execution has drawn in place of `setup`, if the campaign varies settings.
     pub drawn: Option<Drawn<'a>>,
+    /// Without `drawn`: the unusual values that it drew in an earlier campaign, which `setup` has.
+    pub drew: &'a [String],
     /// The regression corpus.
     pub corpus: &'a [Loaded<'a>],
     /// The run directory.
@@ -348,13 +350,6 @@ impl Saver<'_> {
     /// What reports tell of a failure, over what its replay has shown.
     fn told(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
         let drawn = self.drawn.filter(|_| self.recorded(&failure.violation).is_none());
-        let settings_drawn =
-            drawn.map(|drawn| drawn.varied.departures(drawn.combination)).unwrap_or_default();
-        let is_drawn =
-            |name| settings_drawn.iter().any(|it| it.split_once('=').is_some_and(|it| it.0 == name));
-        let usual =
-            drawn.iter().flat_map(|drawn| drawn.base.settings.iter()).filter(|(name, _)| is_drawn(*name));
-        let settings_usual = usual.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         report::Failure {
             checker: failure.violation.checker.to_owned(),
             property: failure.violation.property.clone(),
@@ -369,8 +364,9 @@ impl Saver<'_> {
             build: build::version(),
             steps_found: failure.found.len(),
             shrunk: shrunk::shown(&failure.shrunk),
-            settings_drawn,
-            settings_usual,
+            settings_drawn: drawn
+                .map_or_else(|| self.drew.to_vec(), |it| it.varied.departures(it.combination)),
+            settings_usual: drawn.map(|drawn| drawn.usual()).unwrap_or_default(),
             settings_needed: failure.settings_needed.clone(),
             executions_minimize: failure.executions_minimize,
             minimal: failure.minimal,

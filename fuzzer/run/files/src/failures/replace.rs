@@ -28,6 +28,11 @@ pub fn replace(
         Ok(found) => (found.setup, found.file.schedule.choices),
         Err(_) => (loaded.setup.clone(), shorter.found.clone()),
     };
+    // Minimizing may have changed a needed setting once more. The contract stays.
+    let holds = |needed: &String| {
+        let (name, value) = needed.split_once('=').unwrap_or_default();
+        smallest.settings.iter().all(|it| it.0 != name || it.1 == value)
+    };
     let failure = Failure {
         found,
         shrunk: Shrunk::between(&setup.settings, &smallest.settings),
@@ -36,6 +41,7 @@ pub fn replace(
         execution_found: before.execution_found,
         steps_found: before.steps_found,
         known: before.known,
+        settings_needed: before.settings_needed.filter(|needed| needed.iter().all(holds)),
         // The log of the execution that found it stays.
         captured: None,
         captured_minimized: shorter.capture().cloned(),
@@ -46,6 +52,7 @@ pub fn replace(
         spec: loaded.spec.as_ref(),
         setup: &setup,
         drawn: None,
+        drew: &before.settings_drawn,
         seed: loaded.file.header.seed,
         corpus: &[],
         folder: &folder,
@@ -56,13 +63,6 @@ pub fn replace(
     saved.problem.take().map_or(Ok(()), |problem| Err(Error::Write(problem)))?;
     saved.record.seconds_found = before.seconds_found;
     saved.record.cpu_seconds_found = before.cpu_seconds_found;
-    saved.record.settings_drawn = before.settings_drawn;
-    // Minimizing may have changed a needed setting once more. The contract stays.
-    let holds = |needed: &String| {
-        let (name, value) = needed.split_once('=').unwrap_or_default();
-        smallest.settings.iter().all(|it| it.0 != name || it.1 == value)
-    };
-    saved.record.settings_needed = before.settings_needed.filter(|needed| needed.iter().all(holds));
     saved.finish(&folder, before.count).map(|()| true)
 }
 
