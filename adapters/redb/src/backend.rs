@@ -47,7 +47,7 @@ impl Health {
         self.repaired.swap(false, Ordering::Relaxed)
     }
 
-    /// Whether a crash now would lead to a recovery.
+    /// Whether the header that was written last asks for a recovery.
     pub(crate) fn is_marked(&self) -> bool {
         self.is_marked.load(Ordering::Relaxed)
     }

@@ -27,7 +27,7 @@
 //! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
 //! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one allows.
 //! - `header-is-locked`: with `peer`, a process writes the header only under its lock.
-//! - `open-file-is-marked`: an open database has asked for a recovery at the next start.
+//! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
 //!
@@ -150,7 +150,10 @@ pub fn redb() -> Target {
                 "A second process cannot open the file unless the first one shares it.",
             ),
             ("magic-comes-last", "A new file is synced before it is marked as a database."),
-            ("open-file-is-marked", "An open database has asked for a recovery at the next start."),
+            (
+                "open-file-is-marked",
+                "Opening a database writes the mark that asks for a recovery at the next start.",
+            ),
             ("opens-after-close", "A database that was closed can be opened again."),
             ("opens-after-crash", "The database can be opened after every crash."),
             ("reads-see-one-commit", "A read transaction sees the state of one commit."),
