@@ -78,9 +78,11 @@ impl Driver<'_> {
     }
 
     /// The rounds that each attempt of an errand waits. Most are short, to catch a leader that keeps changing. Some
-    /// are ever longer, and the last gets all the time of the policy, for a request that is merely slow.
+    /// are ever longer, and one gets all the time of the policy, for a request that is merely slow. The short ones
+    /// follow it again: a backlog may have outlasted them, and that one call may be lost.
     fn waits(&self) -> impl Iterator<Item = u32> + use<> {
-        (0..31_u32).map(|attempt| PATIENCE << attempt.trailing_ones()).chain([self.policy.rounds_max])
+        let short = (0..31_u32).map(|attempt| PATIENCE << attempt.trailing_ones());
+        short.clone().chain([self.policy.rounds_max]).chain(short)
     }
 
     /// Asks a node for an operation. Returns false if it need not answer, and another node has.

@@ -11,7 +11,7 @@ use misrule_world::{
 const GET: u8 = 1;
 const MOVE: u8 = 2;
 
-/// For `put`, `get` and `move`, a letter for each node: it serves at once, `s`lowly, `r`efuses, `e`rrs, or ignores (`-`).
+/// For `put`, `get` and `move`, a letter for each node: it serves at once, `s`lowly, `l`ate, `r`efuses, `e`rrs, or ignores (`-`).
 type Table = [&'static str; 3];
 
 struct Service(Vocabulary, Table);
@@ -20,6 +20,7 @@ struct Service(Vocabulary, Table);
 struct Node {
     served: u8,
     has_erred: bool,
+    ignored: u8,
     slow: Option<(Call, u32)>,
 }
 
@@ -45,6 +46,8 @@ impl System for Service {
             node.has_erred = false;
             match (self.1[usize::from(operation)].as_bytes()[usize::from(cx.me())], call) {
                 (b'-', _) => {}
+                // The first short attempts, and the long one.
+                (b'l', _) if node.ignored < 32 => node.ignored += 1,
                 (b'e', _) => node.has_erred = true,
                 (b'r', Some(call)) => cx.answer(call, Answer::Failed),
                 // Each retry starts the wait again.
@@ -144,6 +147,8 @@ fn each_kind_finishes_where_it_is_owed() {
         (["yyy", "sss", "y--"], Duty::Usual, None),
         (["yyy", "yss", "y--"], Duty::Usual, None),
         (["y--", "s--", "y--"], Duty::Usual, None),
+        (["yyy", "yyl", "y--"], Duty::Answer, None),
+        (["y--", "l--", "y--"], Duty::Usual, None),
         (["yyy", "---", "y--"], Duty::None, None),
         (["-y-", "-e-", "y--"], Duty::Usual, None),
         (["yee", "eee", "y--"], Duty::Usual, None),
