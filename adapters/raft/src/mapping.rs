@@ -55,7 +55,7 @@ use misrule_models::{Event, Log, NodeId};
 use misrule_world::{
     Batches, Choice, DiskOperation, Input, Keep, Mapping, Seen, Settings, Setup, SetupError, differ,
 };
-use progress::{proposed, read, steps_down};
+use progress::{proposed, read, stepped_down, steps_down};
 use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
 use std::cell::RefCell;
@@ -153,7 +153,7 @@ impl Steps {
         says(seen, me, view, false, &mut self.spare, out);
         // What a leader has to send it sends, and steps down then.
         if before.leads() && steps_down(seen, before, view) {
-            out.push(Event::Action(Action::StepDown { node: me }));
+            stepped_down(me, view, out);
         }
         if out.is_empty() {
             out.push(Event::Ignored(QUIET));

@@ -305,7 +305,7 @@ impl Node {
             let changed = compat::reconfigure(&mut node.raft, entry);
             let commit = (before, node.raft.raft.raft_log.committed);
             let step = &mut node.image.borrow_mut().step;
-            step.turns.push(Turn { index: entry.index, last, commit, syncs: step.syncs });
+            step.turns.push(Turn { index: entry.index, last, commit, syncs: step.syncs, leaves: false });
             changed
         });
         let Some(conf) = changed else { return Ok(()) };
@@ -314,6 +314,7 @@ impl Node {
         if self.options.leaver_steps_down && !votes && raft.state == StateRole::Leader {
             let term = raft.term;
             raft.become_follower(term, raft::INVALID_ID);
+            self.image.borrow_mut().step.turns.last_mut().expect("the turn of this change").leaves = true;
         }
         let mut change = Snapshot::default();
         change.mut_metadata().index = entry.index;

@@ -33,6 +33,8 @@ pub(crate) struct Turn {
     pub(crate) commit: (u64, u64),
     /// How often the disk had been synced in this step.
     pub(crate) syncs: u32,
+    /// Whether it led until then, and stepped down because of the change.
+    pub(crate) leaves: bool,
 }
 
 /// A read that a leader took, or confirmed.

@@ -2,6 +2,7 @@
 
 use super::messages::to_entry;
 use super::{Events, Known, Steps};
+use crate::steps::Turn;
 use crate::system::Raft;
 use crate::view::View;
 use misrule_models::raft::Action;
@@ -113,7 +114,7 @@ fn led_on(me: NodeId, before: Known, view: &View, behind: u64, synced: bool, out
     let (mut commit, mut last, mut syncs) = (before.commit, behind, 0);
     let advance = |is_more: bool| is_more.then_some(Event::Action(Action::AdvanceCommit { node: me }));
     let persist = |is_more: bool| is_more.then_some(Event::Action(Action::Persist { node: me }));
-    for (turn, turns) in step.turns.iter().zip(1..) {
+    for (turn, turns) in split(&step.turns).0.iter().zip(1..) {
         take(me, view, last, turn.last, out);
         out.extend(persist(turn.syncs > syncs));
         let (known, then) = turn.commit;
@@ -129,6 +130,23 @@ fn led_on(me: NodeId, before: Known, view: &View, behind: u64, synced: bool, out
     take(me, view, last, view.state.last, out);
     out.extend(persist(is_synced && !view.state.unsynced));
     out.extend(advance(view.state.commit > commit));
+}
+
+/// The changes that a leader applied until it stepped down, and those after.
+fn split(turns: &[Turn]) -> (&[Turn], &[Turn]) {
+    turns.split_at(turns.iter().position(|turn| turn.leaves).map_or(turns.len(), |at| at + 1))
+}
+
+/// A leader steps down. A later change of the same step may make it a voter again.
+pub(super) fn stepped_down(me: NodeId, view: &View, out: &mut Events) {
+    out.push(Event::Action(Action::StepDown { node: me }));
+    reconfigured(me, split(&view.image.borrow().step.turns).1, out);
+}
+
+fn reconfigured(me: NodeId, turns: &[Turn], out: &mut Events) {
+    out.extend(
+        turns.iter().map(|it| Event::Action(Action::Reconfigure { node: me, index: it.index as u32 })),
+    );
 }
 
 /// What a leader did with reads when it had applied so many changes in the step.
@@ -147,8 +165,5 @@ fn followed(seen: &Seen<'_, Raft>, me: NodeId, before: Known, view: &View, out: 
     if view.state.commit > before.commit && !is_led(seen) {
         out.push(Event::Action(Action::LearnCommit { node: me, index: view.state.commit as u32 }));
     }
-    let turns = &view.image.borrow().step.turns;
-    out.extend(
-        turns.iter().map(|it| Event::Action(Action::Reconfigure { node: me, index: it.index as u32 })),
-    );
+    reconfigured(me, &view.image.borrow().step.turns, out);
 }
