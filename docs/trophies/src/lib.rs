@@ -5,6 +5,7 @@ pub mod omnipaxos_servers;
 pub mod openraft_10;
 pub mod openraft_pair;
 pub mod raft_nodes;
+pub mod raftbare_nodes;
 pub mod redb_handles;
 
 use openraft::error::{Fatal, InstallSnapshotError, NetworkError, RPCError, RaftError};

@@ -1,27 +1,9 @@
 //! raftbare 0.2.2: when pending actions are merged, a node acknowledges an entry that it never asks to save.
 
+use misrule_trophies::raftbare_nodes::{deliver, talk};
 use raftbare::{Action, Node, NodeId};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
-
-/// Does what `from` asks for. Its messages to `to` arrive, and all others are lost.
-fn deliver(from: &mut Node, to: &mut Node) {
-    while let Some(action) = from.actions_mut().next() {
-        match action {
-            Action::BroadcastMessage(message) => to.handle_message(message),
-            Action::SendMessage(id, message) if id == to.id() => to.handle_message(message),
-            _ => {}
-        }
-    }
-}
-
-/// Two nodes talk until they have nothing to say; the third hears nothing.
-fn talk(a: &mut Node, b: &mut Node) {
-    while !a.actions().is_empty() || !b.actions().is_empty() {
-        deliver(a, b);
-        deliver(b, a);
-    }
-}
 
 fn main() -> ExitCode {
     let [mut one, mut two, mut three] = [1, 2, 3].map(|id| Node::start(NodeId::new(id)));
