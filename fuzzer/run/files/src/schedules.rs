@@ -214,7 +214,11 @@ impl Loaded<'_> {
 
     /// The text of the file, with the specification that follows it now.
     pub fn text(&self) -> String {
-        // Stated, a former default would give the file to another test.
+        print_file(&*self.run, &self.file, self.spec.as_ref())
+    }
+
+    /// The same, to replace the file. Former defaults stay implied: stated, they would give it to another test.
+    pub fn text_in_place(&self) -> String {
         let mut file = self.file.clone();
         file.header.settings.retain(|setting| !self.implied.contains(setting));
         print_file(&*self.run, &file, self.spec.as_ref())

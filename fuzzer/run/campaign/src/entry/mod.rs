@@ -140,7 +140,7 @@ fn conclude(
             let next = match (loaded.has_spec_changed(), update) {
                 (false, _) => String::new(),
                 (true, false) => "; it behaves as recorded, and --update records the new hash".to_owned(),
-                (true, true) => rewrite(&session.at(path), &loaded.text()).map_or_else(
+                (true, true) => rewrite(&session.at(path), &loaded.text_in_place()).map_or_else(
                     |error| format!("; {error}"),
                     |()| "; the header has the new hash now".to_owned(),
                 ),
@@ -233,7 +233,7 @@ fn guard(
     header.expect = Expectation::Pass;
     header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
     loaded.target.version.clone_into(&mut header.version);
-    match rewrite(&session.at(path), &loaded.text()) {
+    match rewrite(&session.at(path), &loaded.text_in_place()) {
         Ok(()) => (Outcome::Updated, format!("{}: passes now, and its header says so", loaded.path)),
         Err(error) => (Outcome::PassesNow, format!("{}: passes now, but {error}", loaded.path)),
     }

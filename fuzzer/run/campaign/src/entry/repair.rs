@@ -156,14 +156,14 @@ impl Subject<'_, '_> {
     fn diff(&self) -> String {
         let old =
             String::from_utf8_lossy(&read(self.session, self.path).unwrap_or_default()).replace("\r\n", "\n");
-        let new = self.loaded.text();
+        let new = self.loaded.text_in_place();
         let path = &self.loaded.path;
         TextDiff::from_lines(&old, &new).unified_diff().header(path, path).to_string()
     }
 
     /// Replaces the file, or the one that it links to.
     fn write(&self) -> Result<(), Error> {
-        rewrite(&self.session.at(self.path), &self.loaded.text())
+        rewrite(&self.session.at(self.path), &self.loaded.text_in_place())
     }
 
     /// The choices of the file, with those that its tail draws now.
