@@ -6,6 +6,7 @@
 PROGRAM has the crate's newest release: see adapters/*/history and adapters/examples. Half of the time varies
 everything. A known bug can hide a false failure of the same fingerprint, so the other half avoids the known bugs,
 where settings can. The time includes minimizing. Fill in the column `cause` from the reports in DIRECTORY.
+The same command continues after a campaign was stopped with SIGTERM.
 """
 
 import argparse
@@ -31,21 +32,24 @@ def cpu_seconds() -> float:
 
 def campaign(program: Path, flags: list[str], directory: Path, budget: float) -> tuple[Any, float]:
     """`--time` is wall time, so this resumes until the CPU time is spent. Returns the summary and that time."""
-    began = cpu_seconds()
-    flags = [*flags, "--seed", str(SEED), "--stop-after", "0", "--out", str(directory)]
-    spent = wall = 0.0
+    clock = directory.with_suffix(".cpu")
+    began = cpu_seconds() - (float(clock.read_text()) if clock.exists() else 0)
     while True:
-        limit = f"{math.ceil(wall + budget - spent) + 5}s"
-        command = [str(program), "fuzz", *flags, "--time", limit, "--workers", "1", "--quiet", "--json"]
+        start = [*flags, "--seed", str(SEED), "--stop-after", "0", "--out", str(directory)]
+        wall = 0.0
+        if clock.exists():
+            start = ["--resume", str(directory)]
+            # The limit is a total over all runs. A summary has only the seconds of its own.
+            wall = json.loads((directory / "stats.jsonl").read_text().splitlines()[-1])["seconds"]
+        limit = f"{math.ceil(wall + budget - (cpu_seconds() - began)) + 5}s"
+        command = [str(program), "fuzz", *start, "--time", limit, "--workers", "1", "--quiet", "--json"]
         done = subprocess.run(command, cwd=directory.parent, stdout=subprocess.PIPE, text=True, check=False)
+        spent = cpu_seconds() - began
+        clock.write_text(str(spent))
         if done.returncode not in (0, 1):
             sys.exit(f"exit code {done.returncode}: {done.stdout}")
-        summary = json.loads(done.stdout)
-        spent = cpu_seconds() - began
         if spent >= budget:
-            return summary, spent
-        wall = summary["seconds"]
-        flags = ["--resume", str(directory)]
+            return json.loads(done.stdout), spent
 
 
 def main() -> None:
