@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any
 
 SEED = 20261228
+INTERRUPTED = 130
 MUTATED = tomllib.loads((Path(__file__).resolve().parent.parent / "mutants/crates.toml").read_text())
 AVOIDING = {name: crate["arms"]["varied"] for name, crate in MUTATED.items()}
 
@@ -46,6 +47,8 @@ def campaign(program: Path, flags: list[str], directory: Path, budget: float) ->
         done = subprocess.run(command, cwd=directory.parent, stdout=subprocess.PIPE, text=True, check=False)
         spent = cpu_seconds() - began
         clock.write_text(str(spent))
+        if done.returncode == INTERRUPTED:
+            sys.exit(f"stopped after {spent:.0f} CPU seconds")
         if done.returncode not in (0, 1):
             sys.exit(f"exit code {done.returncode}: {done.stdout}")
         if spent >= budget:
