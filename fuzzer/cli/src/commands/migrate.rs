@@ -9,7 +9,7 @@ use misrule_campaign::regress::schedules_below;
 use misrule_files::upgrade::former_settings;
 use misrule_host::files::{read, rewrite};
 use misrule_world::Expectation;
-use misrule_world::text::{Dialect, FORMAT, parse_header, print, utf8};
+use misrule_world::text::{Dialect, FORMAT, parse_header, utf8};
 use serde_json::json;
 
 use std::path::{Path, PathBuf};
@@ -122,7 +122,7 @@ fn migrate(session: &Session<'_>, path: &Path, dry_run: bool) -> Result<(Outcome
         return Ok((Outcome::Left, vec![why]));
     }
     if !dry_run {
-        rewrite(&session.at(path), &print(&loaded.file, loaded.run.about().vocabulary))?;
+        rewrite(&session.at(path), &loaded.text_in_place())?;
     }
     Ok((Outcome::Migrated, loaded.origin.changes))
 }

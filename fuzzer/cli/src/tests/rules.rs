@@ -87,3 +87,15 @@ fn a_repaired_file_still_implies_a_former_default() {
     let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
     assert_eq!((result.executions(), result.failures().len()), (0, 1));
 }
+
+#[test]
+fn a_migrated_file_still_implies_a_former_default() {
+    let sandbox = Sandbox::new();
+    let old = sandbox.read(&sandbox.found()).replace("misrule schedule 2", "misrule schedule 1");
+    let target = || toy().setting(Setting::switch("new", true, "")).formerly("new", "off");
+    sandbox.write("saved/toy/old.schedule", &old);
+    sandbox.run_with(&[target()], "migrate saved/toy/old.schedule");
+    assert_ne!(sandbox.read("saved/toy/old.schedule"), old);
+    let result = Campaign::new(target()).regressions(sandbox.0.join("saved")).executions(1).run();
+    assert_eq!((result.executions(), result.failures().len()), (0, 1));
+}
