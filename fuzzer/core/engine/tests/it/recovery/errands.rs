@@ -46,8 +46,8 @@ impl System for Service {
             node.has_erred = false;
             match (self.1[usize::from(operation)].as_bytes()[usize::from(cx.me())], call) {
                 (b'-', _) => {}
-                // The first short attempts, and the long one.
-                (b'l', _) if node.ignored < 32 => node.ignored += 1,
+                // A first call, the first short attempts, and the long one.
+                (b'l', _) if node.ignored < 33 => node.ignored += 1,
                 (b'e', _) => node.has_erred = true,
                 (b'r', Some(call)) => cx.answer(call, Answer::Failed),
                 // Each retry starts the wait again.
