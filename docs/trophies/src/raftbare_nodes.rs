@@ -1,6 +1,14 @@
-//! What the programs over raftbare share: a network between two nodes.
+//! What the programs over raftbare share: three nodes, and a network between two of them.
 
-use raftbare::{Action, Node};
+use raftbare::{Action, Node, NodeId};
+
+/// Starts three nodes. The first creates the cluster; the others do not know it yet.
+pub fn start() -> [Node; 3] {
+    let ids = [1, 2, 3].map(NodeId::new);
+    let mut nodes = ids.map(Node::start);
+    nodes[0].create_cluster(&ids);
+    nodes
+}
 
 /// Does what `from` asks for. Its messages to `to` arrive, and all others are lost.
 pub fn deliver(from: &mut Node, to: &mut Node) {

@@ -1,12 +1,11 @@
 //! raftbare 0.2.2: an entry that a follower has cut returns after a crash, and is committed in place of a command.
 
-use misrule_trophies::raftbare_nodes::{deliver, talk};
-use raftbare::{Action, Node, NodeId};
+use misrule_trophies::raftbare_nodes::{deliver, start, talk};
+use raftbare::{Action, Node};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let [mut one, mut two, mut three] = [1, 2, 3].map(|id| Node::start(NodeId::new(id)));
-    one.create_cluster(&[one.id(), two.id(), three.id()]);
+    let [mut one, mut two, mut three] = start();
     talk(&mut one, &mut three);
     one.heartbeat();
     talk(&mut one, &mut two);

@@ -1,13 +1,12 @@
 //! raftbare 0.2.2: when pending actions are merged, a node acknowledges an entry that it never asks to save.
 
-use misrule_trophies::raftbare_nodes::{deliver, talk};
-use raftbare::{Action, Node, NodeId};
+use misrule_trophies::raftbare_nodes::{deliver, start, talk};
+use raftbare::{Action, Node};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let [mut one, mut two, mut three] = [1, 2, 3].map(|id| Node::start(NodeId::new(id)));
-    one.create_cluster(&[one.id(), two.id(), three.id()]);
+    let [mut one, mut two, mut three] = start();
     talk(&mut one, &mut three);
 
     // Node 1 saves a command that reaches nobody. It takes a second one, and has yet to save that.

@@ -1,12 +1,10 @@
 //! raftbare 0.2.2: two healthy nodes of three never elect a leader, if one has voted before it knows the cluster.
 
-use misrule_trophies::raftbare_nodes::{deliver, talk};
-use raftbare::{Node, NodeId};
+use misrule_trophies::raftbare_nodes::{deliver, start, talk};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let [mut one, mut two, mut three] = [1, 2, 3].map(|id| Node::start(NodeId::new(id)));
-    one.create_cluster(&[one.id(), two.id(), three.id()]);
+    let [mut one, mut two, mut three] = start();
     talk(&mut one, &mut two);
 
     // Node 3 hears nothing but a vote request of node 2, which then fails.

@@ -1,14 +1,13 @@
 //! raftbare 0.2.2: a node votes for a candidate whose log is older than its own, and a committed command is lost.
 
-use misrule_trophies::raftbare_nodes::talk;
-use raftbare::{Action, Node, NodeId};
+use misrule_trophies::raftbare_nodes::{start, talk};
+use raftbare::{Action, Node};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    let [mut one, mut two, mut three] = [1, 2, 3].map(|id| Node::start(NodeId::new(id)));
+    let [mut one, mut two, mut three] = start();
 
     // Node 1 leads term 1, and then takes two commands that reach nobody.
-    one.create_cluster(&[one.id(), two.id(), three.id()]);
     talk(&mut one, &mut three);
     one.propose_command();
     one.propose_command();

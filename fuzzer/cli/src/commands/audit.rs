@@ -4,7 +4,7 @@ use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET};
 use super::{word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, INTERRUPTED, OK};
-use crate::failures::Saver;
+use crate::failures::{Draws, Saver};
 use crate::folder::{AS_FOUND, Folder};
 use crate::minimizing::examine;
 use crate::session::Session;
@@ -99,8 +99,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         spec: None,
         setup,
         seed: options.seed,
-        drawn: None,
-        drew: &[],
+        drawn: Draws::None,
         corpus: &[],
         folder: &folder,
         program: Some(&program),

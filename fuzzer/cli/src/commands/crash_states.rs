@@ -4,7 +4,7 @@ use super::flags::{BUDGET, OUTPUT, SEARCH, TARGET};
 use super::{word, write_json};
 use crate::clock::Stopwatch;
 use crate::exit::{Error, FOUND, INTERRUPTED, OK, UNKNOWN};
-use crate::failures::Saver;
+use crate::failures::{Draws, Saver};
 use crate::folder::Folder;
 use crate::minimizing::examine;
 use crate::schedules::{self, Loaded};
@@ -175,8 +175,7 @@ fn save(
         spec: loaded.spec.as_ref(),
         setup: &loaded.setup,
         seed,
-        drawn: None,
-        drew: &[],
+        drawn: Draws::None,
         corpus: &[],
         folder,
         program: Some(&program),

@@ -149,8 +149,13 @@ impl Varied {
 
     /// The values of a combination that are not the usual ones, each with its name.
     pub fn departures(&self, combination: Combination) -> Vec<String> {
-        let departing = self.axes.iter().enumerate().filter(|(at, _)| combination.on(*at) > 0);
-        departing.map(|(at, axis)| axis.assignment(combination.on(at))).collect()
+        self.departing(combination).map(|(axis, value)| axis.assignment(value)).collect()
+    }
+
+    /// The axes on which a combination has an unusual value, each with the position of that value.
+    fn departing(&self, combination: Combination) -> impl Iterator<Item = (&Axis, usize)> {
+        let values = self.axes.iter().enumerate().map(move |(at, axis)| (axis, combination.on(at)));
+        values.filter(|(_, value)| *value > 0)
     }
 }
 
@@ -168,8 +173,7 @@ pub struct Drawn<'a> {
 impl Drawn<'_> {
     /// The settings in which it departs from the campaign's own setup, each with its usual value.
     pub fn usual(&self) -> Vec<(String, String)> {
-        let axes = self.varied.axes.iter().enumerate().filter(|(at, _)| self.combination.on(*at) > 0);
-        let names = axes.filter_map(|(_, axis)| match axis.subject {
+        let names = self.varied.departing(self.combination).filter_map(|(axis, _)| match axis.subject {
             Subject::Setting(name) => Some(name),
             Subject::Contract => None,
         });

@@ -3,7 +3,7 @@
 use crate::options::{Options, Start};
 use crate::{goals, vary};
 use misrule_engine::{Budget, Combination, Drawn};
-use misrule_files::failures::{Saver, pretty};
+use misrule_files::failures::{Draws, Saver, pretty};
 use misrule_files::folder::{Folder, write};
 use misrule_files::resolve;
 use misrule_files::schedules::Loaded;
@@ -154,8 +154,7 @@ impl<'a> Plan<'a> {
             spec: self.spec(),
             setup: &self.setup,
             seed: mix(self.search.seed),
-            drawn: (!varied.is_empty()).then_some(usual),
-            drew: &[],
+            drawn: if varied.is_empty() { Draws::None } else { Draws::Now(usual) },
             corpus,
             folder,
             program,

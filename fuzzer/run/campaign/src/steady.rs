@@ -7,7 +7,7 @@ use crate::options::Audience;
 use crate::plan::Plan;
 use crate::verdict::Verdict;
 use misrule_engine::{Capturing, Execution, Failure, Misfit, Mode, RecoveryEnd, Watcher, execute};
-use misrule_files::failures::{Saved, Saver, Slot};
+use misrule_files::failures::{Draws, Saved, Saver, Slot};
 use misrule_files::{resolve, spec};
 use misrule_host::brake::Brake;
 use misrule_host::clock::Stopwatch;
@@ -172,7 +172,7 @@ impl Steady {
     /// Writes its failure to a pending directory, in case the process is killed. [`report`](Self::report) tells of a full disk.
     pub(crate) fn keep(&self, saver: &Saver<'_>) {
         if let Some(failure) = &self.failure {
-            let saver = Saver { setup: &self.setup, drawn: None, ..*saver };
+            let saver = Saver { setup: &self.setup, drawn: Draws::None, ..*saver };
             let _ = saver.keep_captured(&failure.violation, &failure.found, failure.capture());
         }
     }
@@ -191,7 +191,8 @@ impl Steady {
             return Ok(());
         }
         let slot = Slot { number: all.len() + 1, is_first: true };
-        let mut saved = Saver { setup: &self.setup, drawn: None, ..*saver }.save_at_once(failure, slot)?;
+        let mut saved =
+            Saver { setup: &self.setup, drawn: Draws::None, ..*saver }.save_at_once(failure, slot)?;
         let text = format!("{}\n", saved.text);
         let problem = saved.problem.take();
         all.push(saved);

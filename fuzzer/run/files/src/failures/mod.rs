@@ -81,6 +81,17 @@ impl Saved {
     }
 }
 
+/// The settings that a failing execution has drawn.
+#[derive(Clone, Copy)]
+pub enum Draws<'a> {
+    /// No setting varies.
+    None,
+    /// These values, in place of the saver's setup.
+    Now(Drawn<'a>),
+    /// The unusual values that it drew in an earlier campaign. The saver's setup has them.
+    Earlier(&'a [String]),
+}
+
 /// What the failures of a run share.
 pub struct Saver<'a> {
     /// The target, with the specification attached.
@@ -91,10 +102,8 @@ pub struct Saver<'a> {
     pub setup: &'a Setup,
     /// The seed of the target's own random draws.
     pub seed: u64,
-    /// What the execution has drawn in place of `setup`, if the campaign varies settings.
-    pub drawn: Option<Drawn<'a>>,
-    /// Without `drawn`: the unusual values that it drew in an earlier campaign, which `setup` has.
-    pub drew: &'a [String],
+    /// What the execution has drawn.
+    pub drawn: Draws<'a>,
     /// The regression corpus.
     pub corpus: &'a [Loaded<'a>],
     /// The run directory.
@@ -109,13 +118,18 @@ impl Saver<'_> {
     /// The same for an execution with this combination of settings, and with its own seed if it has one.
     #[must_use]
     pub fn of(&self, seed: Option<u64>, combination: Combination) -> Self {
-        let drawn = self.drawn.map(|drawn| Drawn { combination, ..drawn });
+        let drawn = match self.drawn {
+            Draws::Now(drawn) => Draws::Now(Drawn { combination, ..drawn }),
+            fixed => fixed,
+        };
         Self { seed: seed.unwrap_or(self.seed), drawn, ..*self }
     }
 
     /// What the execution ran with.
     pub fn own_setup(&self) -> Result<Setup, Error> {
-        let Some(Drawn { varied, base, combination }) = self.drawn else { return Ok(self.setup.clone()) };
+        let Draws::Now(Drawn { varied, base, combination }) = self.drawn else {
+            return Ok(self.setup.clone());
+        };
         varied.setup(self.target, base, combination).map_err(|error| Error::Internal(error.to_string()))
     }
 
@@ -349,7 +363,13 @@ impl Saver<'_> {
 
     /// What reports tell of a failure, over what its replay has shown.
     fn told(&self, failure: &Failure, shown: report::Failure) -> report::Failure {
-        let drawn = self.drawn.filter(|_| self.recorded(&failure.violation).is_none());
+        let (settings_drawn, settings_usual) = match self.drawn {
+            Draws::Now(drawn) if self.recorded(&failure.violation).is_none() => {
+                (drawn.varied.departures(drawn.combination), drawn.usual())
+            }
+            Draws::Earlier(values) => (values.to_vec(), Vec::new()),
+            Draws::Now(_) | Draws::None => (Vec::new(), Vec::new()),
+        };
         report::Failure {
             checker: failure.violation.checker.to_owned(),
             property: failure.violation.property.clone(),
@@ -364,9 +384,8 @@ impl Saver<'_> {
             build: build::version(),
             steps_found: failure.found.len(),
             shrunk: shrunk::shown(&failure.shrunk),
-            settings_drawn: drawn
-                .map_or_else(|| self.drew.to_vec(), |it| it.varied.departures(it.combination)),
-            settings_usual: drawn.map(|drawn| drawn.usual()).unwrap_or_default(),
+            settings_drawn,
+            settings_usual,
             settings_needed: failure.settings_needed.clone(),
             executions_minimize: failure.executions_minimize,
             minimal: failure.minimal,

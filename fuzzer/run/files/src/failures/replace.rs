@@ -1,7 +1,7 @@
 //! Rewrites the directory of a failure that was minimized further.
 
 use super::record::RECORD;
-use super::{Record, Saver, pretty};
+use super::{Draws, Record, Saver, pretty};
 use crate::folder::{AS_FOUND, FAILURES, Folder, MINIMIZED, Name, write};
 use crate::schedules::{self, Loaded};
 use misrule_engine::{Failure, Minimized, Shrunk};
@@ -51,8 +51,7 @@ pub fn replace(
         target: &loaded.attached,
         spec: loaded.spec.as_ref(),
         setup: &setup,
-        drawn: None,
-        drew: &before.settings_drawn,
+        drawn: Draws::Earlier(&before.settings_drawn),
         seed: loaded.file.header.seed,
         corpus: &[],
         folder: &folder,
