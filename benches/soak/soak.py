@@ -55,6 +55,11 @@ def campaign(program: Path, flags: list[str], directory: Path, budget: float) ->
             return json.loads(done.stdout), spent
 
 
+def needed(settings: list[str] | None) -> str:
+    """A failure has no list if minimizing ended before it tried the usual values."""
+    return "unknown" if settings is None else " ".join(settings)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("target")
@@ -75,7 +80,7 @@ def main() -> None:
         budget = 60 * asked.minutes / len(arms)
         summary, spent = campaign(asked.program.resolve(), [asked.target, *flags.split()], directory, budget)
         rows = [
-            [Path(it["path"]).parent.name, it["count"], " ".join(it["settings_needed"] or [])]
+            [Path(it["path"]).parent.name, it["count"], needed(it["settings_needed"])]
             for it in summary["failures"]
         ]
         out.writerows([arm, round(spent), summary["steps"], *row, ""] for row in rows or [["", 0, ""]])
