@@ -4,7 +4,9 @@ use std::hash::Hash;
 
 /// One key. `lens` is the position of the lens in its [`LensSet`](crate::LensSet), `facet` the kind of key
 /// within that lens, `code` the value. Keys are equal across processes, builds and machines.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
 pub struct Key {
     /// Position of the lens among the lenses of the campaign.
     pub lens: u8,

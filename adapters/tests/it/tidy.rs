@@ -242,7 +242,7 @@ fn crates_depend_only_on_those_below_them_in_the_architecture() {
         ("world", "goals history interpose models"),
         ("checks", "history models world"),
         ("engine", "history interpose models world"),
-        ("search", "edges engine models world"),
+        ("search", "edges engine interpose models world"),
         ("kernel", "interpose world"),
         ("models", ""),
         ("report", ""),

@@ -24,7 +24,7 @@ pub use misrule_models::{
     Event, Fields, Key, KeyWriter, Kind, Lens, LensSet, LogRelation, Model, ModelLens, NodeId, Predicates,
     Property, Refusal, Replica, Replicas, StableHasher, Step, fields, presets, relation, stable_hash,
 };
-pub use misrule_search::{Conformance, RecoveryWhen};
+pub use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 pub use misrule_world as world;
 pub use misrule_world::{
     Actor, ActorView, Actors, Answer, Argument, Batches, BootError, Call, Checker, Choice, ChoiceKind,

@@ -2,9 +2,10 @@
 
 use crate::fingerprint::Fingerprint;
 use misrule_world::{Choice, Report, Run, Violation};
+use serde::{Deserialize, Serialize};
 
 /// What happened in an execution, in buffers that are reused.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Execution {
     /// The choices that were executed. The choice that begins a recovery is the last one; the recovery's own
     /// steps are not listed.
@@ -14,6 +15,7 @@ pub struct Execution {
     /// Choices that could not apply.
     pub skipped: u32,
     /// The choices of the schedule that could not apply: their positions, and why.
+    #[serde(skip)]
     pub drift: Vec<(u32, &'static str)>,
     /// The violation that ended the execution.
     pub violation: Option<Violation>,
@@ -47,7 +49,7 @@ impl Execution {
 }
 
 /// How a recovery ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RecoveryEnd {
     /// The core made progress, and then was quiet.
     Progressed,
@@ -76,7 +78,7 @@ impl RecoveryEnd {
 }
 
 /// The result of a recovery.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovered {
     /// Bit set of the nodes that came back.
     pub core: u32,

@@ -5,6 +5,7 @@ use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Seed;
 use crate::signal::open;
+use crate::snapshots::SnapshotUse;
 use crate::summary::Summary;
 use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
 use misrule_world::{Expectation, FaultProfile, Run, Schedule, Setup, SetupError, Target};
@@ -86,6 +87,8 @@ pub struct Options {
     pub conformance: Conformance,
     /// When executions end in a recovery.
     pub recovery: RecoveryWhen,
+    /// Whether branches begin from snapshots.
+    pub snapshots: SnapshotUse,
     /// How much work each failure's minimization may do.
     pub minimize: Budget,
     /// Schedules of earlier campaigns. They are replayed after the regression corpus, and guide the search.
@@ -117,6 +120,7 @@ impl Default for Options {
             steps_max: 30_000,
             conformance: Conformance::Sampled,
             recovery: RecoveryWhen::Sampled,
+            snapshots: SnapshotUse::On,
             minimize: Budget::default(),
             seeds: Arc::default(),
             keeps_finds: false,

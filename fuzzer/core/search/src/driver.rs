@@ -1,5 +1,6 @@
 //! Turns recipes into choices.
 
+use crate::archive::Archive;
 use crate::disks::{Disks, draw_failing_operation};
 use crate::recipe::{Kick, Origin, Recipe, Twist};
 use crate::seeds::Seed;
@@ -196,6 +197,18 @@ pub(crate) struct Leg<'a> {
     pub(crate) until: u32,
     /// Whether the driver is inside the recipe already.
     pub(crate) has_begun: bool,
+}
+
+/// The legs from the start to a recipe's origin, in reverse order, as a route stacks them.
+pub(crate) fn ancestors<'a>(
+    recipe: &Recipe,
+    archive: &'a Archive,
+) -> impl Iterator<Item = Leg<'a>> + use<'a> {
+    let leg = |of: &Recipe| {
+        let parent = of.parent()?;
+        Some(Leg { recipe: archive.recipe(parent.recipe)?, until: parent.depth, has_begun: false })
+    };
+    std::iter::successors(leg(recipe), move |last| leg(last.recipe))
 }
 
 /// Drives through a recipe's ancestors, and then through the recipe.

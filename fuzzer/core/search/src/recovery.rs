@@ -1,7 +1,7 @@
 //! Which executions end in a recovery, and which nodes take part in it: its core.
 
-use misrule_engine::{Execution, RecoveryEnd};
-use misrule_world::{Recovery, Rng, Run, mix, whole_core};
+use misrule_engine::{Execution, RecoveryEnd, Watcher, recover};
+use misrule_world::{Recovery, Report, Rng, Run, mix, whole_core};
 use serde::{Deserialize, Serialize};
 
 /// When the executions of a campaign end in a recovery. None does if the target promises no progress.
@@ -69,6 +69,7 @@ impl RecoverySummary {
 const SALT: u64 = 16;
 
 /// Draws recoveries. It has its own generator, so that recoveries do not change what the search draws.
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Sampler {
     when: RecoveryWhen,
     rng: Rng,
@@ -83,8 +84,24 @@ impl Sampler {
         Self { when, rng: Rng::new(mix(seed ^ SALT)), steps: 0, recovering: 0 }
     }
 
+    /// Ends an execution with a recovery, if one is due.
+    pub(crate) fn conclude(
+        &mut self,
+        run: &mut dyn Run,
+        watcher: &mut dyn Watcher,
+        report: &mut Report,
+        execution: &mut Execution,
+    ) {
+        if let Some(core) = self.draw(execution, run)
+            && !execution.disk_full
+        {
+            recover(run, core, watcher, report, execution);
+            self.recovering += execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
+        }
+    }
+
     /// Whether a recovery follows this execution, and if so its core, as a bit set.
-    pub(crate) fn draw(&mut self, execution: &Execution, run: &dyn Run) -> Option<u32> {
+    fn draw(&mut self, execution: &Execution, run: &dyn Run) -> Option<u32> {
         let policy: Recovery = run.recovery().filter(|_| self.when != RecoveryWhen::Never)?;
         let nodes = run.enabled().nodes;
         self.steps += u64::from(execution.steps());
@@ -102,10 +119,5 @@ impl Sampler {
             }
         }
         policy.refusal(core, nodes).is_none().then_some(core)
-    }
-
-    /// Counts the steps of a recovery against their share.
-    pub(crate) fn charge(&mut self, execution: &Execution) {
-        self.recovering += execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
     }
 }

@@ -8,8 +8,8 @@ use crate::following::{Following, Sample};
 use crate::found::Found;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
-use crate::signal::{GOALS, concerns_goal, times_reached};
-use crate::snapshots::Snapshots;
+use crate::signal::{GOALS, concerns_goal};
+use crate::snapshots::{SnapshotUse, Snapshots};
 use crate::strategy::{Division, StrategyEntry};
 use crate::summary::{Reaching, Summary};
 use crate::task::{Place, Task, TaskResult};
@@ -80,6 +80,9 @@ impl Running<'_> {
         // With seeds there is something to return to at once, so no generation warms up.
         let age = generation + u32::from(!options.seeds.is_empty());
         let strategy = entry.make(options.faults, options.steps_max, age);
+        if options.snapshots == SnapshotUse::Off || task.has_differed {
+            snapshots.turn_off();
+        }
         let following = Following::of(campaign);
         let replays_entry = generation == 0 && seeds.is_empty();
         let sample = if following == Following::Sampled && !replays_entry {
@@ -95,7 +98,7 @@ impl Running<'_> {
         let mut worlds = Worlds::default();
         worlds.enter(usual, || searched.open(usual))?;
         let run = worlds.current();
-        let mut settings = Settings::of(&searched, entry, seed, run.enabled(), snapshots)?;
+        let mut settings = Settings::of(&searched, entry, seed, run.enabled());
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;
         }
@@ -132,7 +135,8 @@ impl Running<'_> {
             let failures = if frees_worker { 1 } else { task.stop_after_failures };
             running.fuzz(task.executions, task.steps, failures)?;
         }
-        let (result, followed) = running.finish(&before)?;
+        let (mut result, followed) = running.finish(&before)?;
+        result.summary.snapshots = snapshots.take_counts();
         if let Some(followed) = followed {
             snapshots.followed = followed;
         }
@@ -306,7 +310,7 @@ impl Running<'_> {
     /// Whether an execution of this task has reached the campaign's goal.
     fn has_reached_goal(&self) -> bool {
         let goal = self.campaign.options.goal.as_ref();
-        goal.is_some_and(|goal| times_reached(self.fuzz.run(), goal) > 0)
+        goal.is_some_and(|goal| self.fuzz.has_reached(goal))
     }
 
     /// Lets the specification follow the last execution, if that is in its sample.

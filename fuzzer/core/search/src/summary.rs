@@ -1,14 +1,16 @@
 //! What a campaign counted.
 
+use crate::counts::Counts;
 use crate::coverage::{FacetKeys, Sample};
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recovery::RecoverySummary;
 use crate::seeds::SeedCounts;
+use crate::snapshots::SnapshotCounts;
 use crate::varying::Covered;
 use misrule_engine::Combination;
 use misrule_models::stable_hash;
-use misrule_world::{About, CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
+use misrule_world::{CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -32,8 +34,10 @@ pub struct Summary {
     pub steps: u64,
     /// Choices that could not apply.
     pub steps_skipped: u64,
-    /// Steps that were spent on returning to cells.
+    /// Those of the steps that were spent on returning to cells, by a search that does not count on snapshots.
     pub steps_returning: u64,
+    /// What became of the snapshots.
+    pub snapshots: SnapshotCounts,
     /// Cells of each lens, in the order of the setup's lenses.
     pub cells: Vec<usize>,
     /// Keys of each lens that were not kept because it was full.
@@ -86,13 +90,8 @@ impl Summary {
     }
 
     /// Adds the counts of a world that the task is done with.
-    pub(crate) fn close(&mut self, about: &About<'_>) {
-        self.add_counts(&about.tally, &about.faults, about.overflow, about.calls);
-    }
-
-    /// Adds those of the worlds that `other` has closed.
-    pub(crate) fn add_closed(&mut self, other: &Self) {
-        self.add_counts(&other.tally, &other.choices, other.overflow, other.calls);
+    pub(crate) fn close(&mut self, counts: &Counts) {
+        self.add_counts(&counts.tally, &counts.faults, counts.overflow, counts.calls);
     }
 
     fn add_counts(&mut self, tally: &Tally, choices: &[FaultCount], overflow: u64, calls: CallCounts) {
@@ -120,7 +119,8 @@ impl Summary {
         self.seeds.add(other.seeds);
         self.covered.add(&other.covered);
         self.witness = self.witness.take().or_else(|| other.witness.clone());
-        self.add_closed(other);
+        self.add_counts(&other.tally, &other.choices, other.overflow, other.calls);
+        self.snapshots.add(&other.snapshots);
         self.recovery.add(other.recovery);
         if self.mutators.is_empty() {
             self.mutators.clone_from(&other.mutators);

@@ -42,6 +42,8 @@ pub struct Task {
     pub(crate) stop_after_failures: usize,
     /// What a specification has cost so far.
     pub(crate) ledger: Ledger,
+    /// Whether a worker has seen a branch from a snapshot differ from its replay.
+    pub(crate) has_differed: bool,
 }
 
 /// The result of a task.

@@ -1,6 +1,7 @@
 //! Lets the caller of a step call it off while it waits for the real world, or while a checker searches. For
 //! misrule's other crates; it may change in any release.
 
+use misrule_interpose::snapshots;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::OnceLock;
@@ -22,6 +23,11 @@ pub fn pulse_with(pulse: fn()) {
 /// Whether the step should return at once. Nobody looks at its result then. Call it in every loop that waits,
 /// and now and then in a long search.
 pub fn requested() -> bool {
+    if snapshots::is_inside() {
+        // Its parent gives the pulse, and ends it if the step is called off.
+        snapshots::beat();
+        return false;
+    }
     PULSE.get().inspect(|pulse| pulse());
     CHECK.with_borrow(Clone::clone).is_some_and(|check| check())
 }

@@ -139,6 +139,19 @@ impl CallCounts {
         self.answered.saturating_sub(self.failed)
     }
 
+    /// What was counted after `earlier`.
+    #[must_use]
+    pub fn since(self, earlier: Self) -> Self {
+        Self {
+            asked: self.asked - earlier.asked,
+            retried: self.retried - earlier.retried,
+            abandoned: self.abandoned - earlier.abandoned,
+            answered: self.answered - earlier.answered,
+            failed: self.failed - earlier.failed,
+            ignored: self.ignored - earlier.ignored,
+        }
+    }
+
     /// Adds other counts to these.
     pub fn add(&mut self, other: Self) {
         self.asked += other.asked;

@@ -128,7 +128,7 @@ pub struct Change {
 }
 
 /// What an execution computes besides running the target. Properties of the target always run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub struct Watch {
     /// Lenses make keys.

@@ -3,6 +3,7 @@
 use crate::names;
 use misrule_models::Outcomes;
 use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
 
 /// A checker's counts over all executions.
 // This struct is released and all its fields are public, so it cannot gain one. Further counts travel in its
@@ -63,6 +64,31 @@ impl Tally {
         self.sometimes.extend(other.sometimes);
         self.undecided.extend(other.undecided);
         self.repeats.add(other.repeats);
+        self
+    }
+
+    /// What the same checker has counted after `earlier`. The lists keep only the names whose counts grew.
+    #[must_use]
+    pub fn since(mut self, earlier: &Self) -> Self {
+        self.events = self.events.since(earlier.events);
+        self.steps_followed = self.steps_followed.saturating_sub(earlier.steps_followed);
+        self.steps_walked = self.steps_walked.saturating_sub(earlier.steps_walked);
+        self.repeats.steps = self.repeats.steps.saturating_sub(earlier.repeats.steps);
+        self.repeats.same = self.repeats.same.saturating_sub(earlier.repeats.same);
+        for (counts, before) in [
+            (&mut self.deviations, &earlier.deviations),
+            (&mut self.sometimes, &earlier.sometimes),
+            (&mut self.transitions, &earlier.transitions),
+            (&mut self.undecided, &earlier.undecided),
+        ] {
+            // Two checkers may use one name, so each earlier count is used once. Most are the first of the rest.
+            let mut rest: VecDeque<_> = before.iter().collect();
+            counts.retain_mut(|(name, count)| {
+                let known = rest.iter().position(|(known, _)| known == name).and_then(|at| rest.remove(at));
+                *count = count.saturating_sub(known.map_or(0, |(_, count)| *count));
+                *count > 0
+            });
+        }
         self
     }
 

@@ -12,6 +12,7 @@ use crate::setup::{Setup, SetupError};
 use crate::system::System;
 use crate::world::CloneNode;
 use misrule_history::specifications::Named;
+use misrule_interpose::snapshots;
 use misrule_models::has_model_lens;
 use misrule_models::predicates::PredicateName;
 use model::Attached;
@@ -402,10 +403,20 @@ impl Target {
         self.wrapped_by_setup(move |run, _| wrap(run))
     }
 
-    /// The same, and `wrap` sees what each run is opened with. For misrule's other crates.
+    /// The same, for a wrapper that serves a supervisor and changes no step. The process that holds snapshots
+    /// has no supervisor, and leaves it out. For misrule's other crates.
     #[doc(hidden)]
     #[must_use]
-    pub fn wrapped_by_setup(
+    pub fn supervised(
+        &self,
+        wrap: impl Fn(Box<dyn Run>, &Setup) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
+    ) -> Self {
+        self.wrapped_by_setup(
+            move |run, setup| if snapshots::is_inside() { Ok(run) } else { wrap(run, setup) },
+        )
+    }
+
+    fn wrapped_by_setup(
         &self,
         wrap: impl Fn(Box<dyn Run>, &Setup) -> Result<Box<dyn Run>, SetupError> + Send + Sync + 'static,
     ) -> Self {

@@ -14,6 +14,8 @@
 //! Much of what is random is drawn once and kept in a thread-local. So a whole execution goes through
 //! [`execution`], which starts a fresh thread where the thread-locals of this one may hold something already.
 //!
+//! [`snapshots`] lets a copy of the process return to earlier states of its memory.
+//!
 //! All this is for Linux with glibc as a shared library: a static program does not hold the functions of libc
 //! that these replace. [`IS_ACTIVE`] is false elsewhere, and nothing is fixed or written down there.
 //!
@@ -44,6 +46,7 @@ mod libc_calls;
 mod record;
 #[cfg(feature = "tokio")]
 pub mod runtime;
+pub mod snapshots;
 mod thread;
 
 pub use here::{CHECKER, DATE, in_execution, inside, outside, set_time, timeless, with_any_entropy};

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::thread::{Builder, JoinHandle, current};
 
 /// The stack size of a main thread.
-const STACK: usize = 8 << 20;
+pub(crate) const STACK: usize = 8 << 20;
 
 thread_local! {
     /// Set on threads that [`lend`] has started.
@@ -157,7 +157,8 @@ pub fn aside<R: Send + 'static>(run: fn() -> R) -> Option<R> {
     outside(|| Builder::new().spawn(run).ok()?.join().ok())
 }
 
-fn here<R>(run: impl FnOnce() -> R) -> R {
+/// Runs an execution on this thread.
+pub(crate) fn here<R>(run: impl FnOnce() -> R) -> R {
     HERE.with(|here| here.in_execution.set(true));
     let _ends = Ends;
     run()

@@ -7,7 +7,7 @@ use crate::result::CampaignResult;
 use crate::run::run_plan;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
-use misrule_search::{Conformance, RecoveryWhen};
+use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 use misrule_world::{STEPS_MAX, Target};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -177,6 +177,12 @@ impl Campaign {
     /// Says when executions end with a progress check.
     pub fn recovery(mut self, when: RecoveryWhen) -> Self {
         self.options.recovery = when;
+        self
+    }
+
+    /// Says whether the search returns to a state by a snapshot. Results stay the same.
+    pub fn snapshots(mut self, snapshots: SnapshotUse) -> Self {
+        self.options.snapshots = snapshots;
         self
     }
 

@@ -2,7 +2,7 @@
 
 use misrule_files::spec::{Given, Spec};
 use misrule_host::session::Session;
-use misrule_search::{Conformance, RecoveryWhen};
+use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::num::NonZeroUsize;
@@ -38,6 +38,9 @@ pub struct Options {
     pub conformance: Option<Conformance>,
     /// When executions end with a progress check.
     pub recovery: RecoveryWhen,
+    /// Whether branches begin from snapshots.
+    #[serde(default)]
+    pub snapshots: SnapshotUse,
     /// Only these properties or fingerprints end the campaign.
     pub until: Vec<String>,
     /// The goal to concentrate on.
@@ -169,6 +172,7 @@ impl Default for Options {
             steps_max: None,
             conformance: None,
             recovery: RecoveryWhen::default(),
+            snapshots: SnapshotUse::default(),
             until: Vec::new(),
             goal: None,
             minimize: true,

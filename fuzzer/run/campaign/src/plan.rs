@@ -86,6 +86,7 @@ impl<'a> Plan<'a> {
                 .conformance
                 .unwrap_or_else(|| usual_conformance(asked, &attached, &setup.settings)),
             recovery: asked.recovery,
+            snapshots: asked.snapshots,
             seeds: Arc::default(),
             // A campaign that can be resumed keeps them in any case, for when the code has changed.
             keeps_finds: asked.corpus.is_some() || workers > 0,

@@ -202,6 +202,12 @@ pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
         .collect()
 }
 
+/// Says why the search has replayed its way back. That costs time, and misses nothing.
+pub(crate) fn lost_snapshots(summary: &Summary) -> Option<String> {
+    let cause = summary.snapshots.off.as_ref()?;
+    Some(format!("snapshots are off, which slows the search down: {cause}"))
+}
+
 /// Lenses that have no room for new states: they guide nothing any more.
 pub(crate) fn full_lenses(lenses: &[String], summary: &Summary) -> Vec<String> {
     let full = lenses.iter().zip(&summary.keys_beyond).filter(|(_, beyond)| **beyond > 0);

@@ -310,6 +310,7 @@ fn conclude<'a>(
         verdict => verdict,
     };
     problems.extend(problems::full_lenses(&plan.setup.lenses, summary));
+    problems.extend(problems::lost_snapshots(summary));
     problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));
     problems.extend(problems::kind_disk(&plan).filter(|_| may_pass && writes_files));
     problems.extend(idle.into_iter().chain(silence).chain(doubts).chain(missing));

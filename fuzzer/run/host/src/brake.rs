@@ -79,13 +79,18 @@ impl Brake {
     pub fn on(&self, target: &Target) -> Target {
         let brake = self.clone();
         let has_processes = target.processes;
-        target.wrapped(move |run| Ok(Box::new(brake.hold(run, has_processes))))
+        target.supervised(move |run, _| Ok(Box::new(brake.hold(run, has_processes))))
     }
 
     /// Holds one run.
     pub fn hold<R>(&self, run: R, has_processes: bool) -> Held<R> {
+        Held { run, brake: self.clone(), check: self.check(), has_processes, steps: 0 }
+    }
+
+    /// Calls off whatever waits, once the brake cuts.
+    pub fn check(&self) -> Check {
         let brake = self.clone();
-        Held { run, brake: self.clone(), check: Rc::new(move || brake.cuts()), has_processes, steps: 0 }
+        Rc::new(move || brake.cuts())
     }
 
     fn cuts(&self) -> bool {

@@ -1,5 +1,6 @@
 //! Wall time and CPU time. Executions read neither.
 
+use misrule_interpose::snapshots;
 use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -20,18 +21,30 @@ impl Stopwatch {
     }
 }
 
-/// CPU time that all threads of this process have used since it started.
+/// CPU time that all threads of this process have used since it started, with the process that holds its snapshots.
 pub fn cpu_seconds() -> f64 {
-    Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default().as_secs_f64()
+    let own = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
+    (own + snapshots::cpu_time()).as_secs_f64()
 }
 
-/// CPU time that all threads of another process have used, in ticks of 10 ms. `None` without Linux's `/proc`.
+/// The same of another process, in ticks of 10 ms. It lacks snapshots that were given up. `None` without Linux's `/proc`.
 pub fn cpu_time_of(process: u32) -> Option<Duration> {
+    let (_, own) = name_and_cpu_time(&process.to_string())?;
+    let threads = std::fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten();
+    let children: String =
+        threads.filter_map(|it| std::fs::read_to_string(it.path().join("children")).ok()).collect();
+    let children = children.split_whitespace().filter_map(name_and_cpu_time);
+    let holders = children.filter(|(name, _)| name.as_bytes() == snapshots::NAME.to_bytes());
+    Some(own + holders.map(|(_, time)| time).sum())
+}
+
+fn name_and_cpu_time(process: &str) -> Option<(String, Duration)> {
     let stat = std::fs::read(format!("/proc/{process}/stat")).ok()?;
     // The name, field 2, may hold any bytes. Fields 14 and 15 are the ticks in user and in kernel mode.
-    let rest = String::from_utf8_lossy(stat.rsplit(|byte| *byte == b')').next()?);
+    let stat = String::from_utf8_lossy(&stat);
+    let (name, rest) = stat.split_once('(')?.1.rsplit_once(')')?;
     let ticks: Option<u64> = rest.split_whitespace().skip(11).take(2).map(|it| it.parse::<u64>().ok()).sum();
-    Some(Duration::from_millis(ticks? * 10))
+    Some((name.to_owned(), Duration::from_millis(ticks? * 10)))
 }
 
 /// Lets other processes run.

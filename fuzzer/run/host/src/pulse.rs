@@ -51,7 +51,7 @@ pub fn with_pulse(target: Target) -> Target {
     if HEART.get().is_none() {
         return target;
     }
-    target.wrapped(|run| Ok(Box::new(Pulse { run, steps: 0 })))
+    target.supervised(|run, _| Ok(Box::new(Pulse { run, steps: 0 })))
 }
 
 struct Pulse {

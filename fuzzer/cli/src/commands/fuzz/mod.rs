@@ -11,7 +11,7 @@ use crate::session::Session;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args};
 use misrule_campaign::{Audience, Finished, Limits, Options, Start};
-use misrule_search::{Conformance, RecoveryWhen};
+use misrule_search::{Conformance, RecoveryWhen, SnapshotUse};
 use serde_json::Value;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -100,6 +100,10 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "WHEN", default_value = "sampled", value_parser = one_of(&RecoveryWhen::ALL), ignore_case = true)]
     #[arg(help_heading = SEARCH)]
     recovery: RecoveryWhen,
+    /// Whether the search returns to a state by a snapshot or by a replay; `compare` does both. Results stay the same
+    #[arg(long, value_name = "USE", default_value = "on", value_parser = one_of(&SnapshotUse::ALL), ignore_case = true)]
+    #[arg(help_heading = WORKERS)]
+    snapshots: SnapshotUse,
     /// Exit with 2 instead of 0 if the campaign missed something, e.g. a goal or a fault
     #[arg(long, help_heading = OUTPUT)]
     strict: bool,
@@ -213,6 +217,7 @@ impl Arguments {
             vary: self.vary.clone(),
             steps_max: self.steps_max,
             conformance: self.conformance,
+            snapshots: self.snapshots,
             recovery: self.recovery,
             until: self.until.clone(),
             goal: self.goal.clone(),

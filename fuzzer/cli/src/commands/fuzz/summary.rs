@@ -12,7 +12,7 @@ use misrule_files::failures::Saved;
 use misrule_host::files::quoted;
 use misrule_models::Outcome as Event;
 use misrule_report::terminal::{clean, counted, grouped};
-use misrule_search::{Sample, SeedCounts, Summary};
+use misrule_search::{Sample, SeedCounts, SnapshotUse, Summary};
 use misrule_world::{Requests, Traffic};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -180,6 +180,7 @@ impl Done<'_> {
             "steps": summary.steps,
             "steps_skipped": summary.steps_skipped,
             "steps_returning": summary.steps_returning,
+            "snapshots": summary.snapshots,
             "exhausted": summary.exhausted,
             "seconds": self.0.seconds,
             "cpu_seconds": self.0.cpu_seconds,
@@ -328,9 +329,12 @@ impl Done<'_> {
             grouped(summary.steps_skipped),
             grouped(summary.steps_returning)
         );
-        if summary.steps_returning > 0 && !self.0.plan.target.processes {
-            out.push_str("snapshots  returns were replayed; snapshots need `System::fork`, and nodes\n");
-            out.push_str("           without std's `HashMap`, random numbers or clocks\n");
+        if self.0.plan.search.snapshots == SnapshotUse::Compared {
+            let _ = writeln!(
+                out,
+                "snapshots  {} branches were compared with replays",
+                grouped(summary.snapshots.compared)
+            );
         }
         if summary.exhausted {
             out.push_str("exhausted  every schedule in the scope of the strategy has run\n");

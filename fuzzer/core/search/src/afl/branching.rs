@@ -80,7 +80,7 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
 /// off.
 fn extend(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let longer = input.recipe.depth() / 2;
-    let pays = input.place == Place::Onward || !cx.settings.has_snapshots(input.recipe.root);
+    let pays = input.place == Place::Onward || !cx.settings.has_snapshots;
     let extends = pays && longer > input.steps && !cx.lacks(Part::Extension);
     if extends {
         input.steps = longer;

@@ -1,33 +1,32 @@
 //! The executor: one input is one execution of the world.
 
+use super::feedback::Seen;
 use super::input::{Candidate, Sampler};
 use super::observer::RunObserver;
 use super::{Observers, Settings, State};
 use crate::archive::Archive;
 use crate::campaign::Campaign;
+use crate::counts::Counts;
 use crate::disks::Disks;
-use crate::driver::{Driver, Leg, Route};
-use crate::observed::{KeyedStep, Observed};
+use crate::driver::{Driver, Leg, Route, ancestors};
+use crate::observed::Recorder;
 use crate::path::Path;
-use crate::recipe::Recipe;
 use crate::recovery::Sampler as Recoveries;
-use crate::snapshots::{Replay, Snapshots};
-use crate::step::Event;
+use crate::snapshots::{Bench, Branch, Snapshots};
 use crate::strategy::{Strategy, is_allowed};
-use crate::summary::Summary;
 use crate::varying::Worlds;
 use libafl::executors::{Executor, ExitKind, HasObservers};
 use libafl::state::HasExecutions;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::RefIndexable;
-use misrule_engine::{Capturing, Chooser, Combination, Watcher, apart, execute, recover, resume};
-use misrule_world::{Choice, Key, Report, Rng, Run, SetupError};
+use misrule_engine::{Chooser, Combination, Mode, apart, execute};
+use misrule_world::{Choice, Report, Rng, Run, SetupError};
 use std::cell::RefCell;
 
 pub(crate) struct WorldExecutor<'a> {
     pub(crate) worlds: Worlds,
-    /// The counts of the worlds that have made room for others.
-    pub(crate) closed: Summary,
+    /// The counts that `worlds` lack: of those that have made room for others, and of branches that ran elsewhere.
+    pub(crate) closed: Counts,
     /// Within an execution, both the chooser and the watcher call it.
     pub(crate) strategy: RefCell<Box<dyn Strategy>>,
     pub(crate) settings: Settings,
@@ -54,7 +53,7 @@ impl<'a> WorldExecutor<'a> {
         Self {
             recoveries: Recoveries::new(settings.recovery, settings.seed),
             worlds,
-            closed: Summary::default(),
+            closed: Counts::default(),
             strategy: RefCell::new(strategy),
             settings,
             observers: (observer, ()),
@@ -69,7 +68,7 @@ impl<'a> WorldExecutor<'a> {
     /// Makes the world of a combination the current one, unless the target refuses it.
     pub(crate) fn enter(&mut self, combination: Combination) -> Result<&dyn Run, SetupError> {
         if let Some(closed) = self.worlds.enter(combination, || self.campaign.open(combination))? {
-            self.closed.close(&closed.about());
+            self.closed.add(&Counts::of(&*closed));
         }
         Ok(self.worlds.current())
     }
@@ -81,73 +80,56 @@ impl<'a> WorldExecutor<'a> {
             && self.campaign.setup_of(combination).is_ok_and(|drawn| !target.is_modelled(&drawn.settings))
     }
 
-    fn execute(&mut self, input: &Candidate, archive: &Archive) {
-        let Self { worlds, strategy, settings, snapshots, campaign, recoveries, report, .. } = self;
-        let combination = input.recipe.combination;
-        let mode = settings.mode(&input.recipe, input.is_keyed);
-        let faults = settings.faults;
+    fn execute(&mut self, input: &Candidate, archive: &Archive, seen: &Seen) -> Result<(), SetupError> {
+        let recipe = &input.recipe;
+        let mode = self.settings.mode(recipe, input.is_keyed);
+        let until = recipe.depth().saturating_add(input.steps).min(self.settings.steps_max);
+        let origin = recipe.parent().filter(|_| self.settings.has_snapshots);
+        if let Some(origin) = origin {
+            let branch = Branch { recipe, origin, until, mode, archive, campaign: self.campaign };
+            let mut bench = Bench {
+                world: self.worlds.current_mut(),
+                recoveries: &mut self.recoveries,
+                observed: &mut self.observers.0.observed,
+                is_reported: &|fingerprint| seen.is_next_minimized(fingerprint),
+            };
+            self.closed.add(&self.snapshots.run(&branch, &mut bench)?);
+        } else {
+            self.execute_from_start(input, until, mode, archive);
+        }
+        let observed = &mut self.observers.0.observed;
+        observed.returned = if origin.is_some() { 0 } else { recipe.depth() };
+        observed.is_keyed = mode.watch.keys;
+        observed.has_snapshots = self.settings.has_snapshots;
+        observed.draws = mode.seed;
+        observed.combination = recipe.combination;
+        Ok(())
+    }
+
+    /// Runs a root, or a branch whose way to its origin counts as a part of it.
+    fn execute_from_start(&mut self, input: &Candidate, until: u32, mode: Mode, archive: &Archive) {
+        let Self { worlds, strategy, settings, campaign, recoveries, report, .. } = self;
         let depth = input.recipe.depth();
-        let has_snapshots = settings.has_snapshots(input.recipe.root);
-        let origin = input.recipe.parent().filter(|_| has_snapshots);
-        let saved =
-            origin.and_then(|point| snapshots.at(point, Replay { archive, mode, campaign, combination }));
-
-        let Observed { execution, capturing, keys, steps, before, returned, .. } =
-            &mut self.observers.0.observed;
-        keys.clear();
-        steps.clear();
+        let observed = &mut self.observers.0.observed;
+        observed.before = Path::default();
         let strategy_picks = input.sampler == Sampler::Strategy;
-        let listener = strategy_picks.then_some((&*strategy, archive));
-        // A branch's ancestors have counted the steps up to its origin. A root also counts the start, step 0.
-        let from = if depth > 0 { depth + 1 } else { 0 };
-        let mut recorder = Recorder { from, keys, steps, listener, capturing };
-        let until = depth.saturating_add(input.steps).min(settings.steps_max);
-        let legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
-        let mut route = Route { driver: Driver::new(faults), legs, seeds: &campaign.options.seeds };
-
+        let (mut recorder, execution) =
+            Recorder::new(observed, depth, strategy_picks.then_some((&*strategy, archive)));
+        let mut legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
+        legs.extend(ancestors(&input.recipe, archive));
+        let mut route = Route { driver: Driver::new(settings.faults), legs, seeds: &campaign.options.seeds };
         apart(worlds.current_mut(), |run| {
-            // Restoring into the existing world spares the allocations of a copy.
-            if let Some(saved) = saved.filter(|saved| run.restore(&saved.snapshot, mode.watch)) {
-                route.driver = saved.driver;
-                *before = saved.path;
-                *returned = 0;
-                resume(run, depth, &mut route, &mut recorder, report, execution);
-            } else {
-                *before = Path::default();
-                *returned = depth;
-                route.legs.extend(ancestors(&input.recipe, archive));
-                let rng = Rng::new(input.recipe.id);
-                let mut drawn = Drawn { route: &mut route, strategy, rng, left: input.steps };
-                let chooser: &mut dyn Chooser = if strategy_picks { &mut drawn } else { drawn.route };
-                execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
-            }
-            if let Some(core) = recoveries.draw(execution, run)
-                && !execution.disk_full
-            {
-                recover(run, core, recorder.capturing, report, execution);
-                recoveries.charge(execution);
-            }
+            let rng = Rng::new(input.recipe.id);
+            let mut drawn = Drawn { route: &mut route, strategy, rng, left: input.steps };
+            let chooser: &mut dyn Chooser = if strategy_picks { &mut drawn } else { drawn.route };
+            execute(run, mode, &[], Some(chooser), &mut recorder, report, execution);
+            recoveries.conclude(run, recorder.capturing, report, execution);
         });
-
         // The next root starts with what this one has learned.
         if input.sampler == Sampler::Recipe && depth == 0 {
             self.disks.clone_from(route.driver.disks());
         }
-        let observed = &mut self.observers.0.observed;
-        observed.is_keyed = mode.watch.keys;
-        observed.has_snapshots = has_snapshots;
-        observed.draws = mode.seed;
-        observed.combination = combination;
     }
-}
-
-/// The legs from the start to a recipe's origin, in reverse order, as a route stacks them.
-fn ancestors<'a>(recipe: &Recipe, archive: &'a Archive) -> impl Iterator<Item = Leg<'a>> {
-    let leg = |of: &Recipe| {
-        let parent = of.parent()?;
-        Some(Leg { recipe: archive.recipe(parent.recipe)?, until: parent.depth, has_begun: false })
-    };
-    std::iter::successors(leg(recipe), move |last| leg(last.recipe))
 }
 
 /// A recipe's script, and then what the strategy picks.
@@ -175,34 +157,6 @@ impl Chooser for Drawn<'_, '_> {
     }
 }
 
-/// Records the keys of the steps from `from` on. Those before it have been counted in an earlier execution.
-struct Recorder<'a> {
-    from: u32,
-    keys: &'a mut Vec<Key>,
-    steps: &'a mut Vec<KeyedStep>,
-    listener: Option<(&'a RefCell<Box<dyn Strategy>>, &'a Archive)>,
-    capturing: &'a mut Capturing,
-}
-
-impl Watcher for Recorder<'_> {
-    fn saw(&mut self, number: u32, run: &dyn Run, report: &Report) {
-        self.capturing.record(number, report, false);
-        if report.keys.is_empty() || number < self.from {
-            return;
-        }
-        let enabled = run.enabled();
-        self.keys.extend_from_slice(&report.keys);
-        self.steps.push(KeyedStep {
-            number,
-            event: Event::of(enabled.last(), enabled.files),
-            keys: report.keys.len() as u32,
-        });
-        if let Some((strategy, archive)) = self.listener {
-            strategy.borrow_mut().saw(&report.keys, archive);
-        }
-    }
-}
-
 impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
     fn run_target(
         &mut self,
@@ -214,8 +168,9 @@ impl<EM, Z> Executor<EM, Candidate, State, Z> for WorldExecutor<'_> {
         *state.executions_mut() += 1;
         self.mutators = input.mutators;
         // Whoever has put the combination into a recipe has opened it before.
-        self.enter(input.recipe.combination).map_err(|error| Error::illegal_state(error.0))?;
-        self.execute(input, state.metadata::<Archive>()?);
+        let refused = |error: SetupError| Error::illegal_state(error.0);
+        self.enter(input.recipe.combination).map_err(refused)?;
+        self.execute(input, state.metadata()?, state.metadata()?).map_err(refused)?;
         let observed = &self.observers.0.observed;
         Ok(if observed.execution.violation.is_some() { ExitKind::Crash } else { ExitKind::Ok })
     }

@@ -88,6 +88,11 @@ impl Seen {
         *seen += 1;
         seen.is_power_of_two()
     }
+
+    /// Whether its next occurrence will be.
+    pub(super) fn is_next_minimized(&self, fingerprint: Fingerprint) -> bool {
+        self.0.get(&fingerprint).is_none_or(|seen| (seen + 1).is_power_of_two())
+    }
 }
 
 /// The objective. Another bug may fail with the same fingerprint, and minimizing each violation takes too

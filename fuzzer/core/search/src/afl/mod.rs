@@ -16,6 +16,7 @@ mod turn;
 
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError};
+use crate::counts::Counts;
 use crate::disks::Disks;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
@@ -260,8 +261,14 @@ impl<'a> Loop<'a> {
 
     /// Adds the counts of all worlds to the task's.
     pub(crate) fn close(&self, summary: &mut Summary) {
-        summary.add_closed(&self.executor.closed);
-        self.executor.worlds.all().for_each(|run| summary.close(&run.about()));
+        // A world names its counts in their order, so the worlds come first.
+        self.executor.worlds.all().for_each(|run| summary.close(&Counts::of(run)));
+        summary.close(&self.executor.closed);
+    }
+
+    /// Whether an execution of this task has reached a goal.
+    pub(crate) fn has_reached(&self, goal: &str) -> bool {
+        self.executor.closed.has_reached(self.run(), goal)
     }
 
     /// What each mutator has found.

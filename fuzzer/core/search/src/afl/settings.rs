@@ -1,11 +1,10 @@
 //! The settings of one task.
 
-use crate::campaign::{Campaign, CampaignError, Conformance};
+use crate::campaign::{Campaign, Conformance};
 use crate::following::Following;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
-use crate::snapshots::{CanSave, Snapshots};
 use crate::strategy::{Mutants, Part, StrategyEntry};
 use misrule_engine::{Misfit, Mode};
 use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
@@ -33,7 +32,8 @@ pub(crate) struct Settings {
     pub(crate) has_lenses: bool,
     /// Whether lenses need the model.
     model_guides: bool,
-    can_save: CanSave,
+    /// Whether the search counts on snapshots. If a worker has none, it replays for free, so results stay the same.
+    pub(crate) has_snapshots: bool,
     /// The facet whose cells are sizes.
     pub(crate) growth: Option<FacetId>,
     pub(crate) mutants: Option<Mutants>,
@@ -47,18 +47,10 @@ impl Settings {
         strategy: &StrategyEntry,
         seed: u64,
         enabled: &Enabled,
-        snapshots: &mut Snapshots,
-    ) -> Result<Self, CampaignError> {
+    ) -> Self {
         let Campaign { target, setup, options, .. } = *campaign;
         let draw_seed = mix(options.seed);
-        let returns =
-            strategy.mutants == Some(Mutants::Branches) && strategy.without != Some(Part::Snapshots);
-        let can_save = if returns && !target.processes {
-            snapshots.prepare(draw_seed, campaign)?
-        } else {
-            CanSave::default()
-        };
-        Ok(Self {
+        Self {
             seed,
             draw_seed,
             nodes: enabled.nodes,
@@ -72,11 +64,11 @@ impl Settings {
             steps_max: options.steps_max,
             has_lenses: !setup.lenses.is_empty(),
             model_guides: misrule_models::has_model_lens(&setup.lenses),
-            can_save,
+            has_snapshots: !target.processes && strategy.without != Some(Part::Snapshots),
             growth: growth_facet(setup),
             mutants: strategy.mutants,
             without: strategy.without,
-        })
+        }
     }
 
     /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.
@@ -95,10 +87,5 @@ impl Settings {
         let keys = self.has_lenses && is_keyed;
         let model = conformance || (self.model_guides && keys);
         Watch { keys, model, conformance: conformance || self.is_followed, trace: self.is_traced }
-    }
-
-    /// Whether the descendants of `root` start from snapshots.
-    pub(crate) fn has_snapshots(&self, root: u32) -> bool {
-        if self.watch(root, true).model { self.can_save.with_model } else { self.can_save.without_model }
     }
 }

@@ -134,6 +134,7 @@ impl Tasks<'_> {
             seen,
             stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
             ledger: Ledger::of(summaries.into_iter().flatten()),
+            has_differed: self.front.summary.snapshots.has_differed,
         }
     }
 

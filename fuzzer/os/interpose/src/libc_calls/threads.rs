@@ -29,6 +29,7 @@ replace! {
     ) -> c_int,
     |here, next| {
         if !here.is_inside() {
+            crate::snapshots::refuse_thread();
             LAST_START.set(start as usize);
             return next();
         }

@@ -4,3 +4,5 @@
 mod exports;
 mod fixed;
 mod random;
+#[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
+mod snapshots;

@@ -16,7 +16,7 @@ pub(crate) fn journaled(
     path: PathBuf,
     combination_of: impl Fn(&Setup) -> Combination + Send + Sync + 'static,
 ) -> Target {
-    target.wrapped_by_setup(move |run, setup| {
+    target.supervised(move |run, setup| {
         let problem = |error| SetupError(format!("{}: {error}", path.display()));
         let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(problem)?;
         Ok(Box::new(Journal {

@@ -20,7 +20,7 @@ use misrule_host::session::Session;
 use misrule_report::Style;
 use misrule_search::codec::{decode, encode};
 use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer, Reaching, Snapshots};
-use misrule_world::{Target, Watch};
+use misrule_world::{Target, Watch, cancel};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -84,7 +84,9 @@ impl Worker<'_> {
                 reporter.journal = journal;
                 // Snapshots of a journaled target hold their choices too.
                 let snapshots = if watched.is_some() { &mut Snapshots::default() } else { snapshots };
-                let mut done = job.run(&campaign, snapshots, &mut reporter);
+                // A task may wait for the process that holds its snapshots.
+                let mut done =
+                    cancel::during(&brake.check(), || job.run(&campaign, snapshots, &mut reporter));
                 if brake.has_cut() {
                     // They may have been cut short too.
                     *snapshots = Snapshots::default();

@@ -18,7 +18,7 @@ const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 9] =
     ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 18] = [
+const BUG: [&str; 19] = [
     "name",
     "target",
     "version",
@@ -34,11 +34,12 @@ const BUG: [&str; 18] = [
     "conformance",
     "recovery",
     "vary",
+    "snapshots",
     "spec",
     "spec-config",
     "spec-only",
 ];
-const ARM: [&str; 13] = [
+const ARM: [&str; 14] = [
     "name",
     "program",
     "guidance",
@@ -48,6 +49,7 @@ const ARM: [&str; 13] = [
     "conformance",
     "recovery",
     "vary",
+    "snapshots",
     "view",
     "spec",
     "spec-config",
@@ -238,6 +240,7 @@ fn options(table: &Table<'_>) -> Result<Options, Error> {
         conformance: table.text("conformance")?,
         recovery: table.text("recovery")?,
         vary: table.text("vary")?,
+        snapshots: table.text("snapshots")?,
         spec: Specification::of(table)?,
     })
 }

@@ -89,6 +89,8 @@ pub(crate) struct Options {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) vary: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) snapshots: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) spec: Option<Specification>,
 }
 
@@ -168,6 +170,7 @@ impl<'a> Cell<'a> {
             ("--conformance", given.conformance.as_ref().or(own.conformance.as_ref())),
             ("--recovery", given.recovery.as_ref().or(own.recovery.as_ref())),
             ("--vary", given.vary.as_ref().or(own.vary.as_ref())),
+            ("--snapshots", given.snapshots.as_ref().or(own.snapshots.as_ref())),
         ] {
             if let Some(value) = value {
                 words.extend([option.to_owned(), value.clone()]);

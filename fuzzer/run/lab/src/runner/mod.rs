@@ -38,8 +38,8 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
 /// bugs and arms to the file; any other change needs a new directory. At the end it writes DIR/report.html. Exits with 2 if campaigns were lost.
 ///
-/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `spec`, `spec-config`
-/// and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is skipped if missing.
+/// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `snapshots`, `spec`,
+/// `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is skipped if missing.
 /// Paths are relative to the file. A bug takes `until` (the failures that count; by default any), its own
 /// `budget` or `executions`, the target's `version`, and a `tier`. An arm takes `lens` and `view`. Lists of
 /// `guidance`, `lens`, `view` or `contract` make one arm per combination.

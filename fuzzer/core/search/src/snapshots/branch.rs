@@ -1,0 +1,113 @@
+//! Runs a branch once its world is at the origin, and gets a world there by a replay.
+
+use crate::archive::Archive;
+use crate::campaign::Campaign;
+use crate::counts::Counts;
+use crate::driver::{Driver, Leg, Route, ancestors};
+use crate::observed::{Observed, Recorder};
+use crate::path::Path;
+use crate::recipe::{Point, Recipe};
+use crate::recovery::Sampler as Recoveries;
+use crate::varying::Worlds;
+use misrule_engine::{Execution, Mode, Watcher, apart, execute, resume};
+use misrule_interpose::snapshots::beat;
+use misrule_world::{Report, Run, SetupError};
+
+/// An execution that leaves a kept schedule.
+#[derive(Clone, Copy)]
+pub(crate) struct Branch<'a> {
+    pub(crate) recipe: &'a Recipe,
+    pub(crate) origin: Point,
+    /// Its last step, counted from the start.
+    pub(crate) until: u32,
+    pub(crate) mode: Mode,
+    pub(crate) archive: &'a Archive,
+    pub(crate) campaign: &'a Campaign<'a>,
+}
+
+impl<'a> Branch<'a> {
+    /// A route from its origin to its end, for a driver that is there.
+    pub(super) fn route(&self, driver: Driver) -> Route<'a> {
+        let legs = vec![Leg { recipe: self.recipe, until: self.until, has_begun: false }];
+        Route { driver, legs, seeds: &self.campaign.options.seeds }
+    }
+
+    /// Runs it from the start. Returns what the world counted after the origin.
+    pub(super) fn replay(
+        &self,
+        worlds: &mut Worlds,
+        recoveries: &mut Recoveries,
+        observed: &mut Observed,
+    ) -> Result<Counts, SetupError> {
+        let combination = self.recipe.combination;
+        worlds.enter(combination, || self.campaign.open(combination))?;
+        let options = self.campaign.options;
+        let legs = ancestors(self.recipe, self.archive).collect();
+        let mut route = Route { driver: Driver::new(options.faults), legs, seeds: &options.seeds };
+        let mut report = Report::default();
+        Ok(apart(worlds.current_mut(), |run| {
+            observed.before = Path::default();
+            if !travel(run, Start::Reset(self.mode), &mut route, &mut report, &mut observed.execution) {
+                // Only a target that is not deterministic gets here, or a replay that was called off.
+                observed.forget_keys();
+                return Counts::default();
+            }
+            observed.before = Path::default().then(&observed.execution.choices);
+            let earlier = Counts::of(run);
+            go_on(run, &mut self.route(route.driver), recoveries, &mut report, observed);
+            Counts::of(run).since(&earlier)
+        }))
+    }
+}
+
+/// Where a world begins to travel.
+#[derive(Clone, Copy)]
+pub(super) enum Start {
+    Reset(Mode),
+    /// Where it is.
+    Here,
+}
+
+/// Runs a route that an earlier execution has taken. Returns whether the world has arrived at its end.
+pub(super) fn travel(
+    run: &mut dyn Run,
+    start: Start,
+    route: &mut Route<'_>,
+    report: &mut Report,
+    execution: &mut Execution,
+) -> bool {
+    let end = route.legs.first().map(|leg| leg.until);
+    let depth = run.enabled().last().number;
+    match start {
+        Start::Reset(mode) => execute(run, mode, &[], Some(route), &mut Beating, report, execution),
+        Start::Here => resume(run, depth, route, &mut Beating, report, execution),
+    }
+    execution.violation.is_none() && !execution.disk_full && Some(run.enabled().last().number) == end
+}
+
+/// Runs a branch from its origin, where the world is. The caller holds the world [`apart`].
+pub(super) fn go_on(
+    run: &mut dyn Run,
+    route: &mut Route<'_>,
+    recoveries: &mut Recoveries,
+    report: &mut Report,
+    observed: &mut Observed,
+) {
+    let depth = run.enabled().last().number;
+    let (mut recorder, execution) = Recorder::new(observed, depth, None);
+    resume(run, depth, route, &mut recorder, report, execution);
+    recoveries.conclude(run, &mut Beating, report, execution);
+}
+
+/// Shows that the process of the images is alive, if this is it.
+struct Beating;
+
+impl Watcher for Beating {
+    fn saw(&mut self, _: u32, _: &dyn Run, _: &Report) {
+        beat();
+    }
+
+    fn saw_recovery(&mut self, _: u32, _: &dyn Run, _: &Report) {
+        beat();
+    }
+}

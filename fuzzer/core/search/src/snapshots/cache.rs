@@ -1,0 +1,146 @@
+//! Which snapshots a worker holds.
+//!
+//! A snapshot is made when the search first returns to a point, not when it keeps the schedule: most kept
+//! schedules are replaced before they are used.
+
+use super::{Branch, SnapshotCounts};
+use crate::archive::Archive;
+use crate::driver::Leg;
+use crate::path::Path;
+use crate::recipe::Point;
+use misrule_interpose::snapshots::Trouble;
+use misrule_world::Choice;
+use std::collections::BTreeMap;
+
+/// Snapshots held at once; the least recently used one is dropped.
+const HELD_MAX: usize = 500;
+/// A replay longer than twice this gets a snapshot this many steps before its end: the next return often
+/// rewinds a little further.
+const STOP: u32 = 150;
+
+/// Why a branch did not run from a snapshot.
+pub(super) enum Miss {
+    /// The replay did not arrive at its origin.
+    Lost,
+    /// The target cannot be copied in this way.
+    Unsupported,
+    Trouble(Trouble),
+}
+
+impl From<Trouble> for Miss {
+    fn from(trouble: Trouble) -> Self {
+        Self::Trouble(trouble)
+    }
+}
+
+/// Makes one kind of snapshots.
+pub(super) trait Maker {
+    type State: Clone;
+
+    /// Runs the legs from a snapshot or from the start. Returns a snapshot of their end, and their choices.
+    fn make(
+        &mut self,
+        from: Option<Self::State>,
+        legs: Vec<Leg<'_>>,
+    ) -> Result<(Self::State, Vec<Choice>), Miss>;
+
+    /// Whether the snapshots take too much memory.
+    fn is_full(&self) -> bool {
+        false
+    }
+
+    fn forget(&mut self, _state: Self::State) {}
+}
+
+/// The state at a point, and the choices that lead there.
+#[derive(Clone)]
+pub(super) struct Saved<S> {
+    pub(super) state: S,
+    pub(super) path: Path,
+}
+
+pub(super) struct Cache<S> {
+    /// By recipe and depth, each with the time of its last use.
+    held: BTreeMap<(u64, u32), (Saved<S>, u64)>,
+    /// The keys of `held`, by the time of their last use.
+    by_use: BTreeMap<u64, (u64, u32)>,
+    /// Counts uses.
+    clock: u64,
+}
+
+impl<S> Default for Cache<S> {
+    fn default() -> Self {
+        Self { held: BTreeMap::new(), by_use: BTreeMap::new(), clock: 0 }
+    }
+}
+
+impl<S: Clone> Cache<S> {
+    /// The state at a branch's origin: held, or made from the nearest one that is.
+    pub(super) fn origin(
+        &mut self,
+        branch: &Branch<'_>,
+        maker: &mut impl Maker<State = S>,
+        counts: &mut SnapshotCounts,
+    ) -> Result<Saved<S>, Miss> {
+        let Branch { origin, archive, .. } = *branch;
+        loop {
+            let (mut legs, from) = self.route(origin, archive)?;
+            let path = from.as_ref().map(|saved| saved.path.clone()).unwrap_or_default();
+            let mut point = origin;
+            match from {
+                Some(saved) if path.len() == origin.depth => return Ok(saved),
+                _ if origin.depth - path.len() > 2 * STOP => {
+                    point = archive.rewound(origin, STOP);
+                    (legs, _) = self.route(point, archive)?;
+                }
+                _ => {}
+            }
+            let (state, choices) = maker.make(from.map(|saved| saved.state), legs)?;
+            counts.steps_replayed += choices.len() as u64;
+            let saved = Saved { state, path: path.then(&choices) };
+            // Otherwise this loop would not end.
+            if saved.path.len() != point.depth {
+                return Err(Miss::Lost);
+            }
+            self.hold((point.recipe, point.depth), saved, maker);
+        }
+    }
+
+    /// The legs to a point from the last snapshot on its path, or from the start.
+    fn route<'a>(
+        &mut self,
+        point: Point,
+        archive: &'a Archive,
+    ) -> Result<(Vec<Leg<'a>>, Option<Saved<S>>), Miss> {
+        let mut legs = Vec::new();
+        let mut next = Some(point);
+        while let Some(Point { recipe: id, depth }) = next {
+            let recipe = archive.recipe(id).ok_or(Miss::Lost)?;
+            let nearest = self.held.range_mut((id, 0)..=(id, depth)).next_back();
+            legs.push(Leg { recipe, until: depth, has_begun: nearest.is_some() });
+            if let Some((key, (saved, used))) = nearest {
+                self.clock += 1;
+                self.by_use.remove(used);
+                *used = self.clock;
+                self.by_use.insert(self.clock, *key);
+                return Ok((legs, Some(saved.clone())));
+            }
+            next = recipe.parent();
+        }
+        Ok((legs, None))
+    }
+
+    fn hold(&mut self, key: (u64, u32), saved: Saved<S>, maker: &mut impl Maker<State = S>) {
+        // A maker learns its size late, so only a few go at a time.
+        let surplus = if maker.is_full() { 2 } else { usize::from(self.held.len() == HELD_MAX) };
+        for (_, oldest) in std::iter::from_fn(|| self.by_use.pop_first()).take(surplus) {
+            self.held.remove(&oldest).into_iter().for_each(|(saved, _)| maker.forget(saved.state));
+        }
+        self.clock += 1;
+        self.by_use.insert(self.clock, key);
+        let known = self.held.insert(key, (saved, self.clock));
+        debug_assert!(known.is_none(), "a snapshot that is held is not made again");
+        debug_assert_eq!(self.held.len(), self.by_use.len(), "each snapshot has one time of use");
+        debug_assert!(self.held.len() <= HELD_MAX, "the cache is bounded");
+    }
+}

@@ -1,0 +1,129 @@
+//! Snapshots of any target: images of the memory of another process, which runs the `server`.
+
+use super::cache::{Cache, Maker, Miss, Saved};
+use super::server::{Ran, Request, Server};
+use super::{Bench, Branch, SnapshotCounts};
+use crate::campaign::Campaign;
+use crate::codec::{decode, encode};
+use crate::counts::Counts;
+use crate::driver::Leg;
+use misrule_engine::Combination;
+use misrule_interpose::snapshots::{Call, Image, Process, Trouble};
+use misrule_world::{Choice, cancel};
+use serde::de::DeserializeOwned;
+use std::borrow::Cow;
+
+/// Beyond this many bytes, the least recently used images are dropped.
+const BYTES_MAX: u64 = 256 << 20;
+/// Images of worlds that were just opened, held at once.
+const OPENED_MAX: usize = 16;
+
+pub(super) struct Images {
+    cache: Cache<Image>,
+    client: Client,
+}
+
+struct Client {
+    process: Process,
+    /// The last name that an image got.
+    named: u64,
+    /// The one that was used last is at the end.
+    opened: Vec<(Combination, Image)>,
+}
+
+impl Images {
+    pub(super) fn start(campaign: &Campaign<'_>) -> Result<Self, Trouble> {
+        let process = Process::start(&|| {
+            let mut server = Server::new(campaign);
+            Box::new(move |request| server.answer(request))
+        })?;
+        Ok(Self {
+            cache: Cache::default(),
+            client: Client { process, named: Image::FIRST.0, opened: Vec::new() },
+        })
+    }
+
+    /// Runs a branch, and returns its counts.
+    pub(super) fn run(
+        &mut self,
+        branch: &Branch<'_>,
+        bench: &mut Bench<'_>,
+        counts: &mut SnapshotCounts,
+    ) -> Result<Counts, Miss> {
+        let client = &mut self.client;
+        let Saved { state, path } = self.cache.origin(branch, &mut Imager { client, branch }, counts)?;
+        let recoveries = bench.recoveries.clone();
+        let request =
+            Request::Branch { recipe: Cow::Borrowed(branch.recipe), until: branch.until, recoveries };
+        let ran: Ran = client.call(Call { from: state, is_new_thread: false, keep: None }, &request)?;
+        counts.bytes_max = counts.bytes_max.max(client.process.bytes());
+        let observed = &mut *bench.observed;
+        observed.before = path;
+        observed.execution = ran.execution;
+        observed.keys = ran.keys;
+        observed.steps = ran.steps;
+        *bench.recoveries = ran.recoveries;
+        Ok(ran.counts)
+    }
+}
+
+impl Client {
+    fn call<T: DeserializeOwned>(&mut self, call: Call, request: &Request<'_>) -> Result<T, Trouble> {
+        decode(self.process.call(call, &encode(request), &cancel::requested)?).ok_or(Trouble::Crashed)
+    }
+
+    /// Makes a request that leaves an image, unless its answer is `None`.
+    fn keep<T: DeserializeOwned>(
+        &mut self,
+        from: Image,
+        is_new_thread: bool,
+        request: &Request<'_>,
+    ) -> Result<(Image, T), Miss> {
+        self.named += 1;
+        let image = Image(self.named);
+        let Some(answer) = self.call(Call { from, is_new_thread, keep: Some(image) }, request)? else {
+            self.process.forget(image);
+            return Err(Miss::Lost);
+        };
+        Ok((image, answer))
+    }
+
+    fn opened(&mut self, combination: Combination) -> Result<Image, Miss> {
+        let image = match self.opened.iter().position(|(known, _)| *known == combination) {
+            Some(at) => self.opened.remove(at).1,
+            None => self.keep::<()>(Image::FIRST, false, &Request::Open(combination))?.0,
+        };
+        self.opened.push((combination, image));
+        if self.opened.len() > OPENED_MAX {
+            self.process.forget(self.opened.remove(0).1);
+        }
+        Ok(image)
+    }
+}
+
+struct Imager<'a> {
+    client: &'a mut Client,
+    branch: &'a Branch<'a>,
+}
+
+impl Maker for Imager<'_> {
+    type State = Image;
+
+    fn make(&mut self, from: Option<Image>, legs: Vec<Leg<'_>>) -> Result<(Image, Vec<Choice>), Miss> {
+        let Branch { recipe, mode, .. } = *self.branch;
+        let legs =
+            legs.into_iter().map(|leg| (Cow::Borrowed(leg.recipe), leg.until, leg.has_begun)).collect();
+        let request = Request::Travel { reset: from.is_none().then_some((mode.seed, mode.watch)), legs };
+        let image = from.map_or_else(|| self.client.opened(recipe.combination), Ok)?;
+        // As in a replay, what opening has left in thread-locals does not reach the execution.
+        self.client.keep(image, from.is_none(), &request)
+    }
+
+    fn is_full(&self) -> bool {
+        self.client.process.bytes() > BYTES_MAX
+    }
+
+    fn forget(&mut self, image: Image) {
+        self.client.process.forget(image);
+    }
+}

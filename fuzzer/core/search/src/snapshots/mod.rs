@@ -1,0 +1,166 @@
+//! How a worker returns to the origin of a branch. No result depends on the way that it takes.
+//!
+//! It starts with the target's own copies (`forks`). If the target has none, it takes `images` of the memory
+//! of another process. If those fail too, it replays each branch from the start. Snapshots are only a cache:
+//! a branch that fails is replayed, and so is a sample of the others.
+
+mod branch;
+mod cache;
+mod forks;
+mod images;
+mod server;
+mod usage;
+
+pub(crate) use branch::Branch;
+pub use usage::{SnapshotCounts, SnapshotUse};
+
+use crate::counts::Counts;
+use crate::observed::Observed;
+use crate::recovery::Sampler as Recoveries;
+use crate::varying::Worlds;
+use cache::Miss;
+use forks::Forks;
+use images::Images;
+use misrule_engine::Fingerprint;
+use misrule_interpose::snapshots::Trouble;
+use misrule_world::{Run, SetupError, cancel};
+
+/// The sample of branches that are replayed takes one step for so many that all branches take.
+const COMPARED_ONE_IN: u64 = 64;
+/// A new process often mends a trouble: it lacks a lock that was held, or has a static that was set since.
+const RESTARTS_MAX: u32 = 3;
+
+enum Way {
+    Forks(Forks),
+    /// `None` until a branch needs the process.
+    Images(Option<Images>),
+    Replays,
+}
+
+/// A cache of states that the search returns to. It outlives a worker's tasks. Use one for one campaign only.
+pub struct Snapshots {
+    way: Way,
+    /// Replays run in worlds of their own, so that a task's counts do not depend on them.
+    worlds: Worlds,
+    /// The worlds in which a specification follows a sample, between two tasks.
+    pub(crate) followed: Worlds,
+    /// The replay of the last branch that was compared.
+    replay: Observed,
+    /// Steps of branches that have not paid for a comparison yet.
+    credit: i64,
+    /// Processes that were lost to anything but a failure of the target.
+    restarts: u32,
+    /// Since the last task.
+    counts: SnapshotCounts,
+}
+
+impl Default for Snapshots {
+    fn default() -> Self {
+        Self {
+            way: Way::Forks(Forks::default()),
+            worlds: Worlds::default(),
+            followed: Worlds::default(),
+            replay: Observed::default(),
+            credit: 0,
+            restarts: 0,
+            counts: SnapshotCounts::default(),
+        }
+    }
+}
+
+/// What a branch works on, besides the snapshots.
+pub(crate) struct Bench<'a> {
+    /// The task's world for the branch's settings.
+    pub(crate) world: &'a mut dyn Run,
+    pub(crate) recoveries: &'a mut Recoveries,
+    pub(crate) observed: &'a mut Observed,
+    /// Whether the search would report this failure, and not only count it.
+    pub(crate) is_reported: &'a dyn Fn(Fingerprint) -> bool,
+}
+
+impl Snapshots {
+    /// Replays all branches from now on.
+    pub(crate) fn turn_off(&mut self) {
+        self.way = Way::Replays;
+    }
+
+    /// What has happened since the last call.
+    pub(crate) fn take_counts(&mut self) -> SnapshotCounts {
+        std::mem::take(&mut self.counts)
+    }
+
+    /// Runs a branch. Returns its counts, as far as the task's world lacks them.
+    pub(crate) fn run(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, SetupError> {
+        let recoveries = bench.recoveries.clone();
+        let counts = match self.run_from_snapshot(branch, bench) {
+            Ok(counts) => counts,
+            Err(miss) => {
+                let counts = branch.replay(&mut self.worlds, bench.recoveries, bench.observed)?;
+                self.counts.steps_replayed += u64::from(branch.origin.depth);
+                if let Miss::Trouble(trouble) = miss {
+                    self.lose_process(&trouble);
+                }
+                return Ok(counts);
+            }
+        };
+        self.counts.branches += 1;
+        if !self.is_compared(branch, bench) {
+            return Ok(counts);
+        }
+        *bench.recoveries = recoveries;
+        let replayed = branch.replay(&mut self.worlds, bench.recoveries, &mut self.replay)?;
+        let is_same = self.replay.is_same_branch(bench.observed);
+        std::mem::swap(bench.observed, &mut self.replay);
+        self.counts.compared += 1;
+        self.counts.steps_replayed += u64::from(branch.origin.depth + bench.observed.execution.steps());
+        // A replay that was called off ends early.
+        if is_same || cancel::requested() {
+            return Ok(counts);
+        }
+        self.counts.note_difference(matches!(self.way, Way::Forks(_)));
+        self.turn_off();
+        Ok(replayed)
+    }
+
+    fn run_from_snapshot(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, Miss> {
+        if let Way::Forks(forks) = &mut self.way {
+            match forks.run(branch, &mut self.worlds, bench, &mut self.counts) {
+                Err(Miss::Unsupported) => self.way = Way::Images(None),
+                result => return result.map(|()| Counts::default()),
+            }
+        }
+        let Way::Images(images) = &mut self.way else { return Err(Miss::Unsupported) };
+        let images = match images {
+            Some(images) => images,
+            None => images.insert(Images::start(branch.campaign)?),
+        };
+        images.run(branch, bench, &mut self.counts)
+    }
+
+    /// Whether the branch that has just run is to be replayed.
+    fn is_compared(&mut self, branch: &Branch<'_>, bench: &Bench<'_>) -> bool {
+        let execution = &bench.observed.execution;
+        let steps = i64::from(execution.steps());
+        self.credit += steps;
+        if self.credit >= 0 {
+            self.credit -= (i64::from(branch.origin.depth) + steps) * COMPARED_ONE_IN.cast_signed();
+            return true;
+        }
+        branch.campaign.options.snapshots == SnapshotUse::Compared
+            || execution.fingerprint().is_some_and(bench.is_reported)
+    }
+
+    /// Call this after the replay. If the target itself crashes or hangs, that does not return.
+    fn lose_process(&mut self, trouble: &Trouble) {
+        self.way = Way::Images(None);
+        self.restarts += match trouble {
+            Trouble::Canceled => 0,
+            Trouble::Thread | Trouble::Crashed | Trouble::Stalled => 1,
+            Trouble::Platform | Trouble::Allocator | Trouble::System(_) => RESTARTS_MAX + 1,
+        };
+        if self.restarts > RESTARTS_MAX {
+            self.counts.off = Some(trouble.to_string());
+            self.turn_off();
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! What runs in the process of the `images`. All its state is in each image, so it has no code to save any.
+
+use super::branch::{Start, go_on, travel};
+use crate::campaign::Campaign;
+use crate::codec::{decode, encode};
+use crate::counts::Counts;
+use crate::driver::{Driver, Leg, Route};
+use crate::observed::{KeyedStep, Observed};
+use crate::recipe::Recipe;
+use crate::recovery::Sampler as Recoveries;
+use misrule_engine::{Combination, Execution, Misfit, Mode};
+use misrule_world::{Choice, Key, Report, Run, Watch};
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+
+/// A [`Leg`] that owns its recipe once it has arrived.
+type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
+
+#[derive(Serialize, Deserialize)]
+pub(super) enum Request<'a> {
+    /// Opens a world. The answer is `None` if the target refuses.
+    Open(Combination),
+    /// Runs legs, after a reset with this seed and watch if there are any. The answer has their choices, or is
+    /// `None` if they did not arrive.
+    Travel { reset: Option<(u64, Watch)>, legs: Vec<SentLeg<'a>> },
+    /// Runs a branch from here. The answer is [`Ran`].
+    Branch { recipe: Cow<'a, Recipe>, until: u32, recoveries: Recoveries },
+}
+
+/// What a branch showed.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Ran {
+    pub(super) execution: Execution,
+    pub(super) keys: Vec<Key>,
+    pub(super) steps: Vec<KeyedStep>,
+    pub(super) recoveries: Recoveries,
+    pub(super) counts: Counts,
+}
+
+pub(super) struct Server<'a> {
+    campaign: &'a Campaign<'a>,
+    run: Option<Box<dyn Run>>,
+    /// `None` until the first leg, and during a request.
+    driver: Option<Driver>,
+    /// What the world had counted at the end of the last leg.
+    counts: Counts,
+    report: Report,
+}
+
+impl<'a> Server<'a> {
+    pub(super) fn new(campaign: &'a Campaign<'a>) -> Self {
+        Self { campaign, run: None, driver: None, counts: Counts::default(), report: Report::default() }
+    }
+
+    pub(super) fn answer(&mut self, request: &[u8]) -> Vec<u8> {
+        match decode(request).expect("the same program has encoded the request") {
+            Request::Open(combination) => {
+                self.run = self.campaign.open(combination).ok();
+                encode(&self.run.as_ref().map(drop))
+            }
+            Request::Travel { reset, legs } => encode(&self.travel(reset, &legs)),
+            Request::Branch { recipe, until, recoveries } => encode(&self.branch(&recipe, until, recoveries)),
+        }
+    }
+
+    fn route<'r>(&mut self, legs: Vec<Leg<'r>>) -> Route<'r>
+    where
+        'a: 'r,
+    {
+        let options = self.campaign.options;
+        let driver = self.driver.take().unwrap_or_else(|| Driver::new(options.faults));
+        Route { driver, legs, seeds: &options.seeds }
+    }
+
+    fn travel(&mut self, reset: Option<(u64, Watch)>, legs: &[SentLeg<'_>]) -> Option<Vec<Choice>> {
+        let legs = legs.iter().map(|(recipe, until, has_begun)| Leg {
+            recipe,
+            until: *until,
+            has_begun: *has_begun,
+        });
+        let mut route = self.route(legs.collect());
+        let run = self.run.as_deref_mut()?;
+        let start = reset
+            .map_or(Start::Here, |(seed, watch)| Start::Reset(Mode { seed, watch, misfit: Misfit::Skip }));
+        let mut execution = Execution::default();
+        let has_arrived = travel(run, start, &mut route, &mut self.report, &mut execution);
+        self.driver = Some(route.driver);
+        self.counts = Counts::of(run);
+        has_arrived.then_some(execution.choices)
+    }
+
+    fn branch(&mut self, recipe: &Recipe, until: u32, mut recoveries: Recoveries) -> Ran {
+        let mut route = self.route(vec![Leg { recipe, until, has_begun: false }]);
+        let run = self.run.as_deref_mut().expect("a branch starts from the image of an open world");
+        let mut observed = Observed::default();
+        go_on(run, &mut route, &mut recoveries, &mut self.report, &mut observed);
+        let Observed { execution, keys, steps, .. } = observed;
+        Ran { execution, keys, steps, recoveries, counts: Counts::of(run).since(&self.counts) }
+    }
+}

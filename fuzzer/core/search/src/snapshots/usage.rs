@@ -1,0 +1,66 @@
+//! Whether a campaign takes snapshots, and what it counts of them.
+
+use serde::{Deserialize, Serialize};
+
+/// Whether guided search returns to a state by a snapshot. This changes a campaign's speed, but not its results.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SnapshotUse {
+    /// Wherever they work. A sample of the branches is compared with replays.
+    #[default]
+    On,
+    /// Each branch is replayed from the start.
+    Off,
+    /// Each branch is run both ways, and the two are compared.
+    Compared,
+}
+
+impl SnapshotUse {
+    /// All values with their words.
+    pub const ALL: [(Self, &'static str); 3] =
+        [(Self::On, "on"), (Self::Off, "off"), (Self::Compared, "compare")];
+
+    /// Its name on the command line.
+    pub fn word(self) -> &'static str {
+        Self::ALL[self as usize].1
+    }
+}
+
+/// What became of a campaign's snapshots. Unlike its other counts, these depend on the workers.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct SnapshotCounts {
+    /// Branches that began from one.
+    pub branches: u64,
+    /// Those that were also replayed from the start.
+    pub compared: u64,
+    /// Steps that were run to make snapshots, to compare with them, or for lack of them. No budget counts them.
+    pub steps_replayed: u64,
+    /// The most bytes that one worker's images of memory took. 0 if the target copies its own state.
+    pub bytes_max: u64,
+    /// Why a worker has stopped taking them.
+    pub off: Option<String>,
+    /// Whether a branch has differed from its replay. Then all workers stop.
+    pub has_differed: bool,
+}
+
+impl SnapshotCounts {
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.branches += other.branches;
+        self.compared += other.compared;
+        self.steps_replayed += other.steps_replayed;
+        self.bytes_max = self.bytes_max.max(other.bytes_max);
+        self.off = self.off.take().or_else(|| other.off.clone());
+        self.has_differed |= other.has_differed;
+    }
+
+    /// `is_own` if the target has made the snapshot.
+    pub(super) fn note_difference(&mut self, is_own: bool) {
+        let cause = if is_own {
+            "its `fork`, `save` or `load` loses state"
+        } else {
+            "it keeps state outside its heap"
+        };
+        self.has_differed = true;
+        self.off =
+            Some(format!("a branch differed from its replay, so the target is not deterministic or {cause}"));
+    }
+}

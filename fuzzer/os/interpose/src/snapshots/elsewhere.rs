@@ -1,0 +1,42 @@
+//! The same items for platforms that have no snapshots.
+
+use super::{Call, Image, Server, Trouble};
+use std::time::Duration;
+
+/// A child that holds images. None can start here.
+pub enum Process {}
+
+impl Process {
+    /// # Errors
+    /// Always.
+    pub fn start<'a>(_: &(dyn Fn() -> Server<'a> + Sync)) -> Result<Self, Trouble> {
+        Err(Trouble::Platform)
+    }
+
+    /// # Errors
+    /// There is no process to call.
+    pub fn call(&mut self, _: Call, _: &[u8], _: &dyn Fn() -> bool) -> Result<&[u8], Trouble> {
+        Err(Trouble::Platform)
+    }
+
+    /// There is no image to drop.
+    pub fn forget(&mut self, _: Image) {}
+
+    /// The bytes of its images.
+    pub fn bytes(&self) -> u64 {
+        0
+    }
+}
+
+/// Never.
+pub fn is_inside() -> bool {
+    false
+}
+
+/// Nobody waits for it.
+pub fn beat() {}
+
+/// None was used.
+pub fn cpu_time() -> Duration {
+    Duration::ZERO
+}

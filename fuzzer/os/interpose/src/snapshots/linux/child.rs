@@ -1,0 +1,216 @@
+//! The child: cuts itself off from its parent's descriptors and signals, then answers requests.
+
+use super::heap::{self, Heap, PAGE};
+use super::images::Images;
+use super::wire::{Counters, Frames, Order};
+use super::written;
+use crate::snapshots::{NAME, Server};
+use libc::{c_int, c_void};
+use std::convert::Infallible;
+use std::hint::black_box;
+use std::io;
+use std::mem::MaybeUninit;
+use std::ops::Range;
+use std::os::fd::AsRawFd;
+use std::os::unix::net::UnixStream;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::ptr;
+use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
+use std::time::Duration;
+
+/// Null in every process but a child.
+static COUNTERS: AtomicPtr<Counters> = AtomicPtr::new(ptr::null_mut());
+
+/// Whether this process is such a child. It has no supervisor, and its caller watches the clock.
+#[inline]
+pub fn is_inside() -> bool {
+    !COUNTERS.load(Relaxed).is_null()
+}
+
+/// In a child, shows that the server makes progress. It must call this at least every two seconds.
+#[inline]
+pub fn beat() {
+    // SAFETY: a child never unmaps its counters.
+    if let Some(counters) = unsafe { COUNTERS.load(Relaxed).as_ref() } {
+        counters.beats.store(counters.beats.load(Relaxed) + 1, Relaxed);
+    }
+}
+
+/// Ends a child that is about to start a thread, which no image could hold.
+pub(crate) fn refuse_thread() {
+    if is_inside() {
+        Ended::Thread.exit();
+    }
+}
+
+/// Why a child exits. The codes are unlikely to be those of a server that exits by itself.
+#[derive(Clone, Copy)]
+pub(super) enum Ended {
+    Crashed = 201,
+    System,
+    Allocator,
+    Thread,
+}
+
+impl Ended {
+    pub(super) fn of(code: c_int) -> Option<Self> {
+        [Self::Crashed, Self::System, Self::Allocator, Self::Thread]
+            .into_iter()
+            .find(|it| *it as c_int == code)
+    }
+
+    pub(super) fn exit(self) -> ! {
+        // SAFETY: it runs no code of the program.
+        unsafe { libc::_exit(self as c_int) }
+    }
+}
+
+/// Where things are in memory. It is found before the fork, since the loader takes a lock.
+#[derive(Default)]
+struct Layout {
+    /// The initialized data of each loaded object.
+    tables: Vec<Range<usize>>,
+    /// This thread's block of thread-locals, for each object that has one.
+    locals: Vec<Range<usize>>,
+    /// This thread's stack, with what libc keeps at its top.
+    stack: Range<usize>,
+}
+
+impl Layout {
+    fn find() -> io::Result<Self> {
+        unsafe extern "C" fn add(object: *mut libc::dl_phdr_info, _: usize, layout: *mut c_void) -> c_int {
+            // SAFETY: the loader passes an object with its headers, and `find` its own value.
+            let (object, layout) = unsafe { (&*object, &mut *layout.cast::<Layout>()) };
+            // SAFETY: the same.
+            for header in unsafe { std::slice::from_raw_parts(object.dlpi_phdr, object.dlpi_phnum.into()) } {
+                let range = |start: usize, size| start..start + size as usize;
+                if header.p_type == libc::PT_LOAD && header.p_flags & libc::PF_W != 0 {
+                    layout
+                        .tables
+                        .push(range(object.dlpi_addr.wrapping_add(header.p_vaddr) as usize, header.p_filesz));
+                } else if header.p_type == libc::PT_TLS && !object.dlpi_tls_data.is_null() {
+                    layout.locals.push(range(object.dlpi_tls_data.expose_provenance(), header.p_memsz));
+                }
+            }
+            0
+        }
+        let mut layout = Self::default();
+        let mut attributes = MaybeUninit::uninit();
+        let mut start = ptr::null_mut();
+        let mut size = 0;
+        // SAFETY: each pointer is to a value of the type that the function fills in. The attributes are used
+        // only if they were filled in.
+        unsafe {
+            if libc::sysconf(libc::_SC_PAGESIZE).unsigned_abs() as usize != PAGE {
+                return Err(io::Error::other("pages are not of 4 KiB"));
+            }
+            libc::dl_iterate_phdr(Some(add), (&raw mut layout).cast());
+            let error = libc::pthread_getattr_np(libc::pthread_self(), attributes.as_mut_ptr());
+            if error != 0 {
+                return Err(io::Error::from_raw_os_error(error));
+            }
+            libc::pthread_attr_getstack(attributes.as_ptr(), &raw mut start, &raw mut size);
+            libc::pthread_attr_destroy(attributes.as_mut_ptr());
+        }
+        Ok(Self { stack: start.addr()..start.addr() + size, ..layout })
+    }
+}
+
+/// Returns the child's id in the parent, and never in the child.
+pub(super) fn fork<'a>(
+    socket: &UnixStream,
+    counters: &Counters,
+    make: &dyn Fn() -> Server<'a>,
+) -> io::Result<libc::pid_t> {
+    let layout = Layout::find()?;
+    let parent = std::process::id();
+    // SAFETY: glibc keeps `malloc` usable in the child. Any other lock can only make it stall.
+    match unsafe { libc::fork() } {
+        -1 => Err(io::Error::last_os_error()),
+        0 => {
+            COUNTERS.store(ptr::from_ref(counters).cast_mut(), Relaxed);
+            let live = || {
+                cut_off(socket, parent).ok_or(Ended::System)?;
+                prepare(&layout)?;
+                // All requests are parts of one execution, so none asks for a thread of its own.
+                crate::thread::here(|| serve(socket, counters, &layout, make)).ok_or(Ended::Crashed)
+            };
+            let Err(ended) = catch_unwind(AssertUnwindSafe(live)).unwrap_or(Err(Ended::Crashed));
+            ended.exit()
+        }
+        child => Ok(child),
+    }
+}
+
+/// Lets the child die with its parent, and touch nothing that they would share.
+fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
+    let names = std::fs::read_dir("/proc/self/fd").ok()?.filter_map(|entry| Some(entry.ok()?.file_name()));
+    let open: Vec<c_int> = names.filter_map(|name| name.to_str()?.parse().ok()).collect();
+    let mut signals = MaybeUninit::uninit();
+    // SAFETY: these calls change only this process, and get valid pointers. Each descriptor stays open.
+    unsafe {
+        // A copy of a pipe would keep its reader waiting, even in another test.
+        let null = libc::open(c"/dev/null".as_ptr(), libc::O_RDWR);
+        for descriptor in open.into_iter().filter(|it| *it != socket.as_raw_fd()) {
+            (libc::dup2(null, descriptor) >= 0).then_some(())?;
+        }
+        // Ctrl-C is for the parent. Faults must still arrive.
+        libc::sigfillset(signals.as_mut_ptr());
+        libc::sigdelset(signals.as_mut_ptr(), libc::SIGSEGV);
+        libc::sigdelset(signals.as_mut_ptr(), libc::SIGSYS);
+        libc::pthread_sigmask(libc::SIG_SETMASK, signals.as_ptr(), ptr::null_mut());
+        // The parent repeats whatever crashes here, so one core file is enough.
+        libc::setrlimit(libc::RLIMIT_CORE, &libc::rlimit { rlim_cur: 0, rlim_max: 0 });
+        libc::prctl(libc::PR_SET_NAME, NAME.as_ptr());
+        libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
+    }
+    (std::os::unix::process::parent_id() == parent).then_some(())
+}
+
+fn prepare(layout: &Layout) -> Result<(), Ended> {
+    // SAFETY: this is the child, and the loader has named the tables.
+    unsafe { heap::install(&layout.tables) }.ok_or(Ended::System)?;
+    let block = Heap::Images.serve(|| Box::new(0_u8));
+    Heap::of((&raw const *block).addr()).ok_or(Ended::Allocator)?;
+    // SAFETY: the heaps are installed.
+    unsafe { written::watch(layout.stack.clone()) }.ok_or(Ended::System)
+}
+
+/// Answers requests until something fails, such as the socket.
+#[inline(never)]
+fn serve<'a>(
+    socket: &UnixStream,
+    counters: &Counters,
+    layout: &Layout,
+    make: &dyn Fn() -> Server<'a>,
+) -> Option<Infallible> {
+    let mut frames = Frames::new(socket.try_clone().ok()?);
+    // A pointer, since images change what it points to.
+    let server = Box::into_raw(Heap::Server.serve(make));
+    let mut images = Images::new(layout.locals.clone());
+    loop {
+        frames.receive().ok()?;
+        let Order { call, forgotten, request } = Order::decode(frames.received())?;
+        for image in forgotten {
+            images.forget(image);
+        }
+        // SAFETY: the server has returned, and this loop uses no static and no thread-local.
+        unsafe { images.put_back(call) }?;
+        // SAFETY: every image has the server at this address, and nothing else refers to it.
+        let answer = Heap::Server.serve(|| unsafe { (*black_box(server))(request) });
+        counters.cpu_time.store(cpu_time().as_nanos() as u64, Relaxed);
+        frames.send(&answer).ok()?;
+        drop(answer);
+        if let Some(name) = call.keep {
+            images.take(name, call.from);
+        }
+        counters.bytes.store(images.bytes() as u64, Relaxed);
+    }
+}
+
+fn cpu_time() -> Duration {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: the time is writable.
+    unsafe { libc::clock_gettime(libc::CLOCK_PROCESS_CPUTIME_ID, &raw mut time) };
+    Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec.unsigned_abs() as u32)
+}
