@@ -59,7 +59,7 @@ use misrule_world::{Batches, Control, NodeId, Recovery, Setting, Settings, Syste
 
 /// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one
 /// place.
-pub const BUGS: [(&str, &str); 12] = [
+pub const BUGS: [(&str, &str); 16] = [
     (
         "vote-not-synced",
         "Term and vote are written before they are told, but synced only with the next entries.",
@@ -92,6 +92,26 @@ pub const BUGS: [(&str, &str); 12] = [
     (
         "snapshot-releases-reads",
         "A follower that installs a snapshot answers all confirmed reads, even those that wait for a later index.",
+    ),
+    // https://github.com/tikv/tikv/issues/15035
+    (
+        "lease-forgotten-at-restart",
+        "A leader reads under a lease, but a follower that restarts votes at once (check-quorum=on, with a clock).",
+    ),
+    // https://github.com/databendlabs/openraft/pull/1749
+    (
+        "lease-outlives-transfer",
+        "A leader reads under a lease even after it has told its successor to campaign (check-quorum=on, with a clock).",
+    ),
+    // https://github.com/tikv/raft-rs/issues/234
+    (
+        "lease-after-aborted-transfer",
+        "A leader that gives up a transfer renews its lease, although its successor may still campaign (check-quorum=on, with a clock).",
+    ),
+    // https://github.com/ArcadeData/arcadedb/pull/6159, adapted
+    (
+        "read-before-reload",
+        "A node that restarts from a snapshot answers reads before it has loaded the keys (apply=later).",
     ),
 ];
 

@@ -3,6 +3,7 @@
 mod audit;
 mod batch;
 mod client;
+mod lease;
 #[cfg(feature = "since-0-6")]
 mod since_0_6;
 #[cfg(not(feature = "since-0-6"))]
@@ -89,6 +90,9 @@ pub(crate) struct Node {
     /// The term in which the node asked for votes since a leader told it to; 0 for none.
     transfer_term: u64,
     audit: audit::Audit,
+    lease: lease::Lease,
+    /// For a bug: whether the keys of the snapshot that the node started with are yet to be loaded.
+    is_loading: bool,
     /// What it has done since it started: the bits of [`State::done`].
     pub(crate) done: u8,
     /// Whether the node does nothing any more: its disk refused an operation.
@@ -97,6 +101,9 @@ pub(crate) struct Node {
 
 impl Node {
     pub(crate) fn new(raft: RawNode<Store>, image: SharedImage, machine: Machine, options: Options) -> Self {
+        let lease = lease::Lease::new(&image.borrow().hard);
+        let is_loading =
+            options.bug == Some("read-before-reload") && options.applies_later && machine.index > 0;
         Self {
             raft,
             image,
@@ -112,6 +119,8 @@ impl Node {
             reads: Vec::new(),
             transfer_term: 0,
             audit: audit::Audit::default(),
+            lease,
+            is_loading,
             done: 0,
             halted: false,
         }
@@ -157,6 +166,7 @@ impl Node {
         if self.options.bug == Some("entries-not-synced") {
             self.halted |= self.raft.mut_store().sync().is_err();
         }
+        self.end_lease();
         self.audited_tick();
     }
 
@@ -166,6 +176,9 @@ impl Node {
         let term = self.raft.raft.term;
         if self.options.bug == Some("reject-lost") {
             message.reject &= kind != MessageType::MsgRequestVoteResponse;
+        }
+        if kind == MessageType::MsgRequestVote && self.may_owe_lease() {
+            return;
         }
         self.audited_step(message);
         if kind == MessageType::MsgTimeoutNow && self.raft.raft.term > term {
@@ -191,6 +204,9 @@ impl Node {
         }
         if self.raft.mut_store().has_work() {
             cx.enable_local(REPORT);
+        }
+        if self.is_loading {
+            cx.enable_local(APPLY);
         }
         self.draw_timeout(cx);
         self.answer(cx);
@@ -261,12 +277,14 @@ impl Node {
 
     /// Applies one entry as a step of its own.
     pub(crate) fn apply_later(&mut self, cx: &mut Context<Wire>) {
-        self.halted |= self.apply_next().is_err();
+        if !std::mem::take(&mut self.is_loading) {
+            self.halted |= self.apply_next().is_err();
+        }
         self.offer_apply(cx);
     }
 
     fn offer_apply(&self, cx: &mut Context<Wire>) {
-        if !self.to_apply.is_empty() {
+        if !self.to_apply.is_empty() || self.is_loading {
             cx.enable_local(APPLY);
         }
     }
@@ -371,6 +389,9 @@ impl Node {
 
     pub(crate) fn send(&mut self, messages: Vec<Message>, cx: &mut Context<Wire>) {
         for message in messages {
+            if message.msg_type == MessageType::MsgTimeoutNow {
+                self.suspend_lease();
+            }
             if message.msg_type == MessageType::MsgSnapshot {
                 self.sent_snapshots.push(message.to);
                 cx.enable_local(REPORT);
@@ -381,6 +402,7 @@ impl Node {
 
     /// A read that the crate has confirmed is answered once the index is applied.
     pub(crate) fn confirm(&mut self, index: u64, context: &[u8]) {
+        self.renew_lease(context);
         if self.options.bug == Some("reads-share-an-index") && self.raft.raft.state == StateRole::Leader {
             self.confirmed.extend(self.waiting.iter().map(|(call, _)| (index, number(*call))));
         }

@@ -18,16 +18,20 @@ const FOUND: [(&str, &str, &str); 9] = [
 ];
 
 /// A campaign of this size misses these, so only their schedules are tested. `benches/ladder.toml` searches for them.
-const REPLAYED_ONLY: [&str; 14] = [
+const REPLAYED_ONLY: [&str; 18] = [
     "acknowledgement-to-next-leader",
     "adjacent-reads-coalesced",
     "calls-lost-in-interrupted-install",
     "candidate-keeps-acknowledgement",
     "commit-past-match",
     "cut-not-synced",
+    "lease-after-aborted-transfer",
+    "lease-forgotten-at-restart",
+    "lease-outlives-transfer",
     "match-survives-snapshot",
     "parked-reads-unconfirmed",
     "promoted-snapshot-unsynced",
+    "read-before-reload",
     "read-numbers-reused",
     "reads-share-an-index",
     "replay-skips-truncation",

@@ -10,7 +10,7 @@ use crate::compat;
 use crate::machine::{Command, number};
 use crate::message::Wire;
 use crate::view::READ_SERVED;
-use misrule_world::{Call, Context, Keyed};
+use misrule_world::{Answer, Call, Context, Keyed};
 
 impl Node {
     /// A client or an operator asks this node for an operation.
@@ -48,6 +48,10 @@ impl Node {
             self.confirmed.push((0, number(call)));
             return;
         }
+        if self.has_lease() {
+            self.confirmed.push((self.raft.raft.raft_log.committed, number(call)));
+            return;
+        }
         self.asked += 1;
         if self.options.bug == Some("read-numbers-reused") {
             self.reads.push(number(call));
@@ -71,6 +75,7 @@ impl Node {
         if self.waiting.is_empty() {
             self.confirmed.clear();
         }
+        let is_loading = self.is_loading;
         let machine = &self.machine;
         let confirmed = &self.confirmed;
         let done = &mut self.done;
@@ -78,6 +83,7 @@ impl Node {
             let is_due = |&(index, read): &(u64, u32)| read == number(call) && index <= machine.index;
             let answer = match key {
                 None => machine.answer(call),
+                Some(_) if is_loading => confirmed.iter().any(is_due).then_some(Answer::Nothing),
                 Some(key) => confirmed.iter().any(is_due).then(|| machine.get(key)),
             };
             if let Some(answer) = answer {
