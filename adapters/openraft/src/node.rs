@@ -5,7 +5,7 @@ mod client;
 use crate::image::lock;
 use crate::message::{Body, Wire};
 use crate::post::SharedPost;
-use crate::store::Store;
+use crate::store::{Bug, Store};
 use crate::types::{Raft, Vote};
 use crate::workload::PICK;
 pub(crate) use client::Outcomes;
@@ -93,6 +93,9 @@ impl Node {
             let post = self.post.clone();
             self.heard = self.executor.enter(|| post.take_in(wire));
             return;
+        }
+        if let (Bug::TransferStopsElections, Body::Install(part)) = (self.store.bug, &wire.body) {
+            self.raft.runtime_config().elect(part.done);
         }
         let raft = self.raft.clone();
         let post = self.post.clone();

@@ -21,6 +21,8 @@ enum Outcome {
     Answer(Answer),
     /// A read of this key is allowed once so many entries are applied.
     Read(u8, u64),
+    /// For a bug: an unanswered write made the log this long. The library never answers if a snapshot covers it.
+    Proposed(u64),
 }
 
 /// Outcomes that clients have not heard of.
@@ -42,6 +44,12 @@ impl Outcomes {
 
     fn tell(&self, call: Call, outcome: Outcome) {
         lock(&self.open).push((call, outcome));
+    }
+
+    /// For a bug: the library has answered a write.
+    fn forget_proposal(&self, call: Call) {
+        lock(&self.open)
+            .retain(|&(known, outcome)| known != call || !matches!(outcome, Outcome::Proposed(_)));
     }
 
     /// How many entries are to be applied, at the least, before a read is answered that is asked now. That
@@ -94,9 +102,21 @@ impl Node {
             command.call.zip(answer).map(|(call, answer)| outcomes.tell(call, Outcome::Answer(answer)))
         };
         if answers().is_none() {
+            let is_tracked = match self.store.bug {
+                Bug::SnapshotFailsWrites => self.is_leader(),
+                Bug::SnapshotAcknowledgesWrites => self.is_leader() && command.action == Action::Put,
+                _ => false,
+            };
+            let tracked = command.call.filter(|_| is_tracked).map(|call| (call, self.outcomes.clone()));
+            if let Some((call, outcomes)) = &tracked {
+                outcomes.tell(*call, Outcome::Proposed(lock(&self.store.image).length() + 1));
+            }
             self.call("write", async move {
                 if raft.client_write(command).await.is_ok() {
                     answers();
+                }
+                if let Some((call, outcomes)) = tracked {
+                    outcomes.forget_proposal(call);
                 }
             });
         }
@@ -129,6 +149,9 @@ impl Node {
                 Outcome::Answer(answer) => answer,
                 Outcome::Read(_, upto) if image.applied.next_index() < upto => return true,
                 Outcome::Read(key, _) => image.registers.get(key),
+                Outcome::Proposed(length) if image.purged.next_index() < length => return true,
+                Outcome::Proposed(_) if self.store.bug == Bug::SnapshotFailsWrites => Answer::Failed,
+                Outcome::Proposed(_) => Answer::Nothing,
             };
             cx.answer(call, answer);
             false

@@ -76,7 +76,8 @@ pub fn openraft() -> Target {
         Ok((system, checker))
     })
     .description("openraft 0.10: Raft as tasks, on an executor whose order is chosen")
-    .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence)))
+    // The later ones are planted in files that this release does not share.
+    .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence))[..6])
     .specification(Named::KeyValue)
     .properties(&[replica::CONTRACT_OF_STORAGE, replica::NODE_RUNS])
     .contract("reorder+loss+dup,explicit-sync")
