@@ -1,5 +1,6 @@
 //! The parts of omnipaxos's interface that tend to change between releases. These fit 0.2.3 and 0.2.4.
 
+use crate::bugs::Bug;
 use crate::image::Operation;
 use crate::store::Store;
 use crate::value::{Value, Values};
@@ -62,6 +63,16 @@ mod release {
         }
     }
 
+    /// For a bug: stores only the truncation that these operations begin with.
+    pub(super) fn truncate(store: &mut Store, operations: &[StorageOp<Value>]) -> StorageResult<()> {
+        for operation in operations {
+            if let StorageOp::AppendOnPrefix(from, _) = operation {
+                store.stage_write(*from, &[])?;
+            }
+        }
+        store.commit()
+    }
+
     pub(super) fn stage(store: &mut Store, operation: StorageOp<Value>) -> StorageResult<()> {
         match operation {
             StorageOp::AppendEntry(entry) => return store.stage_append(&[entry]),
@@ -88,6 +99,9 @@ impl Storage<Value> for Store {
         &mut self,
         operations: Vec<omnipaxos::storage::StorageOp<Value>>,
     ) -> StorageResult<()> {
+        if self.bug == Bug::TruncationSyncedFirst {
+            release::truncate(self, &operations)?;
+        }
         for operation in operations {
             release::stage(self, operation)?;
         }

@@ -30,6 +30,7 @@
 //! assert!(run.enabled().waiting > 0, "heartbeats are on their way");
 //! ```
 
+mod bugs;
 mod compat;
 mod convert;
 mod election;
@@ -135,6 +136,7 @@ pub fn omnipaxos() -> Target {
     .survives("batch", &["2", "4"])
     .survives("resend", &["2", "20"])
     .survives_contracts(&["fifo", "fifo+loss", "tcp"])
+    .bugs(&bugs::BUGS.map(|(_, name, sentence)| (name, sentence)))
     .properties(&PROPERTIES)
     .lenses(&LENSES_AT_MODEL)
     .modelled(is_modelled);

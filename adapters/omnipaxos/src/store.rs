@@ -1,6 +1,7 @@
 //! The storage of a node: an [`Image`] in memory, every change of it appended to the disk and synced before
 //! the call returns. The crate's `Storage` trait is implemented in [`compat`](crate::compat).
 
+use crate::bugs::Bug;
 use crate::image::{Operation, SharedImage};
 use crate::record::Writer;
 use crate::value::{SNAPSHOTS, Value, Values};
@@ -16,12 +17,13 @@ pub(crate) struct Store {
     disk: DiskHandle,
     record: Writer,
     values: Vec<u32>,
+    pub(crate) bug: Bug,
 }
 
 impl Store {
     /// A store over `image`, which holds what is on the disk.
-    pub(crate) fn new(image: SharedImage, disk: DiskHandle) -> Self {
-        Self { image, disk, record: Writer::default(), values: Vec::new() }
+    pub(crate) fn new(image: SharedImage, disk: DiskHandle, bug: Bug) -> Self {
+        Self { image, disk, record: Writer::default(), values: Vec::new(), bug }
     }
 
     /// Adds an operation to the record that [`commit`](Self::commit) writes.

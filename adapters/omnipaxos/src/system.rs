@@ -1,5 +1,6 @@
 //! omnipaxos as a system of the world: the public interface, driven as a user would.
 
+use crate::bugs::Bug;
 use crate::compat;
 use crate::election::Election;
 use crate::image::{BallotWrite, Image, SharedImage};
@@ -39,6 +40,7 @@ pub(crate) const RECONNECTED: u8 = 1;
 pub struct Omnipaxos {
     vocabulary: Vocabulary,
     batches: Batches,
+    bug: Bug,
     checks_reads: bool,
     snapshots: bool,
     flexible: Option<FlexibleQuorum>,
@@ -83,6 +85,7 @@ impl Omnipaxos {
         Self {
             batches: Batches::new(setup, &mut vocabulary),
             vocabulary,
+            bug: Bug::named(setup.settings.word("bug")),
             checks_reads: setup.settings.is_on("reads"),
             snapshots,
             flexible: setup.settings.is_on("flexible-quorums").then_some(flexible),
@@ -214,6 +217,11 @@ impl System for Omnipaxos {
 
     fn boot(&self, cx: &mut Context<Self::Message>) -> Result<Node, BootError> {
         SNAPSHOTS.set(self.snapshots);
+        // The bug needs a crash between two syncs of one step. Campaigns try those only on nodes that have a file.
+        if self.bug == Bug::TruncationSyncedFirst && cx.disk().open("lock").is_err() {
+            cx.disk().create("lock")?;
+            cx.disk().sync_dir()?;
+        }
         let shared = &self.images[usize::from(cx.me())];
         let mut image = shared.borrow_mut();
         image.clear();
@@ -224,7 +232,7 @@ impl System for Omnipaxos {
         drop(image);
         let paxos = self
             .config(cx.me())
-            .build(Store::new(Rc::clone(shared), cx.disk()))
+            .build(Store::new(Rc::clone(shared), cx.disk(), self.bug))
             .map_err(|error| BootError(format!("{error:?}")))?;
         shared.borrow_mut().take_ballot_write();
         let image = Rc::clone(shared);

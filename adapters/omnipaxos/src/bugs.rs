@@ -1,0 +1,25 @@
+//! The planted bugs: mistakes that a user of the crate can make in the storage.
+
+/// A planted bug.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Bug {
+    None,
+    TruncationSyncedFirst,
+}
+
+/// Every bug with its name and one sentence.
+pub(crate) const BUGS: [(Bug, &str, &str); 1] = [
+    // https://github.com/zk1931/jzab/issues/156
+    (
+        Bug::TruncationSyncedFirst,
+        "truncation-synced-first",
+        "A server that takes over a leader's log syncs the truncation before it writes the entries that follow.",
+    ),
+];
+
+impl Bug {
+    /// The bug of that name; none for every other word.
+    pub(crate) fn named(name: &str) -> Self {
+        BUGS.iter().find(|(_, known, _)| *known == name).map_or(Self::None, |(bug, ..)| *bug)
+    }
+}
