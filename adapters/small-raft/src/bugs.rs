@@ -78,10 +78,12 @@ pub enum Bug {
     VoteTorn,
     /// `removed-leader-reads-alone`
     RemovedLeaderReadsAlone,
+    /// `members-at-start-are-final`
+    MembersAtStartAreFinal,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 34] = [
+pub const BUGS: [(Bug, &str, &str); 35] = [
     (Bug::VoteBeforeSync, "vote-before-sync", "Votes leave before term and vote are synced."),
     (
         Bug::VoteNotDurable,
@@ -237,6 +239,12 @@ pub const BUGS: [(Bug, &str, &str); 34] = [
         "removed-leader-reads-alone",
         "A leader skips the heartbeats for a read if one voter is left, even if that is another server (membership=on).",
     ),
+    // https://github.com/canonical/raft/pull/354
+    (
+        Bug::MembersAtStartAreFinal,
+        "members-at-start-are-final",
+        "A restarted server takes the last change of members in its log for committed, and cannot roll it back (membership=on).",
+    ),
 ];
 
 impl Bug {
@@ -259,6 +267,7 @@ impl Bug {
             | Self::MembersForgottenAtRestart
             | Self::NewLeaderIgnoresMembers => &[("nodes", "7"), ("membership", "on")],
             Self::RemovedLeaderConfirmsReads => &[("nodes", "6"), ("membership", "on")],
+            Self::MembersAtStartAreFinal => &[("membership", "on")],
             _ => &[],
         }
     }

@@ -305,6 +305,12 @@ impl Server {
         self.write_hard(cx)?;
         self.log.truncate(len);
         self.durable = self.durable.min(len);
+        if self.bug == Bug::MembersAtStartAreFinal {
+            if (len + 1..=self.started).contains(&self.members_at) {
+                self.members_at = 0;
+            }
+            self.started = self.started.min(len);
+        }
         if self.members_at > len && self.bug != Bug::MembersKeptAfterTruncation {
             let known = if self.bug == Bug::MembersBackToCommitted { self.commit } else { len };
             (self.members, self.members_at) =
