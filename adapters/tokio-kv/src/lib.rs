@@ -17,10 +17,19 @@ async fn sync_folder(folder: &Path) -> std::io::Result<()> {
 }
 
 /// The bugs that can be planted, with one sentence each.
-pub const BUGS: [(&str, &str); 3] = [
+pub const BUGS: [(&str, &str); 6] = [
     ("acknowledges-early", "the first node acknowledges a write before the others have it"),
     ("forgets-sync", "writes are not synced"),
     ("trusts-read", "what one read returns is taken for a whole line"),
+    // https://github.com/yugabyte/yugabyte-db/issues/32875, adapted
+    (
+        "greeting-counts-unsynced",
+        "on a new connection, the last node acknowledges a write that it is still syncing",
+    ),
+    // https://github.com/redpanda-data/redpanda/issues/5090, adapted
+    ("start-takes-log-for-replicated", "a node that starts takes all writes in its file for acknowledged"),
+    // https://github.com/naver/nbase-arc/pull/119, adapted
+    ("greeting-has-no-deadline", "a node waits for the next one's first line without a timeout"),
 ];
 
 /// The target `tokio-kv`.
@@ -30,6 +39,9 @@ pub fn tokio_kv() -> Target {
             "acknowledges-early" => Bug::AcknowledgesEarly,
             "forgets-sync" => Bug::ForgetsSync,
             "trusts-read" => Bug::TrustsRead,
+            "greeting-counts-unsynced" => Bug::GreetingCountsUnsynced,
+            "start-takes-log-for-replicated" => Bug::StartTakesLogForReplicated,
+            "greeting-has-no-deadline" => Bug::GreetingHasNoDeadline,
             _ => Bug::None,
         };
         let (me, nodes) = (node.number(), node.names());

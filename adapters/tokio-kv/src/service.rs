@@ -10,6 +10,7 @@
 use crate::{fs, net, select, spawn, sync_folder};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -34,6 +35,12 @@ pub(crate) enum Bug {
     ForgetsSync,
     /// What one read returns is taken for a whole line.
     TrustsRead,
+    /// On a new connection, the last node acknowledges a write that it is still syncing.
+    GreetingCountsUnsynced,
+    /// A node that starts takes all writes in its file for acknowledged.
+    StartTakesLogForReplicated,
+    /// A node waits for the next one's first line without a timeout.
+    GreetingHasNoDeadline,
 }
 
 /// Where a node stands in the chain.
@@ -66,19 +73,23 @@ struct Node {
     stored: watch::Sender<usize>,
     /// How many writes have reached the end of the chain.
     acknowledged: watch::Sender<usize>,
+    /// For a bug: how many writes are on disk, or on their way there.
+    received: AtomicUsize,
 }
 
 /// Runs a node until its disk fails.
 pub(crate) async fn serve(config: Config) -> io::Result<()> {
     let (file, entries) = open(&config.folder).await?;
     let count = entries.len();
+    let trusts_file = config.me + 1 == config.nodes.len() || config.bug == Bug::StartTakesLogForReplicated;
     let clients = net::TcpListener::bind((config.listen.as_str(), CLIENTS)).await?;
     let chain = net::TcpListener::bind((config.listen.as_str(), CHAIN)).await?;
     let node = Arc::new(Node {
         file: tokio::sync::Mutex::new(file),
         entries: Mutex::new(entries),
         stored: watch::Sender::new(count),
-        acknowledged: watch::Sender::new(if config.me + 1 == config.nodes.len() { count } else { 0 }),
+        acknowledged: watch::Sender::new(if trusts_file { count } else { 0 }),
+        received: AtomicUsize::new(count),
         config,
     });
     if let Some(next) = node.config.nodes.get(node.config.me + 1).cloned() {
@@ -171,6 +182,7 @@ impl Node {
         if place.is_some_and(|place| place != count) {
             return Ok(count);
         }
+        self.received.store(count + 1, Ordering::Relaxed);
         file.write_all(format!("{} {}\n", entry.key, entry.value).as_bytes()).await?;
         file.flush().await?;
         if self.config.bug != Bug::ForgetsSync {
@@ -195,8 +207,13 @@ impl Node {
     async fn pass_on(&self, next: &str) -> io::Result<()> {
         let (mut reader, mut writer) = net::TcpStream::connect((next, CHAIN)).await?.into_split();
         let (mut lines, mut stored) = (Lines::default(), self.stored.subscribe());
-        // The next node may have crashed before it said anything, and nobody tells this one, which says nothing either.
-        let mut sent: usize = number(timeout(5 * PAUSE, lines.next(&mut reader)).await??)?;
+        let greeting = if self.config.bug == Bug::GreetingHasNoDeadline {
+            lines.next(&mut reader).await?
+        } else {
+            // The next node may have crashed before it said anything, and nobody tells this one, which says nothing either.
+            timeout(5 * PAUSE, lines.next(&mut reader)).await??
+        };
+        let mut sent = number(greeting)?;
         loop {
             let new = self.lines_from(sent);
             sent += new.len();
@@ -220,6 +237,9 @@ impl Node {
         let mut acknowledged = self.acknowledged.subscribe();
         let stored = *self.stored.borrow();
         writer.write_all(format!("{stored}\n").as_bytes()).await?;
+        if self.config.bug == Bug::GreetingCountsUnsynced && self.config.me + 1 == self.config.nodes.len() {
+            writer.write_all(format!("{}\n", self.received.load(Ordering::Relaxed)).as_bytes()).await?;
+        }
         loop {
             let count = *acknowledged.borrow_and_update();
             writer.write_all(format!("{count}\n").as_bytes()).await?;

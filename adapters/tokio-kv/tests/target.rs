@@ -39,9 +39,14 @@ fn every_recovery_answers_clients() {
     assert_eq!(outcome.failures.first().map(|failure| &failure.violation), None);
 }
 
+/// Bugs with a schedule in `adapters/tests/planted/` need a longer campaign. `adapters/tests/it/checkers.rs` replays them.
 #[test]
 fn each_bug_is_found() {
+    let planted = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/planted");
     for (bug, _) in BUGS {
+        if planted.join(format!("{bug}.schedule")).exists() {
+            continue;
+        }
         let outcome = run(bug, "", 1_000_000, RecoveryWhen::Never);
         let found = outcome.failures.first().map(|failure| failure.violation.property.as_str());
         assert_eq!(found, Some("linearizable"), "{bug}");
