@@ -76,7 +76,11 @@ fn folder() -> PathBuf {
 fn program(schedule: &Path) -> PathBuf {
     let ours = Path::new(env!("CARGO_BIN_EXE_misrule"));
     let text = std::fs::read_to_string(schedule).unwrap();
-    let examples = [("misbehaves", "misrule-adapters"), ("openraft", "misrule-openraft")];
+    let examples = [
+        ("misbehaves", "misrule-adapters"),
+        ("openraft", "misrule-openraft"),
+        ("tokio-kv", "misrule-tokio-kv"),
+    ];
     for (example, package) in examples {
         if text.contains(&format!("\ntarget {example} ")) {
             let program = ours.parent().unwrap().join("examples").join(example);
@@ -181,8 +185,12 @@ fn checkers_pass_what_they_must() {
 fn schedules_of_hard_bugs_fail_only_with_their_bug() {
     let (planted, copy) =
         (folder().join("../planted"), Path::new(env!("CARGO_TARGET_TMPDIR")).join("fixed.schedule"));
-    let hard = include_str!("../../../benches/experiments/hard.toml");
-    for line in hard.lines().chain(include_str!("../../../benches/experiments/unseen.toml").lines()) {
+    let experiments = [
+        include_str!("../../../benches/experiments/hard.toml"),
+        include_str!("../../../benches/experiments/unseen.toml"),
+        include_str!("../../../benches/experiments/held-out.toml"),
+    ];
+    for line in experiments.into_iter().flat_map(str::lines) {
         let Some((bug, _)) = line.strip_prefix("set = { bug = \"").and_then(|rest| rest.split_once('"'))
         else {
             continue;
