@@ -32,6 +32,7 @@ import tempfile
 import time
 import tomllib
 from collections import Counter
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import groupby
 from pathlib import Path
@@ -86,8 +87,14 @@ class Campaign:
 
 
 def cpu_seconds(process: int) -> float:
+    """With its children, since one of those holds the snapshots."""
     fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    seconds = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+    # A thread or a child may end meanwhile.
+    with suppress(OSError):
+        for children in Path(f"/proc/{process}/task").glob("*/children"):
+            seconds += sum(cpu_seconds(int(child)) for child in children.read_text().split())
+    return seconds
 
 
 def campaign(command: list[str], mutant: str, budget: float) -> Campaign:

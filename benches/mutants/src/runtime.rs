@@ -14,7 +14,12 @@ const ACTIVE: u8 = 2;
 const REACHED: u8 = 4;
 const INFECTED: u8 = 8;
 
-static FLAGS: [AtomicU8; COUNT] = [const { AtomicU8::new(0) }; COUNT];
+/// On pages of their own, which `before` shares with the process that runs branches from snapshots.
+#[repr(align(4096))]
+struct Flags([AtomicU8; COUNT]);
+
+static SHARED: Flags = Flags([const { AtomicU8::new(0) }; COUNT]);
+static FLAGS: &[AtomicU8; COUNT] = &SHARED.0;
 /// Whether the active mutant has just dropped a left operand that would have decided.
 static OVERRULED: AtomicBool = AtomicBool::new(false);
 
@@ -31,6 +36,14 @@ fn asked() -> Option<String> {
 }
 
 extern "C" fn before() {
+    unsafe extern "C" {
+        fn mmap(at: *const Flags, size: usize, access: i32, flags: i32, file: i32, offset: i64) -> *const Flags;
+    }
+    const READ_WRITE: i32 = 3;
+    const SHARED_FIXED_ANONYMOUS: i32 = 0x31;
+    // SAFETY: the pages hold nothing but the flags, which are zero before and after.
+    let mapped = unsafe { mmap(&SHARED, size_of::<Flags>(), READ_WRITE, SHARED_FIXED_ANONYMOUS, -1, 0) };
+    assert!(std::ptr::eq(mapped, &SHARED));
     match asked().as_deref() {
         None => {}
         Some("probe") => FLAGS.iter().for_each(|flags| flags.store(WATCHED, Relaxed)),
