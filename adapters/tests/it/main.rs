@@ -32,6 +32,7 @@ mod regress;
 mod seeds;
 mod sessions;
 mod slow_replays;
+mod snapshots;
 mod spec_commands;
 mod strategies;
 mod tidy;

@@ -175,7 +175,7 @@ fn any_schedule_replays_against_a_specification() {
 fn the_summary_says_what_was_followed_and_workers_agree() {
     let folder = project("summary", 1000);
     let campaign = "[guided]\ntarget = \"two-phase-commit\"\nspec = \"tla/Map.tla\"\nstrategy = \"frontier\"\n\
-                    seed = 1\nfaults = \"crash=2000\"\nsteps-max = 60\nexecutions = 30\nview = [\"Parity\", \"view\"]\n";
+                    seed = 1\nfaults = \"crash=2000\"\nsteps-max = 60\nexecutions = 80\nview = [\"Parity\", \"view\"]\n";
     write(&folder, "misrule.toml", campaign);
     let [one, two] =
         [0, 2].map(|workers| json(&folder.run(&format!("fuzz guided --json --workers {workers}"))));

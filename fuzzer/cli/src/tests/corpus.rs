@@ -97,7 +97,7 @@ fn another_build_repairs_the_seeds_and_tells_what_is_lost() {
         assert!(!lost || new["groups"][0]["lost"][0]["line"].as_u64() > Some(5), "{build:?}: {new}");
         let ran = sandbox.on(build, "fuzz lock --seed 1 --steps 1 --corpus seeds --json");
         assert!(ran.code == 0 && ran.json()["corpus"]["repaired"].as_u64() > Some(0), "{ran:?}");
-        assert_eq!(sandbox.on(build, "corpus minimize seeds").code, 0);
+        assert_eq!(sandbox.on(build, "corpus minimize seeds --force").code, 0);
         let minimized = sandbox.on(build, "corpus coverage seeds --json").json();
         assert_eq!((&minimized["lost"], &minimized["groups"][0]["repaired"]), (&0.into(), &0.into()));
         assert_eq!(sandbox.on(build, "regress seeds").code, 0);

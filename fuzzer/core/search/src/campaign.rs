@@ -5,7 +5,7 @@ use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Seed;
 use crate::signal::open;
-use crate::snapshots::SnapshotUse;
+use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
 use misrule_world::{Expectation, FaultProfile, Run, Schedule, Setup, SetupError, Target};

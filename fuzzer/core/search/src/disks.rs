@@ -49,6 +49,16 @@ impl Disks {
         }
     }
 
+    /// The disk operations that a call probably has. `None` if the node has no files.
+    pub(crate) fn operations(&self, call: Choice, node: NodeId) -> Option<u32> {
+        if self.files & 1 << node == 0 {
+            return None;
+        }
+        let kind = input_kind(call);
+        let known = self.operations.iter().find(|(known, _)| *known == kind);
+        Some(known.map_or(0, |(_, operations)| u32::from(*operations)))
+    }
+
     /// Proposes a fault inside the call. The chance grows with the pairs of operations whose order a crash
     /// can expose: it is 1/32 for one operation, and 1 for six or more.
     pub(crate) fn fault(
@@ -58,12 +68,7 @@ impl Disks {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        if self.files & 1 << node == 0 {
-            return None;
-        }
-        let kind = input_kind(call);
-        let known = self.operations.iter().find(|(known, _)| *known == kind);
-        let operations = known.map_or(0, |(_, operations)| u32::from(*operations));
+        let operations = self.operations(call, node)?;
         if !rng.chance(operations * operations, 32) {
             return None;
         }

@@ -14,6 +14,7 @@
 //! | cell | the archive's entry for a key |
 //! | recipe | a kept schedule: a parent, a step of it, twists and a seed |
 //! | twist | a change that a mutator makes at the start of a branch |
+//! | story | a twist with several kicks in a row, each of which waits for its cue |
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step |
 //! | combination | the values that a root draws for the settings that vary |
@@ -41,6 +42,7 @@ mod recovery;
 mod running;
 mod seeds;
 mod signal;
+mod snapshot_use;
 mod snapshots;
 mod step;
 mod strategy;
@@ -60,7 +62,8 @@ pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use recovery::{RecoverySummary, RecoveryWhen};
 pub use seeds::{Find, Seed, SeedCounts};
 pub use signal::{EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
-pub use snapshots::{SnapshotCounts, SnapshotUse, Snapshots};
+pub use snapshot_use::{SnapshotCounts, SnapshotUse};
+pub use snapshots::Snapshots;
 pub use strategy::{Listens, Plan, STRATEGIES, Source, Strategy, StrategyEntry, VARIANTS};
 pub use summary::{Reaching, Summary};
 pub use task::{Place, Task, TaskResult};

@@ -53,6 +53,14 @@ impl Observed {
         self.steps.clear();
     }
 
+    /// Forgets all keys. If `is_kept`, its last step gets one that all such ends share.
+    pub(crate) fn keep_only_end(&mut self, is_kept: bool) {
+        let last = self.steps.last().copied().filter(|_| is_kept);
+        self.forget_keys();
+        self.keys.extend(last.map(|_| Key::default()));
+        self.steps.extend(last.map(|last| KeyedStep { keys: 1, ..last }));
+    }
+
     /// Whether two runs of one branch showed the search the same.
     pub(crate) fn is_same_branch(&self, other: &Self) -> bool {
         let end = |it: &Execution| (it.resumed, it.skipped, it.fingerprint(), it.recovery, it.disk_full);

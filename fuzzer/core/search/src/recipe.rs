@@ -8,7 +8,7 @@
 use crate::disks::Disks;
 use crate::step::Event;
 use misrule_engine::Combination;
-use misrule_world::{Choice, NodeId};
+use misrule_world::{Choice, MessageId, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// How to make a schedule. The same recipe gives the same choices.
@@ -94,15 +94,47 @@ pub(crate) enum Twist {
     Redraw,
     /// This step again, with a crash point or a disk fault inside it.
     Aim(Event),
-    Kick(NodeId, Kick),
-    /// The kick hits the node that next takes a step of this shape.
-    Ambush(u32, Kick),
+    /// Kicks that hit one node, the subject, in a row. Each waits for its cue. The subject is taken modulo the
+    /// number of nodes.
+    Story(NodeId, Vec<(Cue, Kick)>),
+    /// The execution ends this many steps after the story.
+    EndAfter(u32),
+}
+
+/// What a kick waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Cue {
+    Steps(u8),
+    /// A step of this shape. Its node becomes the subject.
+    Shape(u32),
+    /// A message is held. Its receiver becomes the subject.
+    Caught,
+    /// A node tells a client that a write is done.
+    Acknowledged,
+    /// The subject has written to its disk, or has crashed while it did.
+    Wrote,
+}
+
+/// What is held back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Hold {
+    Message(MessageId),
+    /// A message that the node has just sent.
+    Sent,
+    /// A message that waits for it.
+    Waiting,
+    /// One of the next messages for it.
+    Arriving,
+    /// One of the next messages of a random kind, for any node.
+    Kind,
+    /// Its local steps, or one kind of them.
+    Locals,
 }
 
 /// A disturbance aimed at one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Kick {
-    /// It loses power and restarts.
+    /// It loses power, unless it is down, and restarts.
     Reboot,
     /// The same, and then it is the actor.
     RebootAndPromote,
@@ -114,4 +146,31 @@ pub(crate) enum Kick {
     EndRound,
     /// It is cut off from a majority for several rounds.
     Isolate,
+    /// Something is held back, until a release.
+    Hold(Hold),
+    /// A client asks it.
+    Ask(Wish),
+    /// It gets what was held back, or else old messages.
+    Release,
+    /// It crashes inside its next call that writes files.
+    CrashInWrite,
+    /// Anything that may happen to it.
+    Stir,
+    /// A node for which old messages wait becomes the subject.
+    Turn,
+    /// The sampler draws no faults until the story ends.
+    Hush,
+    /// Only its cue matters.
+    Nothing,
+}
+
+/// The request that a story wants. Only the kind of an operation's argument tells what it does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Wish {
+    Any,
+    /// Of the key that was written last, if there are keys.
+    Read,
+    Write,
+    /// Neither, such as a change of members.
+    Other,
 }

@@ -6,7 +6,7 @@ use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recovery::RecoverySummary;
 use crate::seeds::SeedCounts;
-use crate::snapshots::SnapshotCounts;
+use crate::snapshot_use::SnapshotCounts;
 use crate::varying::Covered;
 use misrule_engine::Combination;
 use misrule_models::stable_hash;

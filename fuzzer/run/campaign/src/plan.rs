@@ -82,9 +82,7 @@ impl<'a> Plan<'a> {
             stop_at_goal: asked.stops_at_goal(),
             minimize: if asked.minimize { Budget::default() } else { Budget::NONE },
             steps_max: asked.steps_max.unwrap_or(target.steps_max),
-            conformance: asked
-                .conformance
-                .unwrap_or_else(|| usual_conformance(asked, &attached, &setup.settings)),
+            conformance: conformance(asked, &attached, &setup.settings),
             recovery: asked.recovery,
             snapshots: asked.snapshots,
             seeds: Arc::default(),
@@ -412,15 +410,12 @@ fn lenses(
     Ok(lenses)
 }
 
-/// A cheap model follows every execution. But a refusal ends an execution, so half of them go without it if the
-/// campaign waits for something else.
-fn usual_conformance(asked: &Options, target: &Target, settings: &Settings) -> Conformance {
+/// By default, a cheap model follows every execution. But a refusal ends an execution, so half of them go without
+/// it if the campaign waits for something else.
+fn conformance(asked: &Options, target: &Target, settings: &Settings) -> Conformance {
     let is_cheap = target.has_cheap_model && target.is_modelled(settings) && !target.has_observer();
-    if is_cheap && asked.until.is_empty() && asked.goal.is_none() {
-        Conformance::Always
-    } else {
-        Conformance::Sampled
-    }
+    let follows_all = is_cheap && asked.until.is_empty() && asked.goal.is_none();
+    asked.conformance.unwrap_or(if follows_all { Conformance::Always } else { Conformance::Sampled })
 }
 
 /// Refuses options that contradict each other.

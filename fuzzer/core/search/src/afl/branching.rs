@@ -3,24 +3,30 @@
 
 use super::context::{Context, Mutation};
 use super::input::{Candidate, Place};
-use crate::recipe::{Kick, Origin, Recipe, Twist};
+use super::stories;
+use crate::recipe::{Cue, Kick, Origin, Recipe, Twist};
 use crate::strategy::Part;
 use misrule_world::{Choice, NodeId, Rng};
 
 /// In the order in which they apply.
-pub(super) const BRANCHING: [(&str, Mutation); 7] = [
+pub(super) const BRANCHING: [(&str, Mutation); 12] = [
     ("rewind", rewind),
     ("extend", extend),
     ("redraw", redraw),
     ("splice", splice),
     ("aim", aim),
+    ("hold", stories::hold),
+    ("swing", stories::swing),
+    ("probe", stories::probe),
+    ("crash-twice", stories::crash_twice),
+    ("stir", stories::stir),
     ("kick", kick),
     ("ambush", ambush),
 ];
 
 /// How many steps a branch runs past the cell's step. Most are short, because later steps hardly depend on
 /// where the branch began.
-const LENGTHS: [u32; 8] = [64, 64, 64, 64, 128, 128, 256, 512];
+const LENGTHS: [u32; 8] = [32, 32, 32, 32, 64, 64, 128, 256];
 /// The length in `frontier-without-suffixes`.
 const ONLY_LENGTH: u32 = 128;
 
@@ -50,11 +56,15 @@ fn rewind(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
         ..Recipe::default()
     };
     *input = Candidate { recipe, steps: back + length, is_keyed: true, place, ..Candidate::default() };
+    input.plot = stories::draw_plot(input, cx);
     true
 }
 
 /// Where a branch starts, and how many steps that is before the end of the cell's step.
 fn draw_place(cx: &Context<'_>) -> (Place, u32) {
+    if cx.lacks(Part::Cells) {
+        return (Place::After, 0);
+    }
     // All branches of a turn draw the same place, so they share one snapshot.
     let mut rng = Rng::new(cx.turn.seed);
     // A call with many disk operations can be cut short in many places, so it gets more aimed faults.
@@ -96,7 +106,8 @@ fn redraw(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 
 /// Plays the choices that led another kept schedule into a new cell, at this cell's node.
 fn splice(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
-    if input.place != Place::After || cx.lacks(Part::Mutants) || !cx.rng.chance(1, 8) {
+    if input.place != Place::After || input.plot.is_some() || cx.lacks(Part::Mutants) || !cx.rng.chance(1, 3)
+    {
         return false;
     }
     // Only schedules that reached a new cell have an ending, so try several. With other settings, one may
@@ -112,27 +123,24 @@ fn splice(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 
 /// Puts a fault inside the cell's step, if that writes files.
 fn aim(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
-    let aims = is_aimed(input, cx) && !cx.lacks(Part::Mutants);
+    let aims = input.is_aimed(cx.turn.exemplar.event) && !cx.lacks(Part::Mutants);
     twist(input, aims.then_some(Twist::Aim(cx.turn.exemplar.event)))
-}
-
-fn is_aimed(input: &Candidate, cx: &Context<'_>) -> bool {
-    input.place == Place::JustBefore && cx.turn.exemplar.event.writes > 0
 }
 
 /// Kicks the node of the cell's step, unless a fault is aimed at that step already.
 fn kick(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
-    let is_near = matches!(input.place, Place::After | Place::JustBefore) && !is_aimed(input, cx);
+    let is_near =
+        matches!(input.place, Place::After | Place::JustBefore) && !input.is_aimed(cx.turn.exemplar.event);
     let node = cx.turn.exemplar.event.node.filter(|_| is_near);
-    let kick = draw_kick(cx);
-    twist(input, node.zip(kick).map(|(node, kick)| Twist::Kick(node, kick)))
+    let kick = draw_kick(cx).filter(|_| input.plot.is_none());
+    twist(input, node.zip(kick).map(|(node, kick)| Twist::Story(node, vec![(Cue::Steps(0), kick)])))
 }
 
 /// Kicks the node that next takes a step like the cell's. After an earlier start, that step may come at
 /// another time or node.
 fn ambush(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
-    let kick = draw_kick(cx).filter(|_| input.place == Place::Earlier);
-    twist(input, kick.map(|kick| Twist::Ambush(cx.turn.exemplar.event.shape, kick)))
+    let kick = draw_kick(cx).filter(|_| input.place == Place::Earlier && input.plot.is_none());
+    twist(input, kick.map(|kick| Twist::Story(0, vec![(Cue::Shape(cx.turn.exemplar.event.shape), kick)])))
 }
 
 /// A kick, for three of four branches.

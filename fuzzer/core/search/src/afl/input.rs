@@ -1,6 +1,7 @@
 //! The fuzz input.
 
 use crate::recipe::Recipe;
+use crate::step::Event;
 use libafl::inputs::Input;
 use serde::{Deserialize, Serialize};
 
@@ -16,6 +17,8 @@ pub(crate) struct Candidate {
     pub(crate) is_keyed: bool,
     /// Where `rewind` has put it, relative to the step that reached the cell.
     pub(crate) place: Place,
+    /// The story that `rewind` has drawn for it.
+    pub(crate) plot: Option<Plot>,
     /// Bit set of the mutators that made it.
     pub(crate) mutators: u16,
 }
@@ -26,6 +29,11 @@ impl Candidate {
     /// An entry of the corpus.
     pub(crate) fn kept(recipe: Recipe) -> Self {
         Self { recipe, ..Self::default() }
+    }
+
+    /// Whether it begins just before a step that writes files. Then a fault is aimed at that step.
+    pub(crate) fn is_aimed(&self, event: Event) -> bool {
+        self.place == Place::JustBefore && event.writes > 0
     }
 }
 
@@ -51,4 +59,14 @@ pub(crate) enum Place {
     Earlier,
     /// After it, to go on undisturbed.
     Onward,
+}
+
+/// The kind of story that a branch gets. Each is a mutator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Plot {
+    Hold,
+    Swing,
+    Probe,
+    CrashTwice,
+    Stir,
 }

@@ -12,6 +12,7 @@ mod mutators;
 mod observer;
 mod scheduler;
 mod settings;
+mod stories;
 mod turn;
 
 use crate::archive::Archive;
@@ -23,7 +24,7 @@ use crate::observed::Observed;
 use crate::recipe::{Recipe, Twist};
 use crate::seeds::Seed;
 use crate::snapshots::Snapshots;
-use crate::strategy::{Mutants, Source, Strategy};
+use crate::strategy::{Mutants, Part, Source, Strategy};
 use crate::summary::Summary;
 use crate::varying::{Combiner, Worlds};
 use executor::WorldExecutor;
@@ -115,7 +116,11 @@ impl<'a> Loop<'a> {
             start;
         let varied = &campaign.options.varied;
         let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
-        let observer = RunObserver { depth_max, ..RunObserver::default() };
+        let observer = RunObserver {
+            depth_max,
+            keeps_only_ends: settings.without == Some(Part::Cells),
+            ..RunObserver::default()
+        };
         let mut feedback = CellFeedback(observer.handle());
         let mut objective = FailureFeedback(observer.handle());
         let rand = StdRand::with_seed(mix(settings.seed));

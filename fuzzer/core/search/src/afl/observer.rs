@@ -20,6 +20,8 @@ pub(crate) struct RunObserver {
     pub(crate) observed: Observed,
     /// Steps this deep are not kept, since no branch fits after them; 0 if the strategy keeps no schedules.
     pub(crate) depth_max: u32,
+    /// Whether the only cell is the end of a seed.
+    pub(crate) keeps_only_ends: bool,
 }
 
 /// The last execution, for feedbacks and the scheduler.
@@ -44,6 +46,9 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         observed.new_points.clear();
         if !observed.is_keyed {
             return Ok(());
+        }
+        if self.keeps_only_ends {
+            observed.keep_only_end(input.recipe.parent().is_none());
         }
         let archive = state.metadata_mut::<Archive>()?;
         archive.start_run();

@@ -5,7 +5,7 @@ use crate::archive::Exemplar;
 use misrule_world::FacetId;
 
 /// Branches in a turn. They start from one point, so they share its snapshot.
-pub(super) const BRANCHES: u32 = 6;
+pub(super) const BRANCHES: u32 = 12;
 /// A turn also ends when it has cost this many steps.
 const COST_MAX: u32 = 4_000;
 

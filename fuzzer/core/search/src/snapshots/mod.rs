@@ -9,14 +9,13 @@ mod cache;
 mod forks;
 mod images;
 mod server;
-mod usage;
 
 pub(crate) use branch::Branch;
-pub use usage::{SnapshotCounts, SnapshotUse};
 
 use crate::counts::Counts;
 use crate::observed::Observed;
 use crate::recovery::Sampler as Recoveries;
+use crate::snapshot_use::{SnapshotCounts, SnapshotUse};
 use crate::varying::Worlds;
 use cache::Miss;
 use forks::Forks;

@@ -18,31 +18,37 @@ pub(crate) enum Part {
     Extension,
     /// Nearly all executions from the start.
     Random,
-    /// Kicks, aimed faults and splices.
+    /// Kicks, stories, aimed faults and splices.
     Mutants,
     /// Branches of several lengths.
     Suffixes,
     Snapshots,
+    /// All cells but the ends of the seeds, and all executions from the start.
+    Cells,
 }
 
 pub(super) struct Frontier {
     steps_max: u32,
     /// Executions from the start get one part in this many of the cost. They bring the new roots.
-    parts: u64,
+    parts: Option<u64>,
     cost_of_roots: u64,
     cost: u64,
 }
 
 impl Frontier {
     pub(super) fn new(cx: Context) -> Self {
-        let parts = if cx.without == Some(Part::Random) { 64 } else { 4 };
+        let parts = match cx.without {
+            Some(Part::Cells) => None,
+            Some(Part::Random) => Some(64),
+            _ => Some(8),
+        };
         Self { steps_max: cx.steps_max, parts, cost_of_roots: 0, cost: 0 }
     }
 }
 
 impl Strategy for Frontier {
     fn plan(&mut self, archive: &Archive, _rng: &mut Rng) -> Plan {
-        let roots_are_due = self.cost_of_roots * self.parts <= self.cost;
+        let roots_are_due = self.parts.is_some_and(|parts| self.cost_of_roots * parts <= self.cost);
         let source = if roots_are_due || !archive.has_recipes() { Source::Root } else { Source::Mutant };
         Plan { source, ..Plan::fresh(self.steps_max, 0) }
     }

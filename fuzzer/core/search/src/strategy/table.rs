@@ -107,7 +107,7 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
     },
     frontier(
         "frontier",
-        "returns to rare steps and aims faults at them; a quarter `rounds` from the start",
+        "returns to rare steps and aims faults at them; an eighth `rounds` from the start",
         None,
     ),
     unguided(
@@ -178,16 +178,17 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
 ];
 
 /// Variants of `frontier`, to measure what each part is worth.
-pub const VARIANTS: [StrategyEntry; 7] = [
+pub const VARIANTS: [StrategyEntry; 8] = [
     frontier("directed", "another name for `frontier`", None),
     frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),
     frontier("frontier-without-extension", "never lengthens a branch", Some(Part::Extension)),
     frontier("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
     frontier(
         "frontier-without-mutants",
-        "only rewinds: no kicks, aimed faults or splices",
+        "only rewinds: no kicks, stories, aimed faults or splices",
         Some(Part::Mutants),
     ),
     frontier("frontier-without-suffixes", "one length of branches instead of four", Some(Part::Suffixes)),
     frontier("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),
+    frontier("frontier-without-cells", "only continues the schedules of --corpus", Some(Part::Cells)),
 ];

@@ -72,7 +72,7 @@ fn most_executions_of_frontier_are_mutants_and_each_mutator_finds_cells() {
 fn without_snapshots_frontier_replays_its_way_back() {
     let target = misrule_omnipaxos::omnipaxos();
     let setup = target.setup(&[("trim", "off")], "fifo", &["shape"]).unwrap();
-    let summary = run(&target, &setup, &options(1, "frontier", 200)).summary;
+    let summary = run(&target, &setup, &options(1, "frontier-without-snapshots", 200)).summary;
     assert!(summary.steps_returning > 0);
     assert!(summary.steps_returning * 3 <= summary.steps * 2, "a branch is at least half as long as its way");
 }

@@ -121,7 +121,7 @@ fn mutants_never_use_a_fresh_value_twice() {
     for guidance in ["frontier", "corpus"] {
         let options = Options {
             guidance: guidance.to_owned(),
-            stop_after_executions: Some(600),
+            stop_after_executions: Some(1_500),
             steps_max: 60,
             ..Options::default()
         };

@@ -11,6 +11,8 @@ mod needs;
 mod network;
 mod random;
 mod recovery;
+mod returning;
 mod rounds;
 mod snapshots;
+mod stories;
 mod tasks;

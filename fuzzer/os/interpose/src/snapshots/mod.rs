@@ -8,10 +8,10 @@
 //! - its thread-locals.
 //!
 //! # Why this is sound
-//! The parent only forks, and exchanges bytes with the child. Its memory and its allocator stay as they
-//! were, so tests on other threads notice nothing. All else that is `unsafe` runs in the child, between two
-//! requests, when no frame of the server is alive. It puts back a state that the server was once in, whole and
-//! at the same addresses.
+//! The parent only forks, and exchanges bytes with the child. Its allocator stays as it was, and the child
+//! reaches none of its memory but shared mappings. So tests on other threads notice nothing. All else that is
+//! `unsafe` runs in the child. An image is put back between two requests, when no frame of the server is
+//! alive. It is a state that the server was once in, whole and at the same addresses.
 //!
 //! An image lacks threads, descriptors, and memory that the server maps itself. A lock that another thread
 //! held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a

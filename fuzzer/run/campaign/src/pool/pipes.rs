@@ -46,7 +46,7 @@ fn die_with_parent() -> io::Result<()> {
     std::thread::Builder::new().spawn(watch).map(drop)
 }
 
-/// The pipes to the supervisor. Without a supervisor the process exits.
+/// The pipes to the supervisor. A write without a supervisor ends the process.
 pub(super) struct Pipes {
     input: File,
     output: File,
@@ -64,12 +64,13 @@ impl Pipes {
         Ok(Self { input, output })
     }
 
-    /// Waits for the next order. A stop that comes too late for the last one is dropped.
-    pub(super) fn order(&mut self) -> Vec<u8> {
+    /// Waits for the next order; `None` if the supervisor has no more. A stop that comes too late for the last one
+    /// is dropped.
+    pub(super) fn order(&mut self) -> Option<Vec<u8>> {
         loop {
-            if let (Kind::Order, bytes) = self.read() {
+            if let (Kind::Order, bytes) = read_frame(&mut self.input).ok()? {
                 pulse::begin_order();
-                return bytes;
+                return Some(bytes);
             }
         }
     }
@@ -78,10 +79,6 @@ impl Pipes {
         if write_frame(&mut self.output, kind, content).is_err() {
             exit(0);
         }
-    }
-
-    fn read(&mut self) -> (Kind, Vec<u8>) {
-        read_frame(&mut self.input).unwrap_or_else(|_| exit(0))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::frame::{Kind, read_frame, write_frame};
 use super::worker::ARGUMENT;
+use misrule_host::clock::pause;
 use std::io::{self, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
@@ -15,6 +16,8 @@ use std::time::{Duration, Instant};
 const ERRORS_KEPT: usize = 4_096;
 /// How often silent workers are looked for.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How long idle workers get to end before they are killed.
+const ENDS_WITHIN: Duration = Duration::from_millis(500);
 
 /// What happened to a worker.
 #[derive(Debug)]
@@ -309,9 +312,16 @@ fn waited(child: &Child) -> Duration {
 
 impl Drop for Processes {
     fn drop(&mut self) {
-        for worker in self.workers.iter_mut().flatten() {
-            let _ = worker.child.kill();
-            let _ = worker.child.wait();
+        // An idle worker ends by itself once its input is closed.
+        let closed: Vec<_> =
+            self.workers.drain(..).flatten().map(|worker| (worker.child, worker.busy)).collect();
+        let until = now() + ENDS_WITHIN;
+        for (mut child, is_busy) in closed {
+            while !is_busy && now() < until && matches!(child.try_wait(), Ok(None)) {
+                pause(Duration::from_millis(1));
+            }
+            let _ = child.kill();
+            let _ = child.wait();
         }
     }
 }

@@ -23,6 +23,7 @@ use misrule_search::{Campaign, CampaignError, Done, Entry, Found, Job, Observer,
 use misrule_world::{Target, Watch, cancel};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::process::exit;
 use std::time::Duration;
 
 /// The only argument of a worker process.
@@ -199,7 +200,8 @@ pub fn is_worker() -> bool {
 pub fn serve(session: &Session<'_>) -> Result<u8, Error> {
     let mut pipes = Pipes::open()
         .map_err(|error| Error::Internal(format!("a worker has no pipes: {error}")).caused_by(&error))?;
-    let Greeting { memory, campaign } = decode(&pipes.order()).ok_or_else(wrong_order)?;
+    let Greeting { memory, campaign } =
+        decode(&pipes.order().unwrap_or_else(|| exit(0))).ok_or_else(wrong_order)?;
     let mut process = Process { session, pipes, memory: Some(memory << 20), opened: None };
     let Some(Brief { target, options, corpus, seeds, folder, program, is_colored }) = campaign else {
         process.work(None)
@@ -231,8 +233,8 @@ impl Process<'_, '_> {
     fn work(&mut self, worker: Option<Worker<'_>>) -> ! {
         self.pipes.write(Kind::Ready, &[]);
         let mut snapshots = Snapshots::default();
-        loop {
-            let order = decode(&self.pipes.order()).ok_or_else(wrong_order);
+        while let Some(order) = self.pipes.order() {
+            let order = decode(&order).ok_or_else(wrong_order);
             // Panics of the target are caught inside executions. This one is ours, and must not pass for a failure.
             let answer = match catch_unwind(AssertUnwindSafe(|| self.obey(order?, worker, &mut snapshots))) {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
@@ -250,6 +252,9 @@ impl Process<'_, '_> {
             };
             self.pipes.write(Kind::Done, &encode(&answer));
         }
+        // This waits for their process, so that its CPU time counts as the campaign's.
+        drop(snapshots);
+        exit(0)
     }
 
     fn obey(

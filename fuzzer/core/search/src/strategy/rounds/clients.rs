@@ -4,8 +4,43 @@
 //! deposed leader that has not heard of its successor.
 
 use super::Activity;
-use misrule_engine::Drawer;
-use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
+use crate::recipe::Wish;
+use misrule_engine::{Drawer, draw_argument};
+use misrule_world::{Argument, Choice, ChoiceKind, Enabled, Keyed, KeyedValues, NodeId, Rng};
+
+impl Wish {
+    /// How well an operation fits, from 0 to 2.
+    fn fit(self, argument: Argument) -> u8 {
+        match (self, argument) {
+            (Self::Read, Argument::Keyed { values: KeyedValues::None, .. })
+            | (Self::Write, Argument::Keyed { values: KeyedValues::Fresh, .. } | Argument::Fresh)
+            | (Self::Other, Argument::Peer | Argument::Below(_)) => 2,
+            (Self::Read | Self::Other, Argument::None) => 1,
+            _ => 0,
+        }
+    }
+
+    /// One of the operations that fit best, with its argument.
+    pub(super) fn draw(
+        self,
+        written: Option<u8>,
+        node: NodeId,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<(u8, u32)> {
+        let offered = || (0..u64::BITS).zip(&enabled.operations).filter(|(_, (weight, _))| *weight > 0);
+        let best = offered().map(|(_, (_, kind))| self.fit(*kind)).max()?;
+        let operation =
+            rng.bit_of(offered().map(|(at, (_, kind))| u64::from(self.fit(*kind) == best) << at).sum())?;
+        let argument = match (self, written, enabled.operations[usize::from(operation)].1) {
+            (Self::Read, Some(key), Argument::Keyed { keys, values: KeyedValues::None }) if key < keys => {
+                Keyed { key, from: 0, value: 0 }.argument()
+            }
+            (.., kind) => draw_argument(kind, node, enabled, rng),
+        };
+        Some((operation, argument))
+    }
+}
 
 /// What clients have learned in this execution.
 #[derive(Clone, Debug, Default)]
@@ -34,8 +69,18 @@ impl Clients {
         // Some requests go elsewhere: followers may serve reads, and some systems have no leader.
         let node = known.filter(|_| rng.chance(15, 16)).or_else(|| rng.bit_of(enabled.up))?;
         let choice = drawer.ask(kind, node, enabled, rng)?;
-        self.asked = Some((node, Activity::of(enabled)));
+        self.note_asked(node, enabled);
         Some(choice)
+    }
+
+    /// Whether the node acted on its last request.
+    pub(super) fn is_serving(&self, node: NodeId) -> bool {
+        self.serving & 1 << node != 0
+    }
+
+    /// The next choice asks this node.
+    pub(super) fn note_asked(&mut self, node: NodeId, enabled: &Enabled) {
+        self.asked = Some((node, Activity::of(enabled)));
     }
 
     /// Looks at what the last choice did, if it was a request or a retry.

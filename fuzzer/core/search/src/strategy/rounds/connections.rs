@@ -1,6 +1,6 @@
 //! Who can talk to whom in a round.
 
-use misrule_world::{Choice, Enabled, NodeId, Rng};
+use misrule_world::{Choice, Enabled, MessageId, NodeId, Rng};
 
 /// The links as a round wants them. They stay so until a later round draws others.
 #[derive(Clone, Debug, Default)]
@@ -74,7 +74,7 @@ impl Connections {
     /// Holding messages back needs no choice: the round does not deliver them, and a clog would add steps
     /// that the minimizer must remove. But if the contract bounds delays, a waiting message stops all timers
     /// unless its link is clogged.
-    pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
+    pub(super) fn next(&mut self, held: &[MessageId], enabled: &Enabled) -> Option<Choice> {
         let clogs = self.hold && enabled.contract.clock.delay.is_some();
         while let Some(broken) = self.broken.get(self.compared / 2) {
             let at = self.compared / 2;
@@ -82,7 +82,9 @@ impl Connections {
             self.compared += 1;
             let link = &enabled.links.all()[at];
             let is_on = if is_clog { link.clog.on } else { link.cut.on };
-            let wanted = *broken && if is_clog { clogs } else { !self.hold };
+            // A cut would lose the messages that a branch holds.
+            let cuts = || !self.hold && held.iter().all(|id| enabled.link(id.from, id.to) != at);
+            let wanted = *broken && if is_clog { clogs } else { cuts() };
             if wanted != is_on {
                 let (from, to) = enabled.ends(at);
                 return Some(match (is_clog, wanted) {

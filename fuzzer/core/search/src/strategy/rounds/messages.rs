@@ -4,9 +4,10 @@
 //! front of their link, and arrive now and then. So the protocol makes progress, and old messages meet nodes
 //! that have moved on.
 
+use super::held::Held;
 use super::parameters::{MESSAGE_WEIGHT, Parameters};
 use misrule_engine::Drawer;
-use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
+use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng, bits};
 
 /// A link that reorders keeps at most this many late messages.
 const LATE_MAX: u16 = 12;
@@ -24,6 +25,8 @@ pub(super) struct Messages {
     /// The slow node. Its local steps wait until nothing else is left, and then half of the time until a
     /// later stage.
     slow: Option<NodeId>,
+    /// Nothing, unless a branch holds it.
+    pub(super) held: Held,
 }
 
 impl Messages {
@@ -60,11 +63,15 @@ impl Messages {
         rng: &mut Rng,
     ) -> Option<Choice> {
         let postponed = self.slow.map_or(0, |node| enabled.locals[usize::from(node)].count_ones());
-        let locals = enabled.locals_enabled - postponed;
+        let locals = match self.held.locals {
+            Some(held) => free_locals(held, enabled).count() as u32,
+            None => enabled.locals_enabled - postponed,
+        };
+        self.make_held_late(enabled);
         loop {
             // `min` counts the late messages of a link, and `saturating_sub` the others.
             let wants_late = parameters.deliver_late.hits(rng);
-            let late = if wants_late { self.count(broken, enabled, u16::min) } else { 0 };
+            let late = if wants_late { self.count_late(broken, enabled) } else { 0 };
             let takes_late = late > 0;
             let messages = if takes_late { late } else { self.count(broken, enabled, u16::saturating_sub) };
             let weights = messages * MESSAGE_WEIGHT + locals * parameters.local_weight;
@@ -91,9 +98,40 @@ impl Messages {
         }
     }
 
+    /// A held message is late, and so are those before it.
+    fn make_held_late(&mut self, enabled: &Enabled) {
+        for id in &self.held.messages {
+            let Some(position) = enabled.links.position(*id) else { continue };
+            let late = &mut self.late[enabled.link(id.from, id.to)];
+            let is_overtaken = position + 1 < enabled.contract.reach().into();
+            *late = if is_overtaken { (*late).max(position as u16 + 1) } else { u16::MAX };
+        }
+    }
+
+    /// Like [`count`](Self::count), for the late messages before the first held one of each link.
+    fn count_late(&mut self, broken: &[bool], enabled: &Enabled) -> u32 {
+        let mut sum = self.count(broken, enabled, u16::min);
+        for id in &self.held.messages {
+            let Some(position) = enabled.links.position(*id) else { continue };
+            let candidates = &mut self.candidates[enabled.link(id.from, id.to)];
+            sum -= u32::from(candidates.saturating_sub(position as u16));
+            *candidates = (*candidates).min(position as u16);
+        }
+        sum
+    }
+
+    /// A branch is about to deliver this message itself.
+    pub(super) fn note_delivery(&mut self, id: MessageId, enabled: &Enabled) {
+        let late = &mut self.late[enabled.link(id.from, id.to)];
+        *late -= u16::from(enabled.links.position(id).is_some_and(|position| position < usize::from(*late)));
+    }
+
     /// A local step. `prompt` counts those of all nodes but the slow one, which gets its turn only if there
     /// are none.
     fn local(&self, prompt: u32, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if let Some(held) = self.held.locals {
+            return free_locals(held, enabled).nth(rng.below(prompt) as usize);
+        }
         if prompt == 0 && rng.chance(1, 2) {
             return None;
         }
@@ -122,6 +160,14 @@ impl Messages {
         }
         None
     }
+}
+
+/// The enabled local steps, without the `held` ones of one node.
+fn free_locals(held: (NodeId, u32), enabled: &Enabled) -> impl Iterator<Item = Choice> {
+    (0..).zip(&enabled.locals).flat_map(move |(node, steps)| {
+        let free = if node == held.0 { steps & !held.1 } else { *steps };
+        bits(free).map(move |step| Choice::Local { node, step })
+    })
 }
 
 /// The most late messages on a link. Newer messages must be able to overtake them, and have room on the link.

@@ -6,6 +6,7 @@
 
 mod clients;
 mod connections;
+mod held;
 mod messages;
 mod parameters;
 mod patience;
@@ -22,7 +23,7 @@ use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, Nod
 use parameters::{Chance, Parameters};
 use patience::Patience;
 use std::ops::ControlFlow;
-use steering::Calm;
+use steering::{Calm, Quiet};
 
 /// A round gives up on a timer that has fired this often without effect.
 const FIRES_MAX: u32 = 24;
@@ -90,6 +91,13 @@ pub(crate) struct Rounds {
     /// Choices that the stage may still make.
     left: u32,
     calm: Calm,
+    /// How many rounds have ended.
+    ended: u32,
+    quiet: Option<Quiet>,
+    /// A node that is to crash inside its next call that writes.
+    fragile: Option<NodeId>,
+    /// A timer that a branch fires until its node reacts, with the fires that are left.
+    firing: Option<(Choice, Activity, u32)>,
 }
 
 impl Rounds {
@@ -112,6 +120,10 @@ impl Rounds {
             stage: Stage::Crash,
             left: 0,
             calm: Calm::default(),
+            ended: 0,
+            quiet: None,
+            fragile: None,
+            firing: None,
         }
     }
 
@@ -120,7 +132,7 @@ impl Rounds {
         if std::mem::take(&mut self.fresh) {
             self.begin(enabled, rng);
         }
-        if let Some(choice) = self.follow_up.take() {
+        if let Some(choice) = self.follow_up.take().or_else(|| self.fire_again(enabled)) {
             return Some(choice);
         }
         self.clients.observe(enabled, rng);
@@ -181,11 +193,14 @@ impl Rounds {
         match self.stage {
             Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
+                self.ended += 1;
                 self.enter(Stage::Restart, enabled.nodes.into());
             }
             Stage::Restart => {
                 if let Some(patience) = &mut self.patience {
-                    patience.begin_round(&mut self.parameters);
+                    patience.begin_round(
+                        self.quiet.as_mut().map_or(&mut self.parameters, |quiet| &mut quiet.usual),
+                    );
                 }
                 self.pick_actor(enabled, rng);
                 self.connect(enabled, rng);
@@ -204,7 +219,7 @@ impl Rounds {
             Stage::Deliver => self.enter_request(rng),
             Stage::Request => {
                 let finishes = self.patience.as_ref().is_some_and(|patience| patience.finishes(rng));
-                let deliveries = if finishes { DELIVERIES_MAX } else { few(rng) };
+                let deliveries = if finishes || self.quiet.is_some() { DELIVERIES_MAX } else { few(rng) };
                 self.enter(Stage::DeliverMore, deliveries);
             }
             Stage::DeliverMore => {
@@ -227,7 +242,7 @@ impl Rounds {
     fn enter_request(&mut self, rng: &mut Rng) {
         // The actor's timer may have made it the leader.
         self.clients.guess = self.actor;
-        self.enter(Stage::Request, rng.below(self.parameters.requests + 1));
+        self.enter(Stage::Request, u32::from(self.quiet.is_some()) + rng.below(self.parameters.requests + 1));
     }
 
     /// A round without a crash passes through the stage too, with no choice to make.
@@ -259,13 +274,16 @@ impl Rounds {
 
     /// Mostly picks another node, one whose timer may fire if there is any.
     fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        if self.calm.keeps_actor() || self.parameters.same_actor.hits(rng) {
+        let has_served = self.quiet.is_some_and(|quiet| quiet.spared != Some(self.actor))
+            && self.clients.is_serving(self.actor);
+        if has_served || self.calm.keeps_actor() || self.parameters.same_actor.hits(rng) {
             return;
         }
         let timers = enabled.timers.iter().enumerate();
         let armed: u64 = timers.map(|(node, timers)| u64::from(*timers != 0) << node).sum();
         let candidates = if armed == 0 { enabled.up } else { armed };
-        let others = candidates & !(1 << self.actor);
+        let spared = self.quiet.and_then(|quiet| quiet.spared).map_or(0, |node| 1 << node);
+        let others = candidates & !(1 << self.actor) & !spared;
         self.actor = rng.bit_of(others).unwrap_or(self.actor);
     }
 
@@ -299,7 +317,7 @@ impl Rounds {
             Stage::Restart if rng.chance(7, 8) => self.drawer.of_kind(ChoiceKind::Restart, enabled, rng),
             // Sometimes nodes stay down for another round.
             Stage::Restart => None,
-            Stage::Connect => self.connections.next(enabled),
+            Stage::Connect => self.connections.next(&self.messages.held.messages, enabled),
             Stage::Draw => self.drawer.of_kind(ChoiceKind::Draw, enabled, rng),
             Stage::Timer(timer, before) => {
                 let timer = timer?;
@@ -312,6 +330,7 @@ impl Rounds {
             Stage::Deliver | Stage::DeliverMore => {
                 self.disturb(enabled, rng).or_else(|| self.deliver(enabled, rng))
             }
+            Stage::Request if self.quiet.is_some() => self.write(enabled, rng),
             Stage::Request => self.disturb(enabled, rng).or_else(|| self.request(enabled, rng)),
             Stage::Outage => {
                 let node = rng.bit_of(enabled.up).filter(|node| enabled.may_crash(*node))?;
@@ -400,6 +419,10 @@ impl Rounds {
     fn interrupt(&mut self, choice: Choice, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let Some(node) = choice.caller() else { return choice };
         self.last = node;
+        if let Some(crash) = self.crash_if_fragile(choice, node, enabled, rng) {
+            self.follow_up = Some(choice);
+            return crash;
+        }
         if let Some(fault) = self.disks.fault(choice, node, enabled, rng)
             && self.happens(self.parameters.interrupt, fault.kind(), rng)
         {

@@ -105,6 +105,17 @@ impl Parameters {
         }
     }
 
+    /// For a story. Nothing happens that it does not ask for: the links stay, and so do late messages.
+    pub(super) fn quiet(rng: &mut Rng) -> Self {
+        Self {
+            same_links: Chance(Chance::WHOLE),
+            settle: Chance(Chance::WHOLE),
+            requests: one_of([0, 0, 1, 3], rng),
+            local_weight: 24,
+            ..Self::default()
+        }
+    }
+
     /// The same, but no fault is drawn, all links open, and each exchange is delivered whole.
     pub(super) fn without_faults(self) -> Self {
         let Self { same_actor, requests, retry, give_up, more_requests, local_weight, .. } = self;

@@ -1,7 +1,9 @@
 //! How a branch steers the sampler in the middle of an execution.
 
-use super::{Disks, Parameters, Rounds, Stage};
-use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
+use super::{Activity, Disks, FIRES_MAX, Parameters, Rounds, Stage, few};
+use crate::recipe::{Hold, Wish};
+use misrule_engine::draw_keep;
+use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng};
 
 /// Rounds in which the links stay as they are and no round ends with a crash.
 #[derive(Clone, Copy, Debug, Default)]
@@ -17,7 +19,157 @@ impl Calm {
     }
 }
 
+/// The sampler draws no faults, so that it does not undo what a story sets up.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Quiet {
+    /// The parameters afterwards.
+    pub(super) usual: Parameters,
+    /// The node that is cut off. It is no actor, so it stays as it is.
+    pub(super) spared: Option<NodeId>,
+}
+
 impl Rounds {
+    /// Notes what only branches need. Call it once after each step.
+    pub(crate) fn observe_for_branches(&mut self, enabled: &Enabled) {
+        self.messages.held.observe(enabled);
+        let last = enabled.last();
+        self.fragile.take_if(|node| Some(*node) == last.node && (last.died || last.writes > 0));
+    }
+
+    pub(crate) fn rounds_ended(&self) -> u32 {
+        self.ended
+    }
+
+    /// From now on, each round only lets its actor act, and has it write.
+    pub(crate) fn hush(&mut self, rng: &mut Rng) {
+        let usual = std::mem::replace(&mut self.parameters, Parameters::quiet(rng));
+        self.quiet.get_or_insert(Quiet { usual, spared: None });
+    }
+
+    /// Draws faults again.
+    pub(crate) fn wake(&mut self) {
+        self.parameters = self.quiet.take().map_or(self.parameters, |quiet| quiet.usual);
+    }
+
+    /// Whether the actor acted on its last request.
+    pub(crate) fn is_actor_serving(&self) -> bool {
+        self.clients.is_serving(self.actor)
+    }
+
+    /// A request to this node. If all clients wait, one gives up first.
+    pub(crate) fn wish(
+        &self,
+        wish: Wish,
+        written: Option<u8>,
+        node: NodeId,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<(Option<Choice>, Choice)> {
+        let (operation, argument) =
+            wish.draw(written, node, enabled, rng).filter(|_| self.draws(ChoiceKind::Request))?;
+        let free = enabled.asks(operation, |free| rng.below(free));
+        let client =
+            free.or_else(|| rng.bit_of(enabled.clients_waiting).filter(|_| self.draws(ChoiceKind::Abandon)))?;
+        Some((
+            free.is_none().then_some(Choice::Abandon { client }),
+            Choice::Request { node, operation, argument, client },
+        ))
+    }
+
+    /// The request of a quiet round. Some are of any kind, so that members can change.
+    pub(super) fn write(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let wish = if rng.chance(7, 8) { Wish::Write } else { Wish::Any };
+        let (abandon, request) =
+            self.wish(wish, None, self.actor, enabled, rng).filter(|_| enabled.is_up(self.actor))?;
+        if abandon.is_some() {
+            // Giving up is no request.
+            self.left += 1;
+            return abandon;
+        }
+        self.clients.note_asked(self.actor, enabled);
+        Some(request)
+    }
+
+    pub(crate) fn hold(&mut self, node: NodeId, wanted: Hold, enabled: &Enabled, rng: &mut Rng) {
+        self.messages.held.hold(node, wanted, enabled, rng);
+    }
+
+    /// Whether a message is to be held, and none has come.
+    pub(crate) fn is_catching(&self) -> bool {
+        self.messages.held.is_catching()
+    }
+
+    /// The node whose message the last hold has caught.
+    pub(crate) fn receiver(&self) -> Option<NodeId> {
+        self.messages.held.receiver
+    }
+
+    pub(crate) fn held(&self) -> &[MessageId] {
+        &self.messages.held.messages
+    }
+
+    /// The node's messages, and the bit set of its local steps, that were held until now.
+    pub(crate) fn release(&mut self, node: NodeId) -> (Vec<MessageId>, u32) {
+        self.messages.held.release(node)
+    }
+
+    /// Forgets what an earlier story has set up.
+    pub(crate) fn disarm(&mut self) {
+        self.messages.held.disarm();
+        self.fragile = None;
+        self.wake();
+    }
+
+    /// A branch is about to deliver this message itself.
+    pub(crate) fn note_delivery(&mut self, id: MessageId, enabled: &Enabled) {
+        self.messages.note_delivery(id, enabled);
+    }
+
+    /// Delivers what a branch has just caused, before the round ends.
+    pub(crate) fn deliver_more(&mut self, rng: &mut Rng) {
+        // A partition that is half made would stay so.
+        if !matches!(self.stage, Stage::Connect) {
+            self.enter(Stage::DeliverMore, 4 + few(rng));
+        }
+    }
+
+    /// Fires a timer of the node until it reacts.
+    pub(crate) fn fire(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        let timer =
+            rng.bit_of(enabled.timers[usize::from(node)].into()).filter(|_| self.draws(ChoiceKind::Timer));
+        self.firing = timer.map(|timer| (Choice::Timer { node, timer }, Activity::of(enabled), FIRES_MAX));
+    }
+
+    pub(crate) fn is_firing(&self) -> bool {
+        self.firing.is_some()
+    }
+
+    pub(super) fn fire_again(&mut self, enabled: &Enabled) -> Option<Choice> {
+        let (choice, before, left) = self.firing.take()?;
+        let goes_on = left > 0 && Activity::of(enabled) == before;
+        self.firing = goes_on.then(|| (choice, before, left - 1));
+        goes_on.then_some(choice)
+    }
+
+    pub(crate) fn crash_in_write(&mut self, node: NodeId) {
+        self.fragile = self.draws(ChoiceKind::Crash).then_some(node);
+    }
+
+    /// A crash point for a call of the fragile node.
+    pub(super) fn crash_if_fragile(
+        &self,
+        call: Choice,
+        node: NodeId,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        self.fragile.filter(|fragile| *fragile == node && enabled.may_crash(node))?;
+        let unsynced = u32::from(enabled.unsynced[usize::from(node)]);
+        let operations = self.disks.operations(call, node).filter(|count| *count > 0)?;
+        let at = 1 + rng.below(operations);
+        Some(Choice::CrashAt { node, at: at as u16, keep: draw_keep(unsynced + at + rng.below(3), rng) })
+    }
+
     pub(crate) fn disks(&self) -> &Disks {
         &self.disks
     }
@@ -43,6 +195,7 @@ impl Rounds {
 
     /// Draws other parameters. The links, the late messages and what clients know stay.
     pub(crate) fn redraw(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        self.quiet = None;
         self.drawer.reset(enabled, rng);
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
         if let Some(patience) = &mut self.patience {
@@ -55,6 +208,10 @@ impl Rounds {
         self.follow_up = None;
     }
 
+    fn spare(&mut self, node: Option<NodeId>) {
+        self.quiet.iter_mut().for_each(|quiet| quiet.spared = node);
+    }
+
     /// Ends the round without a crash.
     pub(crate) fn end_round(&mut self) {
         self.enter(Stage::Crash, 0);
@@ -63,6 +220,7 @@ impl Rounds {
     /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
     pub(crate) fn promote(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
         self.actor = node;
+        self.spare(None);
         self.calm = Calm { rounds: 1 + rng.below(3), keeps_actor: true };
         self.connections.open(true, enabled);
         if self.draws(ChoiceKind::Clog) && rng.chance(1, 2) {
@@ -87,6 +245,7 @@ impl Rounds {
         let has_clock = enabled.contract.clock.within.is_some();
         let rounds = if has_clock { 8 + rng.below(64) } else { rng.below(6) };
         self.actor = actor;
+        self.spare(Some(node));
         self.calm = Calm { rounds, keeps_actor: false };
         let holds = may_hold && (!may_cut || rng.chance(3, 4));
         self.connections.open(holds, enabled);

@@ -1,8 +1,9 @@
 //! The child: cuts itself off from its parent's descriptors and signals, then answers requests.
 
-use super::heap::{self, Heap, PAGE};
+use super::heap::{self, Heap};
 use super::images::Images;
-use super::wire::{Counters, Frames, Order};
+use super::pages::PAGE;
+use super::wire::{Counters, Ended, Frames, Order};
 use super::written;
 use crate::snapshots::{NAME, Server};
 use libc::{c_int, c_void};
@@ -40,28 +41,6 @@ pub fn beat() {
 pub(crate) fn refuse_thread() {
     if is_inside() {
         Ended::Thread.exit();
-    }
-}
-
-/// Why a child exits. The codes are unlikely to be those of a server that exits by itself.
-#[derive(Clone, Copy)]
-pub(super) enum Ended {
-    Crashed = 201,
-    System,
-    Allocator,
-    Thread,
-}
-
-impl Ended {
-    pub(super) fn of(code: c_int) -> Option<Self> {
-        [Self::Crashed, Self::System, Self::Allocator, Self::Thread]
-            .into_iter()
-            .find(|it| *it as c_int == code)
-    }
-
-    pub(super) fn exit(self) -> ! {
-        // SAFETY: it runs no code of the program.
-        unsafe { libc::_exit(self as c_int) }
     }
 }
 

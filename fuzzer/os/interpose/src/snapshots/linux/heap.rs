@@ -4,11 +4,11 @@
 //! A heap is a list of free blocks for each size. Its state lies at its start, so a copy of its bytes is a copy
 //! of the heap. It needs no lock, since the child has one thread.
 
+use super::pages::{PAGE, map, protect};
 use libc::{c_int, c_void};
 use std::ops::Range;
 use std::ptr;
 
-pub(super) const PAGE: usize = 4096;
 /// The distance between the child's regions, and so the most that a heap can hold.
 pub(super) const REGION: usize = 1 << 32;
 /// Where the first region begins. Linux puts nothing here unless it is asked to.
@@ -56,16 +56,6 @@ const CONTROL: *mut Control = ptr::with_exposed_provenance_mut(START);
 pub(super) enum Heap {
     Server,
     Images,
-}
-
-/// Maps zeroed memory at an address where there is none.
-pub(super) fn map(range: &Range<usize>) -> Option<()> {
-    let flags = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE;
-    let access = libc::PROT_READ | libc::PROT_WRITE;
-    // SAFETY: with these flags, nothing is replaced.
-    let start =
-        unsafe { libc::mmap(ptr::without_provenance_mut(range.start), range.len(), access, flags, -1, 0) };
-    (start.expose_provenance() == range.start).then_some(())
 }
 
 /// The list for blocks of at least this size, and their size.
@@ -193,7 +183,7 @@ pub(super) unsafe fn install(tables: &[Range<usize>]) -> Option<()> {
                 let found = word.read();
                 if let Some((_, ours)) = pairs.iter().find(|(former, _)| *former == found) {
                     // The loader has made most of these read-only.
-                    super::written::protect(&(address..address + 8), libc::PROT_READ | libc::PROT_WRITE)?;
+                    protect(&(address..address + 8), libc::PROT_READ | libc::PROT_WRITE)?;
                     word.write_volatile(*ours);
                 }
             }

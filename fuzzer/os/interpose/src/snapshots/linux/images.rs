@@ -1,6 +1,7 @@
 //! Takes images of the child's memory, and puts them back.
 
-use super::heap::{Heap, PAGE};
+use super::heap::Heap;
+use super::pages::PAGE;
 use super::written;
 use crate::snapshots::{Call, Image};
 use std::collections::BTreeMap;

@@ -3,6 +3,7 @@
 mod child;
 mod heap;
 mod images;
+mod pages;
 mod wire;
 mod written;
 
@@ -10,7 +11,6 @@ pub(crate) use child::refuse_thread;
 pub use child::{beat, is_inside};
 
 use super::{Call, Image, Server, Trouble};
-use child::Ended;
 use std::io::{self, ErrorKind};
 use std::os::unix::net::UnixStream;
 use std::ptr::{self, NonNull};
@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::mpsc::{Sender, channel};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
-use wire::{Counters, Frames, Order};
+use wire::{Counters, Ended, Frames, Order};
 
 /// The parent looks up this often while it waits.
 const LOOK_EVERY: Duration = Duration::from_millis(50);

@@ -1,6 +1,7 @@
 //! What parent and child tell each other.
 
 use crate::snapshots::{Call, Image};
+use libc::c_int;
 use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::net::UnixStream;
 use std::sync::atomic::AtomicU64;
@@ -17,6 +18,28 @@ pub(super) struct Counters {
     pub(super) cpu_time: AtomicU64,
     /// Of all images.
     pub(super) bytes: AtomicU64,
+}
+
+/// Why a child exits. The codes are unlikely to be those of a server that exits by itself.
+#[derive(Clone, Copy)]
+pub(super) enum Ended {
+    Crashed = 201,
+    System,
+    Allocator,
+    Thread,
+}
+
+impl Ended {
+    pub(super) fn of(code: c_int) -> Option<Self> {
+        [Self::Crashed, Self::System, Self::Allocator, Self::Thread]
+            .into_iter()
+            .find(|it| *it as c_int == code)
+    }
+
+    pub(super) fn exit(self) -> ! {
+        // SAFETY: it runs no code of the program.
+        unsafe { libc::_exit(self as c_int) }
+    }
 }
 
 /// A request, and what the child is to do around it.

@@ -3,7 +3,9 @@
 //! All of them are made read-only. The first write to one raises a signal, whose handler notes the page, copies
 //! it, and makes it writable for good. They are a few dozen, so every image holds them all.
 
-use super::heap::{self, PAGE, REGION};
+use super::heap::{self, REGION};
+use super::pages::{PAGE, map, protect};
+use super::wire::Ended;
 use libc::{c_int, c_void};
 use std::ops::Range;
 use std::ptr;
@@ -33,17 +35,6 @@ pub(super) fn pages() -> impl Iterator<Item = (usize, usize)> {
     (0..written().count.load(SeqCst)).map(|at| (written().pages[at].load(SeqCst), ORIGINALS + at * PAGE))
 }
 
-/// Changes the access to the pages of a range.
-///
-/// # Safety
-/// Whoever uses them must be ready for that.
-pub(super) unsafe fn protect(range: &Range<usize>, access: c_int) -> Option<()> {
-    let start = range.start / PAGE * PAGE;
-    // SAFETY: as the caller says.
-    (unsafe { libc::mprotect(ptr::without_provenance_mut(start), range.end - start, access) } == 0)
-        .then_some(())
-}
-
 /// The private, writable mappings in a text of `/proc/self/maps`, without the `holes`.
 fn writable(maps: &str, holes: &[Range<usize>]) -> Vec<Range<usize>> {
     let parse = |line: &str| {
@@ -69,7 +60,7 @@ pub(super) unsafe fn watch(stack: Range<usize>) -> Option<()> {
     // The name of a mapped file may be any bytes.
     let maps = std::fs::read("/proc/self/maps").ok()?;
     let protected = &*writable(&String::from_utf8_lossy(&maps), &[stack, heap::START..heap::END]).leak();
-    heap::map(&(heap::END..heap::END + size_of::<Written>().next_multiple_of(PAGE)))?;
+    map(&(heap::END..heap::END + size_of::<Written>().next_multiple_of(PAGE)))?;
     // SAFETY: the memory was just mapped, and zeros are valid for the other fields and for an action. The handler
     // has the type that `SA_SIGINFO` asks for, and lets every write to the protected pages go on.
     unsafe {
@@ -86,7 +77,7 @@ extern "C" fn on_fault(_: c_int, info: *mut libc::siginfo_t, _: *mut c_void) {
     // SAFETY: Linux passes the address of the fault.
     let address = unsafe { (*info).si_addr().addr() };
     if admit(address / PAGE * PAGE).is_none() {
-        super::child::Ended::Crashed.exit();
+        Ended::Crashed.exit();
     }
 }
 
@@ -98,7 +89,7 @@ fn admit(page: usize) -> Option<()> {
         return None;
     }
     let copy = ORIGINALS + at * PAGE;
-    heap::map(&(copy..copy + PAGE))?;
+    map(&(copy..copy + PAGE))?;
     // SAFETY: both pages are mapped, and the older one was writable before.
     unsafe {
         ptr::with_exposed_provenance_mut::<u8>(copy).copy_from(ptr::with_exposed_provenance(page), PAGE);

@@ -1,16 +1,17 @@
 //! Turns recipes into choices.
 
+mod kicks;
+mod story;
+
 use crate::archive::Archive;
-use crate::disks::{Disks, draw_failing_operation};
-use crate::recipe::{Kick, Origin, Recipe, Twist};
+use crate::disks::Disks;
+use crate::recipe::{Origin, Recipe, Twist};
 use crate::seeds::Seed;
-use crate::step::{Event, shape};
 use crate::strategy::Rounds;
-use misrule_engine::{Chooser, Fitter, draw_argument, draw_keep, draw_outcome, draw_power_loss};
-use misrule_world::{
-    Argument, Choice, ChoiceKind, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run,
-};
+use misrule_engine::{Chooser, Fitter, draw_argument};
+use misrule_world::{Argument, Choice, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run};
 use std::collections::VecDeque;
+use story::Story;
 
 /// An execution ends after this many drawn choices in a row that could not apply.
 const MISSES_MAX: u32 = 1_000;
@@ -23,8 +24,10 @@ pub(crate) struct Driver {
     script: VecDeque<Choice>,
     /// The seed that it follows, and how far it is.
     seed: Option<(u32, Fitter)>,
-    /// The shape that a kick waits for.
-    ambush: Option<(u32, Kick)>,
+    /// A branch without a story of its own continues its parent's.
+    story: Story,
+    /// The steps that are left, once the story is over.
+    tail: Option<u32>,
     /// The number of the last step that it has seen.
     step: u32,
     /// Choices drawn since that step. The world applied none of them.
@@ -39,7 +42,8 @@ impl Driver {
             rng: Rng::new(0),
             script: VecDeque::new(),
             seed: None,
-            ambush: None,
+            story: Story::default(),
+            tail: None,
             step: 0,
             misses: 0,
         }
@@ -55,8 +59,8 @@ impl Driver {
         self.rng = Rng::new(recipe.id);
         self.script.clear();
         self.seed = None;
-        self.ambush = None;
-        self.step = enabled.last().number;
+        self.tail = None;
+        self.observe(enabled);
         self.misses = 0;
         match &recipe.origin {
             Origin::Start(disks) => self.rounds.restart(disks),
@@ -72,67 +76,12 @@ impl Driver {
                 Twist::Seed(at) => self.seed = Some((*at, Fitter::default())),
                 Twist::Redraw => self.rounds.redraw(enabled, &mut self.rng),
                 Twist::Aim(event) => self.aim(*event, enabled),
-                Twist::Kick(node, kick) => self.kick(*node, *kick, enabled),
-                Twist::Ambush(shape, kick) => self.ambush = Some((*shape, *kick)),
+                Twist::Story(subject, acts) => {
+                    self.rounds.disarm();
+                    self.story.begin(*subject % enabled.nodes, acts);
+                }
+                Twist::EndAfter(steps) => self.tail = Some(*steps),
             }
-        }
-    }
-
-    /// Repeats a call with a disk fault or a crash point. Mostly the node restarts at once, and sometimes
-    /// crashes again while it recovers.
-    fn aim(&mut self, event: Event, enabled: &Enabled) {
-        let Self { rounds, rng, script, .. } = self;
-        let Some(node) = event.node else { return };
-        let writes = u32::from(event.writes);
-        let crash_point = |unsynced: u16, rng: &mut Rng| {
-            let at = rng.below(writes + 1);
-            let keep = draw_keep(u32::from(unsynced) + 1 + rng.below(at + 1), rng);
-            Choice::CrashAt { node, at: at as u16, keep }
-        };
-        let may_crash = rounds.draws(ChoiceKind::Crash) && enabled.contract.down > 0;
-        let outcome = draw_outcome(enabled, rng).filter(|_| rounds.draws(ChoiceKind::Disk));
-        let fault = match outcome {
-            Some(outcome) if !may_crash || rng.chance(1, 4) => {
-                Choice::Disk { node, outcome, at: draw_failing_operation(writes, rng) }
-            }
-            _ if may_crash => crash_point(enabled.unsynced[usize::from(node)], rng),
-            _ => return,
-        };
-        rounds.forget_follow_up();
-        // A fault applies to the node's next call, so it comes first.
-        script.extend([fault, event.choice]);
-        if may_crash && rounds.draws(ChoiceKind::Restart) && rng.chance(3, 4) {
-            if rng.chance(1, 3) {
-                script.extend([crash_point(0, rng), Choice::Restart { node }]);
-            }
-            script.push_back(Choice::Restart { node });
-        }
-        if rng.chance(1, 3) {
-            // As the actor, the node passes on to the others what the fault left on its disk.
-            rounds.promote(node, enabled, rng);
-        }
-    }
-
-    /// A kick that the fault model or the state does not allow becomes a milder one.
-    fn kick(&mut self, node: NodeId, kick: Kick, enabled: &Enabled) {
-        let Self { rounds, rng, script, .. } = self;
-        rounds.forget_follow_up();
-        let reboots = matches!(kick, Kick::Reboot | Kick::RebootAndPromote);
-        if reboots && enabled.may_crash(node) && rounds.draws(ChoiceKind::Crash) {
-            script.push_back(draw_power_loss(node, enabled, rng));
-            script.extend(rounds.draws(ChoiceKind::Restart).then_some(Choice::Restart { node }));
-        }
-        let may_retry = enabled.clients_waiting != 0 && !enabled.asks_once && rounds.draws(ChoiceKind::Retry);
-        match kick {
-            Kick::Reboot => {}
-            Kick::RebootAndPromote | Kick::Promote => rounds.promote(node, enabled, rng),
-            Kick::Retry if may_retry => {
-                let node = if rng.chance(1, 2) { node } else { rng.bit_of(enabled.up).unwrap_or(node) };
-                let client = rng.bit_of(enabled.clients_waiting);
-                script.extend(client.map(|client| Choice::Retry { node, client }));
-            }
-            Kick::Retry | Kick::EndRound => rounds.end_round(),
-            Kick::Isolate => rounds.isolate(node, enabled, rng),
         }
     }
 
@@ -147,24 +96,36 @@ impl Driver {
         Some(choice)
     }
 
+    /// Looks at the last step, once.
+    fn observe(&mut self, enabled: &Enabled) {
+        // A choice that could not apply leaves the number of the step as it was.
+        if std::mem::replace(&mut self.step, enabled.last().number) != self.step {
+            self.misses = 0;
+            self.rounds.observe_for_branches(enabled);
+            self.story.observe(enabled);
+        }
+    }
+
     fn pick(&mut self, enabled: &Enabled, seeds: &[Seed]) -> Option<Choice> {
+        self.observe(enabled);
         if let Some((at, fitter)) = &mut self.seed {
             let seed = seeds.get(*at as usize)?;
             return fitter.next(&seed.script, enabled);
         }
-        let last = enabled.last();
-        // A choice that could not apply leaves the number of the step as it was.
-        if self.step != last.number {
-            self.step = last.number;
-            self.misses = 0;
-            if let Some(node) = last.node
-                && let Some((_, kick)) = self.ambush.take_if(|(wanted, _)| *wanted == shape(last))
-            {
-                self.kick(node, kick, enabled);
+        while self.script.is_empty()
+            && !self.rounds.is_firing()
+            && let Some(kick) = self.story.due(&self.rounds, enabled)
+        {
+            self.kick(self.story.subject, kick, enabled);
+            if self.story.is_over() {
+                self.rounds.wake();
             }
         }
         if let Some(choice) = self.scripted(enabled) {
             return Some(choice);
+        }
+        if let Some(tail) = self.tail.as_mut().filter(|_| self.story.is_over()) {
+            *tail = tail.checked_sub(1)?;
         }
         self.misses += 1;
         if self.misses > MISSES_MAX {

@@ -53,7 +53,7 @@ impl SnapshotCounts {
     }
 
     /// `is_own` if the target has made the snapshot.
-    pub(super) fn note_difference(&mut self, is_own: bool) {
+    pub(crate) fn note_difference(&mut self, is_own: bool) {
         let cause = if is_own {
             "its `fork`, `save` or `load` loses state"
         } else {

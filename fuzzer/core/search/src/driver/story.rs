@@ -1,0 +1,113 @@
+//! Follows a [story](Twist::Story): watches each step, and says when the next act is due.
+//!
+//! [`Twist::Story`]: crate::recipe::Twist::Story
+
+use crate::recipe::{Cue, Kick};
+use crate::step::shape;
+use crate::strategy::Rounds;
+use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, bits};
+use std::collections::VecDeque;
+
+/// An act that waits for an event comes anyway after this many rounds.
+const PATIENCE: u32 = 4;
+/// With a clock, timers fire in order, so many rounds pass before anything times out.
+const PATIENCE_WITH_CLOCK: u32 = 40;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Story {
+    /// The node that the kicks hit.
+    pub(super) subject: NodeId,
+    acts: VecDeque<(Cue, Kick)>,
+    /// The step and the round at which the first act began to wait.
+    since: Option<(u32, u32)>,
+    /// Whether the event that it waits for has happened.
+    has_happened: bool,
+    /// The key that each client is writing, by its number.
+    writing: Vec<Option<u8>>,
+    /// The key of the last write that was acknowledged.
+    pub(super) written: Option<u8>,
+}
+
+impl Story {
+    pub(super) fn begin(&mut self, subject: NodeId, acts: &[(Cue, Kick)]) {
+        self.subject = subject;
+        self.acts.clear();
+        self.acts.extend(acts);
+        self.since = None;
+        self.has_happened = false;
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.acts.is_empty()
+    }
+
+    /// Call this once after each step.
+    pub(super) fn observe(&mut self, enabled: &Enabled) {
+        let is_acknowledged = self.follow_writes(enabled);
+        let last = enabled.last();
+        let Some(((cue, _), node)) = self.acts.front().filter(|_| self.since.is_some()).zip(last.node) else {
+            return;
+        };
+        let is_subject = node == self.subject;
+        self.has_happened |= match *cue {
+            Cue::Shape(wanted) if wanted == shape(last) && !self.has_happened => {
+                self.subject = node;
+                true
+            }
+            Cue::Acknowledged => is_acknowledged,
+            Cue::Wrote => is_subject && (last.writes > 0 || last.died),
+            _ => false,
+        };
+    }
+
+    /// Returns whether the last step has acknowledged a write. Without keys, any answer counts.
+    fn follow_writes(&mut self, enabled: &Enabled) -> bool {
+        let last = enabled.last();
+        if enabled.recent.is_empty() {
+            return last.answered;
+        }
+        self.writing.resize(enabled.clients.into(), None);
+        if let Some(Choice::Request { operation, argument, client, .. }) = last.choice
+            && let Some(writing) = self.writing.get_mut(usize::from(client))
+        {
+            let kind = enabled.operations[usize::from(operation)].1;
+            let writes = matches!(kind, Argument::Keyed { values, .. } if values != KeyedValues::None);
+            *writing = writes.then(|| Keyed::of(argument).key);
+        }
+        if !last.answered {
+            return false;
+        }
+        let served =
+            bits(enabled.clients_free()).filter(|client| enabled.served[usize::from(*client)].is_some());
+        let key = served.filter_map(|client| self.writing[usize::from(client)].take()).last();
+        self.written = key.or(self.written);
+        key.is_some()
+    }
+
+    /// The kick of the first act, if that is due.
+    pub(super) fn due(&mut self, rounds: &Rounds, enabled: &Enabled) -> Option<Kick> {
+        let (cue, kick) = *self.acts.front()?;
+        let now = (enabled.last().number, rounds.rounds_ended());
+        let (step, round) = *self.since.get_or_insert(now);
+        let waited = now.1 - round;
+        let patience = if enabled.contract.clock.within.is_some() { PATIENCE_WITH_CLOCK } else { PATIENCE };
+        let is_due = match cue {
+            // Without clients there are no answers.
+            Cue::Acknowledged if enabled.clients == 0 && waited > 0 && rounds.is_actor_serving() => true,
+            Cue::Steps(steps) => now.0 - step >= steps.into(),
+            Cue::Shape(_) => self.has_happened,
+            Cue::Caught => !rounds.is_catching() || waited >= patience,
+            Cue::Acknowledged | Cue::Wrote => self.has_happened || waited >= patience,
+        };
+        if !is_due {
+            return None;
+        }
+        if cue == Cue::Caught {
+            self.subject = rounds.receiver().unwrap_or(self.subject);
+        }
+        self.acts.pop_front();
+        self.since = None;
+        self.has_happened = false;
+        Some(kick)
+    }
+}
