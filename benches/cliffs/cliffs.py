@@ -8,6 +8,7 @@
 search runs branches with all its mutators, and we count those that break the schedule's property. It stops at a
 cut from which none does. A *cliff* is a step that multiplies this chance by ten or more: a move is missing there.
 `list` prints each schedule's cliffs. The method sees only the last ones; once those are gone, measure again.
+It overstates a cliff at a step with a crash point, since the mutator `aim` needs that step's cell.
 
 Do not run it on the bugs of ../experiments/held-out.toml: nothing may be tuned on those.
 """
@@ -73,7 +74,7 @@ def measure(program: Path, paths: list[Path]) -> None:
     for path in paths:
         schedule = Schedule.read(path)
         if failures(program, schedule, len(schedule.steps), 1) == 0:
-            print(f"{path}: a campaign cannot take these steps, or only a model objects to them", file=sys.stderr)
+            print(f"{path}: a campaign cannot take these steps, or only a model or a recovery fails", file=sys.stderr)
             continue
         for cut in range(len(schedule.steps) - 1, 0, -1):
             for branches in BRANCHES:

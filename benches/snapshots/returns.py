@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs one campaign per target with snapshots, without them, and with each branch compared with its replay.
 
-    measure.py PROGRAM [TARGET...] > results/campaigns.csv
+    returns.py PROGRAM [TARGET...] > results/campaigns.csv
 
 PROGRAM needs the features `openraft` and `tokio`. The three campaigns must have the same digest, so the ratio of
 their CPU times is also that of their finds per CPU second. `peak_mib` is of the larger of the two processes.
