@@ -50,6 +50,10 @@ impl Node {
         self.executor.enter(|| drop(spawn_named(name, call)));
     }
 
+    pub(crate) fn is_leader(&self) -> bool {
+        self.raft.is_leader()
+    }
+
     pub(crate) fn transfer(&mut self, to: u64) {
         let raft = self.raft.clone();
         self.call("transfer", async move { drop(raft.trigger().transfer_leader(to).await) });
