@@ -21,3 +21,16 @@ fn the_published_crates_get_snapshots_that_equal_their_replays() {
         }
     }
 }
+
+#[test]
+fn a_campaign_resumes_with_another_use_of_snapshots() {
+    let folder = Folder::new("snapshots-resumed");
+    let fuzz = "fuzz raft --strategy frontier --seed 1 --workers 1 --json";
+    folder.run(&format!("{fuzz} --steps 2000 --snapshots off --out begun"));
+    let resumed = json(&folder.run("fuzz --resume begun --steps 4000 --workers 1 --json"));
+    let whole = json(&folder.run(&format!("{fuzz} --steps 4000")));
+    assert!(
+        whole["corpus_digest"].is_string() && resumed["corpus_digest"] == whole["corpus_digest"],
+        "{resumed}"
+    );
+}

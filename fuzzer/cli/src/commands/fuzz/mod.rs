@@ -119,7 +119,7 @@ pub(super) struct Arguments {
     /// New directory for the results [default: runs/TARGET/UTC-ID]
     #[arg(long, value_name = "DIR", help_heading = OUTPUT)]
     out: Option<PathBuf>,
-    /// Resume the campaign in DIR. Only budgets, workers and --corpus may change
+    /// Resume the campaign in DIR. Only budgets, workers, --snapshots and --corpus may change
     #[arg(long, value_name = "DIR", conflicts_with = "out", help_heading = OUTPUT)]
     resume: Option<PathBuf>,
     /// Join the campaign at a Redis server: `redis://HOST/NAME`

@@ -320,20 +320,25 @@ impl Done<'_> {
         let summary = &self.0.outcome.summary;
         let tally = &summary.tally;
         let mut out = String::new();
+        let returning = match summary.steps_returning {
+            0 => String::new(),
+            steps => format!(", {} returning to cells", grouped(steps)),
+        };
         let _ = writeln!(
             out,
-            "executions {}, {} steps in {:.1} s ({} skipped, {} returning to cells)",
+            "executions {}, {} steps in {:.1} s ({} skipped{returning})",
             grouped(summary.executions),
             grouped(summary.steps),
             self.0.seconds,
             grouped(summary.steps_skipped),
-            grouped(summary.steps_returning)
         );
-        if self.0.plan.search.snapshots == SnapshotUse::Compared {
+        if self.0.plan.search.snapshots != SnapshotUse::On {
             let _ = writeln!(
                 out,
-                "snapshots  {} branches were compared with replays",
-                grouped(summary.snapshots.compared)
+                "snapshots  {} branches began from one, {} compared; {} steps replayed besides",
+                grouped(summary.snapshots.branches),
+                grouped(summary.snapshots.compared),
+                grouped(summary.snapshots.steps_replayed)
             );
         }
         if summary.exhausted {

@@ -13,8 +13,6 @@ use misrule_world::{Choice, cancel};
 use serde::de::DeserializeOwned;
 use std::borrow::Cow;
 
-/// Beyond this many bytes, the least recently used images are dropped.
-const BYTES_MAX: u64 = 256 << 20;
 /// Images of worlds that were just opened, held at once.
 const OPENED_MAX: usize = 16;
 
@@ -25,6 +23,7 @@ pub(super) struct Images {
 
 struct Client {
     process: Process,
+    bytes_max: u64,
     /// The last name that an image got.
     named: u64,
     /// The one that was used last is at the end.
@@ -32,14 +31,14 @@ struct Client {
 }
 
 impl Images {
-    pub(super) fn start(campaign: &Campaign<'_>) -> Result<Self, Trouble> {
+    pub(super) fn start(campaign: &Campaign<'_>, bytes_max: u64) -> Result<Self, Trouble> {
         let process = Process::start(&|| {
             let mut server = Server::new(campaign);
             Box::new(move |request| server.answer(request))
         })?;
         Ok(Self {
             cache: Cache::default(),
-            client: Client { process, named: Image::FIRST.0, opened: Vec::new() },
+            client: Client { process, bytes_max, named: Image::FIRST.0, opened: Vec::new() },
         })
     }
 
@@ -120,7 +119,7 @@ impl Maker for Imager<'_> {
     }
 
     fn is_full(&self) -> bool {
-        self.client.process.bytes() > BYTES_MAX
+        self.client.process.bytes() > self.client.bytes_max
     }
 
     fn forget(&mut self, image: Image) {

@@ -49,6 +49,8 @@ pub struct Snapshots {
     credit: i64,
     /// Processes that were lost to anything but a failure of the target.
     restarts: u32,
+    /// Beyond this many bytes, the least recently used images are dropped.
+    bytes_max: u64,
     /// Since the last task.
     counts: SnapshotCounts,
 }
@@ -62,6 +64,7 @@ impl Default for Snapshots {
             replay: Observed::default(),
             credit: 0,
             restarts: 0,
+            bytes_max: 256 << 20,
             counts: SnapshotCounts::default(),
         }
     }
@@ -131,7 +134,7 @@ impl Snapshots {
         let Way::Images(images) = &mut self.way else { return Err(Miss::Unsupported) };
         let images = match images {
             Some(images) => images,
-            None => images.insert(Images::start(branch.campaign)?),
+            None => images.insert(Images::start(branch.campaign, self.bytes_max)?),
         };
         images.run(branch, bench, &mut self.counts)
     }
@@ -152,9 +155,12 @@ impl Snapshots {
     /// Call this after the replay. If the target itself crashes or hangs, that does not return.
     fn lose_process(&mut self, trouble: &Trouble) {
         self.way = Way::Images(None);
+        if *trouble == Trouble::Memory {
+            self.bytes_max /= 4;
+        }
         self.restarts += match trouble {
             Trouble::Canceled => 0,
-            Trouble::Thread | Trouble::Crashed | Trouble::Stalled => 1,
+            Trouble::Thread | Trouble::Memory | Trouble::Crashed | Trouble::Stalled => 1,
             Trouble::Platform | Trouble::Allocator | Trouble::System(_) => RESTARTS_MAX + 1,
         };
         if self.restarts > RESTARTS_MAX {

@@ -82,6 +82,8 @@ pub enum Trouble {
     Thread,
     /// The system refused something that the child needs.
     System(String),
+    /// The child has no more room for a heap.
+    Memory,
     /// The child panicked, or a signal ended it.
     Crashed,
     /// It has not called [`beat`] for two seconds.
@@ -97,6 +99,7 @@ impl fmt::Display for Trouble {
             Self::Allocator => f.write_str("the program's global allocator does not use `malloc`"),
             Self::Thread => f.write_str("a node starts a thread"),
             Self::System(cause) => write!(f, "their process cannot start: {cause}"),
+            Self::Memory => f.write_str("their process runs out of memory; raise `--memory`"),
             Self::Crashed => f.write_str("their process keeps crashing"),
             Self::Stalled => f.write_str("their process keeps stalling"),
             Self::Canceled => f.write_str("their process was stopped"),

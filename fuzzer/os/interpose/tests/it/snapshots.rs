@@ -121,7 +121,8 @@ fn what_ends_the_child_is_a_trouble() {
         if depth == u64::MAX { Vec::new() } else { [overflow(depth + 1), vec![frame[7] as u8]].concat() }
     }
     type Server = fn(&[u8]) -> Vec<u8>;
-    let servers: [(Server, Trouble); 5] = [
+    let servers: [(Server, Trouble); 6] = [
+        (|_| std::hint::black_box(Vec::with_capacity(1 << 31)), Trouble::Memory),
         (|_| std::process::abort(), Trouble::Crashed),
         (|_| std::panic::resume_unwind(Box::new(())), Trouble::Crashed),
         (|_| overflow(0), Trouble::Crashed),

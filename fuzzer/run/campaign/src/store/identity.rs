@@ -10,6 +10,7 @@ use misrule_files::schedules::Loaded;
 use misrule_files::spec::{COPY, Spec};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
+use misrule_search::SnapshotUse;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,13 +35,14 @@ impl Identity {
         let executable = programs::hash(running(&program));
         Ok(Self {
             target: plan.target.name.to_owned(),
-            // Budgets may change.
+            // Budgets may change, and so may what affects only speed.
             options: Options {
                 stop_after: 0,
                 executions: None,
                 steps: None,
                 time: None,
                 strict: false,
+                snapshots: SnapshotUse::default(),
                 ..plan.options.clone()
             },
             executable: executable.map_err(|error| Error::unreadable(&program, &error))?,

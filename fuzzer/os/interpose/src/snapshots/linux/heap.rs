@@ -5,6 +5,7 @@
 //! of the heap. It needs no lock, since the child has one thread.
 
 use super::pages::{PAGE, map, protect};
+use super::wire::Ended;
 use libc::{c_int, c_void};
 use std::ops::Range;
 use std::ptr;
@@ -117,10 +118,11 @@ impl Heap {
         Some(())
     }
 
-    /// A block with an alignment that is a power of two. Null if there is no room.
+    /// A block with an alignment that is a power of two. Without room, the child ends: the server must not see a
+    /// failure that only the images have caused.
     fn allocate(self, size: usize, alignment: usize) -> *mut c_void {
         if size.max(alignment) >= REGION / 4 {
-            return ptr::null_mut();
+            Ended::Memory.exit();
         }
         let (list, size) = list_of(size_of::<Head>() + alignment.saturating_sub(ALIGNMENT) + size.max(1));
         // SAFETY: `install` has mapped the state, and nothing here allocates. A free block is mapped, and so
@@ -134,7 +136,7 @@ impl Heap {
                 start = state.top;
                 state.top += size;
             } else {
-                return ptr::null_mut();
+                Ended::Memory.exit();
             }
             let address = (start + size_of::<Head>() + alignment - 1) & !(alignment - 1);
             let block = ptr::with_exposed_provenance_mut::<Head>(address);
@@ -208,18 +210,15 @@ extern "C" fn memalign(alignment: usize, size: usize) -> *mut c_void {
 extern "C" fn calloc(count: usize, each: usize) -> *mut c_void {
     let size = count.saturating_mul(each);
     let block = malloc(size);
-    if !block.is_null() {
-        // SAFETY: the block has this size.
-        unsafe { block.write_bytes(0, size) };
-    }
+    // SAFETY: the block has this size.
+    unsafe { block.write_bytes(0, size) };
     block
 }
 
 unsafe extern "C" fn posix_memalign(out: *mut *mut c_void, alignment: usize, size: usize) -> c_int {
-    let block = memalign(alignment, size);
     // SAFETY: the caller passes room for a pointer.
-    unsafe { out.write(block) };
-    if block.is_null() { libc::ENOMEM } else { 0 }
+    unsafe { out.write(memalign(alignment, size)) };
+    0
 }
 
 /// An older block is never freed: an image may still own it.
@@ -249,17 +248,15 @@ unsafe extern "C" fn realloc(block: *mut c_void, size: usize) -> *mut c_void {
     if block.is_null() {
         return malloc(size);
     }
-    // SAFETY: the caller passes a block, and gives it up if it gets another.
+    // SAFETY: the caller passes a block, and gives it up for the result.
     unsafe {
         let room = usable_size(block);
         if size <= room {
             return block;
         }
         let larger = Heap::of(block.addr()).unwrap_or_else(current).allocate(size, ALIGNMENT);
-        if !larger.is_null() {
-            larger.copy_from_nonoverlapping(block, room);
-            free(block);
-        }
+        larger.copy_from_nonoverlapping(block, room);
+        free(block);
         larger
     }
 }

@@ -122,6 +122,7 @@ impl Process {
         match self.child.take().and_then(Child::end) {
             Some(Ended::Allocator) => Trouble::Allocator,
             Some(Ended::Thread) => Trouble::Thread,
+            Some(Ended::Memory) => Trouble::Memory,
             Some(Ended::System) => Trouble::System("it cannot map, protect or list its memory".to_owned()),
             Some(Ended::Crashed) | None => Trouble::Crashed,
         }

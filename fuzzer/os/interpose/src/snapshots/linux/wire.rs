@@ -27,11 +27,12 @@ pub(super) enum Ended {
     System,
     Allocator,
     Thread,
+    Memory,
 }
 
 impl Ended {
     pub(super) fn of(code: c_int) -> Option<Self> {
-        [Self::Crashed, Self::System, Self::Allocator, Self::Thread]
+        [Self::Crashed, Self::System, Self::Allocator, Self::Thread, Self::Memory]
             .into_iter()
             .find(|it| *it as c_int == code)
     }
