@@ -37,7 +37,14 @@ fn asked() -> Option<String> {
 
 extern "C" fn before() {
     unsafe extern "C" {
-        fn mmap(at: *const Flags, size: usize, access: i32, flags: i32, file: i32, offset: i64) -> *const Flags;
+        fn mmap(
+            at: *const Flags,
+            size: usize,
+            access: i32,
+            flags: i32,
+            file: i32,
+            offset: i64,
+        ) -> *const Flags;
     }
     const READ_WRITE: i32 = 3;
     const SHARED_FIXED_ANONYMOUS: i32 = 0x31;

@@ -315,10 +315,9 @@ impl Done<'_> {
         lenses.zip(self.0.outcome.summary.cells.iter().map(|cells| (*cells).into())).collect()
     }
 
-    /// The end of what people read; the last line is for programs.
-    pub(super) fn in_words(&self, program: &str) -> String {
+    /// The lines on executions and steps.
+    fn effort_in_words(&self) -> String {
         let summary = &self.0.outcome.summary;
-        let tally = &summary.tally;
         let mut out = String::new();
         let returning = match summary.steps_returning {
             0 => String::new(),
@@ -341,6 +340,14 @@ impl Done<'_> {
                 grouped(summary.snapshots.steps_replayed)
             );
         }
+        out
+    }
+
+    /// The end of what people read; the last line is for programs.
+    pub(super) fn in_words(&self, program: &str) -> String {
+        let summary = &self.0.outcome.summary;
+        let tally = &summary.tally;
+        let mut out = self.effort_in_words();
         if summary.exhausted {
             out.push_str("exhausted  every schedule in the scope of the strategy has run\n");
         }

@@ -30,9 +30,9 @@ const COMPARED_ONE_IN: u64 = 64;
 const RESTARTS_MAX: u32 = 3;
 
 enum Way {
-    Forks(Forks),
+    Forks(Box<Forks>),
     /// `None` until a branch needs the process.
-    Images(Option<Images>),
+    Images(Option<Box<Images>>),
     Replays,
 }
 
@@ -58,7 +58,7 @@ pub struct Snapshots {
 impl Default for Snapshots {
     fn default() -> Self {
         Self {
-            way: Way::Forks(Forks::default()),
+            way: Way::Forks(Box::default()),
             worlds: Worlds::default(),
             followed: Worlds::default(),
             replay: Observed::default(),
@@ -134,7 +134,7 @@ impl Snapshots {
         let Way::Images(images) = &mut self.way else { return Err(Miss::Unsupported) };
         let images = match images {
             Some(images) => images,
-            None => images.insert(Images::start(branch.campaign, self.bytes_max)?),
+            None => images.insert(Images::start(branch.campaign, self.bytes_max)?.into()),
         };
         images.run(branch, bench, &mut self.counts)
     }
