@@ -15,7 +15,7 @@ const REACHED: u8 = 4;
 const INFECTED: u8 = 8;
 
 /// On pages of their own, which `before` shares with the process that runs branches from snapshots.
-#[repr(align(4096))]
+#[repr(C, align(4096))]
 struct Flags([AtomicU8; COUNT]);
 
 static SHARED: Flags = Flags([const { AtomicU8::new(0) }; COUNT]);
