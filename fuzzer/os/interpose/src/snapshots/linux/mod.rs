@@ -123,7 +123,9 @@ impl Process {
             Some(Ended::Allocator) => Trouble::Allocator,
             Some(Ended::Thread) => Trouble::Thread,
             Some(Ended::Memory) => Trouble::Memory,
-            Some(Ended::System) => Trouble::System("it cannot map, protect or list its memory".to_owned()),
+            Some(Ended::System) => {
+                Trouble::System("it cannot map or list its memory; `--memory` may be too low".to_owned())
+            }
             Some(Ended::Crashed) | None => Trouble::Crashed,
         }
     }
