@@ -1,6 +1,5 @@
 //! What a world counts over all its executions.
 
-use crate::signal::times_reached;
 use misrule_world::{CallCounts, ChoiceKind, FaultCount, Run, Tally};
 use serde::{Deserialize, Serialize};
 
@@ -21,10 +20,7 @@ impl Counts {
 
     pub(crate) fn add(&mut self, other: &Self) {
         self.tally.add(&other.tally);
-        for (sum, more) in self.faults.iter_mut().zip(other.faults) {
-            sum.drawn += more.drawn;
-            sum.applied += more.applied;
-        }
+        add_faults(&mut self.faults, &other.faults);
         self.overflow += other.overflow;
         self.calls.add(other.calls);
     }
@@ -42,10 +38,12 @@ impl Counts {
             calls: self.calls.since(earlier.calls),
         }
     }
+}
 
-    /// Whether an execution has reached the goal with this name, here or in `run`.
-    pub(crate) fn has_reached(&self, run: &dyn Run, goal: &str) -> bool {
-        self.tally.sometimes.iter().any(|(name, count)| *name == goal && *count > 0)
-            || times_reached(run, goal) > 0
+/// Adds the counts of each kind of choice.
+pub(crate) fn add_faults(sums: &mut [FaultCount], more: &[FaultCount]) {
+    for (sum, more) in sums.iter_mut().zip(more) {
+        sum.drawn += more.drawn;
+        sum.applied += more.applied;
     }
 }

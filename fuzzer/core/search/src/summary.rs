@@ -1,6 +1,6 @@
 //! What a campaign counted.
 
-use crate::counts::Counts;
+use crate::counts::{Counts, add_faults};
 use crate::coverage::{FacetKeys, Sample};
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
@@ -96,10 +96,7 @@ impl Summary {
 
     fn add_counts(&mut self, tally: &Tally, choices: &[FaultCount], overflow: u64, calls: CallCounts) {
         self.tally.add(tally);
-        for (sum, more) in self.choices.iter_mut().zip(choices) {
-            sum.drawn += more.drawn;
-            sum.applied += more.applied;
-        }
+        add_faults(&mut self.choices, choices);
         self.overflow += overflow;
         self.calls.add(calls);
     }

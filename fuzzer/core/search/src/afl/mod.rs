@@ -23,6 +23,7 @@ use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recipe::{Recipe, Twist};
 use crate::seeds::Seed;
+use crate::signal::{times_counted, times_reached};
 use crate::snapshots::Snapshots;
 use crate::strategy::{Mutants, Part, Source, Strategy};
 use crate::summary::Summary;
@@ -273,7 +274,7 @@ impl<'a> Loop<'a> {
 
     /// Whether an execution of this task has reached a goal.
     pub(crate) fn has_reached(&self, goal: &str) -> bool {
-        self.executor.closed.has_reached(self.run(), goal)
+        times_counted(&self.executor.closed.tally, goal) > 0 || times_reached(self.run(), goal) > 0
     }
 
     /// What each mutator has found.

@@ -6,7 +6,7 @@
 use super::{Emit, Signal};
 use misrule_models::has_model_lens;
 use misrule_world::goals::{self, Kind, Origin};
-use misrule_world::{Enabled, Key, NodeId, Report, Run, Setup, Target, mix};
+use misrule_world::{Enabled, Key, NodeId, Report, Run, Setup, Tally, Target, mix};
 
 /// The name of the signal.
 pub const GOALS: &str = "goals";
@@ -43,7 +43,11 @@ pub fn concerns_goal(key: Key, name: &str) -> bool {
 
 /// How many executions of a run have reached a goal, whoever counts it: the code, the checker or the model.
 pub fn times_reached(run: &dyn Run, name: &str) -> u64 {
-    let tally = run.about().tally;
+    times_counted(&run.about().tally, name)
+}
+
+/// The same, from the counts.
+pub(crate) fn times_counted(tally: &Tally, name: &str) -> u64 {
     tally.sometimes.iter().filter(|(known, _)| *known == name).map(|(_, count)| count).sum()
 }
 
