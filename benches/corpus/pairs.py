@@ -181,7 +181,7 @@ def repair(bench: Bench, targets: list[str]) -> Iterator[Row]:
             told = outcome(bench.new, file, "--repair --time 10s")
             name = found.parent.name[5:]
             row = {"pair": target, "flags": flags, "failure": name, "outcome": told["outcome"], "cpu": told["cpu"],
-                   "how": told["text"].removeprefix(f"{file}: ")[:100]}
+                   "how": told["text"].removeprefix(f"{file}: ").replace(str(file), file.name)[:100]}
             if told["outcome"] not in ("fails-as-recorded", "repairable"):
                 until = name.rpartition("-")[0]
                 is_listed = until in subprocess.check_output([bench.new, "list", target], text=True)
