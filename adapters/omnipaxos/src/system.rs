@@ -217,11 +217,6 @@ impl System for Omnipaxos {
 
     fn boot(&self, cx: &mut Context<Self::Message>) -> Result<Node, BootError> {
         SNAPSHOTS.set(self.snapshots);
-        // The bug needs a crash between two syncs of one step. Campaigns try those only on nodes that have a file.
-        if self.bug == Bug::TruncationSyncedFirst && cx.disk().open("lock").is_err() {
-            cx.disk().create("lock")?;
-            cx.disk().sync_dir()?;
-        }
         let shared = &self.images[usize::from(cx.me())];
         let mut image = shared.borrow_mut();
         image.clear();
