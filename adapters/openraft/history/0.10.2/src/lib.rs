@@ -59,6 +59,9 @@ use system::Openraft;
 /// Rounds between two ticks in a recovery: a request is answered by then, with a flush and slow work on its way.
 const TICK_ROUNDS: u32 = 6;
 
+/// How many of the first bugs in `store::BUGS` this release has. The others are planted in files that it does not share.
+const SHARED_BUGS: usize = 6;
+
 /// The target `openraft`.
 pub fn openraft() -> Target {
     let target = replicated("openraft", |setup| {
@@ -76,8 +79,7 @@ pub fn openraft() -> Target {
         Ok((system, checker))
     })
     .description("openraft 0.10: Raft as tasks, on an executor whose order is chosen")
-    // The later ones are planted in files that this release does not share.
-    .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence))[..6])
+    .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence))[..SHARED_BUGS])
     .specification(Named::KeyValue)
     .properties(&[replica::CONTRACT_OF_STORAGE, replica::NODE_RUNS])
     .contract("reorder+loss+dup,explicit-sync")
