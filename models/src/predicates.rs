@@ -5,4 +5,4 @@
 //! turns the steps of an execution into keys.
 
 pub use crate::model::{BRANCHES, Predicates};
-pub use crate::tracking::{Granularity, ModelPart, PredicateName, StepFacts, Tracker, of_log};
+pub use crate::tracking::{Granularity, Holding, ModelPart, PredicateName, StepFacts, Tracker, of_log};

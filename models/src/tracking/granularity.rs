@@ -3,7 +3,7 @@
 use super::{PredicateName, bit_set};
 
 /// The most predicates in a coverage point. Full conjunctions would spread the budget over too many points.
-const COMBINED_MAX: u8 = 3;
+pub(super) const COMBINED_MAX: u8 = 3;
 /// The predicates of a node are the bits of a `u64`.
 const PREDICATES_MAX: usize = 64;
 

@@ -122,6 +122,10 @@ impl Standings {
         self.rank(view);
     }
 
+    pub(super) fn is_loaded(&self) -> bool {
+        !self.nodes.is_empty()
+    }
+
     /// Reads a node that may have changed.
     #[inline]
     pub(super) fn update<V: Replicas + ?Sized>(&mut self, view: &V, node: NodeId) -> Changed {

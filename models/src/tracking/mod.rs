@@ -2,6 +2,7 @@
 //! bit sets, and knows no model.
 
 mod granularity;
+mod holding;
 mod log;
 mod step;
 #[cfg(test)]
@@ -9,6 +10,7 @@ mod tests;
 mod tracker;
 
 pub use granularity::Granularity;
+pub use holding::Holding;
 pub use step::{ModelPart, StepFacts};
 pub use tracker::Tracker;
 
@@ -38,4 +40,12 @@ pub fn of_log() -> Vec<PredicateName> {
 #[inline]
 pub(crate) fn bit_set(holds: impl IntoIterator<Item = bool, IntoIter: DoubleEndedIterator>) -> u64 {
     holds.into_iter().rfold(0, |set, holds| set << 1 | u64::from(holds))
+}
+
+/// Removes the lowest bit of a set and returns its position.
+#[inline]
+fn pop(set: &mut u64) -> Option<u8> {
+    let bit = (*set != 0).then(|| set.trailing_zeros() as u8);
+    *set &= set.wrapping_sub(1);
+    bit
 }

@@ -2,7 +2,7 @@
 
 use super::log::{CHANGES, Changed, MESSAGES, STATES, Standings};
 use super::step::{ModelPart, StepFacts};
-use super::{Granularity, OF_STEPS, bit_set};
+use super::{Granularity, Holding, OF_STEPS, bit_set, pop};
 use crate::{Key, NodeId, Replicas};
 
 /// Where the bits of each table begin in a set of a replicated log; the order is that of
@@ -11,6 +11,7 @@ const STATES_AT: usize = OF_STEPS.len();
 const CHANGES_AT: usize = STATES_AT + STATES.len();
 const MESSAGES_AT: usize = CHANGES_AT + CHANGES.len();
 const BACKLOG_AT: usize = MESSAGES_AT + MESSAGES.len();
+const OWN_AT: usize = BACKLOG_AT + 1;
 /// Facets 0 to 2 are the coverage points of one to three predicates.
 const BACKLOG_FACET: u8 = 3;
 
@@ -26,6 +27,8 @@ pub struct Tracker {
     nodes: Vec<Node>,
     log: Standings,
     reported: Reported,
+    /// The node that ran last, and the predicates of what it did.
+    deeds: (NodeId, u64),
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -94,6 +97,7 @@ impl Tracker {
         if self.has_predicates() || self.has_branches() {
             self.nodes.clear();
             self.nodes.resize(nodes, Node::default());
+            self.deeds = (0, 0);
             self.reported.0.clear();
             self.reported.0.resize(Reported::SLOTS, 0);
         }
@@ -102,6 +106,19 @@ impl Tracker {
     /// Reads all nodes of a replicated log: at the start, and whenever a node changed that did not run.
     pub fn load<V: Replicas + ?Sized>(&mut self, log: &V) {
         self.log.load(log);
+    }
+
+    /// What holds of a node after the last step that ran one. `None` if a node of a replicated log does not work.
+    pub fn holding(&self, node: NodeId) -> Option<Holding> {
+        let known = self.nodes.get(usize::from(node))?;
+        let deeds = if self.deeds.0 == node { self.deeds.1 } else { 0 };
+        if !self.log.is_loaded() {
+            return Some(Holding { role: known.role, predicates: known.states | deeds });
+        }
+        self.log.working(node)?;
+        // Its peers may have moved since the last look at it.
+        let states = self.log.states(node) << STATES_AT | known.states >> OWN_AT << OWN_AT;
+        Some(Holding { role: self.log.role(node), predicates: states | deeds })
     }
 
     /// Appends the keys of a branch that `node` takes: facet 0 for the branch, facet 1 for it after the one
@@ -125,6 +142,7 @@ impl Tracker {
     pub fn step(&mut self, step: &StepFacts, model: &impl ModelPart, out: &mut Vec<Key>) {
         let own = model.deeds() << OF_STEPS.len();
         let deeds = own | self.of_step(step, step.moved);
+        self.deeds = (step.node, deeds);
         for node in (0..self.nodes.len() as NodeId).filter(|node| step.up >> node & 1 != 0) {
             let deeds = if node == step.node { deeds } else { 0 };
             if step.moved || deeds != 0 {
@@ -142,10 +160,10 @@ impl Tracker {
         model: &impl ModelPart,
         out: &mut Vec<Key>,
     ) {
-        const OWN_AT: usize = BACKLOG_AT + 1;
         let node = step.node;
         let changed = if step.moved { self.log.update(log, node) } else { Changed::default() };
         let mut deeds = self.of_step(step, changed.at_all) | model.deeds() << OWN_AT;
+        self.deeds = (node, 0);
         // A node that was cut short or has met a disk error says nothing about the protocol.
         let Some(me) = self.log.working(node) else { return };
         if changed.at_all || step.has_output() {
@@ -153,6 +171,7 @@ impl Tracker {
         } else if deeds == 0 {
             return;
         }
+        self.deeds = (node, deeds);
         let states = |log: &Standings, node| log.states(node) << STATES_AT | model.states(node) << OWN_AT;
         if changed.at_all || deeds != 0 {
             self.report(node, self.log.role(node), states(&self.log, node), deeds, out);
@@ -203,14 +222,6 @@ impl Tracker {
             }
         }
     }
-}
-
-/// Removes the lowest bit of a set and returns its position.
-#[inline]
-fn pop(set: &mut u64) -> Option<u8> {
-    let bit = (*set != 0).then(|| set.trailing_zeros() as u8);
-    *set &= set.wrapping_sub(1);
-    bit
 }
 
 /// Appends a key for each small subset of `set` that has a bit of `fresh`. The bytes of a code are the role

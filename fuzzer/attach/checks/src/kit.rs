@@ -13,7 +13,7 @@ use crate::progress::Progress;
 use crate::safety::{Safe, broken_promise, violation};
 use crate::{Promise, Replicated};
 use memory::Memory;
-use misrule_models::predicates::{PredicateName, of_log};
+use misrule_models::predicates::{PredicateName, Tracker, of_log};
 use misrule_models::{NodeId, Replica, Replicas};
 use misrule_world::{Checker, Choice, Recovers, Recovery, Report, Seen, Setup, SetupError, Tally};
 use std::any::Any;
@@ -215,5 +215,10 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         for part in &self.parts {
             part.model_fields(visit);
         }
+    }
+
+    fn tracker(&self) -> Option<&Tracker> {
+        let own = Some(&self.memory.tracker).filter(|tracker| tracker.has_predicates());
+        own.or_else(|| self.parts.iter().find_map(|part| part.tracker()))
     }
 }

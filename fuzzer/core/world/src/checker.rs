@@ -9,6 +9,7 @@ use crate::report::{Report, Watch};
 use crate::system::{Input, System};
 use crate::tally::Tally;
 use misrule_models::NodeId;
+use misrule_models::predicates::Tracker;
 use std::any::Any;
 use std::fmt::Display;
 
@@ -88,6 +89,11 @@ pub trait Checker<S: System>: 'static {
 
     /// Shows the model's state field by field, for traces.
     fn model_fields(&self, _visit: &mut dyn FnMut(&str, &dyn Display)) {}
+
+    /// What makes its lens `predicates`, if the campaign has that. The search asks it which node to aim at.
+    fn tracker(&self) -> Option<&Tracker> {
+        None
+    }
 }
 
 /// Checks nothing: for a target that only its [model](crate::Target::model) checks.

@@ -84,6 +84,7 @@ pub use links::{Blocked, Link, Links, Messages};
 #[doc(hidden)]
 pub use locals::Locals;
 pub use misrule_interpose::{outside, set_time, with_any_entropy};
+pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]
 pub use numbering::Numbering;

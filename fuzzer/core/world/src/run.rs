@@ -9,6 +9,7 @@ use crate::report::{Report, Violation, Watch};
 use crate::tally::Tally;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
+use misrule_models::predicates::Tracker;
 use serde::{Deserialize, Serialize};
 use std::any::Any;
 use std::rc::Rc;
@@ -100,6 +101,11 @@ pub trait Run {
 
     /// The target's names and counts.
     fn about(&self) -> About<'_>;
+
+    /// The [tracker](crate::Checker::tracker) of the model or the checker.
+    fn tracker(&self) -> Option<&Tracker> {
+        None
+    }
 }
 
 /// Implements the methods of [`Run`] that no wrapper changes, by calling the run in `$field`. For misrule's
@@ -162,6 +168,10 @@ macro_rules! forward_run {
 
         fn about(&self) -> $crate::About<'_> {
             self.$field.about()
+        }
+
+        fn tracker(&self) -> Option<&$crate::Tracker> {
+            self.$field.tracker()
         }
     };
 }

@@ -107,6 +107,10 @@ impl<S: System, M: Mapping<S>> Checker<S> for Follower<S, M> {
     fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         self.fields(visit);
     }
+
+    fn tracker(&self) -> Option<&Tracker> {
+        Some(&self.cells.tracker).filter(|tracker| tracker.has_predicates())
+    }
 }
 
 impl<S: System, M: Mapping<S>> Follower<S, M> {

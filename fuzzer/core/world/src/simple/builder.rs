@@ -9,6 +9,7 @@ use crate::tally::Tally;
 use crate::target::{Control, Target, target_with};
 use crate::world::CloneNode;
 use misrule_models::Fields;
+use misrule_models::predicates::Tracker;
 use std::any::{Any, TypeId};
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -244,6 +245,10 @@ impl<S: System, C: Checker<S> + Clone> Checker<S> for Checks<S, C> {
 
     fn model_fields(&self, visit: &mut dyn FnMut(&str, &dyn Display)) {
         self.own.model_fields(visit);
+    }
+
+    fn tracker(&self) -> Option<&Tracker> {
+        self.own.tracker()
     }
 }
 

@@ -13,6 +13,7 @@ use crate::report::{Effect, Report, Violation, Watch};
 use crate::run::{About, Run, Snapshot};
 use crate::system::System;
 use misrule_models::NodeId;
+use misrule_models::predicates::Tracker;
 
 impl<S: System, J: Checker<S>> World<S, J> {
     /// `None` outside a recovery, or if the checker promises none.
@@ -158,5 +159,9 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
             tally = model.follower.tally().joined(tally);
         }
         self.env.about(tally)
+    }
+
+    fn tracker(&self) -> Option<&Tracker> {
+        self.model.as_ref().and_then(|model| model.follower.tracker()).or_else(|| self.checker.tracker())
     }
 }
