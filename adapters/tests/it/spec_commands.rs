@@ -175,12 +175,13 @@ fn any_schedule_replays_against_a_specification() {
 fn the_summary_says_what_was_followed_and_workers_agree() {
     let folder = project("summary", 1000);
     let campaign = "[guided]\ntarget = \"two-phase-commit\"\nspec = \"tla/Map.tla\"\nstrategy = \"frontier\"\n\
-                    seed = 1\nfaults = \"crash=2000\"\nsteps-max = 60\nexecutions = 80\nview = [\"Parity\", \"view\"]\n";
+                    seed = 1\nfaults = \"crash=2000\"\nsteps-max = 60\nexecutions = 80\nview = [\"Parity\", \"view\", \"action\"]\n";
     write(&folder, "misrule.toml", campaign);
     let [one, two] =
         [0, 2].map(|workers| json(&folder.run(&format!("fuzz guided --json --workers {workers}"))));
     assert_eq!((&one["corpus_digest"], &one["spec"]), (&two["corpus_digest"], &two["spec"]));
-    assert_eq!(one["cells"], serde_json::json!({ "Parity@spec": 2, "view@spec": 4 }));
+    assert_eq!((&one["cells"]["Parity@spec"], &one["cells"]["view@spec"]), (&2.into(), &4.into()));
+    assert!(one["cells"]["action@spec"].as_u64() > Some(1), "{one}");
     let (spec, count) = (&one["spec"], |value: &Value| value.as_u64().unwrap());
     assert_eq!(spec["never_taken"], serde_json::json!(["Repair"]), "{spec}");
     assert!(count(&spec["actions"]["Crash"]) > 0 && count(&spec["deviations"]["restart"]) > 0, "{spec}");

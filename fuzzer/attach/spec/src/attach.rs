@@ -9,6 +9,11 @@ use std::rc::Rc;
 /// The name of the lens that is the configuration's `VIEW`.
 pub const VIEW: &str = "view";
 
+/// Whether the name stands for the action that a step takes: the one whose guard holds.
+fn is_action(name: &str, spec: &Spec) -> bool {
+    name == "action" && !spec.defines(name)
+}
+
 /// How a specification follows a target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
@@ -35,7 +40,7 @@ pub fn attach(target: &Target, sources: &Sources, options: &Options) -> Result<T
     let spec = Rc::new(Spec::load(sources)?);
     let views = spec.has_view().then_some(VIEW).into_iter().chain(options.views.iter().map(String::as_str));
     let views: Vec<&str> = views.collect();
-    follower(&spec, views.iter().copied(), false)?;
+    follower(&spec, views.iter().copied().filter(|name| !is_action(name, &spec)), false)?;
 
     let sources = sources.clone();
     let table = options.table;
@@ -60,9 +65,10 @@ fn open(sources: &Sources, setup: &Setup, table: bool) -> Result<SpecObserver, E
     let spec = Rc::new(Spec::load(sources)?);
     let lenses =
         (0..).zip(&setup.lenses).filter_map(|(position, full)| Some((position, spec_lens_name(full)?)));
-    let (positions, views): (Vec<u8>, Vec<&str>) = lenses.unzip();
+    let actions = lenses.clone().find(|(_, name)| is_action(name, &spec)).map(|(position, _)| position);
+    let (positions, views): (Vec<u8>, Vec<&str>) = lenses.filter(|(_, name)| !is_action(name, &spec)).unzip();
     let follower = follower(&spec, views.into_iter(), table)?;
-    Ok(SpecObserver::new(spec, follower, positions))
+    Ok(SpecObserver::new(spec, follower, positions, actions))
 }
 
 fn follower<'a>(

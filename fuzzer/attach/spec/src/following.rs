@@ -25,17 +25,20 @@ pub(crate) struct SpecObserver {
     position: Position,
     /// For each view of the follower, its position among the campaign's lenses.
     lenses: Vec<u8>,
+    /// The position of the lens of actions, if the campaign has it.
+    actions: Option<u8>,
     /// By label, the steps that took it.
     taken: Vec<u64>,
     counts: SpecCounts,
 }
 
 impl SpecObserver {
-    pub(crate) fn new(spec: Rc<Spec>, follower: Follower, lenses: Vec<u8>) -> Self {
+    pub(crate) fn new(spec: Rc<Spec>, follower: Follower, lenses: Vec<u8>, actions: Option<u8>) -> Self {
         Self {
             records: Records::new(Rc::clone(&spec), false),
             position: Position { follower, has_stopped: false },
             lenses,
+            actions,
             taken: vec![0; spec.labels().len()],
             counts: SpecCounts::default(),
             spec,
@@ -55,6 +58,10 @@ impl SpecObserver {
                 _ => Stop::Error(error),
             })?;
             keys.push(Key { lens: *lens, facet: 0, code });
+        }
+        if let Some(lens) = self.actions {
+            let taken = self.position.follower.taken();
+            keys.extend(taken.iter().map(|label| Key { lens, facet: 0, code: *label as u64 }));
         }
         Ok(())
     }
