@@ -116,3 +116,48 @@ fn a_seed_that_kills_its_process_is_one_failure() {
         fs::read_to_string(folder.path().join(again["failures"][0]["path"].as_str().unwrap())).unwrap();
     assert_eq!(saved, schedule);
 }
+
+#[test]
+fn a_large_corpus_does_not_delay_a_shallow_bug() {
+    let folder = Folder::new("seeds-scout");
+    let fuzz = "fuzz two-phase-commit --no-explain --json";
+    folder.run(&format!("{fuzz} --strategy frontier --seed 1 --steps 40000 --corpus seeds"));
+    let copied = |name: &str| {
+        let to = folder.path().join(name).join("merged");
+        fs::create_dir_all(&to).unwrap();
+        for file in names(&folder, "seeds") {
+            fs::copy(folder.path().join("seeds").join(&file), to.join(file)).unwrap();
+        }
+    };
+    let bug = format!("{fuzz} --seed 2 --set bug=presume-commit-in-doubt");
+    let cold = json(&folder.run(&bug));
+    let mut sound = Vec::new();
+    for workers in [0, 2] {
+        copied(&format!("a{workers}"));
+        let warm = json(&folder.run(&format!("{bug} --corpus a{workers} --workers {workers}")));
+        assert_eq!((&warm["verdict"], &warm["corpus"]["seeds"]), (&"fail".into(), &0.into()), "{warm}");
+        assert_eq!((&warm["corpus_digest"], &warm["corpus"]["added"]), (&cold["corpus_digest"], &0.into()));
+        copied(&format!("b{workers}"));
+        let run =
+            folder.run(&format!("{fuzz} --seed 2 --steps 20000 --corpus b{workers} --workers {workers}"));
+        let said =
+            text(&run.stderr).lines().find(|line| line.contains("without the seeds")).map(str::to_owned);
+        let warm = json(&run);
+        assert_eq!(warm["corpus"]["replayed"], names(&folder, "seeds").len(), "{warm}");
+        sound.push((said.unwrap(), warm["corpus_digest"].clone()));
+    }
+    assert_eq!(sound[0], sound[1]);
+}
+
+#[test]
+fn a_recorded_abort_does_not_keep_the_seeds_from_being_read() {
+    let folder = Folder::new("seeds-recorded");
+    let found = json(&folder.run("fuzz canary-passes --set misbehaves=aborts --workers 1 --json --seed 1"));
+    let kept = folder.run(&format!("keep {}", found["failures"][0]["path"].as_str().unwrap()));
+    assert!(kept.status.success(), "{kept:?}");
+    let fuzz = "fuzz canary-passes --workers 1 --json --seed 1 --steps 500 --corpus seeds";
+    folder.run(fuzz);
+    fs::write(folder.path().join("seeds/ballast"), vec![0; 100_000]).unwrap();
+    let warm = json(&folder.run(fuzz));
+    assert!(warm["corpus"]["replayed"].as_u64() > Some(0) && warm["verdict"] == "pass", "{warm}");
+}

@@ -4,7 +4,7 @@ use crate::found::Found;
 use crate::observed::Observed;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Seed;
-use crate::signal::open;
+use crate::signal::{CLOSED, open};
 use crate::snapshot_use::SnapshotUse;
 use crate::summary::Summary;
 use misrule_engine::{Attempts, Budget, Combination, Failure, Fingerprint, Varied};
@@ -65,6 +65,8 @@ pub struct Options {
     pub shards: u32,
     /// Name of the strategy.
     pub guidance: String,
+    /// The lenses that join the setup's when coverage stalls. With none, the granularity is fixed.
+    pub refinements: Vec<String>,
     /// Which faults are drawn.
     pub faults: FaultProfile,
     /// The settings and contracts that executions draw.
@@ -109,6 +111,7 @@ impl Default for Options {
             seed: 1,
             shards: Self::SHARDS,
             guidance: crate::STRATEGIES[0].name.to_owned(),
+            refinements: Vec::new(),
             faults: FaultProfile::Default,
             varied: Varied::default(),
             stop_after_executions: None,
@@ -183,7 +186,23 @@ impl Campaign<'_> {
 
     /// Opens their world.
     pub(crate) fn open(&self, combination: Combination) -> Result<Box<dyn Run>, SetupError> {
-        open(self.target, &self.setup_of(combination)?)
+        let setup = self.setup_of(combination)?;
+        open(self.target, &setup).or_else(|_| self.open_what_works(setup))
+    }
+
+    /// Leaves out the refinements that the target refuses. The archive may have recipes with these settings.
+    fn open_what_works(&self, mut setup: Setup) -> Result<Box<dyn Run>, SetupError> {
+        let first = setup.lenses.iter().position(|lens| self.options.refinements.contains(lens));
+        let refinements = setup.lenses.split_off(first.unwrap_or(setup.lenses.len()));
+        let mut run = open(self.target, &setup)?;
+        for (at, lens) in (setup.lenses.len()..).zip(refinements) {
+            setup.lenses.push(lens);
+            match open(self.target, &setup) {
+                Ok(finer) => run = finer,
+                Err(_) => CLOSED.clone_into(&mut setup.lenses[at]),
+            }
+        }
+        Ok(run)
     }
 
     /// Whether the regression corpus records a failure with this fingerprint.

@@ -15,6 +15,8 @@
 //! | recipe | a kept schedule: a parent, a step of it, twists and a seed |
 //! | twist | a change that a mutator makes at the start of a branch |
 //! | story | a twist with several kicks in a row, each of which waits for its cue |
+//! | move | one of the things among which a mutator draws; the search learns its yield |
+//! | refinement | a lens that joins when coverage stalls |
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step |
 //! | combination | the values that a root draws for the settings that vary |
@@ -33,6 +35,7 @@ mod disks;
 mod driver;
 mod following;
 mod found;
+mod granularity;
 mod job;
 mod mutate;
 mod observed;
@@ -57,6 +60,7 @@ pub use campaign::{Campaign, CampaignError, Conformance, Entry, Observer, Option
 pub use coverage::{FacetKeys, Point, Sample};
 pub use following::{FOLLOWED_ONE_IN, WORK_PER_STEP};
 pub use found::Found;
+pub use granularity::{ADAPTIVE, Change, Granularity, refinements};
 pub use job::{Done, Job, Work};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use recovery::{RecoverySummary, RecoveryWhen};

@@ -8,6 +8,7 @@
 use crate::disks::Disks;
 use crate::step::Event;
 use misrule_engine::Combination;
+use misrule_models::predicates::Holding;
 use misrule_world::{Choice, MessageId, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -50,6 +51,14 @@ impl Recipe {
             Origin::Start(_) => None,
             Origin::Branch(point) => Some(point),
         }
+    }
+
+    /// The acts of its story, unless that is a single kick.
+    pub(crate) fn story(&self) -> Option<&[(Cue, Kick)]> {
+        self.twists.iter().find_map(|twist| match twist {
+            Twist::Story(_, acts) if acts.len() > 1 => Some(&acts[..]),
+            _ => None,
+        })
     }
 
     /// The explicit choices that it begins with, if any.
@@ -107,6 +116,8 @@ pub(crate) enum Cue {
     Steps(u8),
     /// A step of this shape. Its node becomes the subject.
     Shape(u32),
+    /// These predicates hold of a node, which becomes the subject.
+    Holds(Holding),
     /// A message is held. Its receiver becomes the subject.
     Caught,
     /// A node tells a client that a write is done.
@@ -160,6 +171,10 @@ pub(crate) enum Kick {
     Turn,
     /// The sampler draws no faults until the story ends.
     Hush,
+    /// The same, and clients only read and retry.
+    Audit,
+    /// Each node reboots.
+    RebootAll,
     /// Only its cue matters.
     Nothing,
 }

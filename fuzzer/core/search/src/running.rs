@@ -17,7 +17,7 @@ use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
 use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded};
 use misrule_world::observe::error_of;
-use misrule_world::{Choice, Expectation, Violation, Vocabulary, mix};
+use misrule_world::{Choice, Expectation, Setup, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
 /// After this many executions without a step, the empty schedule is taken to be the only one.
@@ -80,10 +80,7 @@ impl Running<'_> {
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
         // With seeds there is something to return to at once, so no generation warms up.
         let age = generation + u32::from(!options.seeds.is_empty());
-        let strategy = entry.make(options.faults, options.steps_max, age);
-        if options.snapshots == SnapshotUse::Off || task.has_differed {
-            snapshots.turn_off();
-        }
+        let strategy = entry.make(options.faults, options.steps_max, age, !options.varied.is_empty());
         let following = Following::of(campaign);
         let replays_entry = generation == 0 && seeds.is_empty();
         let sample = if following == Following::Sampled && !replays_entry {
@@ -94,7 +91,11 @@ impl Running<'_> {
         // Unless the search itself needs the specification, its world runs without one.
         let searches_alone = matches!(following, Following::Never | Following::Sampled);
         let unobserved = searches_alone.then(|| campaign.target.unobserved());
-        let searched = Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), ..*campaign };
+        let lenses = task.granularity.open_lenses(&campaign.setup.lenses, &options.refinements);
+        let setup = &Setup { lenses, ..campaign.setup.clone() };
+        snapshots.prepare(&setup.lenses, options.snapshots == SnapshotUse::Off || task.has_differed);
+        let searched =
+            Campaign { target: unobserved.as_ref().unwrap_or(campaign.target), setup, ..*campaign };
         let usual = Combination::default();
         let mut worlds = Worlds::default();
         worlds.enter(usual, || searched.open(usual))?;
@@ -111,6 +112,7 @@ impl Running<'_> {
             archive: before.clone(),
             seen,
             focus: focus(campaign),
+            flooded: task.granularity.flooded().collect(),
             snapshots,
             campaign: &searched,
             generation,

@@ -2,6 +2,7 @@
 
 use crate::counts::{Counts, add_faults};
 use crate::coverage::{FacetKeys, Sample};
+use crate::granularity::Granularity;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
 use crate::recovery::RecoverySummary;
@@ -38,7 +39,11 @@ pub struct Summary {
     pub steps_returning: u64,
     /// What became of the snapshots.
     pub snapshots: SnapshotCounts,
-    /// Cells of each lens, in the order of the setup's lenses.
+    /// The setup's lenses, and the refinements that have joined them.
+    pub lenses: Vec<String>,
+    /// When they joined, and which have flooded.
+    pub granularity: Granularity,
+    /// Cells of each lens.
     pub cells: Vec<usize>,
     /// Keys of each lens that were not kept because it was full.
     pub keys_beyond: Vec<u64>,

@@ -5,6 +5,7 @@ use crate::archive::{Archive, Learned};
 use crate::campaign::{Campaign, Progress};
 use crate::following::Ledger;
 use crate::found::Found;
+use crate::granularity::Granularity;
 use crate::seeds::Find;
 use crate::summary::Summary;
 use misrule_engine::Fingerprint;
@@ -36,6 +37,8 @@ pub struct Task {
     pub(crate) seeds: Range<usize>,
     /// The coverage that it starts from.
     pub(crate) archive: Archive,
+    /// Which lenses guide it.
+    pub(crate) granularity: Granularity,
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     /// How many new failures end it; 0 for none.

@@ -1,5 +1,6 @@
 //! A campaign with every option resolved, and the files that record it.
 
+use crate::lenses::{self, lens_and_views, spelled, without_adaptive};
 use crate::options::{Options, Start};
 use crate::{goals, vary};
 use misrule_engine::{Budget, Combination, Drawn};
@@ -14,8 +15,8 @@ use misrule_host::session::Session;
 use misrule_host::{build, clock};
 use misrule_models::stable_hash;
 use misrule_report::Style;
-use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, STRATEGIES};
-use misrule_world::observe::{at_spec, has_spec_lens, spec_lens_name};
+use misrule_search::{Conformance, LIBAFL_VERSION, RecoveryWhen, refinements};
+use misrule_world::observe::has_spec_lens;
 use misrule_world::{Contract, Run, Settings, Setup, Target, Vocabulary, mix};
 use serde_json::{Map, Value, json};
 use std::fmt::Write;
@@ -64,7 +65,8 @@ impl<'a> Plan<'a> {
         let spec = spec_of(session, asked)?;
         let (lens, views) = lens_and_views(asked, spec.is_some())?;
         let attached = spec::attached(target, spec.as_ref(), &views)?;
-        let lenses = lenses(asked, &attached, &settings, lens.as_deref(), strategy)?;
+        let (lens, adapts) = without_adaptive(lens, strategy)?;
+        let lenses = lenses::resolved(asked, &attached, &settings, lens.as_deref(), strategy)?;
         check_together(asked, &attached, &setup.settings, &lenses)?;
         let now = clock::since_1970();
         let workers = asked.limits.workers(session).min(asked.shards as usize);
@@ -72,6 +74,7 @@ impl<'a> Plan<'a> {
             seed: asked.seed.unwrap_or_else(|| drawn_seed(asked, now)),
             shards: asked.shards,
             guidance: strategy.to_owned(),
+            refinements: if adapts { refinements(&attached, &lenses) } else { Vec::new() },
             faults: resolve::faults(session, &asked.faults)?,
             varied,
             stop_after_executions: asked.executions,
@@ -92,7 +95,7 @@ impl<'a> Plan<'a> {
         let options = Options {
             seed: Some(search.seed),
             strategy: Some(search.guidance.clone()),
-            lens: Some(if lenses.is_empty() { "none".to_owned() } else { lenses.join(",") }),
+            lens: Some(spelled(&lenses, adapts)),
             contract: Some(contract.to_string()),
             faults: search.faults.to_string(),
             vary: search.varied.axes.iter().map(ToString::to_string).collect(),
@@ -107,7 +110,6 @@ impl<'a> Plan<'a> {
         setup.lenses = lenses;
         let faults = asked.faults.clone();
         let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
-        let started = clock::utc(now);
         let brake = Brake::default();
         let attached = brake.on(&attached);
         Ok(Self {
@@ -121,7 +123,7 @@ impl<'a> Plan<'a> {
             workers,
             wants_to_vary: !asked.vary.is_empty(),
             faults,
-            started,
+            started: clock::utc(now),
         })
     }
 
@@ -237,6 +239,12 @@ impl<'a> Plan<'a> {
         if parts.is_empty() { "until Ctrl-C".to_owned() } else { format!("{}, or Ctrl-C", parts.join(", ")) }
     }
 
+    /// The last line of [`in_words`](Self::in_words), once the seeds are read. Empty without `--corpus`.
+    pub(crate) fn seeds_in_words(&self) -> String {
+        let Some(directory) = &self.options.corpus else { return String::new() };
+        format!("{:<11} {} schedules; adds to {}\n", "seeds", self.search.seeds.len(), directory.display())
+    }
+
     /// The seed and every resolved option, printed before anything runs.
     pub(crate) fn in_words(&self, folder: &Folder, corpus: usize) -> String {
         let options = &self.options;
@@ -265,7 +273,7 @@ impl<'a> Plan<'a> {
             ("contract", self.usual_contract().to_string()),
             ("faults", format!("{}{file}", options.faults)),
             ("strategy", search.guidance.clone()),
-            ("lens", or_none(self.setup.lenses.join(",")) + unfollowed),
+            ("lens", options.lens.clone().unwrap_or_default() + unfollowed),
             ("conformance", self.search.conformance.word().to_owned()),
             ("recovery", options.recovery.word().to_owned()),
             ("steps_max", search.steps_max.to_string()),
@@ -278,15 +286,6 @@ impl<'a> Plan<'a> {
         }
         if !options.vary.is_empty() {
             let _ = writeln!(out, "{:<11} {}", "vary", options.vary.join(" "));
-        }
-        if let Some(directory) = &options.corpus {
-            let _ = writeln!(
-                out,
-                "{:<11} {} schedules; adds to {}",
-                "seeds",
-                search.seeds.len(),
-                directory.display()
-            );
         }
         if let Some(spec) = self.spec() {
             let only = if spec.is_only() { ", without the target's own checkers" } else { "" };
@@ -327,6 +326,7 @@ impl<'a> Plan<'a> {
             "shards": options.shards,
             "guidance": options.strategy,
             "lens": self.setup.lenses,
+            "refinements": self.search.refinements,
             "contract": options.contract,
             "faults": options.faults,
             "settings": self.settings(),
@@ -363,51 +363,12 @@ fn spec_of(session: &Session<'_>, asked: &Options) -> Result<Option<Spec>, Error
     asked.spec.read(session)
 }
 
-/// The names of `--lens` with those that `--view` stands for, and the operators of the specification among them.
-fn lens_and_views(asked: &Options, has_spec: bool) -> Result<(Option<String>, Vec<String>), Error> {
-    let named = asked.lens.iter().filter(|names| !["none", ""].contains(&names.as_str()));
-    let of_views = asked.views.iter().flat_map(|names| names.split(',')).map(|name| at_spec(name.trim()));
-    let names: Vec<String> = named.cloned().chain(of_views).collect();
-    let lens = if asked.views.is_empty() { asked.lens.clone() } else { Some(names.join(",")) };
-    let mut views: Vec<String> = Vec::new();
-    for view in names.iter().flat_map(|names| names.split(',')).filter_map(|name| spec_lens_name(name.trim()))
-    {
-        if !has_spec {
-            return Err(Error::Usage(format!("the view `{view}` needs --spec")));
-        }
-        if !views.iter().any(|known| known == view) {
-            views.push(view.to_owned());
-        }
-    }
-    Ok((lens, views))
-}
-
 /// The seed of a campaign that names none. All who join one get the same.
 fn drawn_seed(asked: &Options, now: Duration) -> u64 {
     match &asked.join {
         Some(url) => stable_hash(&url.rsplit('/').next()) >> 32,
         None => mix(now.as_nanos() as u64 ^ u64::from(std::process::id())) >> 32,
     }
-}
-
-/// The campaign's lenses by their full names. `lens` has those that were asked for.
-fn lenses(
-    asked: &Options,
-    attached: &Target,
-    settings: &Settings,
-    lens: Option<&str>,
-    strategy: &str,
-) -> Result<Vec<String>, Error> {
-    let may_model_judge = asked.conformance != Some(Conformance::Off) && asked.until.is_empty();
-    let mut lenses = resolve::lenses(attached, settings, lens, strategy, may_model_judge)?;
-    if asked.corpus.is_some() && lens.is_none() && lenses.is_empty() {
-        // The strategy needs no coverage, but the corpus does.
-        lenses = resolve::lenses(attached, settings, None, STRATEGIES[0].name, may_model_judge)?;
-    }
-    if let Some(goal) = asked.goal.as_ref().filter(|_| !lenses.is_empty()) {
-        goals::add_lenses(attached, settings, goal, &mut lenses);
-    }
-    Ok(lenses)
 }
 
 /// By default, a cheap model follows every execution. But a refusal ends an execution, so half of them go without

@@ -8,6 +8,7 @@ use crate::options::{Audience, Options, Purpose, Start};
 use crate::plan::Plan;
 use crate::pool::{Brief, Pool};
 use crate::problems;
+use crate::scout::{Scouted, Size, scout};
 use crate::steady::{Pace, Steady};
 use crate::store::{self, Store};
 use crate::supervisor::{Ended, Supervisor, View};
@@ -169,34 +170,41 @@ pub(crate) fn run_plan<'a>(
         return Err(Error::Usage("--workers 0 runs a campaign that cannot be resumed or shared".to_owned()));
     }
     // What is refused must leave nothing behind.
-    let serve = |address: &Option<String>| {
-        let server = address.as_ref().map(|address| Server::start(address, options.public));
-        server.transpose().map_err(|error| Error::Usage(error.to_string()))
-    };
-    let web = serve(&options.web)?;
-    let metrics = serve(&options.metrics)?;
+    let web = serve(options.web.as_ref(), options.public)?;
+    let metrics = serve(options.metrics.as_ref(), options.public)?;
     // From here on there is a directory to finish. A test shares its signals with other tests, so it has no handler.
     if session.program.is_some() {
         interrupt::install();
     }
-    let folder = match &options.start {
-        Start::New => Folder::create(session, plan.target.name, None)?,
-        Start::Out(path) => Folder::create(session, plan.target.name, Some(path))?,
-        Start::Resume(path) => Folder::existing(session, path),
-    };
-    let (store, mut seeds) = Store::open(session, &plan, &folder, &corpus, purpose).inspect_err(|_| {
+    let folder = folder_of(session, &plan)?;
+    let size = Size::worth_scouting(session, &plan);
+    // A campaign that scouts is new, so its store cannot refuse it.
+    let is_announced = size.is_some();
+    let mut scouted = Scouted::default();
+    if let Some(size) = size {
+        announce(session, &plan, &folder, corpus.len())?;
+        let _watchdog = watchdog(session, &plan, &folder, Duration::ZERO);
+        scouted = scout(
+            session,
+            &plan,
+            &files,
+            &entries,
+            &plan.saver(&corpus, &folder, None, session.style),
+            size,
+        )?;
+    }
+    let opened = Store::open(session, &plan, &folder, &corpus, purpose, scouted.needs_seeds());
+    let (store, mut seeds) = opened.inspect_err(|_| {
         if !resumes {
             folder.discard();
         }
     })?;
     plan.search.seeds = std::mem::take(&mut seeds.all).into();
-    folder.set_latest();
-    plan.write_manifest(&folder, None)?;
-    plan.write_campaign(&folder)?;
-    plan.spec().map(|spec| spec.copy_to(&folder.path.join(COPY))).transpose()?;
-    if options.audience == Audience::Terminal {
-        write!(session.out, "{}", plan.in_words(&folder, corpus.len()))?;
-        session.out.flush()?;
+    if !is_announced {
+        announce(session, &plan, &folder, corpus.len())?;
+    }
+    if options.audience == Audience::Terminal && scouted.needs_seeds() {
+        write!(session.out, "{}", plan.seeds_in_words())?;
     }
     if let Some(web) = &web {
         web.show(Pages::of(session, &folder));
@@ -210,23 +218,59 @@ pub(crate) fn run_plan<'a>(
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: &entries };
     let pool = Pool::new(session, plan.workers, options.limits, Some(Brief::of(&plan, &files, &saver)));
-    let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone());
-    let watchdog = watchdog(session, &plan, &folder);
+    let keeper = Keeper::new(session, &plan, &folder, seeds.problems.clone(), scouted.needs_seeds());
+    let watchdog = watchdog(session, &plan, &folder, scouted.time);
     let mut view = View::new(session, options, &folder, web.into_iter().chain(metrics).collect())?;
     tell_of_corpora(&mut view, &plan, &files, &corpus, &seeds)?;
-    let mut ended = Supervisor::new(&plan, campaign, &saver, store, keeper, pool, view).run(purpose)?;
+    scouted.in_words().map_or(Ok(()), |text| view.note(&text))?;
+    let supervisor = Supervisor::new(&plan, campaign, &saver, store, keeper, pool, view);
+    let mut ended = supervisor.run(purpose, scouted)?;
     drop(watchdog);
-    // A specification that cannot be evaluated is bad input: there is no verdict to print.
-    if let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) {
-        let _ = plan.write_manifest(&folder, Some(Verdict::Unknown.word_and_code().0));
-        let _ = write_report(session, &folder);
-        return Err(error);
-    }
+    unless_unevaluated(session, &plan, &folder, &mut ended)?;
     if let Some(steady) = &steady {
         ended.error =
             ended.error.or(steady.report(session, &saver, options.audience, &mut ended.saved).err());
     }
     Ok(conclude(session, plan, steady, folder, ended, purpose))
+}
+
+fn folder_of(session: &Session<'_>, plan: &Plan<'_>) -> Result<Folder, Error> {
+    match &plan.options.start {
+        Start::New => Folder::create(session, plan.target.name, None),
+        Start::Out(path) => Folder::create(session, plan.target.name, Some(path)),
+        Start::Resume(path) => Ok(Folder::existing(session, path)),
+    }
+}
+
+/// Writes what the campaign is to its directory, and tells the user.
+fn announce(session: &mut Session<'_>, plan: &Plan<'_>, folder: &Folder, corpus: usize) -> Result<(), Error> {
+    folder.set_latest();
+    plan.write_manifest(folder, None)?;
+    plan.write_campaign(folder)?;
+    plan.spec().map(|spec| spec.copy_to(&folder.path.join(COPY))).transpose()?;
+    if plan.options.audience == Audience::Terminal {
+        write!(session.out, "{}", plan.in_words(folder, corpus))?;
+        session.out.flush()?;
+    }
+    Ok(())
+}
+
+/// A specification that cannot be evaluated is bad input: there is no verdict to print.
+fn unless_unevaluated(
+    session: &Session<'_>,
+    plan: &Plan<'_>,
+    folder: &Folder,
+    ended: &mut Ended,
+) -> Result<(), Error> {
+    let Some(error) = ended.error.take_if(|error| matches!(error, Error::Input(_))) else { return Ok(()) };
+    let _ = plan.write_manifest(folder, Some(Verdict::Unknown.word_and_code().0));
+    let _ = write_report(session, folder);
+    Err(error)
+}
+
+fn serve(address: Option<&String>, is_public: bool) -> Result<Option<Server>, Error> {
+    let server = address.map(|address| Server::start(address, is_public));
+    server.transpose().map_err(|error| Error::Usage(error.to_string()))
 }
 
 /// Says what the campaign does not use of its corpora.
@@ -257,8 +301,8 @@ fn tell_of_corpora(
 }
 
 /// Ends a campaign that cannot end by itself. With workers, `--time` needs none: the supervisor kills them.
-fn watchdog(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder) -> Option<Watchdog> {
-    let time = plan.options.time.filter(|_| plan.workers == 0);
+fn watchdog(session: &Session<'_>, plan: &Plan<'_>, folder: &Folder, spent: Duration) -> Option<Watchdog> {
+    let time = plan.options.time.filter(|_| plan.workers == 0).map(|time| time.saturating_sub(spent));
     let folder = folder.clone();
     Watchdog::start(session, time, plan.options.audience == Audience::Json, move || {
         if folder.failures().is_empty() {
@@ -320,7 +364,7 @@ fn conclude<'a>(
         errors.extend(failure.and_then(|failure| saved.finish(&folder, failure.count).err()));
     }
     errors.extend(plan.write_manifest(&folder, Some(verdict.word_and_code().0)).err());
-    let lenses = Record::of(plan.target.name, &plan.search.guidance, &plan.setup, summary).text();
+    let lenses = Record::of(plan.target.name, &plan.search.guidance, summary).text();
     errors.extend(lenses.and_then(|text| write(&folder.path.join(LENSES), &text)).err());
     errors.extend(write_report(session, &folder).err());
     problems.extend(errors.iter().map(Error::to_string));

@@ -12,7 +12,6 @@
 
 use misrule_host::exit::Error;
 use misrule_search::Summary;
-use misrule_world::Setup;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::Path;
@@ -89,7 +88,7 @@ pub struct Record {
 
 impl Record {
     /// What a campaign has counted.
-    pub fn of(target: &str, guidance: &str, setup: &Setup, summary: &Summary) -> Self {
+    pub fn of(target: &str, guidance: &str, summary: &Summary) -> Self {
         let transitions = summary.tally.transitions.iter().map(|(name, n)| ((*name).to_owned(), *n));
         let sample = |sample: &misrule_search::Sample| Sample {
             executions: sample.executions,
@@ -110,7 +109,7 @@ impl Record {
                 format: FORMAT,
                 target: target.to_owned(),
                 guidance: guidance.to_owned(),
-                lens: setup.lenses.clone(),
+                lens: summary.lenses.clone(),
                 keys_beyond: summary.keys_beyond.clone(),
                 executions: summary.executions,
                 executions_entering: summary.executions_entering,

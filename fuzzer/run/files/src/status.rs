@@ -27,7 +27,9 @@ pub struct Status {
     pub executions_limit: Option<u64>,
     /// Different states that lenses have seen.
     pub cells: u64,
-    /// Seconds since the last new one.
+    /// The lenses that guide the search, as of the last generation.
+    pub guiding: Vec<String>,
+    /// Seconds since the last new state.
     pub seconds_since_new: f64,
     /// What the last minute added.
     pub recent: Recent,

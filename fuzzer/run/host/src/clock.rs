@@ -15,6 +15,12 @@ impl Stopwatch {
         Self(Instant::now())
     }
 
+    /// The same, as if it had started this much earlier.
+    #[must_use]
+    pub fn earlier_by(self, time: Duration) -> Self {
+        Self(self.0.checked_sub(time).unwrap_or(self.0))
+    }
+
     /// Time since the start.
     pub fn elapsed(self) -> Duration {
         self.0.elapsed()

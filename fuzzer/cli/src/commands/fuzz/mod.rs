@@ -41,7 +41,7 @@ pub(super) struct Arguments {
     /// Search strategy; `misrule list` shows all [default: mixed]
     #[arg(long, visible_alias = "strategy", value_name = "NAME", help_heading = SEARCH)]
     guidance: Option<String>,
-    /// Coverage signals, e.g. `pairs,trace`; `none` for none [default: depends on the strategy]
+    /// Coverage signals, e.g. `pairs,trace`; `none` for none; `adaptive` lets finer ones join [default: depends on the strategy]
     #[arg(long, value_name = "NAMES", help_heading = SEARCH)]
     lens: Option<String>,
     /// Network and disk guarantees, e.g. `fifo,fsyncgate`; `misrule list TARGET` shows all
@@ -83,7 +83,7 @@ pub(super) struct Arguments {
     goal: Option<String>,
     #[command(flatten)]
     spec: SpecFlags,
-    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW; can be repeated
+    /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW, and `action` a step's action; can be repeated
     #[arg(long, value_name = "NAME", help_heading = SPECIFICATION)]
     view: Vec<String>,
     /// Keep failures as found
@@ -142,6 +142,9 @@ pub(super) struct Arguments {
     /// lists the goals that none reached, and `goal` is the result of --goal. `undecided` has the checkers
     /// that gave up, and in how many executions. `recovery` counts liveness phases by outcome; their `steps`
     /// are outside the budget.
+    ///
+    /// `granularity` has the lenses that are `guiding` at the end, and the `changes`: after how many `steps` a
+    /// `lens` has `joined`, or a `facet` of it has `flooded`.
     ///
     /// `calls` counts client operations: `answered` includes `failed`, and `ignored` responses came too late.
     /// For processes, `requests` says how many of each kind were `asked` and `succeeded`, and `real_time`

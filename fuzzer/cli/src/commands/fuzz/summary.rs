@@ -211,6 +211,7 @@ impl Done<'_> {
         object["requests"] = self.requests();
         object["corpus"] = self.corpus().into();
         object["varied"] = varied::as_json(&plan.search.varied, summary);
+        object["granularity"] = misrule_campaign::lenses::as_json(summary);
         object["real_time"] = self.0.traffic.real_time.into();
         object
     }
@@ -311,7 +312,7 @@ impl Done<'_> {
     }
 
     fn cells(&self) -> Map<String, Value> {
-        let lenses = self.0.plan.setup.lenses.iter().cloned();
+        let lenses = self.0.outcome.summary.lenses.iter().cloned();
         lenses.zip(self.0.outcome.summary.cells.iter().map(|cells| (*cells).into())).collect()
     }
 
@@ -355,6 +356,7 @@ impl Done<'_> {
         if !cells.is_empty() {
             let _ = writeln!(out, "cells      {}; {} schedules kept", cells.join(", "), summary.kept);
         }
+        out.push_str(&misrule_campaign::lenses::in_words(summary));
         out.push_str(&misrule_campaign::vary::covered(&self.0.plan.search.varied, summary));
         out.extend(self.corpus_words());
         if let Some(share) = walked_share(summary) {

@@ -1,6 +1,7 @@
 //! The mutations of `frontier`. `rewind` picks a point near the step that reached a cell; the others stack on
 //! it.
 
+use super::aiming::Decision;
 use super::context::{Context, Mutation};
 use super::input::{Candidate, Place};
 use super::stories;
@@ -9,7 +10,7 @@ use crate::strategy::Part;
 use misrule_world::{Choice, NodeId, Rng};
 
 /// In the order in which they apply.
-pub(super) const BRANCHING: [(&str, Mutation); 12] = [
+pub(super) const BRANCHING: [(&str, Mutation); 14] = [
     ("rewind", rewind),
     ("extend", extend),
     ("redraw", redraw),
@@ -20,6 +21,8 @@ pub(super) const BRANCHING: [(&str, Mutation); 12] = [
     ("probe", stories::probe),
     ("crash-twice", stories::crash_twice),
     ("stir", stories::stir),
+    ("audit", stories::audit),
+    ("retell", stories::retell),
     ("kick", kick),
     ("ambush", ambush),
 ];
@@ -30,10 +33,10 @@ const LENGTHS: [u32; 8] = [32, 32, 32, 32, 64, 64, 128, 256];
 /// The length in `frontier-without-suffixes`.
 const ONLY_LENGTH: u32 = 128;
 
-/// A kick that is listed twice is drawn twice as often.
-const KICKS: [Kick; 8] = {
+/// Each after its usual share.
+const KICKS: [(u32, Kick); 6] = {
     use Kick::{EndRound, Isolate, Promote, Reboot, RebootAndPromote, Retry};
-    [Reboot, RebootAndPromote, RebootAndPromote, Promote, Retry, EndRound, Isolate, Isolate]
+    [(1, Reboot), (2, RebootAndPromote), (1, Promote), (1, Retry), (1, EndRound), (2, Isolate)]
 };
 
 /// Makes the input a branch from just after the cell's step, from just before it, or from 2 to 129 steps
@@ -68,7 +71,7 @@ fn draw_place(cx: &Context<'_>) -> (Place, u32) {
     // All branches of a turn draw the same place, so they share one snapshot.
     let mut rng = Rng::new(cx.turn.seed);
     // A call with many disk operations can be cut short in many places, so it gets more aimed faults.
-    let just_before = if cx.turn.exemplar.event.writes >= 3 { 4 } else { 1 };
+    let just_before = if cx.turn.exemplar.event.writes >= 3 { 8 } else { 2 };
     let drawn = rng.below(4 + just_before);
     // A size grows only if the execution goes on as it was.
     let is_size = Some(cx.turn.facet) == cx.settings.growth;
@@ -133,19 +136,21 @@ fn kick(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
         matches!(input.place, Place::After | Place::JustBefore) && !input.is_aimed(cx.turn.exemplar.event);
     let node = cx.turn.exemplar.event.node.filter(|_| is_near);
     let kick = draw_kick(cx).filter(|_| input.plot.is_none());
-    twist(input, node.zip(kick).map(|(node, kick)| Twist::Story(node, vec![(Cue::Steps(0), kick)])))
+    let cue = stories::at_cell_node(input, cx).unwrap_or(Cue::Steps(0));
+    twist(input, node.zip(kick).map(|(node, kick)| Twist::Story(node, vec![(cue, kick)])))
 }
 
 /// Kicks the node that next takes a step like the cell's. After an earlier start, that step may come at
 /// another time or node.
 fn ambush(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     let kick = draw_kick(cx).filter(|_| input.place == Place::Earlier && input.plot.is_none());
-    twist(input, kick.map(|kick| Twist::Story(0, vec![(Cue::Shape(cx.turn.exemplar.event.shape), kick)])))
+    let cue = stories::at_cell_node(input, cx).unwrap_or(Cue::Shape(cx.turn.exemplar.event.shape));
+    twist(input, kick.map(|kick| Twist::Story(0, vec![(cue, kick)])))
 }
 
 /// A kick, for three of four branches.
 fn draw_kick(cx: &mut Context<'_>) -> Option<Kick> {
-    let kick = KICKS[cx.rng.below(KICKS.len() as u32) as usize];
+    let kick = cx.dice.decide(Decision::Kick, &KICKS);
     (!cx.lacks(Part::Mutants) && cx.rng.chance(3, 4)).then_some(kick)
 }
 

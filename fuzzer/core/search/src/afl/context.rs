@@ -1,5 +1,6 @@
 //! What a mutation may read.
 
+use super::aiming::Dice;
 use super::input::Candidate;
 use super::turn::Turn;
 use super::{Settings, State};
@@ -21,11 +22,16 @@ pub(super) struct Context<'a> {
     pub(super) turn: &'a Turn,
     pub(super) settings: &'a Settings,
     pub(super) rng: Rng,
+    pub(super) dice: Dice<'a>,
 }
 
 impl<'a> Context<'a> {
     pub(super) fn new(state: &'a State, settings: &'a Settings, rng: Rng) -> Result<Self, Error> {
-        Ok(Self { state, archive: state.metadata()?, turn: state.metadata()?, settings, rng })
+        let archive = state.metadata()?;
+        let turn: &Turn = state.metadata()?;
+        let learns = settings.without != Some(Part::Aiming);
+        let dice = Dice::new(Rng::new(rng.clone().next()), learns.then_some((&turn.aim, archive)));
+        Ok(Self { state, archive, turn, settings, rng, dice })
     }
 
     /// Whether the strategy leaves this part out.

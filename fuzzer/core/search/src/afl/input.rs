@@ -1,5 +1,6 @@
 //! The fuzz input.
 
+use crate::archive::Moves;
 use crate::recipe::Recipe;
 use crate::step::Event;
 use libafl::inputs::Input;
@@ -21,6 +22,8 @@ pub(crate) struct Candidate {
     pub(crate) plot: Option<Plot>,
     /// Bit set of the mutators that made it.
     pub(crate) mutators: u16,
+    /// The moves that they drew.
+    pub(crate) moves: Moves,
 }
 
 impl Input for Candidate {}
@@ -69,4 +72,6 @@ pub(crate) enum Plot {
     Probe,
     CrashTwice,
     Stir,
+    Audit,
+    Retell,
 }

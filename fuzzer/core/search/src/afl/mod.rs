@@ -1,6 +1,7 @@
 //! The LibAFL fuzzer of a task: its corpus holds the kept schedules, and its mutational stage makes all
 //! guided executions. LibAFL is named in this module and nowhere else.
 
+mod aiming;
 mod branching;
 mod clock;
 mod context;
@@ -44,7 +45,7 @@ use libafl_bolts::rands::StdRand;
 use libafl_bolts::tuples::Handled;
 use misrule_engine::{Combination, Fingerprint};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Rng, Run, bits, mix};
+use misrule_world::{Choice, FacetId, Rng, Run, bits, mix};
 use mutators::Stack;
 use observer::RunObserver;
 use scheduler::CellScheduler;
@@ -79,6 +80,8 @@ pub(crate) struct Start<'a> {
     /// How often each failure was seen.
     pub(crate) seen: BTreeMap<Fingerprint, u64>,
     pub(crate) focus: Option<Focus>,
+    /// The facets that guide no more.
+    pub(crate) flooded: Vec<FacetId>,
     pub(crate) snapshots: &'a mut Snapshots,
     pub(crate) campaign: &'a Campaign<'a>,
     pub(crate) generation: u32,
@@ -113,13 +116,24 @@ impl<'a> Loop<'a> {
     fn build(start: Start<'a>) -> Result<Self, Error> {
         /// LibAFL numbers its stages in a `static mut`, and tests run campaigns on several threads.
         static NUMBERING: Mutex<()> = Mutex::new(());
-        let Start { worlds, strategy, settings, archive, seen, focus, snapshots, campaign, generation } =
-            start;
+        let Start {
+            worlds,
+            strategy,
+            settings,
+            archive,
+            seen,
+            focus,
+            flooded,
+            snapshots,
+            campaign,
+            generation,
+        } = start;
         let varied = &campaign.options.varied;
         let depth_max = if settings.mutants.is_some() { settings.steps_max } else { 0 };
         let observer = RunObserver {
             depth_max,
             keeps_only_ends: settings.without == Some(Part::Cells),
+            flooded: flooded.clone(),
             ..RunObserver::default()
         };
         let mut feedback = CellFeedback(observer.handle());
@@ -128,7 +142,7 @@ impl<'a> Loop<'a> {
         let corpus = InMemoryCorpus::new();
         let solutions = InMemoryCorpus::new();
         let mut state = StdState::new(rand, corpus, solutions, &mut feedback, &mut objective)?;
-        let scheduler = CellScheduler::new(settings, observer.handle(), focus);
+        let scheduler = CellScheduler::new(settings, observer.handle(), focus, flooded);
         let mut fuzzer = StdFuzzer::new(scheduler, feedback, objective);
         for recipe in archive.kept() {
             let id = state.corpus_mut().add(Testcase::new(Candidate::kept(recipe.clone())))?;

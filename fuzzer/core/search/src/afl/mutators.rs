@@ -47,6 +47,7 @@ impl Mutator<Candidate, State> for Marking {
             Change::Branch(mutation) => mutation(input, &mut cx),
             Change::Edit(mutate) => edit(mutate, input, &mut cx),
         };
+        input.moves |= if has_changed { cx.dice.drawn } else { 0 };
         input.mutators |= u16::from(has_changed) << self.position;
         Ok(if has_changed { MutationResult::Mutated } else { MutationResult::Skipped })
     }

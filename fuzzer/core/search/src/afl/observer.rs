@@ -10,6 +10,7 @@ use libafl::observers::Observer;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::Named;
 use libafl_bolts::tuples::{Handle, MatchName, MatchNameRef};
+use misrule_world::FacetId;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -22,6 +23,8 @@ pub(crate) struct RunObserver {
     pub(crate) depth_max: u32,
     /// Whether the only cell is the end of a seed.
     pub(crate) keeps_only_ends: bool,
+    /// The facets whose keys do not count.
+    pub(crate) flooded: Vec<FacetId>,
 }
 
 /// The last execution, for feedbacks and the scheduler.
@@ -44,6 +47,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let observed = &mut self.observed;
         observed.exemplars.clear();
         observed.new_points.clear();
+        observed.gain = 0;
         if !observed.is_keyed {
             return Ok(());
         }
@@ -60,6 +64,9 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
             // Copying a state takes longer the deeper it is; without snapshots each branch replays all steps.
             let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(BRANCHES) };
             for key in keys.by_ref().take(step.keys as usize) {
+                if self.flooded.contains(&(key.lens, key.facet)) {
+                    continue;
+                }
                 let cell = match archive.meet(*key, root) {
                     Met::New(cell) => {
                         observed.new_points.push((depth, (*key).into()));
@@ -68,6 +75,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                     Met::Known(cell) => cell,
                     Met::Again | Met::Beyond => continue,
                 };
+                observed.gain += archive.cells()[cell as usize].rarity();
                 if let Some(event) = step.event
                     && depth < self.depth_max
                     && archive.wants(cell, root, price)

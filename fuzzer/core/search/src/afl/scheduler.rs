@@ -1,12 +1,13 @@
 //! The scheduler: picks a lens by its share of the cost, a cell by its rarity, and the least used exemplar of
 //! that cell.
 
+use super::aiming::Aim;
 use super::feedback::Exemplifies;
 use super::input::Candidate;
 use super::observer::{RunObserver, observed};
 use super::turn::Turn;
 use super::{Settings, State};
-use crate::archive::Archive;
+use crate::archive::{Archive, Cell, Yield};
 use crate::strategy::{Part, steps_cost};
 use libafl::corpus::{Corpus, CorpusId};
 use libafl::schedulers::Scheduler;
@@ -17,6 +18,9 @@ use misrule_world::{FacetId, Key, Rng, mix};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 
+/// Branches from sizes take at most one part in so many of the cost of all branches.
+const SIZES_ONE_IN: u64 = 10;
+
 /// Says which cells a campaign concentrates on.
 pub(crate) type Focus = Box<dyn Fn(Key) -> bool>;
 
@@ -25,6 +29,8 @@ pub(super) struct CellScheduler {
     observer: Handle<RunObserver>,
     settings: Settings,
     focus: Option<Focus>,
+    /// The facets that get a turn only if no other can.
+    flooded: Vec<FacetId>,
     /// Where the corpus has each recipe.
     entries: FxHashMap<u64, CorpusId>,
     /// What branches from the cells of each facet have cost in this task.
@@ -34,12 +40,18 @@ pub(super) struct CellScheduler {
 }
 
 impl CellScheduler {
-    pub(super) fn new(settings: Settings, observer: Handle<RunObserver>, focus: Option<Focus>) -> Self {
+    pub(super) fn new(
+        settings: Settings,
+        observer: Handle<RunObserver>,
+        focus: Option<Focus>,
+        flooded: Vec<FacetId>,
+    ) -> Self {
         Self {
             rng: Rng::new(mix(settings.seed ^ 1)),
             observer,
             settings,
             focus,
+            flooded,
             entries: FxHashMap::default(),
             spent: BTreeMap::new(),
             sums: Vec::new(),
@@ -50,7 +62,11 @@ impl CellScheduler {
     /// cells each has.
     fn facets_by_turn(&self, archive: &Archive) -> Vec<FacetId> {
         let mut facets: Vec<FacetId> = archive.facets().map(|(facet, _)| facet).collect();
-        facets.sort_by_cached_key(|facet| (self.spent_on_lens(facet.0), self.weighted_cost(*facet)));
+        facets.sort_by_cached_key(|facet| {
+            let is_overgrown = Some(*facet) == self.settings.growth && has_had_its_part(*facet, archive);
+            let is_last = is_overgrown || self.flooded.contains(facet);
+            (is_last, self.spent_on_lens(facet.0), self.weighted_cost(*facet))
+        });
         facets
     }
 
@@ -102,8 +118,15 @@ impl CellScheduler {
         let at = self.draw_focused(archive).or_else(|| self.draw_any(archive))?;
         let cell = &archive.cells()[at as usize];
         let exemplar = cell.cheapest()?;
-        Some(Turn::new(at, cell.facet(), exemplar, self.rng.next()))
+        let aim = Aim::of(cell, &exemplar, archive, &self.settings);
+        Some(Turn::new(at, cell.facet(), exemplar, aim, self.rng.next()))
     }
+}
+
+/// Whether the facet of sizes has had its part of the whole campaign. One of its branches can outlast a task.
+fn has_had_its_part(sizes: FacetId, archive: &Archive) -> bool {
+    let spent: u64 = archive.cells_of(sizes).iter().map(|cell| archive.cells()[*cell as usize].spent()).sum();
+    spent * SIZES_ONE_IN > archive.cells().iter().map(Cell::spent).sum()
 }
 
 impl Scheduler<Candidate, State> for CellScheduler {
@@ -131,12 +154,17 @@ impl Scheduler<Candidate, State> for CellScheduler {
         if input.mutators == 0 {
             return Ok(());
         }
-        let cost = steps_cost(&observed(observers, &self.observer)?.execution);
+        let observed = observed(observers, &self.observer)?;
+        let cost = steps_cost(&observed.execution);
         let turn = state.metadata_mut::<Turn>()?;
         turn.charge(cost);
-        let Turn { cell, facet, exemplar, .. } = *turn;
+        let Turn { cell, facet, exemplar, aim, .. } = *turn;
         *self.spent.entry(facet).or_default() += u64::from(cost);
-        state.metadata_mut::<Archive>()?.charge(cell, exemplar.root, cost);
+        let archive = state.metadata_mut::<Archive>()?;
+        archive.charge(cell, exemplar.root, cost);
+        for sign in aim.signs() {
+            archive.yields.count(sign, input.moves, Yield { cost: cost.into(), gain: observed.gain });
+        }
         Ok(())
     }
 

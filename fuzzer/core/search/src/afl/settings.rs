@@ -2,6 +2,7 @@
 
 use crate::campaign::{Campaign, Conformance};
 use crate::following::Following;
+use crate::granularity::predicates_among;
 use crate::recipe::Recipe;
 use crate::recovery::RecoveryWhen;
 use crate::signal::growth_facet;
@@ -36,6 +37,8 @@ pub(crate) struct Settings {
     pub(crate) has_snapshots: bool,
     /// The facet whose cells are sizes.
     pub(crate) growth: Option<FacetId>,
+    /// The position of the lens of predicates, if moves are aimed by it.
+    pub(crate) predicates: Option<u8>,
     pub(crate) mutants: Option<Mutants>,
     pub(crate) without: Option<Part>,
 }
@@ -66,6 +69,7 @@ impl Settings {
             model_guides: misrule_models::has_model_lens(&setup.lenses),
             has_snapshots: !target.processes && strategy.without != Some(Part::Snapshots),
             growth: growth_facet(setup),
+            predicates: predicates_among(&setup.lenses).filter(|_| strategy.without != Some(Part::Aiming)),
             mutants: strategy.mutants,
             without: strategy.without,
         }

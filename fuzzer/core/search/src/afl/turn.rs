@@ -1,5 +1,6 @@
 //! A turn: the branches that the search runs from one exemplar before it picks another cell.
 
+use super::aiming::Aim;
 use super::metadata::impl_metadata;
 use crate::archive::Exemplar;
 use misrule_world::FacetId;
@@ -15,6 +16,7 @@ pub(super) struct Turn {
     pub(super) cell: u32,
     pub(super) facet: FacetId,
     pub(super) exemplar: Exemplar,
+    pub(super) aim: Aim,
     /// For draws that must be the same in all branches of the turn.
     pub(super) seed: u64,
     branches: u32,
@@ -23,8 +25,8 @@ pub(super) struct Turn {
 impl_metadata!(Turn);
 
 impl Turn {
-    pub(super) fn new(cell: u32, facet: FacetId, exemplar: Exemplar, seed: u64) -> Self {
-        Self { cell, facet, exemplar, seed, branches: 0, cost: 0 }
+    pub(super) fn new(cell: u32, facet: FacetId, exemplar: Exemplar, aim: Aim, seed: u64) -> Self {
+        Self { cell, facet, exemplar, aim, seed, branches: 0, cost: 0 }
     }
 
     /// Counts a branch that has cost so many steps.

@@ -29,6 +29,9 @@ pub struct Cell {
     /// The roots of the executions that reached it, hashed to one bit each.
     pub(super) roots: u128,
     pub(super) exemplars: Vec<Exemplar>,
+    /// How many it may have.
+    #[serde(skip)]
+    pub(super) slots: u8,
     /// The last execution that reached it, so that each counts once.
     #[serde(skip)]
     pub(super) entered: u64,
@@ -38,6 +41,11 @@ impl Cell {
     /// How many executions reached it; one that reaches it several times counts once.
     pub fn runs(&self) -> u64 {
         self.runs
+    }
+
+    /// The cost of the branches from it, in steps.
+    pub(crate) fn spent(&self) -> u64 {
+        self.spent
     }
 
     pub(crate) fn as_key(&self) -> Key {
@@ -54,7 +62,7 @@ impl Cell {
     #[expect(clippy::cast_precision_loss, reason = "a weight needs no more than 52 bits")]
     pub(crate) fn weight(&self) -> f64 {
         /// Branches from the cell count as one visit for every so many steps.
-        const STEPS: u64 = 400;
+        const STEPS: u64 = 100;
         if self.exemplars.is_empty() {
             return 0.0;
         }
@@ -62,9 +70,16 @@ impl Cell {
         // started from, however rare it is.
         let roots = f64::from(self.roots.count_ones());
         // A cell also loses weight with use, so that other cells get their turn.
-        let usage = 4 + self.spent / STEPS + self.runs / 16;
+        let usage = 4 + self.spent / STEPS + self.runs / 32;
         let visits = roots * usage as f64;
         1.0 / (visits * visits)
+    }
+
+    /// What the last execution that reached it has gained by that. New cells alone would soon be too few to learn from.
+    pub(crate) fn rarity(&self) -> u64 {
+        /// The gain of a new cell.
+        const NEW: u64 = 4;
+        NEW / self.runs.max(1)
     }
 
     /// The exemplar to return to next.
@@ -79,19 +94,19 @@ impl Cell {
 
     /// Where an exemplar would go: in place of the one with its root, into a free slot, or in place of the
     /// most used one. It replaces only one that has cost more than its price.
-    pub(super) fn slot(&self, root: u32, price: u32, slots: usize) -> Option<usize> {
+    pub(super) fn slot(&self, root: u32, price: u32) -> Option<usize> {
         let count = self.exemplars.len();
         let rival = match self.kin(root) {
             Some(kin) => kin,
-            None if count < slots => return Some(count),
+            None if count < self.slots.into() => return Some(count),
             None => (0..count).max_by_key(|at| self.exemplars[*at].spent)?,
         };
         (price < self.exemplars[rival].spent).then_some(rival)
     }
 
     /// Takes an exemplar, if it has a [slot](Self::slot).
-    pub(super) fn offer(&mut self, mut exemplar: Exemplar, slots: usize) {
-        let Some(slot) = self.slot(exemplar.root, exemplar.spent, slots) else { return };
+    pub(super) fn offer(&mut self, mut exemplar: Exemplar) {
+        let Some(slot) = self.slot(exemplar.root, exemplar.spent) else { return };
         match self.exemplars.get_mut(slot) {
             Some(old) => {
                 if old.root == exemplar.root {
@@ -102,7 +117,7 @@ impl Cell {
             }
             None => self.exemplars.push(exemplar),
         }
-        debug_assert!(self.exemplars.len() <= slots, "a cell stays within its slots");
+        debug_assert!(self.exemplars.len() <= self.slots.into(), "a cell stays within its slots");
         debug_assert_eq!(
             self.exemplars.iter().filter(|it| it.root == exemplar.root).count(),
             1,
@@ -112,12 +127,12 @@ impl Cell {
 
     /// Takes an exemplar that another task has found or used. It replaces the one with its root, because it
     /// is newer.
-    pub(super) fn merge(&mut self, exemplar: Exemplar, slots: usize) {
+    pub(super) fn merge(&mut self, exemplar: Exemplar) {
         match self.kin(exemplar.root).map(|kin| &mut self.exemplars[kin]) {
             // Both counts include the cost before the tasks began, so a sum would count that twice.
             Some(old) if old.point == exemplar.point => old.spent = old.spent.max(exemplar.spent),
             Some(old) => *old = exemplar,
-            None => self.offer(exemplar, slots),
+            None => self.offer(exemplar),
         }
     }
 

@@ -1,6 +1,6 @@
 //! The difference between two archives: a task returns it, and the campaign merges it.
 
-use super::{Archive, Cell};
+use super::{Archive, Cell, Yields};
 use crate::codec::{impl_packed, packed};
 use crate::recipe::Recipe;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -14,7 +14,9 @@ pub(crate) struct Learned {
     /// The recipes of these exemplars, with all ancestors: the receiver may have dropped some.
     recipes: Vec<Recipe>,
     runs: u64,
+    own: usize,
     beyond: Vec<u64>,
+    yields: Yields,
 }
 
 impl_packed!(Learned);
@@ -34,7 +36,7 @@ impl<'de> Deserialize<'de> for Archive {
 
 impl From<Learned> for Archive {
     fn from(learned: Learned) -> Self {
-        let mut archive = Self::new(learned.beyond.len());
+        let mut archive = Self::new(learned.own).with_room_for(learned.beyond.len() - learned.own);
         archive.learn(&learned);
         archive
     }
@@ -60,6 +62,8 @@ impl Archive {
             recipes: self.lineages(&cells).into_iter().map(|recipe| Recipe::clone(recipe)).collect(),
             cells,
             runs: self.run - before.run,
+            own: self.own,
+            yields: self.yields.since(&before.yields),
             beyond: self.beyond.iter().zip(&before.beyond).map(|(now, before)| now - before).collect(),
         }
     }
@@ -68,6 +72,7 @@ impl Archive {
     /// are new.
     pub(crate) fn learn(&mut self, learned: &Learned) -> u64 {
         self.run += learned.runs;
+        self.yields.add(&learned.yields);
         for (sum, more) in self.beyond.iter_mut().zip(&learned.beyond) {
             *sum += more;
         }
@@ -79,7 +84,7 @@ impl Archive {
             cell.spent += change.spent;
             cell.roots |= change.roots;
             for exemplar in &change.exemplars {
-                cell.merge(*exemplar, Self::slots(at));
+                cell.merge(*exemplar);
             }
         }
         for recipe in &learned.recipes {

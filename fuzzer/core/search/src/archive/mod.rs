@@ -2,10 +2,12 @@
 
 mod cell;
 mod learned;
+mod yields;
 
 pub use cell::Cell;
 pub(crate) use cell::Exemplar;
 pub(crate) use learned::Learned;
+pub(crate) use yields::{Moves, Sign, Yield, Yields};
 
 use crate::recipe::{Point, Recipe};
 use misrule_world::{FacetId, Key, mix};
@@ -19,9 +21,10 @@ pub(crate) const CELLS_MAX: usize = 10_000;
 
 /// Exemplars of a cell. It keeps several, because executions that reach it differ in all that its lens
 /// ignores.
-const EXEMPLARS: usize = 8;
-/// Cells after this many have one exemplar. Every task receives the archive, so it must stay small.
-const CELLS_WITH_MANY: u32 = 3_000;
+const EXEMPLARS: u8 = 8;
+/// Cells after this many have one exemplar, and so have those of refinements. Every task receives the archive, so
+/// it must stay small.
+const CELLS_WITH_MANY: usize = 3_000;
 
 /// What the archive knew of a key that an execution reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,18 +49,26 @@ pub struct Archive {
     facets: BTreeMap<FacetId, Vec<u32>>,
     /// For each lens, how many cells it has.
     counts: Vec<usize>,
+    /// How many of the lenses are no refinements.
+    own: usize,
     /// For each lens, how many keys were not kept because it was full.
     beyond: Vec<u64>,
     /// The recipes of the exemplars and their ancestors, by id.
     recipes: FxHashMap<u64, Arc<Recipe>>,
     /// How many executions have begun, and so the number of the current one.
     run: u64,
+    pub(crate) yields: Yields,
 }
 
 impl Archive {
     /// An archive for this many lenses.
     pub fn new(lenses: usize) -> Self {
-        Self { counts: vec![0; lenses], beyond: vec![0; lenses], ..Self::default() }
+        Self { counts: vec![0; lenses], beyond: vec![0; lenses], own: lenses, ..Self::default() }
+    }
+
+    /// The same, for so many refinements too.
+    pub(crate) fn with_room_for(self, refinements: usize) -> Self {
+        Self { own: self.own, ..Self::new(self.own + refinements) }
     }
 
     /// A new execution begins.
@@ -100,22 +111,19 @@ impl Archive {
             return None;
         }
         let at = self.cells.len() as u32;
+        let is_early = lens < self.own && self.counts[..self.own].iter().sum::<usize>() < CELLS_WITH_MANY;
+        let slots = if is_early { EXEMPLARS } else { 1 };
         self.counts[lens] += 1;
         let known = self.index.insert(key, at);
         debug_assert!(known.is_none(), "each key has one cell");
         self.facets.entry((key.lens, key.facet)).or_default().push(at);
-        self.cells.push(Cell { key: (key.lens, key.facet, key.code), ..Cell::default() });
+        self.cells.push(Cell { key: (key.lens, key.facet, key.code), slots, ..Cell::default() });
         Some(at)
-    }
-
-    /// How many exemplars the cell at this position may have.
-    fn slots(cell: u32) -> usize {
-        if cell < CELLS_WITH_MANY { EXEMPLARS } else { 1 }
     }
 
     /// Whether a cell would take an exemplar with this root and price.
     pub(crate) fn wants(&self, cell: u32, root: u32, price: u32) -> bool {
-        self.cells[cell as usize].slot(root, price, Self::slots(cell)).is_some()
+        self.cells[cell as usize].slot(root, price).is_some()
     }
 
     /// Keeps a recipe as an exemplar of these cells.
@@ -126,7 +134,7 @@ impl Archive {
         );
         self.recipes.insert(recipe.id, Arc::new(recipe));
         for (cell, exemplar) in exemplars {
-            self.cells[*cell as usize].offer(*exemplar, Self::slots(*cell));
+            self.cells[*cell as usize].offer(*exemplar);
         }
     }
 
@@ -190,6 +198,11 @@ impl Archive {
     /// How many lenses the archive was made for.
     pub fn lenses(&self) -> usize {
         self.counts.len()
+    }
+
+    /// How many of them are no refinements.
+    pub(crate) fn own_lenses(&self) -> usize {
+        self.own
     }
 
     /// How many cells a lens has.

@@ -41,7 +41,7 @@ fn a_cell_keeps_the_cheapest_exemplars_and_one_for_each_root() {
     }
     let mut ids = kept(&archive);
     ids.sort_unstable();
-    assert_eq!(ids, (20 - EXEMPLARS as u64..20).collect::<Vec<_>>());
+    assert_eq!(ids, (20 - u64::from(EXEMPLARS)..20).collect::<Vec<_>>());
     assert!(!archive.wants(0, 19, 90), "its root has a cheaper one");
     archive.charge(0, 19, 1_000);
     assert_eq!(archive.cells()[0].cheapest().map(|it| it.root), Some(18));

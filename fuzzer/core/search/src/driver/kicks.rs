@@ -75,10 +75,12 @@ impl Driver {
         match kick {
             Kick::Nothing => return,
             Kick::Hush => return rounds.hush(rng),
+            Kick::Audit => return rounds.audit(rng),
             Kick::Hold(wanted) => return rounds.hold(node, wanted, enabled, rng),
             Kick::CrashInWrite => return rounds.crash_in_write(node),
             Kick::Turn => return self.turn(enabled),
             Kick::Reboot => self.reboot(node, enabled),
+            Kick::RebootAll => (0..enabled.nodes).for_each(|node| self.reboot(node, enabled)),
             Kick::RebootAndPromote => {
                 self.reboot(node, enabled);
                 self.rounds.promote(node, enabled, &mut self.rng);

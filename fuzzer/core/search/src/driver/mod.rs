@@ -106,7 +106,8 @@ impl Driver {
         }
     }
 
-    fn pick(&mut self, enabled: &Enabled, seeds: &[Seed]) -> Option<Choice> {
+    fn pick(&mut self, run: &dyn Run, seeds: &[Seed]) -> Option<Choice> {
+        let enabled = run.enabled();
         self.observe(enabled);
         if let Some((at, fitter)) = &mut self.seed {
             let seed = seeds.get(*at as usize)?;
@@ -114,7 +115,7 @@ impl Driver {
         }
         while self.script.is_empty()
             && !self.rounds.is_firing()
-            && let Some(kick) = self.story.due(&self.rounds, enabled)
+            && let Some(kick) = self.story.due(&self.rounds, run)
         {
             self.kick(self.story.subject, kick, enabled);
             if self.story.is_over() {
@@ -197,8 +198,7 @@ impl Route<'_> {
 
 impl Chooser for Route<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        let enabled = run.enabled();
         let seeds = self.seeds;
-        self.advance(enabled)?.pick(enabled, seeds)
+        self.advance(run.enabled())?.pick(run, seeds)
     }
 }

@@ -5,7 +5,8 @@
 use crate::recipe::{Cue, Kick};
 use crate::step::shape;
 use crate::strategy::Rounds;
-use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, bits};
+use misrule_models::predicates::Holding;
+use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Run, bits};
 use std::collections::VecDeque;
 
 /// An act that waits for an event comes anyway after this many rounds.
@@ -84,9 +85,20 @@ impl Story {
         key.is_some()
     }
 
+    /// Whether the predicates hold of a node. That becomes the subject, unless they hold of the subject too.
+    fn find(&mut self, wanted: Holding, run: &dyn Run) -> bool {
+        // A user's own checker may make the lens without offering its tracker.
+        let Some(tracker) = run.tracker() else { return true };
+        let mut nodes = std::iter::once(self.subject).chain(0..run.enabled().nodes);
+        let found = nodes.find(|node| tracker.holding(*node).is_some_and(|it| it.includes(wanted)));
+        self.subject = found.unwrap_or(self.subject);
+        found.is_some()
+    }
+
     /// The kick of the first act, if that is due.
-    pub(super) fn due(&mut self, rounds: &Rounds, enabled: &Enabled) -> Option<Kick> {
+    pub(super) fn due(&mut self, rounds: &Rounds, run: &dyn Run) -> Option<Kick> {
         let (cue, kick) = *self.acts.front()?;
+        let enabled = run.enabled();
         let now = (enabled.last().number, rounds.rounds_ended());
         let (step, round) = *self.since.get_or_insert(now);
         let waited = now.1 - round;
@@ -96,6 +108,7 @@ impl Story {
             Cue::Acknowledged if enabled.clients == 0 && waited > 0 && rounds.is_actor_serving() => true,
             Cue::Steps(steps) => now.0 - step >= steps.into(),
             Cue::Shape(_) => self.has_happened,
+            Cue::Holds(wanted) => self.find(wanted, run) || waited >= patience,
             Cue::Caught => !rounds.is_catching() || waited >= patience,
             Cue::Acknowledged | Cue::Wrote => self.has_happened || waited >= patience,
         };
@@ -109,5 +122,44 @@ impl Story {
         self.since = None;
         self.has_happened = false;
         Some(kick)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Story;
+    use crate::recipe::{Cue, Kick};
+    use crate::strategy::Rounds;
+    use misrule_models::predicates::Holding;
+    use misrule_world::{FaultProfile, Report, Rng, Watch};
+
+    #[test]
+    fn the_node_of_each_point_of_predicates_becomes_the_subject() {
+        for (target, lens) in [
+            (misrule_kv::kv(), "predicates@impl"),
+            (misrule_small_raft::small_raft(), "predicates@model"),
+            (misrule_two_phase_commit::two_phase_commit(), "predicates@model"),
+        ] {
+            let mut run = target.open(&target.setup(&[], "", &[lens]).unwrap()).unwrap();
+            let mut report = Report::default();
+            let mut of_other_nodes = 0;
+            for seed in 0..30 {
+                let mut rng = Rng::new(seed);
+                let mut rounds = Rounds::new(FaultProfile::Default, u32::MAX);
+                run.reset(seed, Watch { keys: true, model: true, ..Watch::default() }, &mut report);
+                while let Some(choice) = rounds.next(run.enabled(), &mut rng) {
+                    run.step(choice, &mut report);
+                    for wanted in report.keys.iter().copied().filter_map(Holding::of) {
+                        let ran = run.enabled().last().node.unwrap();
+                        let mut story = Story::default();
+                        story.begin(ran, &[(Cue::Holds(wanted), Kick::Reboot)]);
+                        assert_eq!(story.due(&rounds, &*run), Some(Kick::Reboot), "{lens}: {wanted:?}");
+                        assert!(run.tracker().unwrap().holding(story.subject).unwrap().includes(wanted));
+                        of_other_nodes += u32::from(story.subject != ran);
+                    }
+                }
+            }
+            assert!(of_other_nodes > 0, "{}", target.name);
+        }
     }
 }

@@ -4,7 +4,7 @@
 //! would cost more than the step. Here the whole set is one key, which identifies the path through the code.
 
 use super::{Emit, Signal};
-use misrule_world::{Enabled, Report, mix};
+use misrule_world::{Enabled, Report, Run, mix};
 
 /// The edges since the last step.
 #[derive(Debug, Default)]
@@ -15,7 +15,7 @@ impl Signal for Edges {
         misrule_edges::take(&mut |_| {});
     }
 
-    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
+    fn step(&mut self, _run: &dyn Run, report: &mut Report, emit: Emit) {
         let mut set = 0;
         misrule_edges::take(&mut |edge| set = mix(set ^ edge as u64));
         emit.key(report, 0, set);

@@ -121,7 +121,7 @@ impl Signal for Goals {
         self.look(None, |_, _| {});
     }
 
-    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
+    fn step(&mut self, _run: &dyn Run, report: &mut Report, emit: Emit) {
         self.step += 1;
         self.look(report.choice.node(), |facet, code| emit.key(report, facet, code));
     }

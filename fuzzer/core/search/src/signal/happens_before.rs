@@ -8,7 +8,7 @@
 
 use super::event::event;
 use super::{Emit, Signal};
-use misrule_world::{Choice, Enabled, NodeId, Report};
+use misrule_world::{Choice, Enabled, NodeId, Report, Run};
 
 /// An event and the one before it at its node.
 #[derive(Clone, Copy, Debug, Default)]
@@ -58,7 +58,7 @@ impl Signal for HappensBefore {
         self.begin(enabled.nodes);
     }
 
-    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
+    fn step(&mut self, _run: &dyn Run, report: &mut Report, emit: Emit) {
         let code = self.code(report);
         emit.key(report, 0, code);
     }

@@ -5,6 +5,7 @@
 
 mod edges;
 mod event;
+mod finer;
 mod goals;
 mod happens_before;
 mod shape;
@@ -23,7 +24,7 @@ use shape::Shape;
 use trace::Trace;
 
 /// The signals that exist, with one sentence each. Any target has them.
-pub const SIGNALS: [(&str, &str); 5] = [
+pub const SIGNALS: [(&str, &str); 8] = [
     (SHAPE, "the kinds of a step's input, messages and disk operations; how many requests were answered"),
     (EDGES, "the code edges that a step ran; for a program built to count them (docs/search.md)"),
     (
@@ -32,12 +33,23 @@ pub const SIGNALS: [(&str, &str); 5] = [
     ),
     ("trace", "the last three events of the execution, in order"),
     (GOALS, "the goals that a step reached, alone and in pairs (docs/goals.md)"),
+    (CELL_ORDER, "a coverage point of another lens, and the one before it at its node"),
+    (
+        ALL_PREDICATES,
+        "all predicates of a node, and each with the shape of the step; needs the lens `predicates`",
+    ),
+    (TWO_NODES, "a predicate of one node and one of another; needs the lens `predicates`"),
 ];
 
 /// The name of the lens of code coverage.
 pub const EDGES: &str = "edges";
 /// The name of the signal of step shapes.
 pub const SHAPE: &str = "shape";
+pub(crate) const CELL_ORDER: &str = "cell-order";
+pub(crate) const ALL_PREDICATES: &str = "all-predicates";
+pub(crate) const TWO_NODES: &str = "two-nodes";
+/// Stands in for a lens that is closed, so that the others keep their positions.
+pub(crate) const CLOSED: &str = "none";
 
 /// Makes keys of what a step did.
 trait Signal {
@@ -45,7 +57,7 @@ trait Signal {
     fn start(&mut self, enabled: &Enabled, report: &Report);
 
     /// After each executed step.
-    fn step(&mut self, enabled: &Enabled, report: &mut Report, emit: Emit);
+    fn step(&mut self, run: &dyn Run, report: &mut Report, emit: Emit);
 
     /// A copy of what it remembers of the execution.
     fn copy(&self) -> Box<dyn Signal>;
@@ -66,29 +78,30 @@ pub(crate) fn growth_facet(setup: &Setup) -> Option<FacetId> {
     setup.lenses.iter().position(|name| name == SHAPE).map(|lens| (lens as u8, shape::GROWTH))
 }
 
-/// Opens a target whose setup may name signals among its lenses. They come after all lenses of the target.
+/// Opens a target whose setup may name signals among its lenses.
 ///
 /// # Errors
-/// Settings that conflict, a lens that the target does not have, or `edges` in a program that does not count
-/// them.
+/// Settings that conflict, a lens that the target does not have, or a signal that has nothing to read.
 pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> {
-    let is_signal = |name: &String| SIGNALS.iter().any(|(signal, _)| signal == name);
-    let last_lens = setup.lenses.iter().rposition(|name| !is_signal(name));
-    let (lenses, signal_names) = setup.lenses.split_at(last_lens.map_or(0, |last| last + 1));
-    if signal_names.is_empty() {
+    let is_own = |name: &String| name != CLOSED && SIGNALS.iter().all(|(signal, _)| signal != name);
+    if setup.lenses.iter().all(is_own) {
         return target.open(setup);
     }
-    if signal_names.iter().any(|name| name == EDGES) && misrule_edges::count() == 0 {
+    if setup.lenses.iter().any(|name| name == EDGES) && misrule_edges::count() == 0 {
         let how = "MISRULE_EDGES=CRATES RUSTC_WRAPPER=$PWD/fuzzer/edges/rustc cargo build --release --target-dir target/edges";
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
     }
-    let run = target.open(&Setup { lenses: lenses.to_vec(), ..setup.clone() })?;
-    let vocabulary = run.about().vocabulary;
-    let mut signals = Signals::new();
-    for (at, name) in (lenses.len()..).zip(signal_names) {
-        signals.extend(named(name, setup, vocabulary).map(|signal| (at as u8, signal)));
+    let (positions, lenses) =
+        (0..).zip(setup.lenses.iter().cloned()).filter(|(_, name)| is_own(name)).unzip();
+    let run = target.open(&Setup { lenses, ..setup.clone() })?;
+    let reads_predicates = |name: &&String| [ALL_PREDICATES, TWO_NODES].contains(&name.as_str());
+    if let Some(name) = setup.lenses.iter().find(reads_predicates).filter(|_| run.tracker().is_none()) {
+        return Err(SetupError(format!("the lens `{name}` needs the lens `predicates` beside it")));
     }
-    Ok(Box::new(Signalled { run, signals, on: false }))
+    let vocabulary = run.about().vocabulary;
+    let signal = |(at, name): (u8, &String)| Some((at, named(name, setup, vocabulary)?));
+    let signals = (0..).zip(&setup.lenses).filter_map(signal).collect();
+    Ok(Box::new(Signalled { run, positions, signals, on: false }))
 }
 
 fn named(name: &str, setup: &Setup, vocabulary: &Vocabulary) -> Option<Box<dyn Signal>> {
@@ -98,6 +111,9 @@ fn named(name: &str, setup: &Setup, vocabulary: &Vocabulary) -> Option<Box<dyn S
         "happens-before" => Some(Box::new(HappensBefore::default())),
         "trace" => Some(Box::new(Trace::default())),
         GOALS => Some(Box::new(goals::Goals::new(setup))),
+        CELL_ORDER => Some(Box::new(finer::Order::default())),
+        ALL_PREDICATES => Some(Box::new(finer::AllPredicates)),
+        TWO_NODES => Some(Box::new(finer::TwoNodes::default())),
         _ => None,
     }
 }
@@ -108,6 +124,8 @@ type Signals = Vec<(u8, Box<dyn Signal>)>;
 /// A world with signals.
 struct Signalled {
     run: Box<dyn Run>,
+    /// For each lens of the target, its position among all.
+    positions: Vec<u8>,
     signals: Signals,
     /// Whether keys are asked for. In a recovery there are none.
     on: bool,
@@ -123,11 +141,21 @@ fn copies(signals: &Signals) -> Signals {
     signals.iter().map(|(lens, signal)| (*lens, signal.copy())).collect()
 }
 
+impl Signalled {
+    /// The target has numbered its lenses as if there were no others.
+    fn renumber(&self, report: &mut Report) {
+        for key in &mut report.keys {
+            key.lens = self.positions.get(usize::from(key.lens)).copied().unwrap_or(u8::MAX);
+        }
+    }
+}
+
 impl Run for Signalled {
     misrule_world::forward_run!(run);
 
     fn reset(&mut self, seed: u64, watch: Watch, report: &mut Report) {
         self.run.reset(seed, watch, report);
+        self.renumber(report);
         self.on = watch.keys;
         for (_, signal) in &mut self.signals {
             signal.start(self.run.enabled(), report);
@@ -139,8 +167,9 @@ impl Run for Signalled {
         if !self.on || report.effect != Effect::Applied {
             return;
         }
+        self.renumber(report);
         for (lens, signal) in &mut self.signals {
-            signal.step(self.run.enabled(), report, Emit(*lens));
+            signal.step(&*self.run, report, Emit(*lens));
         }
     }
 

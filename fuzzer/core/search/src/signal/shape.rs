@@ -8,7 +8,7 @@
 use super::{Emit, Signal};
 use crate::step::input_kind;
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Enabled, Keep, KeepShape, Report, Vocabulary, bits, mix};
+use misrule_world::{Choice, Enabled, Keep, KeepShape, Report, Run, Vocabulary, bits, mix};
 use std::rc::Rc;
 
 /// The facet of sizes: how many requests were answered.
@@ -105,7 +105,8 @@ impl Signal for Shape {
         self.size = 0;
     }
 
-    fn step(&mut self, enabled: &Enabled, report: &mut Report, emit: Emit) {
+    fn step(&mut self, run: &dyn Run, report: &mut Report, emit: Emit) {
+        let enabled = run.enabled();
         let last = enabled.last();
         let choice = report.choice;
         if let Choice::Crash { node, keep } | Choice::CrashAt { node, keep, .. } = choice {

@@ -6,7 +6,7 @@
 
 use super::event::{BITS, event};
 use super::{Emit, Signal};
-use misrule_world::{Enabled, Report};
+use misrule_world::{Enabled, Report, Run};
 
 /// Events of a key.
 const EVENTS: u32 = 3;
@@ -24,7 +24,7 @@ impl Signal for Trace {
         self.last = 0;
     }
 
-    fn step(&mut self, _enabled: &Enabled, report: &mut Report, emit: Emit) {
+    fn step(&mut self, _run: &dyn Run, report: &mut Report, emit: Emit) {
         let (node, code) = event(report);
         let node = node.map_or(0, |node| u64::from(node) + 1) & ((1 << NODE) - 1);
         let newest = (node << BITS) | u64::from(code);

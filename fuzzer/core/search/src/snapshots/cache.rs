@@ -106,6 +106,10 @@ impl<S: Clone> Cache<S> {
         }
     }
 
+    pub(super) fn into_states(self) -> impl Iterator<Item = S> {
+        self.held.into_values().map(|(saved, _)| saved.state)
+    }
+
     /// The legs to a point from the last snapshot on its path, or from the start.
     fn route<'a>(
         &mut self,

@@ -42,6 +42,14 @@ impl Images {
         })
     }
 
+    /// Forgets all images.
+    pub(super) fn clear(&mut self) {
+        let opened = self.client.opened.drain(..).map(|(_, image)| image);
+        for image in std::mem::take(&mut self.cache).into_states().chain(opened) {
+            self.client.process.forget(image);
+        }
+    }
+
     /// Runs a branch, and returns its counts.
     pub(super) fn run(
         &mut self,
@@ -87,10 +95,10 @@ impl Client {
         Ok((image, answer))
     }
 
-    fn opened(&mut self, combination: Combination) -> Result<Image, Miss> {
+    fn opened(&mut self, combination: Combination, lenses: &[String]) -> Result<Image, Miss> {
         let image = match self.opened.iter().position(|(known, _)| *known == combination) {
             Some(at) => self.opened.remove(at).1,
-            None => self.keep::<()>(Image::FIRST, false, &Request::Open(combination))?.0,
+            None => self.keep::<()>(Image::FIRST, false, &Request::Open(combination, lenses.into()))?.0,
         };
         self.opened.push((combination, image));
         if self.opened.len() > OPENED_MAX {
@@ -109,11 +117,12 @@ impl Maker for Imager<'_> {
     type State = Image;
 
     fn make(&mut self, from: Option<Image>, legs: Vec<Leg<'_>>) -> Result<(Image, Vec<Choice>), Miss> {
-        let Branch { recipe, mode, .. } = *self.branch;
+        let Branch { recipe, mode, campaign, .. } = *self.branch;
         let legs =
             legs.into_iter().map(|leg| (Cow::Borrowed(leg.recipe), leg.until, leg.has_begun)).collect();
         let request = Request::Travel { reset: from.is_none().then_some((mode.seed, mode.watch)), legs };
-        let image = from.map_or_else(|| self.client.opened(recipe.combination), Ok)?;
+        let image =
+            from.map_or_else(|| self.client.opened(recipe.combination, &campaign.setup.lenses), Ok)?;
         // As in a replay, what opening has left in thread-locals does not reach the execution.
         self.client.keep(image, from.is_none(), &request)
     }

@@ -39,6 +39,8 @@ enum Way {
 /// A cache of states that the search returns to. It outlives a worker's tasks. Use one for one campaign only.
 pub struct Snapshots {
     way: Way,
+    /// The lenses of its worlds.
+    lenses: Vec<String>,
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
     worlds: Worlds,
     /// The worlds in which a specification follows a sample, between two tasks.
@@ -59,6 +61,7 @@ impl Default for Snapshots {
     fn default() -> Self {
         Self {
             way: Way::Forks(Box::default()),
+            lenses: Vec::new(),
             worlds: Worlds::default(),
             followed: Worlds::default(),
             replay: Observed::default(),
@@ -82,8 +85,25 @@ pub(crate) struct Bench<'a> {
 
 impl Snapshots {
     /// Replays all branches from now on.
-    pub(crate) fn turn_off(&mut self) {
+    fn turn_off(&mut self) {
         self.way = Way::Replays;
+    }
+
+    /// Call this before a task. It drops all that was made with other lenses.
+    pub(crate) fn prepare(&mut self, lenses: &[String], is_off: bool) {
+        if is_off {
+            self.turn_off();
+        }
+        if self.lenses == lenses {
+            return;
+        }
+        self.lenses = lenses.to_vec();
+        self.worlds = Worlds::default();
+        match &mut self.way {
+            Way::Forks(forks) => **forks = Forks::default(),
+            Way::Images(images) => images.iter_mut().for_each(|images| images.clear()),
+            Way::Replays => {}
+        }
     }
 
     /// What has happened since the last call.
@@ -99,8 +119,11 @@ impl Snapshots {
             Err(miss) => {
                 let counts = branch.replay(&mut self.worlds, bench.recoveries, bench.observed)?;
                 self.counts.steps_replayed += u64::from(branch.origin.depth);
-                if let Miss::Trouble(trouble) = miss {
-                    self.lose_process(&trouble);
+                let has_arrived = bench.observed.before.len() == branch.origin.depth;
+                match miss {
+                    Miss::Trouble(trouble) => self.lose_process(&trouble),
+                    Miss::Lost if has_arrived && !cancel::requested() => self.give_up(),
+                    Miss::Lost | Miss::Unsupported => {}
                 }
                 return Ok(counts);
             }
@@ -119,9 +142,14 @@ impl Snapshots {
         if is_same || cancel::requested() {
             return Ok(counts);
         }
+        self.give_up();
+        Ok(replayed)
+    }
+
+    /// A snapshot has not done what a replay does.
+    fn give_up(&mut self) {
         self.counts.note_difference(matches!(self.way, Way::Forks(_)));
         self.turn_off();
-        Ok(replayed)
     }
 
     fn run_from_snapshot(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, Miss> {

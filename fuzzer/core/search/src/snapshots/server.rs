@@ -9,7 +9,7 @@ use crate::observed::{KeyedStep, Observed};
 use crate::recipe::Recipe;
 use crate::recovery::Sampler as Recoveries;
 use misrule_engine::{Combination, Execution, Misfit, Mode};
-use misrule_world::{Choice, Key, Report, Run, Watch};
+use misrule_world::{Choice, Key, Report, Run, Setup, Watch};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -18,8 +18,8 @@ type SentLeg<'a> = (Cow<'a, Recipe>, u32, bool);
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum Request<'a> {
-    /// Opens a world. The answer is `None` if the target refuses.
-    Open(Combination),
+    /// Opens a world with these lenses. The answer is `None` if the target refuses.
+    Open(Combination, Cow<'a, [String]>),
     /// Runs legs, after a reset with this seed and watch if there are any. The answer has their choices, or is
     /// `None` if they did not arrive.
     Travel { reset: Option<(u64, Watch)>, legs: Vec<SentLeg<'a>> },
@@ -54,8 +54,9 @@ impl<'a> Server<'a> {
 
     pub(super) fn answer(&mut self, request: &[u8]) -> Vec<u8> {
         match decode(request).expect("the same program has encoded the request") {
-            Request::Open(combination) => {
-                self.run = self.campaign.open(combination).ok();
+            Request::Open(combination, lenses) => {
+                let setup = &Setup { lenses: lenses.into(), ..self.campaign.setup.clone() };
+                self.run = Campaign { setup, ..*self.campaign }.open(combination).ok();
                 encode(&self.run.as_ref().map(drop))
             }
             Request::Travel { reset, legs } => encode(&self.travel(reset, &legs)),

@@ -16,7 +16,9 @@ pub(crate) enum Division {
 }
 
 /// Steps before the default search turns to guidance.
-const WARM_UP: u64 = 500_000;
+const WARM_UP: u64 = 100_000;
+/// The same if its lenses run the model. Guided steps then cost several plain ones, and pay off later.
+const WARM_UP_WITH_MODEL: u64 = 500_000;
 /// Generations after which short tasks double.
 const DOUBLES_EVERY: u32 = 8;
 /// Bounds of a task's steps.
@@ -25,12 +27,15 @@ const LONGEST: u64 = 3_200_000;
 
 impl Division {
     /// Steps of a task; generations count from 1.
-    pub(crate) fn steps(self, generation: u32, shards: u32) -> u64 {
+    pub(crate) fn steps(self, generation: u32, shards: u32, runs_model: bool) -> u64 {
         let doubled = |first: u64, times: u32| (first << times.min(32)).min(LONGEST);
         match self {
             Self::Whole => u64::MAX,
             Self::Long => doubled(100_000, generation - 1),
-            Self::WarmingUp if generation == 1 => (WARM_UP / u64::from(shards)).max(SHORTEST),
+            Self::WarmingUp if generation == 1 => {
+                let steps = if runs_model { WARM_UP_WITH_MODEL } else { WARM_UP };
+                (steps / u64::from(shards)).max(SHORTEST)
+            }
             Self::Short | Self::WarmingUp => doubled(SHORTEST, generation / DOUBLES_EVERY),
         }
     }

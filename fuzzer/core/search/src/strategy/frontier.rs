@@ -9,6 +9,9 @@ use misrule_engine::Execution;
 use misrule_world::{Choice, Rng, Run};
 use std::ops::ControlFlow;
 
+/// About as long is an execution of `rounds`.
+pub(super) const ROOT_STEPS: u32 = 1_000;
+
 /// A part of `frontier` that a variant leaves out, to measure what it is worth.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
@@ -20,6 +23,8 @@ pub(crate) enum Part {
     Random,
     /// Kicks, stories, aimed faults and splices.
     Mutants,
+    /// The node that a cell's predicates name, and the yields of moves.
+    Aiming,
     /// Branches of several lengths.
     Suffixes,
     Snapshots,
@@ -40,14 +45,20 @@ impl Frontier {
         let parts = match cx.without {
             Some(Part::Cells) => None,
             Some(Part::Random) => Some(64),
-            _ => Some(8),
+            // Only they try other settings.
+            _ if cx.varies => Some(4),
+            _ => Some(16),
         };
         Self { steps_max: cx.steps_max, parts, cost_of_roots: 0, cost: 0 }
     }
 }
 
 impl Strategy for Frontier {
-    fn plan(&mut self, archive: &Archive, _rng: &mut Rng) -> Plan {
+    fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
+        if self.cost == 0 && archive.has_recipes() {
+            // As if a root had run a while ago. If each short task began with one, roots would get twice their share.
+            self.cost_of_roots = rng.below(ROOT_STEPS).into();
+        }
         let roots_are_due = self.parts.is_some_and(|parts| self.cost_of_roots * parts <= self.cost);
         let source = if roots_are_due || !archive.has_recipes() { Source::Root } else { Source::Mutant };
         Plan { source, ..Plan::fresh(self.steps_max, 0) }

@@ -4,7 +4,7 @@
 //! times as long as it would alone, and its share never depends on what was found so far. Cost is counted in
 //! steps, with no factor for each strategy: such factors differ between targets.
 
-use super::frontier::Frontier;
+use super::frontier::{Frontier, ROOT_STEPS};
 use super::pct::Pct;
 use super::random::Random;
 use super::rounds::Rounds;
@@ -40,6 +40,7 @@ pub(super) struct Mixed {
 
 /// The position of `frontier`, the only member that learns from lenses.
 const GUIDED: usize = 0;
+const ROUNDS: usize = 1;
 /// Members from this position on plan ahead, and wait until their share covers the plan. One of their long
 /// executions would otherwise take a third of a short task.
 const FIRST_WALK: usize = 2;
@@ -48,7 +49,7 @@ const FIRST_WALK: usize = 2;
 const LOOK: u64 = 2;
 
 /// The sum of all shares.
-const SHARES: u64 = 32;
+const SHARES: u64 = 64;
 
 impl Mixed {
     pub(super) fn new(cx: Context) -> Self {
@@ -56,14 +57,16 @@ impl Mixed {
         let member = |share, strategy| Member { strategy, share, spent: 0, planned: None };
         // The first generation is mostly `rounds`: most bugs fall to it before guidance would pay for itself.
         let is_warming_up = cx.generation <= 1;
-        let guided = if is_warming_up { 2 } else { 26 };
-        let walk = if is_warming_up { 1 } else { 2 };
-        let members = [
+        let guided = if is_warming_up { 4 } else { 59 };
+        let walk = 2;
+        let mut members = [
             member(guided, Box::new(Frontier::new(cx))),
             member(SHARES - guided - 2 * walk, Box::new(Rounds::new(faults, steps_max))),
             member(walk, Box::new(Random::new(faults, steps_max))),
             member(walk, Box::new(Pct::new(faults, steps_max))),
         ];
+        // Otherwise it would run in each short task. The roots of `frontier` do the same work.
+        members[ROUNDS].spent = if is_warming_up { 0 } else { ROOT_STEPS.into() };
         assert!(members.iter().all(|member| member.share > 0), "every strategy gets its turn");
         Self { members, now: GUIDED }
     }

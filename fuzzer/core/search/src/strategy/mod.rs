@@ -75,6 +75,8 @@ struct Context {
     faults: FaultProfile,
     steps_max: u32,
     generation: u32,
+    /// Whether executions from the start draw their settings.
+    varies: bool,
     without: Option<Part>,
 }
 

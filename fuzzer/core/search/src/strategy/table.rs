@@ -55,10 +55,21 @@ impl StrategyEntry {
         self.division != Division::Whole && self.mutants != Some(Mutants::Edits)
     }
 
+    /// Whether its lenses may change during a campaign.
+    pub fn can_adapt(&self) -> bool {
+        self.mutants == Some(Mutants::Branches) && self.without != Some(Part::Cells)
+    }
+
     /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max`
-    /// steps.
-    pub fn make(&self, faults: FaultProfile, steps_max: u32, generation: u32) -> Box<dyn Strategy> {
-        (self.make)(Context { faults, steps_max, generation, without: self.without })
+    /// steps. `varies` says whether executions draw their settings.
+    pub fn make(
+        &self,
+        faults: FaultProfile,
+        steps_max: u32,
+        generation: u32,
+        varies: bool,
+    ) -> Box<dyn Strategy> {
+        (self.make)(Context { faults, steps_max, generation, varies, without: self.without })
     }
 }
 
@@ -101,13 +112,13 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
         make: |cx| Box::new(Mixed::new(cx)),
         ..frontier(
             "mixed",
-            "the default: mostly `rounds` for 500,000 steps, then mostly `frontier`; some `random` and `pct`",
+            "the default: mostly `rounds` for a short while, then mostly `frontier`; some `random` and `pct`",
             None,
         )
     },
     frontier(
         "frontier",
-        "returns to rare steps and aims faults at them; an eighth `rounds` from the start",
+        "returns to rare steps and aims faults at them; a sixteenth `rounds` from the start",
         None,
     ),
     unguided(
@@ -178,7 +189,7 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
 ];
 
 /// Variants of `frontier`, to measure what each part is worth.
-pub const VARIANTS: [StrategyEntry; 8] = [
+pub const VARIANTS: [StrategyEntry; 9] = [
     frontier("directed", "another name for `frontier`", None),
     frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),
     frontier("frontier-without-extension", "never lengthens a branch", Some(Part::Extension)),
@@ -187,6 +198,11 @@ pub const VARIANTS: [StrategyEntry; 8] = [
         "frontier-without-mutants",
         "only rewinds: no kicks, stories, aimed faults or splices",
         Some(Part::Mutants),
+    ),
+    frontier(
+        "frontier-without-aiming",
+        "moves have fixed shares, and hit the node that ran",
+        Some(Part::Aiming),
     ),
     frontier("frontier-without-suffixes", "one length of branches instead of four", Some(Part::Suffixes)),
     frontier("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),

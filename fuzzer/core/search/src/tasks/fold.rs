@@ -30,8 +30,10 @@ pub(super) struct Fold {
 }
 
 impl Fold {
-    pub(super) fn new(lenses: usize) -> Self {
-        Self { archive: Archive::new(lenses), ..Self::default() }
+    pub(super) fn new(campaign: &Campaign<'_>) -> Self {
+        let archive =
+            Archive::new(campaign.setup.lenses.len()).with_room_for(campaign.options.refinements.len());
+        Self { archive, ..Self::default() }
     }
 
     /// Adds the result of the next task. Returns those of its finds that are new to the campaign too.
@@ -41,7 +43,11 @@ impl Fold {
         campaign: &Campaign<'_>,
         elapsed: Duration,
     ) -> Vec<Find> {
-        let is_new = |point: Point| self.archive.has_room_for(point.into());
+        // A coverage corpus is measured with the setup's lenses.
+        let is_new = |point: Point| {
+            usize::from(point.facet.0) < campaign.setup.lenses.len()
+                && self.archive.has_room_for(point.into())
+        };
         let new = result.finds.iter().filter(|find| find.points.iter().any(|(_, point)| is_new(*point)));
         let mut finds: Vec<Find> = new.cloned().collect();
         finds.retain_mut(|find| find.retain(is_new));
@@ -89,12 +95,13 @@ impl Fold {
     }
 
     /// The counts, with the figures of the archive filled in.
-    pub(super) fn summary(mut self, elapsed: Duration) -> Summary {
+    pub(super) fn summary(mut self, campaign: &Campaign<'_>, elapsed: Duration) -> Summary {
         self.sample(elapsed, true);
         let mut summary = self.summary;
         let archive = &self.archive;
-        summary.cells = (0..archive.lenses()).map(|lens| archive.count(lens)).collect();
-        summary.keys_beyond = archive.beyond().to_vec();
+        summary.lenses = summary.granularity.lenses(&campaign.setup.lenses, &campaign.options.refinements);
+        summary.cells = (0..summary.lenses.len()).map(|lens| archive.count(lens)).collect();
+        summary.keys_beyond = archive.beyond()[..summary.lenses.len()].to_vec();
         summary.keys = keys(archive);
         summary.executions_entering = archive.runs();
         summary.kept = archive.kept().count();

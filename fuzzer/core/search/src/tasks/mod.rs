@@ -74,7 +74,7 @@ impl<'a> Tasks<'a> {
     /// The tasks of a new campaign.
     pub fn new(campaign: Campaign<'a>) -> Self {
         let mut tasks = Self {
-            front: Fold::new(campaign.setup.lenses.len()),
+            front: Fold::new(&campaign),
             campaign,
             next: Place::default(),
             folds: BTreeMap::new(),
@@ -206,6 +206,7 @@ impl<'a> Tasks<'a> {
         let generation = self.next.generation;
         let is_complete = self.places(generation).all(|place| self.results.contains_key(&place));
         assert!(is_complete, "results merge in task order, without gaps");
+        self.front.summary.granularity.adapt(&self.front.archive, self.front.summary.steps);
         self.folds.insert(generation, self.front.clone());
         // Generation 0 has no budget.
         for later in generation.max(1)..=generation + 2 {
@@ -222,7 +223,7 @@ impl<'a> Tasks<'a> {
     pub fn outcome(&self, interrupted: bool) -> Outcome {
         let (fold, _) = self.with_rest();
         let failures = self.failures_of(&fold, &self.counted(&fold));
-        Outcome { summary: fold.summary(self.elapsed), failures, interrupted }
+        Outcome { summary: fold.summary(&self.campaign, self.elapsed), failures, interrupted }
     }
 
     /// All results that count if the campaign ends here, and the finds of those beyond the front.
@@ -259,6 +260,11 @@ impl<'a> Tasks<'a> {
     /// The first task whose result is missing.
     pub fn next_place(&self) -> Place {
         self.next
+    }
+
+    /// Whether the tasks up to the first that is missing have found a failure that counts for the campaign's end.
+    pub fn has_failed(&self) -> bool {
+        self.front.counted > 0
     }
 
     /// Whether the search is over. Failures may still need minimizing.

@@ -1,7 +1,7 @@
 //! Which job runs next, and what a task starts from.
 
 use super::Tasks;
-use crate::archive::Archive;
+use super::fold::Fold;
 use crate::following::Ledger;
 use crate::job::{Job, Work};
 use crate::task::{Place, Task, TaskResult};
@@ -113,8 +113,7 @@ impl Tasks<'_> {
             None
         };
 
-        let lenses = self.campaign.setup.lenses.len();
-        let mut archive = fold.map_or_else(|| Archive::new(lenses), |fold| fold.archive.clone());
+        let mut archive = fold.map_or_else(|| Fold::new(&self.campaign).archive, |fold| fold.archive.clone());
         let mut seen = fold.map_or_else(BTreeMap::new, |fold| fold.seen.clone());
         if let Some(previous) = previous {
             archive.learn(&previous.learned);
@@ -131,6 +130,7 @@ impl Tasks<'_> {
             steps: budget.filter(|_| !self.counts_executions()),
             seeds: self.seeds_of(place),
             archive,
+            granularity: fold.map(|fold| fold.summary.granularity.clone()).unwrap_or_default(),
             seen,
             stop_after_failures: self.campaign.options.stop_after_failures.saturating_sub(failures_before),
             ledger: Ledger::of(summaries.into_iter().flatten()),

@@ -59,6 +59,7 @@ impl Bench {
                 FaultProfile::Default,
                 30_000,
                 0,
+                false,
             ),
             archive: Archive::new(lenses),
             report: Report::default(),

@@ -89,7 +89,7 @@ fn each_schedule_runs_once() {
     let target = three();
     let setup = setup(&target, &[], &[]);
     let mut world = target.open(&setup).unwrap();
-    let mut guidance = StrategyEntry::named("exhaustive").unwrap().make(FaultProfile::None, 100, 0);
+    let mut guidance = StrategyEntry::named("exhaustive").unwrap().make(FaultProfile::None, 100, 0, false);
     let archive = Archive::new(0);
     let mut rng = misrule_world::Rng::new(1);
     let mut orders = BTreeSet::new();

@@ -5,6 +5,7 @@ mod campaign;
 mod common;
 mod contract;
 mod exhaustive;
+mod granularity;
 mod minimizing;
 mod mutators;
 mod needs;

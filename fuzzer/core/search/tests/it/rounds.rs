@@ -13,7 +13,7 @@ use std::fmt::Display;
 
 /// Runs a strategy for so many steps, and returns its plans with their choices. Every choice must be possible.
 fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>)> {
-    let mut strategy = StrategyEntry::named(name).unwrap().make(FaultProfile::Default, 30_000, 2);
+    let mut strategy = StrategyEntry::named(name).unwrap().make(FaultProfile::Default, 30_000, 2, false);
     let archive = Archive::new(1);
     let mut rng = Rng::new(1);
     let mut report = Report::default();

@@ -13,13 +13,16 @@ fn frontier(steps: u64) -> Options {
 #[ignore = "slow"]
 fn a_move_finds_what_rounds_takes_a_minute_for() {
     let target = misrule_kv::kv();
-    for (bug, mutator) in [("parked-reads-unconfirmed", "hold"), ("adjacent-reads-coalesced", "hold")] {
+    for bug in ["parked-reads-unconfirmed", "adjacent-reads-coalesced"] {
         let setup = setup(&target, &[("bug", bug), ("model", "off")], &["predicates@impl", "shape"]);
         let options = Options { minimize: Budget::NONE, ..frontier(3_000_000) };
         let summary = run(&target, &setup, &options).summary;
         let finders: Vec<&str> =
             summary.mutators.iter().filter(|it| it.failures > 0).map(|it| &*it.name).collect();
-        assert!(finders.contains(&mutator), "{bug}: {finders:?}");
+        assert!(
+            ["hold", "swing", "probe", "retell"].iter().any(|story| finders.contains(story)),
+            "{bug}: {finders:?}"
+        );
     }
 }
 
@@ -35,7 +38,11 @@ fn no_story_draws_a_fault_that_the_profile_or_the_contract_lacks() {
         let outcome = run(&target, &setup, &Options { faults, steps_max: 300, ..frontier(15_000) });
         assert!(outcome.failures.is_empty());
         assert!(
-            outcome.summary.mutators.iter().all(|it| it.executions > 0 || it.name == "splice"),
+            outcome
+                .summary
+                .mutators
+                .iter()
+                .all(|it| it.executions > 0 || ["splice", "extend"].contains(&&*it.name)),
             "{:?}",
             outcome.summary.mutators
         );

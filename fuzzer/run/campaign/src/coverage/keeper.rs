@@ -34,6 +34,8 @@ pub struct Growth {
 pub(crate) struct Keeper<'a> {
     plan: &'a Plan<'a>,
     path: PathBuf,
+    /// Whether the campaign has read the seeds. Otherwise its finds are hardly new, and are dropped.
+    knows_corpus: bool,
     waiting: VecDeque<Find>,
     /// When the last write failed, and why.
     failed: Option<(Stopwatch, String)>,
@@ -46,16 +48,17 @@ impl<'a> Keeper<'a> {
         plan: &'a Plan<'a>,
         folder: &Folder,
         unused: Vec<String>,
+        knows_corpus: bool,
     ) -> Self {
         let directory = plan.options.corpus.clone().unwrap_or_else(|| folder.shown.join(OWN));
         let path = session.at(&directory);
         let growth = Growth { directory, added: 0, unused };
-        Self { plan, path, waiting: VecDeque::new(), failed: None, growth }
+        Self { plan, path, knows_corpus, waiting: VecDeque::new(), failed: None, growth }
     }
 
     /// Takes finds, and writes for a moment. Returns a warning if that fails.
     pub(crate) fn add(&mut self, finds: Vec<Find>) -> Option<String> {
-        self.waiting.extend(finds);
+        self.waiting.extend(finds.into_iter().filter(|_| self.knows_corpus));
         if self.failed.as_ref().is_some_and(|(since, _)| since.elapsed() < RETRY_AFTER) {
             return None;
         }
@@ -68,7 +71,7 @@ impl<'a> Keeper<'a> {
     /// Writes the last finds. It is an error if some are lost to a corpus that the user has named.
     pub(crate) fn finish(mut self, finds: Vec<Find>) -> (Growth, Option<Error>) {
         let is_named = self.plan.options.corpus.is_some();
-        self.waiting.extend(finds);
+        self.waiting.extend(finds.into_iter().filter(|_| self.knows_corpus));
         self.write(if is_named { Duration::MAX } else { WRITE_FOR.1 });
         let lost = self.waiting.len();
         let directory = self.growth.directory.display();

@@ -99,14 +99,16 @@ fn work(group: &str, name: &str) -> Option<Work> {
 }
 
 impl Store {
-    /// Opens the run directory and the server, and reads the seeds. Refuses either if it holds another campaign.
+    /// Opens the run directory and the server, and reads the seeds if asked. Refuses either if it holds another campaign.
     pub(crate) fn open(
         session: &Session<'_>,
         plan: &Plan<'_>,
         folder: &Folder,
         corpus: &[Loaded<'_>],
         purpose: Purpose,
+        reads_seeds: bool,
     ) -> Result<(Self, Seeds), Error> {
+        let read = || if reads_seeds { Seeds::read(session, plan) } else { Ok(Seeds::default()) };
         let mut store = Self {
             exchanges: Vec::new(),
             target: plan.target.name,
@@ -120,16 +122,16 @@ impl Store {
             is_pulling: purpose == Purpose::Pull,
         };
         if plan.workers == 0 {
-            return Ok((store, Seeds::read(session, plan)?));
+            return Ok((store, read()?));
         }
         store.exchanges.push(Box::new(exchange::Folder::open(&folder.path.join("state"))?));
         store.exchanges.extend(plan.options.join.as_deref().map(exchange::connect).transpose()?);
         let mut identity = Identity::of(session, plan, corpus)?;
         let is_first = store.get(IDENTITY.0, IDENTITY.1).is_none();
-        let mut entered = store.enter(session, plan, &mut identity, purpose);
+        let mut entered = store.enter(&read, &mut identity, purpose);
         if is_first && entered.is_err() && store.get(IDENTITY.0, IDENTITY.1).is_some() {
             // Another machine has begun the campaign meanwhile, perhaps with other seeds.
-            entered = store.enter(session, plan, &mut identity, purpose);
+            entered = store.enter(&read, &mut identity, purpose);
         }
         let seeds = entered.map_err(|error| {
             let theirs = store.get(IDENTITY.0, IDENTITY.1).and_then(|bytes| Identity::parse(&bytes).ok());
@@ -149,8 +151,7 @@ impl Store {
     /// coverage corpus has grown since, and differs between machines.
     fn enter(
         &mut self,
-        session: &Session<'_>,
-        plan: &Plan<'_>,
+        read: &dyn Fn() -> Result<Seeds, Error>,
         identity: &mut Identity,
         purpose: Purpose,
     ) -> Result<Seeds, Error> {
@@ -163,7 +164,7 @@ impl Store {
                 identity.corpus = theirs.corpus;
             }
         } else {
-            let read = seeds.insert(Seeds::read(session, plan)?);
+            let read = seeds.insert(read()?);
             identity.seeds =
                 (!read.all.is_empty()).then(|| self.put_seeds(&encode(&read.all))).transpose()?;
         }

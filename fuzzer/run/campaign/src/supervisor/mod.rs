@@ -13,6 +13,7 @@ use crate::goals::Witness;
 use crate::options::Purpose;
 use crate::plan::Plan;
 use crate::pool::{Pool, Progress, Supervision};
+use crate::scout::Scouted;
 use crate::store::Store;
 use ledger::{Ledger, Moment};
 use misrule_engine::Failure;
@@ -112,8 +113,12 @@ impl<'m, 's> Supervisor<'m, 's> {
     }
 
     /// Runs the campaign to its end.
-    pub(crate) fn run(mut self, purpose: Purpose) -> Result<Ended, Error> {
+    pub(crate) fn run(mut self, purpose: Purpose, scouted: Scouted) -> Result<Ended, Error> {
         self.greet()?;
+        self.stopwatch = self.stopwatch.earlier_by(scouted.time);
+        for (work, done) in scouted.results {
+            self.take(work, done, false);
+        }
         match purpose {
             Purpose::Search => self.store.join(),
             Purpose::Pull => self.tasks.end(),

@@ -24,6 +24,7 @@ pub(super) struct Activity {
     problems: Vec<String>,
     /// What it has done, as of then.
     exercised: Vec<Exercised>,
+    guiding: Vec<String>,
 }
 
 impl Activity {
@@ -34,6 +35,7 @@ impl Activity {
         let unreached = Unreached::of(campaign.target, &campaign.setup.settings, &summary.tally);
         self.problems = problems::missed(summary, campaign.options.faults, &unreached);
         self.problems.extend(problems::full_lenses(&campaign.setup.lenses, summary));
+        self.guiding = crate::lenses::guiding(summary);
         self.exercised = problems::exercised(summary, campaign);
         self.problems.extend(followed.iter().flat_map(Followed::problems));
         self.exercised.extend(followed.iter().flat_map(Followed::exercised));
@@ -58,6 +60,7 @@ impl Supervisor<'_, '_> {
             steps_limit: options.steps,
             executions_limit: options.executions,
             cells: cells as u64,
+            guiding: self.activity.guiding.clone(),
             generations: self.tasks.next_place().generation.saturating_sub(1),
             failures: self.ledger.status(&self.tasks, |fingerprint| self.campaign.knows(fingerprint)),
             warnings: self.activity.problems.clone(),

@@ -253,10 +253,15 @@ fn figures(status: &Status, samples: &[Sample]) -> Vec<(String, String)> {
         0 => String::new(),
         restarts => format!(", {}", count(restarts, "restart")),
     };
+    let guiding = if status.guiding.is_empty() {
+        String::new()
+    } else {
+        format!(", guided by {}", status.guiding.join(", "))
+    };
     let figures = [
         (status.executions, format!("executions{speed}")),
         (status.steps, "steps".to_owned()),
-        (status.cells, "states".to_owned()),
+        (status.cells, format!("states{guiding}")),
     ];
     // A campaign that runs inside one process has no workers.
     let workers =

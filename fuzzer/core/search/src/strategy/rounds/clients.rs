@@ -10,11 +10,13 @@ use misrule_world::{Argument, Choice, ChoiceKind, Enabled, Keyed, KeyedValues, N
 
 impl Wish {
     /// How well an operation fits, from 0 to 2.
-    fn fit(self, argument: Argument) -> u8 {
+    fn fit(self, argument: Argument, has_keys: bool) -> u8 {
         match (self, argument) {
             (Self::Read, Argument::Keyed { values: KeyedValues::None, .. })
             | (Self::Write, Argument::Keyed { values: KeyedValues::Fresh, .. } | Argument::Fresh)
             | (Self::Other, Argument::Peer | Argument::Below(_)) => 2,
+            // Without keys, an operation without an argument may be the read.
+            (Self::Other, Argument::None) if has_keys => 2,
             (Self::Read | Self::Other, Argument::None) => 1,
             _ => 0,
         }
@@ -29,9 +31,11 @@ impl Wish {
         rng: &mut Rng,
     ) -> Option<(u8, u32)> {
         let offered = || (0..u64::BITS).zip(&enabled.operations).filter(|(_, (weight, _))| *weight > 0);
-        let best = offered().map(|(_, (_, kind))| self.fit(*kind)).max()?;
-        let operation =
-            rng.bit_of(offered().map(|(at, (_, kind))| u64::from(self.fit(*kind) == best) << at).sum())?;
+        let has_keys = offered().any(|(_, (_, kind))| matches!(kind, Argument::Keyed { .. }));
+        let best = offered().map(|(_, (_, kind))| self.fit(*kind, has_keys)).max()?;
+        let operation = rng.bit_of(
+            offered().map(|(at, (_, kind))| u64::from(self.fit(*kind, has_keys) == best) << at).sum(),
+        )?;
         let argument = match (self, written, enabled.operations[usize::from(operation)].1) {
             (Self::Read, Some(key), Argument::Keyed { keys, values: KeyedValues::None }) if key < keys => {
                 Keyed { key, from: 0, value: 0 }.argument()

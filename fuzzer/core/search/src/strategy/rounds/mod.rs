@@ -330,7 +330,7 @@ impl Rounds {
             Stage::Deliver | Stage::DeliverMore => {
                 self.disturb(enabled, rng).or_else(|| self.deliver(enabled, rng))
             }
-            Stage::Request if self.quiet.is_some() => self.write(enabled, rng),
+            Stage::Request if self.quiet.is_some() => self.ask_quietly(enabled, rng),
             Stage::Request => self.disturb(enabled, rng).or_else(|| self.request(enabled, rng)),
             Stage::Outage => {
                 let node = rng.bit_of(enabled.up).filter(|node| enabled.may_crash(*node))?;

@@ -26,6 +26,8 @@ pub(super) struct Quiet {
     pub(super) usual: Parameters,
     /// The node that is cut off. It is no actor, so it stays as it is.
     pub(super) spared: Option<NodeId>,
+    /// Whether clients read in place of writing.
+    reads: bool,
 }
 
 impl Rounds {
@@ -43,7 +45,14 @@ impl Rounds {
     /// From now on, each round only lets its actor act, and has it write.
     pub(crate) fn hush(&mut self, rng: &mut Rng) {
         let usual = std::mem::replace(&mut self.parameters, Parameters::quiet(rng));
-        self.quiet.get_or_insert(Quiet { usual, spared: None });
+        self.quiet.get_or_insert(Quiet { usual, spared: None, reads: false });
+    }
+
+    /// The same, but the actor is asked to read.
+    pub(crate) fn audit(&mut self, rng: &mut Rng) {
+        self.hush(rng);
+        self.parameters.requests = 4;
+        self.quiet.iter_mut().for_each(|quiet| quiet.reads = true);
     }
 
     /// Draws faults again.
@@ -77,8 +86,17 @@ impl Rounds {
     }
 
     /// The request of a quiet round. Some are of any kind, so that members can change.
-    pub(super) fn write(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let wish = if rng.chance(7, 8) { Wish::Write } else { Wish::Any };
+    pub(super) fn ask_quietly(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let reads = self.quiet.is_some_and(|quiet| quiet.reads);
+        let may_retry = reads && enabled.clients_waiting != 0 && !enabled.asks_once;
+        if may_retry && rng.chance(1, 3) {
+            return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
+        }
+        let wish = match reads {
+            true => Wish::Read,
+            false if rng.chance(7, 8) => Wish::Write,
+            false => Wish::Any,
+        };
         let (abandon, request) =
             self.wish(wish, None, self.actor, enabled, rng).filter(|_| enabled.is_up(self.actor))?;
         if abandon.is_some() {

@@ -1,0 +1,200 @@
+//! The granularity of a campaign that adapts it. When coverage stalls, a finer lens joins; a facet that floods leaves.
+//!
+//! Both are decided between generations, from merged results. So they do not depend on workers.
+
+use crate::archive::{Archive, CELLS_MAX};
+use crate::signal::{ALL_PREDICATES, CELL_ORDER, CLOSED, TWO_NODES};
+use misrule_models::predicates::Granularity as Predicates;
+use misrule_models::{at_model, has_model_lens};
+use misrule_world::{FacetId, Target};
+use serde::{Deserialize, Serialize};
+
+/// Among the lenses that a user names, this word asks for the [refinements].
+pub const ADAPTIVE: &str = "adaptive";
+
+/// The target's lenses that may refine, from coarse to fine.
+const VIEWS: [&str; 4] = ["delivery", "waiting", "pairs", "persistence"];
+
+/// Growth is measured over a third of the campaign, and over at least so many steps for each cell.
+const STEPS_PER_CELL: u64 = 500;
+/// Coverage has stalled if it grew by less than one cell in so many.
+const STALLED_ONE_IN: u64 = 20;
+/// A lens with so many cells floods, and loses its largest facet. It then still has room for the coarser ones.
+const FLOOD: u64 = CELLS_MAX as u64 * 3 / 4;
+
+/// The position of the first lens of predicates.
+pub(crate) fn predicates_among(lenses: &[String]) -> Option<u8> {
+    let is_named = |full: &String| full.split('@').next().is_some_and(Predicates::is_named);
+    lenses.iter().position(is_named).map(|at| at as u8)
+}
+
+/// The lenses that join these when coverage stalls, in order.
+pub fn refinements(target: &Target, lenses: &[String]) -> Vec<String> {
+    let has_predicates = predicates_among(lenses).is_some();
+    let of_predicates = [ALL_PREDICATES, TWO_NODES].into_iter().filter(|_| has_predicates);
+    // A lens at the model would make it judge executions that it does not judge now.
+    let views = VIEWS.iter().filter_map(|name| {
+        let mut full =
+            has_model_lens(lenses).then(|| at_model(name)).into_iter().chain([format!("{name}@impl")]);
+        full.find(|full| target.lenses.contains(&full.as_str()))
+    });
+    let signals = [CELL_ORDER].into_iter().chain(of_predicates).map(str::to_owned);
+    let all = signals.chain(views).chain(["happens-before".to_owned()]);
+    all.filter(|name| !lenses.contains(name)).collect()
+}
+
+/// A change of granularity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Change {
+    /// The lens at this position has joined.
+    Refined(u8),
+    /// This facet guides no more, and gets no more cells.
+    Coarsened(FacetId),
+}
+
+/// How the granularity has changed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Granularity {
+    /// Each after the campaign's steps until then.
+    pub changes: Vec<(u64, Change)>,
+    /// The lenses of which all facets have flooded.
+    closed: Vec<u8>,
+    window: Window,
+}
+
+/// The stretch of the campaign over which growth is being measured.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Window {
+    /// Generations until it begins. A lens that has joined runs only in the generation after next.
+    waits: u8,
+    /// The steps before it, and the cells that guided then.
+    steps: u64,
+    cells: u64,
+}
+
+impl Granularity {
+    /// How many refinements have joined.
+    pub(crate) fn refined(&self) -> usize {
+        self.changes.iter().filter(|(_, change)| matches!(change, Change::Refined(_))).count()
+    }
+
+    pub(crate) fn flooded(&self) -> impl Iterator<Item = FacetId> {
+        self.changes.iter().filter_map(|(_, change)| match change {
+            Change::Coarsened(facet) => Some(*facet),
+            Change::Refined(_) => None,
+        })
+    }
+
+    /// Whether the lens at this position has a facet that has not flooded.
+    pub fn guides(&self, lens: u8) -> bool {
+        !self.closed.contains(&lens)
+    }
+
+    /// A campaign's own lenses, and those of its refinements that have joined.
+    pub(crate) fn lenses(&self, own: &[String], refinements: &[String]) -> Vec<String> {
+        [own, &refinements[..self.refined()]].concat()
+    }
+
+    /// The lenses to open worlds with. The campaign's own stay even if they flood: recipes may read them.
+    pub(crate) fn open_lenses(&self, own: &[String], refinements: &[String]) -> Vec<String> {
+        let mut lenses = self.lenses(own, refinements);
+        for lens in self.closed.iter().map(|lens| usize::from(*lens)).filter(|lens| *lens >= own.len()) {
+            CLOSED.clone_into(&mut lenses[lens]);
+        }
+        lenses
+    }
+
+    /// Looks at the archive after each generation. The campaign has run so many steps.
+    pub(crate) fn adapt(&mut self, archive: &Archive, steps: u64) {
+        if archive.lenses() == archive.own_lenses() {
+            return;
+        }
+        let cells = self.coarsen(archive, steps);
+        let Window { waits, steps: began, cells: before } = self.window;
+        if waits == 0 && steps <= began + (began / 2).max(cells * STEPS_PER_CELL) {
+            return;
+        }
+        self.window = Window { waits: waits.saturating_sub(1), steps, cells };
+        let next = archive.own_lenses() + self.refined();
+        if waits == 0 && cells <= before + before / STALLED_ONE_IN && next < archive.lenses() {
+            self.changes.push((steps, Change::Refined(next as u8)));
+            self.window.waits = 2;
+        }
+    }
+
+    /// Takes the facets out that flood. Returns the cells of the others.
+    fn coarsen(&mut self, archive: &Archive, steps: u64) -> u64 {
+        let mut guiding: Vec<_> =
+            archive.facets().filter(|(it, _)| self.flooded().all(|facet| facet != *it)).collect();
+        for lens in 0..archive.lenses() {
+            let is_full = lens >= archive.own_lenses() && archive.count(lens) >= CELLS_MAX;
+            let own = guiding.iter().copied().filter(|(facet, _)| usize::from(facet.0) == lens);
+            let floods = is_full || own.clone().map(|(_, cells)| cells).sum::<u64>() >= FLOOD;
+            // The last facet stays, because the search needs something to return to.
+            let largest = own.clone().max_by_key(|(_, cells)| *cells).filter(|_| floods && guiding.len() > 1);
+            let Some((facet, cells)) = largest else { continue };
+            self.closed.extend((own.count() == 1).then_some(facet.0));
+            guiding.retain(|(other, _)| *other != facet);
+            self.changes.push((steps, Change::Coarsened(facet)));
+            self.window.cells = self.window.cells.saturating_sub(cells);
+        }
+        guiding.iter().map(|(_, cells)| cells).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Change::{Coarsened, Refined};
+    use super::{Change, FLOOD, Granularity};
+    use crate::archive::Archive;
+    use misrule_world::Key;
+
+    /// The changes of a campaign with one lens and two refinements. `cells` says how many each facet has after so
+    /// many thousand steps.
+    fn changes(cells: impl Fn(u64, (u8, u8)) -> u64) -> Granularity {
+        let mut archive = Archive::new(1).with_room_for(2);
+        let mut granularity = Granularity::default();
+        for thousands in (100..10_000).step_by(100) {
+            for facet in (0..=granularity.refined() as u8).flat_map(|lens| [(lens, 0), (lens, 1)]) {
+                for code in archive.cells_of(facet).len() as u64..cells(thousands, facet) {
+                    archive.meet(Key { lens: facet.0, facet: facet.1, code }, 0);
+                }
+            }
+            granularity.adapt(&archive, thousands * 1_000);
+        }
+        granularity
+    }
+
+    fn without_steps(granularity: &Granularity) -> Vec<Change> {
+        granularity.changes.iter().map(|(_, change)| *change).collect()
+    }
+
+    #[test]
+    fn lenses_join_one_by_one_when_coverage_stalls() {
+        assert_eq!(changes(|thousands, _| thousands / 10).changes, []);
+        let stalling = changes(|thousands, _| thousands.min(1_000) / 10);
+        assert_eq!(without_steps(&stalling), [Refined(1), Refined(2)]);
+        assert!(stalling.changes[0].0 > 1_000_000, "{stalling:?}");
+        // Each runs for two generations before the next is considered.
+        let at_once = changes(|_, _| 1).changes;
+        assert!(at_once[1].0 > at_once[0].0 + 200_000, "{at_once:?}");
+    }
+
+    #[test]
+    fn a_facet_that_floods_leaves_and_a_lens_with_its_last() {
+        let flooding = changes(|_, facet| match facet {
+            (1, 1) => FLOOD - 10,
+            (2, 0) => FLOOD,
+            (2, 1) => 0,
+            _ => 10,
+        });
+        assert_eq!(without_steps(&flooding), [Refined(1), Coarsened((1, 1)), Refined(2), Coarsened((2, 0))]);
+        assert_eq!([0, 1, 2].map(|lens| flooding.guides(lens)), [true, true, false]);
+    }
+
+    #[test]
+    fn the_only_facet_stays_although_it_floods() {
+        let flooding = changes(|_, facet| if facet == (0, 0) { FLOOD } else { 0 });
+        assert_eq!(flooding.flooded().count(), 0);
+    }
+}
