@@ -10,6 +10,8 @@ mod http;
 mod kind_disk;
 mod labels;
 mod node;
+#[cfg(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64", not(misrule_portable)))]
+mod snapshots;
 mod spec;
 #[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
 mod unmodified;

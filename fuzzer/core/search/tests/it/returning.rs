@@ -61,7 +61,7 @@ fn what_goes_wrong_in_a_snapshot_turns_them_off_and_is_no_failure() {
         (Quirk::ForksBadly, "its `fork`, `save` or `load` loses state"),
         (Quirk::PanicsInImages, "it keeps state outside its heap"),
         (Quirk::AbortsInImages, "keeps crashing"),
-        (Quirk::StartsThread, "a node starts a thread"),
+        (Quirk::StartsThread, "a thread starts"),
     ] {
         let outcome = campaign(&gossip(quirk), &setup, SnapshotUse::Compared);
         let cause = if HAS_IMAGES || quirk == Quirk::ForksBadly { cause } else { "they need Linux" };

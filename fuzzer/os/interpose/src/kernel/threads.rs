@@ -1,5 +1,5 @@
-//! The threads of a node. They are real, since each needs its own stack and thread-locals, but only one runs
-//! at a time.
+//! The threads of a node. Each has its own stack and thread-locals, but only one runs at a time. They are real,
+//! except in the process of snapshots.
 
 use super::Kernel;
 use crate::here::{HERE, Here, outside};
@@ -15,10 +15,18 @@ pub struct Thread {
 }
 
 /// Says whether a thread runs, or the one that has resumed it.
-#[derive(Default)]
 pub(crate) struct Turn {
+    /// `None` for a real thread, which runs by itself once it has the turn.
+    switches: Option<Switches>,
     state: Mutex<(Phase, Option<Carried>)>,
     changed: Condvar,
+}
+
+/// How to get to a fiber with some id, and back.
+#[derive(Clone, Copy)]
+pub(crate) struct Switches {
+    pub(crate) run: unsafe fn(usize),
+    pub(crate) pause: unsafe fn(),
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -51,10 +59,16 @@ impl Carried {
 }
 
 impl Turn {
+    pub(crate) fn new(switches: Option<Switches>) -> Self {
+        Self { switches, state: Mutex::default(), changed: Condvar::new() }
+    }
+
     fn give(&self, phase: Phase, carried: Carried) {
         outside(|| {
             *self.state.lock().unwrap_or_else(PoisonError::into_inner) = (phase, Some(carried));
-            self.changed.notify_one();
+            if self.switches.is_none() {
+                self.changed.notify_one();
+            }
         });
     }
 
@@ -107,6 +121,12 @@ impl Thread {
     /// Runs the thread until it calls [`suspend`] or ends. Do not resume one that has ended.
     pub fn resume(&self, kernel: &dyn Kernel) {
         self.turn.give(Phase::Runs, Carried::take(kernel));
+        if let Some(Switches { run, .. }) = self.turn.switches {
+            // SAFETY: only a node's main thread resumes others, and none that has ended.
+            outside(|| unsafe { run(self.id) });
+            // Fibers share what Linux knows of the thread.
+            super::set(super::KERNEL.get());
+        }
         self.turn.continue_after(Phase::Runs, kernel);
     }
 }
@@ -115,6 +135,10 @@ impl Thread {
 pub fn suspend(kernel: &dyn Kernel) {
     if let Some(turn) = OWN.with_borrow(|own| own.as_ref().map(|own| Arc::clone(&own.turn))) {
         turn.give(Phase::Stopped, Carried::take(kernel));
+        if let Some(Switches { pause, .. }) = turn.switches {
+            // SAFETY: this is the fiber that has the turn.
+            unsafe { pause() };
+        }
         turn.continue_after(Phase::Stopped, kernel);
     }
 }

@@ -5,9 +5,10 @@
 
 use super::{answer, ask, note, refuse, set_error};
 use crate::here::{Here, outside};
-use crate::kernel::threads::{Thread, Turn};
+use crate::kernel::threads::{Switches, Thread, Turn};
 use crate::kernel::{self, Call, Kernel, OnThread};
 use crate::record::{Kind, caller};
+use crate::snapshots::fibers::{self, Start};
 use libc::{c_char, c_int, c_long, c_uint, c_void, clockid_t, pid_t, pthread_attr_t, pthread_t, timespec};
 use std::cell::Cell;
 use std::io::Write;
@@ -15,8 +16,6 @@ use std::ptr;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-
-type Start = extern "C" fn(*mut c_void) -> *mut c_void;
 
 thread_local! {
     /// Where the last thread began that this one has started outside of nodes.
@@ -41,7 +40,13 @@ replace! {
     };
     fn pthread_join(id: pthread_t, result: *mut *mut c_void) -> c_int, |_here, next| {
         let join = || answer::<c_int>("pthread_join", || ask(Call::Thread(OnThread::Join(id as usize))));
-        if kernel::is_present() && join() == Ok(-1) && super::error() == libc::EDEADLK { libc::EDEADLK } else { next() }
+        if kernel::is_present() && join() == Ok(-1) && super::error() == libc::EDEADLK {
+            return libc::EDEADLK;
+        }
+        fibers::number(id as usize).map(|fiber| fibers::release(fiber, true)).map_or_else(next, |()| 0)
+    };
+    fn pthread_detach(id: pthread_t) -> c_int, |_here, next| {
+        fibers::number(id as usize).map(|fiber| fibers::release(fiber, false)).map_or_else(next, |()| 0)
     };
     fn pthread_mutex_lock(mutex: *mut c_void) -> c_int, |_here, next| counted(next(), 1);
     fn pthread_mutex_trylock(mutex: *mut c_void) -> c_int, |_here, next| counted(next(), 1);
@@ -159,12 +164,19 @@ unsafe fn spawn(
         turn.live(kernel, &mut || result = start(argument));
         result
     }
-    let turn = Arc::<Turn>::default();
+    let is_fiber = crate::snapshots::is_inside();
+    let turn = Arc::new(Turn::new(is_fiber.then_some(Switches { run: fibers::run, pause: fibers::pause })));
     let held: *mut Held = Box::into_raw(Box::new((Arc::clone(&turn), kernel, start, argument)));
     // SAFETY: the new thread owns the box. If there is none, it is still ours; otherwise libc has written the
     // id.
     unsafe {
-        let error = outside(|| pthread_create(id, attributes, begin, held.cast()));
+        let error = outside(|| {
+            if !is_fiber {
+                return pthread_create(id, attributes, begin, held.cast());
+            }
+            id.write(fibers::spawn(attributes, begin, held.cast()) as pthread_t);
+            0
+        });
         if error != 0 {
             drop(Box::from_raw(held));
             let cause = std::io::Error::from_raw_os_error(error);

@@ -8,6 +8,7 @@ use libc::{c_int, c_void};
 use std::cell::Cell;
 use std::ops::Range;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
 
 const SET_SYSCALL_USER_DISPATCH: c_int = 59;
 const DISPATCH_ON: usize = 1;
@@ -18,14 +19,21 @@ thread_local! {
     static IS_PREPARED: Cell<bool> = const { Cell::new(false) };
 }
 
+/// Stands in for `SELECTOR` in the process of snapshots, whose fibers are one thread to Linux.
+static SHARED: AtomicU8 = AtomicU8::new(0);
+
 pub(crate) fn set(are_trapped: bool) {
     static LIBC: OnceLock<Option<Range<usize>>> = OnceLock::new();
+    let is_shared = crate::snapshots::is_inside();
     if !IS_PREPARED.replace(true)
         && let Some(code) = outside(|| LIBC.get_or_init(install))
     {
-        let selector = SELECTOR.with(Cell::as_ptr);
+        let selector = if is_shared { SHARED.as_ptr() } else { SELECTOR.with(Cell::as_ptr) };
         // SAFETY: the selector has no destructor, so it lives as long as the thread.
         unsafe { libc::prctl(SET_SYSCALL_USER_DISPATCH, DISPATCH_ON, code.start, code.len(), selector) };
+    }
+    if is_shared {
+        SHARED.store(are_trapped.into(), Relaxed);
     }
     SELECTOR.set(are_trapped.into());
 }

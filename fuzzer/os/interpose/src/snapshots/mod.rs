@@ -5,15 +5,16 @@
 //!
 //! - the blocks that it got from `malloc`, which come from a heap of their own;
 //! - the older pages that it wrote to, such as statics and the counts of an `Arc`;
-//! - its thread-locals.
+//! - its thread-locals;
+//! - the stacks of nodes' threads, which are fibers there.
 //!
 //! # Why this is sound
 //! The parent only forks, and exchanges bytes with the child. Its allocator stays as it was, and the child
 //! reaches none of its memory but shared mappings. So tests on other threads notice nothing. All else that is
 //! `unsafe` runs in the child. An image is put back between two requests, when no frame of the server is
-//! alive. It is a state that the server was once in, whole and at the same addresses.
+//! alive but those of suspended fibers. It is a state that the server was once in, whole and at the same addresses.
 //!
-//! An image lacks threads, descriptors, and memory that the server maps itself. A lock that another thread
+//! An image lacks other threads, descriptors, and memory that the server maps itself. A lock that another thread
 //! held at the fork stays held. So the child may crash, stall, or answer wrongly. The first two are a
 //! [`Trouble`]. Against the third, a caller must check each answer that matters without snapshots.
 
@@ -33,14 +34,14 @@ mod linux;
 #[path = "elsewhere.rs"]
 mod linux;
 
+pub use linux::{Process, beat, cpu_time, is_inside};
 #[cfg(all(
     target_os = "linux",
     target_env = "gnu",
     not(target_feature = "crt-static"),
     not(misrule_portable)
 ))]
-pub(crate) use linux::refuse_thread;
-pub use linux::{Process, beat, cpu_time, is_inside};
+pub(crate) use linux::{fibers, refuse_thread};
 
 use std::ffi::CStr;
 use std::fmt;
@@ -97,7 +98,7 @@ impl fmt::Display for Trouble {
         match self {
             Self::Platform => f.write_str("they need Linux with glibc"),
             Self::Allocator => f.write_str("the program's global allocator does not use `malloc`"),
-            Self::Thread => f.write_str("a node starts a thread"),
+            Self::Thread => f.write_str("a thread starts that they cannot hold"),
             Self::System(cause) => write!(f, "their process cannot start: {cause}"),
             Self::Memory => f.write_str("their process runs out of memory; raise `--memory`"),
             Self::Crashed => f.write_str("their process keeps crashing"),

@@ -1,5 +1,6 @@
 //! The child: cuts itself off from its parent's descriptors and signals, then answers requests.
 
+use super::fibers::Fresh;
 use super::heap::{self, Heap};
 use super::images::Images;
 use super::pages::PAGE;
@@ -37,7 +38,7 @@ pub fn beat() {
     }
 }
 
-/// Ends a child that is about to start a thread, which no image could hold.
+/// Ends a child that is about to start a real thread, which no image could hold.
 pub(crate) fn refuse_thread() {
     if is_inside() {
         Ended::Thread.exit();
@@ -102,12 +103,14 @@ pub(super) fn fork<'a>(
     make: &dyn Fn() -> Server<'a>,
 ) -> io::Result<libc::pid_t> {
     let layout = Layout::find()?;
+    let fresh = Fresh::find(&layout.stack, &layout.locals);
     let parent = std::process::id();
     // SAFETY: glibc keeps `malloc` usable in the child. Any other lock can only make it stall.
     match unsafe { libc::fork() } {
         -1 => Err(io::Error::last_os_error()),
         0 => {
             COUNTERS.store(ptr::from_ref(counters).cast_mut(), Relaxed);
+            fresh.into_iter().for_each(Fresh::install);
             let live = || {
                 cut_off(socket, parent).ok_or(Ended::System)?;
                 prepare(&layout)?;

@@ -2,7 +2,7 @@
 
 use super::heap::Heap;
 use super::pages::PAGE;
-use super::written;
+use super::{fibers, written};
 use crate::snapshots::{Call, Image};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -18,6 +18,14 @@ struct Memory {
     /// The first of [`written::pages`]. The others were not written yet.
     older: Vec<Rc<Page>>,
     locals: Vec<Vec<u8>>,
+    /// What fibers use of their stacks, each after its address.
+    stacks: Vec<(usize, Vec<u8>)>,
+}
+
+impl Memory {
+    fn pages_of_stacks(&self) -> usize {
+        self.stacks.iter().map(|(_, bytes)| bytes.len().div_ceil(PAGE)).sum()
+    }
 }
 
 /// All images. They live in [`Heap::Images`], and this value on the stack.
@@ -77,13 +85,18 @@ impl Images {
             written::pages().map(|(page, _)| page).enumerate().map(|page| copy(page, &base.older)).collect();
         // SAFETY: they are this thread's, and nothing here uses one.
         let locals = self.locals.iter().map(|block| unsafe { bytes(block) }.to_vec()).collect();
-        let known = self.held.insert(name, Memory { heap, older, locals });
+        // SAFETY: no fiber runs.
+        let stacks = fibers::in_use().map(|stack| (stack.start, unsafe { bytes(&stack) }.to_vec())).collect();
+        let memory = Memory { heap, older, locals, stacks };
+        self.pages += memory.pages_of_stacks();
+        let known = self.held.insert(name, memory);
         assert!(known.is_none(), "each image has a name of its own");
         self.current = Some(name);
     }
 
     pub(super) fn forget(&mut self, name: Image) {
         let Some(memory) = self.held.remove(&name) else { return };
+        self.pages -= memory.pages_of_stacks();
         self.pages -=
             memory.heap.iter().chain(&memory.older).filter(|page| Rc::strong_count(page) == 1).count();
     }
@@ -91,7 +104,7 @@ impl Images {
     /// Prepares memory for a call. `None` if there is no such image.
     ///
     /// # Safety
-    /// No frame of the server may be alive, and no reference to a static or a thread-local may be in use.
+    /// The server must have returned, and no reference to a static or a thread-local may be in use.
     pub(super) unsafe fn put_back(&mut self, call: Call) -> Option<()> {
         let memory = self.held.get(&call.from)?;
         let locals = if call.is_new_thread { &self.held.get(&Image::FIRST)?.locals } else { &memory.locals };
@@ -102,6 +115,7 @@ impl Images {
                 for (address, page) in (Heap::Server.used().start..).step_by(PAGE).zip(&memory.heap) {
                     put(address, &page[..]);
                 }
+                memory.stacks.iter().for_each(|(address, copy)| put(*address, copy));
                 for (at, (address, original)) in written::pages().enumerate() {
                     put(
                         address,

@@ -1,6 +1,7 @@
 //! The parent's side: starts the child, sends it requests, and notices when it is gone.
 
 mod child;
+pub(crate) mod fibers;
 mod heap;
 mod images;
 mod pages;

@@ -1,0 +1,222 @@
+//! The threads of nodes, in the child. An image cannot hold a real thread, so each is a *fiber*: a stack and
+//! thread-locals, to which the child's only thread switches.
+//!
+//! Nodes' threads take turns anyway, and all are suspended between two requests. An image then holds the part of each
+//! stack that is in use. Above that part lie the fiber's thread-locals and libc's record of it, as in a real thread. They
+//! begin as a copy of those of a real one that has just started.
+
+use super::heap::{self, REGION};
+use super::pages::map;
+use super::wire::Ended;
+use crate::snapshots::NAME;
+use libc::{c_void, pthread_attr_t};
+use std::ops::Range;
+use std::ptr;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+
+pub(crate) type Start = extern "C" fn(*mut c_void) -> *mut c_void;
+
+const FIBERS_MAX: usize = 256;
+/// What the standard library asks for.
+const STACK: usize = 2 << 20;
+/// Each fiber has this many addresses. Those below its stack are not mapped, so an overflow ends the child.
+const SLOT: usize = 2 * STACK;
+const START: usize = heap::END + 2 * REGION;
+
+/// It is a static, so images hold it.
+struct Fiber {
+    /// Its stack pointer while it is suspended; 0 once it has ended.
+    stack: AtomicUsize,
+    /// Whether somebody may still join it.
+    is_held: AtomicBool,
+}
+
+static FIBERS: [Fiber; FIBERS_MAX] =
+    [const { Fiber { stack: AtomicUsize::new(0), is_held: AtomicBool::new(false) } }; FIBERS_MAX];
+/// The fiber that runs, if one does, and the stack pointer of the thread meanwhile.
+static RUNNING: AtomicUsize = AtomicUsize::new(0);
+static OWN_STACK: AtomicUsize = AtomicUsize::new(0);
+/// Set only in the child, and only if it can have fibers.
+static FRESH: OnceLock<Fresh> = OnceLock::new();
+
+/// The top of a new thread's stack.
+pub(super) struct Fresh {
+    words: Vec<usize>,
+    /// Where they were.
+    range: Range<usize>,
+    /// The distance of the thread pointer from their end.
+    above: usize,
+    /// Runs the destructors of the current thread-locals.
+    drop_locals: unsafe extern "C" fn(),
+}
+
+impl Fresh {
+    /// Call it before the fork, on a thread with this stack and these blocks of thread-locals. `None` without fibers.
+    pub(super) fn find(stack: &Range<usize>, locals: &[Range<usize>]) -> Option<Self> {
+        extern "C" fn copy(fresh: *mut c_void) -> *mut c_void {
+            // SAFETY: `find` waits for this thread. Each thread's stack ends alike, so the range is this one's top.
+            unsafe {
+                let fresh = &mut *fresh.cast::<Fresh>();
+                let end = libc::pthread_self() as usize + fresh.above;
+                fresh.range = end - size_of_val(&*fresh.words)..end;
+                let top = ptr::with_exposed_provenance(fresh.range.start);
+                fresh.words.as_mut_ptr().copy_from_nonoverlapping(top, fresh.words.len());
+            }
+            ptr::null_mut()
+        }
+        const HAS_FSGSBASE: libc::c_ulong = 1 << 1;
+        let lowest = locals.iter().map(|block| block.start).filter(|start| stack.contains(start)).min()?;
+        let mut thread = 0;
+        // SAFETY: glibc's function has this type. `fresh` outlives the thread, which is joined.
+        unsafe {
+            (cfg!(target_arch = "x86_64") && libc::getauxval(libc::AT_HWCAP2) & HAS_FSGSBASE != 0)
+                .then_some(())?;
+            let mut fresh = Self {
+                words: vec![0; (stack.end - lowest).next_multiple_of(16) / size_of::<usize>()],
+                range: 0..0,
+                above: stack.end - libc::pthread_self() as usize,
+                drop_locals: std::mem::transmute::<*mut c_void, Option<unsafe extern "C" fn()>>(
+                    libc::dlsym(libc::RTLD_DEFAULT, c"__call_tls_dtors".as_ptr()),
+                )?,
+            };
+            let error = libc::pthread_create(&raw mut thread, ptr::null(), copy, (&raw mut fresh).cast());
+            (error == 0 && libc::pthread_join(thread, ptr::null_mut()) == 0).then_some(fresh)
+        }
+    }
+
+    /// Lets the child have fibers.
+    pub(super) fn install(self) {
+        let _ = FRESH.set(self);
+    }
+}
+
+fn top(fiber: usize) -> usize {
+    START + (fiber + 1) * SLOT
+}
+
+/// The number of the fiber with this `pthread_t`, if it is one.
+pub(crate) fn number(id: usize) -> Option<usize> {
+    FRESH.get().and(Some(id.wrapping_sub(START) / SLOT)).filter(|fiber| *fiber < FIBERS_MAX)
+}
+
+/// The memory of the fibers that have not ended.
+pub(super) fn in_use() -> impl Iterator<Item = Range<usize>> {
+    let stacks = FIBERS.iter().map(|fiber| fiber.stack.load(Relaxed)).enumerate();
+    stacks.filter(|(_, stack)| *stack != 0).map(|(fiber, stack)| stack..top(fiber))
+}
+
+/// Makes a fiber that begins at its first [`run`], and returns its `pthread_t`. If it cannot, the child ends.
+///
+/// # Safety
+/// As for `pthread_create`. This must be the child.
+pub(crate) unsafe fn spawn(attributes: *const pthread_attr_t, start: Start, argument: *mut c_void) -> usize {
+    let mut size = STACK;
+    if !attributes.is_null() {
+        // SAFETY: the caller passes attributes.
+        unsafe { libc::pthread_attr_getstacksize(attributes, &raw mut size) };
+    }
+    let free = FIBERS.iter().position(|fiber| fiber.stack.load(Relaxed) == 0 && !fiber.is_held.load(Relaxed));
+    let Some((fresh, fiber)) = FRESH.get().zip(free).filter(|_| size <= STACK) else { Ended::Thread.exit() };
+    let top = top(fiber);
+    // An earlier fiber may have mapped it, in any image.
+    if map(&(top - STACK..top)).is_none()
+        && std::io::Error::last_os_error().raw_os_error() != Some(libc::EEXIST)
+    {
+        Ended::Memory.exit();
+    }
+    let id = top - fresh.above;
+    // Libc's record points to itself, and so may thread-locals.
+    let moved =
+        |word: &usize| if fresh.range.contains(word) { top - (fresh.range.end - word) } else { *word };
+    // What `switch` pops: the thread pointer, six registers and where it returns to. `enter` needs two of them.
+    let frame = [id, 0, 0, 0, start as usize, argument.expose_provenance(), 0, (enter as *const ()).addr()];
+    let stack = top - fresh.range.len() - size_of_val(&frame);
+    // SAFETY: the slot is mapped, and no fiber uses it. The second word of libc's record points to the table of
+    // thread-locals of libraries. The copied thread's is gone, so all fibers share this thread's.
+    unsafe {
+        for (at, word) in frame.into_iter().chain(fresh.words.iter().map(moved)).enumerate() {
+            ptr::with_exposed_provenance_mut::<usize>(stack).add(at).write(word);
+        }
+        let table = |record: usize| ptr::with_exposed_provenance_mut::<usize>(record).add(1);
+        table(id).write(table(libc::pthread_self() as usize).read());
+    }
+    FIBERS[fiber].stack.store(stack, Relaxed);
+    FIBERS[fiber].is_held.store(true, Relaxed);
+    id
+}
+
+/// Runs a fiber until it [pauses](pause) or ends.
+///
+/// # Safety
+/// No fiber may be running, and this one must not have ended.
+pub(crate) unsafe fn run(id: usize) {
+    let fiber = number(id).expect("only fibers are run");
+    RUNNING.store(fiber, Relaxed);
+    // SAFETY: `spawn` or `pause` has left a frame there. The name ends with a null byte.
+    unsafe {
+        switch(OWN_STACK.as_ptr(), FIBERS[fiber].stack.load(Relaxed));
+        // A fiber that names itself renames the child, whose CPU time is found by that name.
+        libc::prctl(libc::PR_SET_NAME, NAME.as_ptr());
+    }
+}
+
+/// Returns from [`run`], and continues at the next one.
+///
+/// # Safety
+/// A fiber must call it.
+pub(crate) unsafe fn pause() {
+    // SAFETY: `run` has left a frame there.
+    unsafe { switch(FIBERS[RUNNING.load(Relaxed)].stack.as_ptr(), OWN_STACK.load(Relaxed)) };
+}
+
+/// Frees the fiber once it has ended. One that is `joined` must have: nothing else could run meanwhile.
+pub(crate) fn release(fiber: usize, is_joined: bool) {
+    if is_joined && FIBERS[fiber].stack.load(Relaxed) != 0 {
+        Ended::Thread.exit();
+    }
+    FIBERS[fiber].is_held.store(false, Relaxed);
+}
+
+/// The whole life of a fiber.
+extern "C" fn live(start: Start, argument: *mut c_void) -> ! {
+    start(argument);
+    // SAFETY: a real thread ends in the same way. `run` has left a frame, and this stack is never used again.
+    unsafe {
+        (FRESH.get().expect("there is a fiber").drop_locals)();
+        FIBERS[RUNNING.load(Relaxed)].stack.store(0, Relaxed);
+        switch(&mut 0, OWN_STACK.load(Relaxed));
+    }
+    unreachable!("a fiber that has ended is not run")
+}
+
+/// Calls [`live`] with the registers from `spawn`. Backtraces end here.
+#[cfg(target_arch = "x86_64")]
+#[unsafe(naked)]
+unsafe extern "C" fn enter() {
+    std::arch::naked_asm!(
+        ".cfi_startproc; .cfi_undefined rip",
+        "mov rdi, r12; mov rsi, rbx; call {live}",
+        ".cfi_endproc",
+        live = sym live,
+    )
+}
+
+/// Pushes what a callee must keep and the thread pointer, saves the stack pointer, and pops the same from another stack.
+#[cfg(target_arch = "x86_64")]
+#[unsafe(naked)]
+unsafe extern "C" fn switch(saved: *mut usize, stack: usize) {
+    std::arch::naked_asm!(
+        "push rbp; push rbx; push r12; push r13; push r14; push r15; rdfsbase rax; push rax",
+        "mov [rdi], rsp; mov rsp, rsi",
+        "pop rax; wrfsbase rax; pop r15; pop r14; pop r13; pop r12; pop rbx; pop rbp; ret",
+    )
+}
+
+#[cfg(not(target_arch = "x86_64"))]
+use live as enter;
+
+#[cfg(not(target_arch = "x86_64"))]
+unsafe extern "C" fn switch(_saved: *mut usize, _stack: usize) {
+    unreachable!("only x86-64 has fibers")
+}
