@@ -25,7 +25,7 @@ pub(crate) struct Turn {
 /// How to get to a fiber with some id, and back.
 #[derive(Clone, Copy)]
 pub(crate) struct Switches {
-    pub(crate) run: unsafe fn(usize),
+    pub(crate) run: fn(usize),
     pub(crate) pause: unsafe fn(),
 }
 
@@ -122,8 +122,7 @@ impl Thread {
     pub fn resume(&self, kernel: &dyn Kernel) {
         self.turn.give(Phase::Runs, Carried::take(kernel));
         if let Some(Switches { run, .. }) = self.turn.switches {
-            // SAFETY: only a node's main thread resumes others, and none that has ended.
-            outside(|| unsafe { run(self.id) });
+            outside(|| run(self.id));
             // Fibers share what Linux knows of the thread.
             super::set(super::KERNEL.get());
         }

@@ -29,7 +29,7 @@ pub(crate) fn set(are_trapped: bool) {
         && let Some(code) = outside(|| LIBC.get_or_init(install))
     {
         let selector = if is_shared { SHARED.as_ptr() } else { SELECTOR.with(Cell::as_ptr) };
-        // SAFETY: the selector has no destructor, so it lives as long as the thread.
+        // SAFETY: the selector is a static or has no destructor, so it lives as long as the thread.
         unsafe { libc::prctl(SET_SYSCALL_USER_DISPATCH, DISPATCH_ON, code.start, code.len(), selector) };
     }
     if is_shared {

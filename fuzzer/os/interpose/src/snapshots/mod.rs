@@ -9,7 +9,7 @@
 //! - the stacks of nodes' threads, which are fibers there.
 //!
 //! # Why this is sound
-//! The parent only forks, and exchanges bytes with the child. Its allocator stays as it was, and the child
+//! The parent only copies the top of a new thread's stack, forks, and exchanges bytes with the child. Its allocator stays as it was, and the child
 //! reaches none of its memory but shared mappings. So tests on other threads notice nothing. All else that is
 //! `unsafe` runs in the child. An image is put back between two requests, when no frame of the server is
 //! alive but those of suspended fibers. It is a state that the server was once in, whole and at the same addresses.

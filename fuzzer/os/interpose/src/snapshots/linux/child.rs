@@ -52,6 +52,8 @@ struct Layout {
     tables: Vec<Range<usize>>,
     /// This thread's block of thread-locals, for each object that has one.
     locals: Vec<Range<usize>>,
+    /// The largest alignment among them.
+    alignment: usize,
     /// This thread's stack, with what libc keeps at its top.
     stack: Range<usize>,
 }
@@ -69,6 +71,7 @@ impl Layout {
                         .tables
                         .push(range(object.dlpi_addr.wrapping_add(header.p_vaddr) as usize, header.p_filesz));
                 } else if header.p_type == libc::PT_TLS && !object.dlpi_tls_data.is_null() {
+                    layout.alignment = layout.alignment.max(header.p_align as usize);
                     layout.locals.push(range(object.dlpi_tls_data.expose_provenance(), header.p_memsz));
                 }
             }
@@ -103,7 +106,7 @@ pub(super) fn fork<'a>(
     make: &dyn Fn() -> Server<'a>,
 ) -> io::Result<libc::pid_t> {
     let layout = Layout::find()?;
-    let fresh = Fresh::find(&layout.stack, &layout.locals);
+    let fresh = (layout.alignment <= PAGE).then(|| Fresh::find(&layout.stack, &layout.locals)).flatten();
     let parent = std::process::id();
     // SAFETY: glibc keeps `malloc` usable in the child. Any other lock can only make it stall.
     match unsafe { libc::fork() } {

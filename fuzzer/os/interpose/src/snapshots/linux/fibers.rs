@@ -3,7 +3,8 @@
 //!
 //! Nodes' threads take turns anyway, and all are suspended between two requests. An image then holds the part of each
 //! stack that is in use. Above that part lie the fiber's thread-locals and libc's record of it, as in a real thread. They
-//! begin as a copy of those of a real one that has just started.
+//! begin as a copy of those of a real one that has just started. So `pthread_getattr_np` fails in a fiber, and mutexes
+//! of C code take all fibers for one owner. Destructors of `pthread_key_create` do not run.
 
 use super::heap::{self, REGION};
 use super::pages::map;
@@ -18,7 +19,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 pub(crate) type Start = extern "C" fn(*mut c_void) -> *mut c_void;
 
 const FIBERS_MAX: usize = 256;
-/// What the standard library asks for.
+/// What the standard library asks for. A thread with another size would overflow elsewhere than in a replay.
 const STACK: usize = 2 << 20;
 /// Each fiber has this many addresses. Those below its stack are not mapped, so an overflow ends the child.
 const SLOT: usize = 2 * STACK;
@@ -52,10 +53,11 @@ pub(super) struct Fresh {
 }
 
 impl Fresh {
-    /// Call it before the fork, on a thread with this stack and these blocks of thread-locals. `None` without fibers.
+    /// Call it before the fork, on a thread with this stack and these blocks of thread-locals. None of those may be
+    /// aligned to more than a page. `None` without fibers.
     pub(super) fn find(stack: &Range<usize>, locals: &[Range<usize>]) -> Option<Self> {
         extern "C" fn copy(fresh: *mut c_void) -> *mut c_void {
-            // SAFETY: `find` waits for this thread. Each thread's stack ends alike, so the range is this one's top.
+            // SAFETY: `find` waits for this thread. With that alignment each stack ends alike, so the range is this one's top.
             unsafe {
                 let fresh = &mut *fresh.cast::<Fresh>();
                 let end = libc::pthread_self() as usize + fresh.above;
@@ -95,7 +97,7 @@ fn top(fiber: usize) -> usize {
     START + (fiber + 1) * SLOT
 }
 
-/// The number of the fiber with this `pthread_t`, if it is one.
+/// The number of the fiber whose memory has this address, such as its `pthread_t`.
 pub(crate) fn number(id: usize) -> Option<usize> {
     FRESH.get().and(Some(id.wrapping_sub(START) / SLOT)).filter(|fiber| *fiber < FIBERS_MAX)
 }
@@ -117,7 +119,7 @@ pub(crate) unsafe fn spawn(attributes: *const pthread_attr_t, start: Start, argu
         unsafe { libc::pthread_attr_getstacksize(attributes, &raw mut size) };
     }
     let free = FIBERS.iter().position(|fiber| fiber.stack.load(Relaxed) == 0 && !fiber.is_held.load(Relaxed));
-    let Some((fresh, fiber)) = FRESH.get().zip(free).filter(|_| size <= STACK) else { Ended::Thread.exit() };
+    let Some((fresh, fiber)) = FRESH.get().zip(free).filter(|_| size == STACK) else { Ended::Thread.exit() };
     let top = top(fiber);
     // An earlier fiber may have mapped it, in any image.
     if map(&(top - STACK..top)).is_none()
@@ -147,11 +149,10 @@ pub(crate) unsafe fn spawn(attributes: *const pthread_attr_t, start: Start, argu
 }
 
 /// Runs a fiber until it [pauses](pause) or ends.
-///
-/// # Safety
-/// No fiber may be running, and this one must not have ended.
-pub(crate) unsafe fn run(id: usize) {
+pub(crate) fn run(id: usize) {
     let fiber = number(id).expect("only fibers are run");
+    assert!(FIBERS[fiber].stack.load(Relaxed) != 0, "the fiber has not ended");
+    assert!(number((&raw const fiber).addr()).is_none(), "no fiber runs another");
     RUNNING.store(fiber, Relaxed);
     // SAFETY: `spawn` or `pause` has left a frame there. The name ends with a null byte.
     unsafe {
@@ -181,7 +182,7 @@ pub(crate) fn release(fiber: usize, is_joined: bool) {
 /// The whole life of a fiber.
 extern "C" fn live(start: Start, argument: *mut c_void) -> ! {
     start(argument);
-    // SAFETY: a real thread ends in the same way. `run` has left a frame, and this stack is never used again.
+    // SAFETY: a real thread calls it at its end too. `run` has left a frame, and this stack is never used again.
     unsafe {
         (FRESH.get().expect("there is a fiber").drop_locals)();
         FIBERS[RUNNING.load(Relaxed)].stack.store(0, Relaxed);
