@@ -150,7 +150,7 @@ fn a_large_corpus_does_not_delay_a_shallow_bug() {
 }
 
 #[test]
-fn a_recorded_abort_does_not_keep_the_seeds_from_being_read() {
+fn a_recorded_failure_does_not_keep_the_seeds_from_being_read() {
     let folder = Folder::new("seeds-recorded");
     let found = json(&folder.run("fuzz canary-passes --set misbehaves=aborts --workers 1 --json --seed 1"));
     let kept = folder.run(&format!("keep {}", found["failures"][0]["path"].as_str().unwrap()));
@@ -160,4 +160,21 @@ fn a_recorded_abort_does_not_keep_the_seeds_from_being_read() {
     fs::write(folder.path().join("seeds/ballast"), vec![0; 100_000]).unwrap();
     let warm = json(&folder.run(fuzz));
     assert!(warm["corpus"]["replayed"].as_u64() > Some(0) && warm["verdict"] == "pass", "{warm}");
+}
+
+#[test]
+fn a_campaign_that_is_interrupted_before_its_seeds_reads_them_on_resume() {
+    let folder = Folder::new("seeds-interrupted");
+    folder.run(&format!("{FUZZ} --seed 1 --steps 3000 --corpus seeds"));
+    let seeds = names(&folder, "seeds").len();
+    fs::File::create(folder.path().join("seeds/ballast")).unwrap().set_len(1 << 27).unwrap();
+    let mut fuzz = Command::new(PROGRAM);
+    fuzz.args(format!("{FUZZ} --seed 2 --corpus seeds --workers 1 --out run").split(' '));
+    let mut child =
+        fuzz.current_dir(folder.path()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    assert!(until(|| folder.path().join("run/campaign.toml").exists()));
+    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
+    child.wait().unwrap();
+    let resumed = json(&folder.run("fuzz --resume run --steps 1000 --json"));
+    assert_eq!(resumed["corpus"]["replayed"], seeds, "{resumed}");
 }

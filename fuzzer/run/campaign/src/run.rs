@@ -177,7 +177,7 @@ pub(crate) fn run_plan<'a>(
         interrupt::install();
     }
     let folder = folder_of(session, &plan)?;
-    let size = Size::worth_scouting(session, &plan);
+    let size = Size::worth_scouting(session, &plan, &entries);
     // A campaign that scouts is new, so its store cannot refuse it.
     let is_announced = size.is_some();
     let mut scouted = Scouted::default();

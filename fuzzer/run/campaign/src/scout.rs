@@ -7,7 +7,6 @@ use crate::corpus::Corpus;
 use crate::options::Start;
 use crate::plan::Plan;
 use crate::pool::{Answer, Brief, Event, Order, Pool, Progress, Supervision, Worker};
-use misrule_engine::Fingerprint;
 use misrule_files::failures::Saver;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
@@ -15,6 +14,7 @@ use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, Done, Entry, Snapshots, StrategyEntry, Tasks, Work};
+use misrule_world::Expectation;
 use std::collections::BTreeMap;
 use std::fs::ReadDir;
 use std::time::Duration;
@@ -28,11 +28,13 @@ const STEPS_MIN: u64 = 10_000;
 const STEPS_MAX: u64 = 16_000_000;
 /// It takes at most one part in so many of `--time`.
 const PARTS: u32 = 4;
+/// A worker that has been silent this long when the scout ends may hang.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
 
 /// What the scout has done.
 #[derive(Default)]
 pub(crate) struct Scouted {
-    /// Whether it has seen a failure that the regression corpus does not record.
+    /// Whether it has seen a failure, or anything else that the campaign must meet again and report.
     has_failed: bool,
     /// The results that the campaign need not compute again.
     pub(crate) results: Vec<(Work, Done)>,
@@ -45,12 +47,18 @@ impl Scouted {
         !self.has_failed
     }
 
+    /// Why a campaign that has found nothing is no pass.
+    pub(crate) fn doubt(&self) -> Option<String> {
+        self.has_failed
+            .then(|| "the seeds were not read because of a failure that did not show again".to_owned())
+    }
+
     /// A note for people, if it has run.
     pub(crate) fn in_words(&self) -> Option<String> {
         match (self.has_failed, self.steps) {
             (true, _) => Some("a failure shows without the seeds, so they are not read".to_owned()),
             (false, 0) => None,
-            (false, steps) => Some(format!("{} steps without the seeds show no new failure", grouped(steps))),
+            (false, steps) => Some(format!("{} steps without the seeds show no failure", grouped(steps))),
         }
     }
 }
@@ -63,12 +71,13 @@ pub(crate) struct Size {
 
 impl Size {
     /// `None` if the campaign does not scout.
-    pub(crate) fn worth_scouting(session: &Session<'_>, plan: &Plan<'_>) -> Option<Self> {
+    pub(crate) fn worth_scouting(session: &Session<'_>, plan: &Plan<'_>, entries: &[Entry]) -> Option<Self> {
         let options = &plan.options;
         let is_new = !matches!(options.start, Start::Resume(_)) && options.join.is_none();
+        let knows_failures = entries.iter().any(|entry| matches!(entry.expect, Expectation::Fail { .. }));
         // Otherwise the scout might find something, and have to drop it.
         let ends_at_any_failure =
-            options.stop_after == 1 && options.until.is_empty() && options.goal.is_none();
+            options.stop_after == 1 && options.until.is_empty() && options.goal.is_none() && !knows_failures;
         let has_short_generations = StrategyEntry::named(&plan.search.guidance)
             .is_some_and(StrategyEntry::can_adapt)
             && !plan.target.processes;
@@ -105,28 +114,28 @@ pub(crate) fn scout(
     let campaign =
         Campaign { target: &plan.attached, setup: &plan.setup, options: &plan.search, corpus: entries };
     let mut scout = Scout {
-        campaign,
         tasks: Tasks::new(campaign),
         size,
         generation: 0,
         since: Stopwatch::start(),
         time: plan.options.time.map_or(Duration::MAX, |time| time / PARTS),
+        has_sighted: false,
         scouted: Scouted::default(),
     };
     match Pool::new(session, plan.workers, plan.options.limits, Some(Brief::of(plan, files, saver))) {
         Some(pool) => scout.run_in(pool)?,
         None => scout.run_here(Worker { campaign, saver, brake: &plan.brake })?,
     }
-    let Scout { tasks, since, mut scouted, .. } = scout;
+    let Scout { tasks, since, has_sighted, mut scouted, .. } = scout;
+    // A failure beyond the campaign's budget does not count, since only a second worker gets that far.
+    scouted.has_failed |= tasks.has_failed() || has_sighted && !tasks.is_over();
     // The regression corpus shows the same with seeds.
     let is_entry = |work: &Work| matches!(work, Work::Task(place) if place.generation == 0);
     scouted.results.retain(|(work, _)| scouted.has_failed || is_entry(work));
     Ok(Scouted { steps: tasks.progress().1, time: since.elapsed(), ..scouted })
 }
 
-/// Anything unusual ends it. The campaign meets that again, and reports it.
 struct Scout<'a> {
-    campaign: Campaign<'a>,
     tasks: Tasks<'a>,
     size: Size,
     /// The last one that the corpus has paid for.
@@ -134,6 +143,8 @@ struct Scout<'a> {
     since: Stopwatch,
     /// How long it may take.
     time: Duration,
+    /// Whether a task has reported a failure, merged or not.
+    has_sighted: bool,
     scouted: Scouted,
 }
 
@@ -143,15 +154,14 @@ impl Scout<'_> {
         while let Some((work, order)) = self.next_order() {
             let answer = here.obey(order, &mut snapshots, self);
             here.brake.arm(None);
-            let Answer::Done { done, was_stopped: false } = answer? else { break };
-            self.take(work, done);
+            self.take(work, answer?);
         }
         Ok(())
     }
 
     fn run_in(&mut self, mut pool: Pool) -> Result<(), Error> {
         let mut asked = BTreeMap::new();
-        while !self.wants_stop() && !self.tasks.has_failed() {
+        while !self.is_over() {
             while let Some(worker) = pool.idle()
                 && let Some((work, order)) = self.next_order()
             {
@@ -164,22 +174,23 @@ impl Scout<'_> {
             match pool.next()? {
                 None => {}
                 Some((_, Event::Progress(progress))) => self.report(progress),
-                Some((worker, Event::Answer(Answer::Done { done, was_stopped: false }))) => {
-                    self.take(asked.remove(&worker).expect("only a busy worker answers"), done);
+                Some((worker, Event::Answer(answer))) => {
+                    self.take(asked.remove(&worker).expect("only a busy worker answers"), answer);
                 }
-                Some((_, Event::Died(death))) => {
-                    self.see(Fingerprint::of(&death));
-                    break;
-                }
-                Some(_) => break,
+                Some((_, Event::Died(_) | Event::Lost)) => self.scouted.has_failed = true,
             }
         }
+        self.scouted.has_failed |= asked.keys().any(|worker| pool.silence(*worker) > SILENCE_MAX);
         Ok(())
+    }
+
+    fn is_over(&mut self) -> bool {
+        self.scouted.has_failed || self.tasks.has_failed() || self.tasks.is_over() || self.wants_stop()
     }
 
     /// `None` if a running job must end first, or the scout has.
     fn next_order(&mut self) -> Option<(Work, Order)> {
-        if self.scouted.has_failed || self.wants_stop() {
+        if self.has_sighted || self.is_over() {
             return None;
         }
         let (_, steps, _) = self.tasks.progress();
@@ -195,23 +206,21 @@ impl Scout<'_> {
         Some((work, Order::Run { job: self.tasks.job(work)?, journal: None }))
     }
 
-    fn take(&mut self, work: Work, done: Done) {
-        self.scouted.results.push((work, done.clone()));
-        self.tasks.put(work, done, self.since.elapsed());
-        // A failure with a recorded fingerprint may still be new.
-        self.scouted.has_failed |= self.tasks.has_failed();
-    }
-
-    fn see(&mut self, failure: Fingerprint) {
-        self.scouted.has_failed |= !self.campaign.knows(failure);
+    fn take(&mut self, work: Work, answer: Answer) {
+        match answer {
+            Answer::Done { done, was_stopped: false } => {
+                self.scouted.results.push((work, done.clone()));
+                self.tasks.put(work, done, self.since.elapsed());
+            }
+            Answer::Done { .. } => {}
+            _ => self.scouted.has_failed = true,
+        }
     }
 }
 
 impl Supervision for Scout<'_> {
     fn report(&mut self, progress: Progress) {
-        if let Progress::Failed(found) = progress {
-            self.see(found.fingerprint);
-        }
+        self.has_sighted |= matches!(progress, Progress::Failed(_));
     }
 
     fn wants_stop(&mut self) -> bool {

@@ -19,6 +19,7 @@ use misrule_files::folder::Folder;
 use misrule_files::schedules::Loaded;
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
+use misrule_host::interrupt;
 use misrule_host::session::Session;
 use misrule_models::stable_hash;
 use misrule_search::codec::{decode, encode};
@@ -164,7 +165,13 @@ impl Store {
                 identity.corpus = theirs.corpus;
             }
         } else {
-            let read = seeds.insert(read()?);
+            let read = read()?;
+            // The seeds are incomplete. Nothing is stored, so that a resume reads them again.
+            if interrupt::requested() {
+                self.exchanges.clear();
+                return Ok(read);
+            }
+            let read = seeds.insert(read);
             identity.seeds =
                 (!read.all.is_empty()).then(|| self.put_seeds(&encode(&read.all))).transpose()?;
         }

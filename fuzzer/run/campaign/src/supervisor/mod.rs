@@ -116,6 +116,7 @@ impl<'m, 's> Supervisor<'m, 's> {
     pub(crate) fn run(mut self, purpose: Purpose, scouted: Scouted) -> Result<Ended, Error> {
         self.greet()?;
         self.stopwatch = self.stopwatch.earlier_by(scouted.time);
+        let doubt = scouted.doubt();
         for (work, done) in scouted.results {
             self.take(work, done, false);
         }
@@ -137,6 +138,9 @@ impl<'m, 's> Supervisor<'m, 's> {
             }
             self.stop_needless()?;
         }
+        let has_failed =
+            self.tasks.found().chain(self.ledger.sighted()).next().is_some() || self.error.is_some();
+        self.doubts.extend(doubt.filter(|_| !has_failed));
         self.finish(purpose)
     }
 
