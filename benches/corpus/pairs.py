@@ -12,8 +12,8 @@ The patch adds a handshake before each election, and renames two messages. Each 
 regain    Each corpus comes from one campaign of 60 s on OLD, and is minimized. A campaign can exceed 100% of its
           points, since it finds others too. Reading and writing the corpus took up to 0.4 s beyond the budget.
 bugs      20 warm and 20 cold campaigns of 5 s per bug. The warm ones share one corpus from OLD without the bug;
-          that of kv comes from unchanged code. A warm campaign skips the first stretch of `rounds`. We added
-          three bugs after neither side found the first four, and dropped two more bugs of kv.
+          that of kv comes from unchanged code. We added three bugs after neither side found the first
+          four, and dropped two more bugs of kv. results/shallow.jsonl has two of those, with one build as OLD and NEW.
 repair    Takes the failure of each seeded bug that 2 s find on OLD, and real failures from campaigns of 8 s.
           Repair gets `--time 10s`. The two new searches of omnipaxos probably found another bug: over ordered
           links, that failure is gone. Where possible, a failure also becomes a guard on OLD. All eight guards of

@@ -22,7 +22,7 @@ not used in tuning. The bug of redb 4.1.0 needs a build of its own, and was not 
 targets but openraft come from a build without the guided search. The default gains nothing on
 `read-asked-again`, and `rounds` found the bug of two-phase-commit more often (4 to 1).
 
-In unseen.toml, about a third of the budget passes before guidance begins. In views.toml, the target's own checkers
+In the rows of unseen.toml, about a third of the budget passes before guidance begins. In views.toml, the target's own checkers
 are on.
 """
 
