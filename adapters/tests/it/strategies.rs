@@ -63,13 +63,19 @@ fn every_strategy_runs_on_every_target_and_is_the_same_twice() {
             let line = format!("fuzz {target} --lens {lens} --seed 7 --steps 2000 --stop-after 0 --json");
             assert!(json(&folder, &line)["cells"][&lens].as_u64().unwrap() > 0, "{line}");
         }
-        // Edges need a build of their own, and goals a target that has some.
+        // Edges need a build of their own, and the others a target with goals and predicates.
+        let of_kv = ["goals", "all-predicates", "two-nodes"];
         for signal in names(&list, "signals", "name")
             .into_iter()
-            .filter(|signal| signal != "edges" && (signal != "goals" || target == "kv"))
+            .filter(|signal| signal != "edges" && (!of_kv.contains(&signal.as_str()) || target == "kv"))
         {
+            let beside = match signal.as_str() {
+                "cell-order" => ",shape",
+                "all-predicates" | "two-nodes" => ",predicates",
+                _ => "",
+            };
             let line = format!(
-                "fuzz {target} --guidance frontier --lens {signal} --seed 7 --steps 2000 --stop-after 0 --json"
+                "fuzz {target} --guidance frontier --lens {signal}{beside} --seed 7 --steps 2000 --stop-after 0 --json"
             );
             let (first, second) = (json(&folder, &line), json(&folder, &line));
             assert_eq!(first["corpus_digest"], second["corpus_digest"], "{line}");

@@ -65,7 +65,7 @@ pub use job::{Done, Job, Work};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use recovery::{RecoverySummary, RecoveryWhen};
 pub use seeds::{Find, Seed, SeedCounts};
-pub use signal::{EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
+pub use signal::{CELL_ORDER, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};
 pub use snapshots::Snapshots;
 pub use strategy::{Listens, Plan, STRATEGIES, Source, Strategy, StrategyEntry, VARIANTS};

@@ -7,7 +7,7 @@ use misrule_host::session::Session;
 use misrule_models::predicates::Granularity;
 use misrule_models::presets::Facets;
 use misrule_models::{at_model, model_lens_name};
-use misrule_search::{GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
+use misrule_search::{CELL_ORDER, GOALS, Listens, SHAPE, SIGNALS, STRATEGIES, StrategyEntry, has_goals};
 use misrule_world::observe::{at_spec, spec_lens_name};
 use misrule_world::text::{parse_faults, parse_profiles, utf8};
 use misrule_world::{Contract, FaultProfile, Setting, Settings, TOKIO_RULES, Target};
@@ -190,7 +190,7 @@ pub fn lenses(
                     chosen.push(full);
                 }
             }
-            chosen.sort_by_key(|name| SIGNALS.iter().any(|(signal, _)| signal == name));
+            chosen.sort_by_key(|name| (SIGNALS.iter().any(|(signal, _)| signal == name), name == CELL_ORDER));
         }
     }
     if chosen.is_empty() && listens != Listens::Nothing {

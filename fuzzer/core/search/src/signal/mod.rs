@@ -45,7 +45,8 @@ pub const SIGNALS: [(&str, &str); 8] = [
 pub const EDGES: &str = "edges";
 /// The name of the signal of step shapes.
 pub const SHAPE: &str = "shape";
-pub(crate) const CELL_ORDER: &str = "cell-order";
+/// The name of the signal that orders the points of the lenses before it.
+pub const CELL_ORDER: &str = "cell-order";
 pub(crate) const ALL_PREDICATES: &str = "all-predicates";
 pub(crate) const TWO_NODES: &str = "two-nodes";
 /// Stands in for a lens that is closed, so that the others keep their positions.
@@ -90,6 +91,9 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
     if setup.lenses.iter().any(|name| name == EDGES) && misrule_edges::count() == 0 {
         let how = "MISRULE_EDGES=CRATES RUSTC_WRAPPER=$PWD/fuzzer/edges/rustc cargo build --release --target-dir target/edges";
         return Err(SetupError(format!("this program counts no code edges; one that does: {how}")));
+    }
+    if setup.lenses[0] == CELL_ORDER {
+        return Err(SetupError(format!("the lens `{CELL_ORDER}` needs another lens beside it")));
     }
     let (positions, lenses) =
         (0..).zip(setup.lenses.iter().cloned()).filter(|(_, name)| is_own(name)).unzip();

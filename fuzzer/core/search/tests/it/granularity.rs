@@ -33,10 +33,11 @@ fn no_refinement_lets_a_model_judge_that_did_not() {
 }
 
 #[test]
-fn a_signal_of_predicates_needs_their_lens() {
+fn a_signal_with_nothing_to_read_is_refused() {
     let target = two_phase_commit();
     let error = open(&target, &setup(&target, &[], &["two-nodes"])).err().unwrap();
     assert_eq!(error.0, "the lens `two-nodes` needs the lens `predicates` beside it");
+    assert!(open(&target, &setup(&target, &[], &["cell-order"])).is_err());
 }
 
 #[test]
