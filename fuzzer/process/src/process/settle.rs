@@ -19,6 +19,8 @@ const START_MAX: Duration = Duration::from_mins(2);
 const WATCH_MAX: Duration = Duration::from_mins(10);
 /// How long to wait at first before looking again, and at most.
 pub(super) const PAUSE: (Duration, Duration) = (Duration::from_micros(10), Duration::from_millis(1));
+/// A node is blamed for sleeping only after this long. On a busy machine, all its processes may seem asleep for a moment.
+const DOUBT: Duration = Duration::from_millis(50);
 /// The bounds of a [`Slice`].
 const SLICE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(200));
 
@@ -127,7 +129,7 @@ impl Process {
                 traced.wake();
             }
             Some((_, Some(_))) => return Ok(true),
-            Some((traced, None)) if !traced.needs_real_time() => {
+            Some((traced, None)) if !traced.needs_real_time() && used.asleep > DOUBT => {
                 return Err(self.fault(
                     "node-settles",
                     "does not read its input: all its threads sleep without a timer",
