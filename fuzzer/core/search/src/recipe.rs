@@ -157,6 +157,12 @@ pub(crate) enum Kick {
     EndRound,
     /// It is cut off from a majority for several rounds.
     Isolate,
+    /// It loses its link to one node.
+    Sever,
+    /// All links open, so that it catches up.
+    Heal,
+    /// Clients only read, for so many rounds.
+    Idle(u8),
     /// Something is held back, until a release.
     Hold(Hold),
     /// A client asks it.
@@ -169,6 +175,10 @@ pub(crate) enum Kick {
     Stir,
     /// A node for which old messages wait becomes the subject.
     Turn,
+    /// The node that served last becomes the subject.
+    TurnToServer,
+    /// Any node but the subject does.
+    TurnAway,
     /// The sampler draws no faults until the story ends.
     Hush,
     /// The same, and clients only read and retry.

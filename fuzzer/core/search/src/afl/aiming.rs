@@ -45,13 +45,13 @@ impl Aim {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Decision {
     Plot = 0,
-    Kick = 8,
-    Hold = 16,
-    Chapter = 24,
+    Kick = 16,
+    Hold = 32,
+    Chapter = 48,
 }
 
 /// The most moves of a decision.
-const MOVES_MAX: usize = 8;
+const MOVES_MAX: usize = 16;
 
 /// Draws the moves of one branch.
 pub(super) struct Dice<'a> {

@@ -14,6 +14,9 @@ const STEPS_MAX: u32 = 600;
 /// How many steps follow the last act.
 const TAILS: [u32; 4] = [8, 16, 32, 96];
 
+/// The most rounds in which a story lets clients only read.
+const IDLE_ROUNDS: u8 = 16;
+
 const NOW: Cue = Cue::Steps(0);
 
 type Acts = Vec<(Cue, Kick)>;
@@ -66,13 +69,22 @@ pub(super) fn hold(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
         let wanted = [(3, own), (2, Hold::Arriving), (2, Hold::Kind), (1, Hold::Locals)];
         let mut acts = vec![(NOW, Kick::Hold(dice.decide(Decision::Hold, &wanted)))];
         let rng = &mut dice.rng;
-        acts.extend(rng.chance(7, 8).then_some((pick(&[NOW, Cue::Caught], rng), Kick::Hush)));
+        acts.push((pick(&[NOW, Cue::Caught], rng), Kick::Hush));
         acts.push((Cue::Caught, Kick::Nothing));
         if rng.chance(1, 4) {
             // Some bugs need two old things at once.
             acts.push((NOW, pick(&[Kick::Nothing, Kick::Retry, Kick::Ask(Wish::Any)], rng)));
             let second = pick(&[Hold::Arriving, Hold::Arriving, Hold::Locals], rng);
             acts.extend([(NOW, Kick::Hold(second)), (Cue::Caught, Kick::Nothing)]);
+        }
+        if rng.chance(1, 6) {
+            // The server does not learn what the old message starts.
+            add_idling(&mut acts, rng);
+            acts.extend(
+                [Kick::TurnToServer, Kick::Isolate, Kick::Turn, Kick::Release].map(|kick| (NOW, kick)),
+            );
+            acts.push((Cue::Acknowledged, Kick::Nothing));
+            return acts;
         }
         add_chapters(&mut acts, dice);
         add_probe(&mut acts, &mut dice.rng);
@@ -83,7 +95,7 @@ pub(super) fn hold(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 /// Lets a node lose and win the lead, fall behind and run ahead, without other faults.
 pub(super) fn swing(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     tell(input, cx, Plot::Swing, |dice| {
-        let mut acts = Acts::from_iter(dice.rng.chance(3, 4).then_some((NOW, Kick::Hush)));
+        let mut acts = vec![(NOW, Kick::Hush)];
         add_chapters(&mut acts, dice);
         add_chapters(&mut acts, dice);
         let rng = &mut dice.rng;
@@ -100,6 +112,8 @@ pub(super) fn swing(input: &mut Candidate, cx: &mut Context<'_>) -> bool {
 #[derive(Clone, Copy)]
 enum Chapter {
     Isolate,
+    Sever,
+    Heal,
     /// Requests that get only part of the way.
     Strand,
     RebootAlone,
@@ -115,7 +129,7 @@ enum Chapter {
 
 /// Adds one or more chapters. Most end with writes.
 fn add_chapters(acts: &mut Acts, dice: &mut Dice<'_>) {
-    use Chapter::{Campaign, Isolate, Lead, Pass, Reboot, RebootAlone, Reconfigure, Strand};
+    use Chapter::{Campaign, Heal, Isolate, Lead, Pass, Reboot, RebootAlone, Reconfigure, Sever, Strand};
     let chapters = [
         (3, Isolate),
         (2, Strand),
@@ -125,6 +139,8 @@ fn add_chapters(acts: &mut Acts, dice: &mut Dice<'_>) {
         (1, Reconfigure),
         (1, Campaign),
         (1, Pass),
+        (1, Sever),
+        (1, Heal),
     ];
     loop {
         let chapter = dice.decide(Decision::Chapter, &chapters);
@@ -133,6 +149,8 @@ fn add_chapters(acts: &mut Acts, dice: &mut Dice<'_>) {
         let soon = Cue::Steps(rng.below(14) as u8);
         match chapter {
             Isolate => acts.push((NOW, Kick::Isolate)),
+            Sever => acts.push((NOW, Kick::Sever)),
+            Heal => acts.push((NOW, Kick::Heal)),
             Strand => {
                 let wish = pick(&[Wish::Write, Wish::Write, Wish::Other], rng);
                 acts.extend(vec![(NOW, Kick::Ask(wish)); pick(&[1, 1, 2, 4], rng)]);
@@ -148,11 +166,22 @@ fn add_chapters(acts: &mut Acts, dice: &mut Dice<'_>) {
                 writes = 0;
             }
         }
+        if writes > 0 && rng.chance(1, 6) {
+            add_idling(acts, rng);
+            let turn = pick(&[Kick::Nothing, Kick::Nothing, Kick::TurnToServer, Kick::TurnAway], rng);
+            acts.push((NOW, turn));
+            continue;
+        }
         acts.extend(vec![(Cue::Acknowledged, Kick::Nothing); writes]);
         if rng.chance(2, 3) {
             return;
         }
     }
+}
+
+/// Time passes without writes. Leases get renewed, and no node falls behind.
+fn add_idling(acts: &mut Acts, rng: &mut Rng) {
+    acts.extend([(NOW, Kick::Idle(IDLE_ROUNDS)), (Cue::Steps(4 + rng.below(64) as u8), Kick::Idle(0))]);
 }
 
 /// Asks a node, and gives it what has long waited for it.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 pub(crate) type Sign = u32;
 
 /// A bit set of moves. The mutators number them.
-pub(crate) type Moves = u32;
+pub(crate) type Moves = u64;
 
 /// What branches have cost in steps, and what they have gained.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

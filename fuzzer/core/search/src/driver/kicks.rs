@@ -79,6 +79,11 @@ impl Driver {
             Kick::Hold(wanted) => return rounds.hold(node, wanted, enabled, rng),
             Kick::CrashInWrite => return rounds.crash_in_write(node),
             Kick::Turn => return self.turn(enabled),
+            Kick::TurnToServer => return self.story.subject = rounds.server(),
+            Kick::TurnAway => {
+                return self.story.subject = rng.bit_of(enabled.all_nodes() & !(1 << node)).unwrap_or(node);
+            }
+            Kick::Idle(count) => return rounds.idle(count.into()),
             Kick::Reboot => self.reboot(node, enabled),
             Kick::RebootAll => (0..enabled.nodes).for_each(|node| self.reboot(node, enabled)),
             Kick::RebootAndPromote => {
@@ -88,6 +93,8 @@ impl Driver {
             Kick::Promote => rounds.promote(node, enabled, rng),
             Kick::EndRound => rounds.end_round(),
             Kick::Isolate => rounds.isolate(node, enabled, rng),
+            Kick::Sever => rounds.sever(node, enabled, rng),
+            Kick::Heal => rounds.heal(enabled, rng),
             Kick::Retry => {
                 let node = if rng.chance(3, 4) { node } else { rng.bit_of(enabled.up).unwrap_or(node) };
                 self.retry(node, enabled);
@@ -142,7 +149,7 @@ impl Driver {
 
     fn request(&mut self, node: NodeId, wish: Wish, enabled: &Enabled) {
         if let Some((abandon, request)) =
-            self.rounds.wish(wish, self.story.written, node, enabled, &mut self.rng)
+            self.rounds.wish(wish, self.writes.acknowledged, node, enabled, &mut self.rng)
         {
             self.script.extend(abandon.into_iter().chain([request]));
         }

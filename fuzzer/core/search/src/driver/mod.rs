@@ -2,6 +2,7 @@
 
 mod kicks;
 mod story;
+mod writes;
 
 use crate::archive::Archive;
 use crate::disks::Disks;
@@ -12,6 +13,7 @@ use misrule_engine::{Chooser, Fitter, draw_argument};
 use misrule_world::{Argument, Choice, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run};
 use std::collections::VecDeque;
 use story::Story;
+use writes::Writes;
 
 /// An execution ends after this many drawn choices in a row that could not apply.
 const MISSES_MAX: u32 = 1_000;
@@ -26,6 +28,7 @@ pub(crate) struct Driver {
     seed: Option<(u32, Fitter)>,
     /// A branch without a story of its own continues its parent's.
     story: Story,
+    writes: Writes,
     /// The steps that are left, once the story is over.
     tail: Option<u32>,
     /// The number of the last step that it has seen.
@@ -37,12 +40,13 @@ pub(crate) struct Driver {
 impl Driver {
     pub(crate) fn new(faults: FaultProfile) -> Self {
         Self {
-            rounds: Rounds::new(faults, u32::MAX),
+            rounds: Rounds::guided(faults),
             // Each recipe seeds its own.
             rng: Rng::new(0),
             script: VecDeque::new(),
             seed: None,
             story: Story::default(),
+            writes: Writes::default(),
             tail: None,
             step: 0,
             misses: 0,
@@ -62,6 +66,7 @@ impl Driver {
         self.tail = None;
         self.observe(enabled);
         self.misses = 0;
+        self.writes.begin(recipe.id);
         match &recipe.origin {
             Origin::Start(disks) => self.rounds.restart(disks),
             Origin::Branch(_) => self.rounds.prolong(enabled, &mut self.rng),
@@ -102,7 +107,8 @@ impl Driver {
         if std::mem::replace(&mut self.step, enabled.last().number) != self.step {
             self.misses = 0;
             self.rounds.observe_for_branches(enabled);
-            self.story.observe(enabled);
+            let is_acknowledged = self.writes.observe(enabled);
+            self.story.observe(is_acknowledged, enabled);
         }
     }
 
@@ -113,8 +119,13 @@ impl Driver {
             let seed = seeds.get(*at as usize)?;
             return fitter.next(&seed.script, enabled);
         }
+        if let Some(node) = self.writes.suspect(enabled, &mut self.rng).filter(|_| self.script.is_empty())
+            && let Some(key) = self.writes.acknowledged
+        {
+            self.rounds.read_back(key, node, enabled, &mut self.rng);
+        }
         while self.script.is_empty()
-            && !self.rounds.is_firing()
+            && !self.rounds.is_busy()
             && let Some(kick) = self.story.due(&self.rounds, run)
         {
             self.kick(self.story.subject, kick, enabled);

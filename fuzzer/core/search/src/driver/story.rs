@@ -6,13 +6,13 @@ use crate::recipe::{Cue, Kick};
 use crate::step::shape;
 use crate::strategy::Rounds;
 use misrule_models::predicates::Holding;
-use misrule_world::{Argument, Choice, Enabled, Keyed, KeyedValues, NodeId, Run, bits};
+use misrule_world::{Enabled, NodeId, Run};
 use std::collections::VecDeque;
 
 /// An act that waits for an event comes anyway after this many rounds.
-const PATIENCE: u32 = 4;
+const PATIENCE: u32 = 8;
 /// With a clock, timers fire in order, so many rounds pass before anything times out.
-const PATIENCE_WITH_CLOCK: u32 = 40;
+const PATIENCE_WITH_CLOCK: u32 = 16;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Story {
@@ -23,10 +23,6 @@ pub(super) struct Story {
     since: Option<(u32, u32)>,
     /// Whether the event that it waits for has happened.
     has_happened: bool,
-    /// The key that each client is writing, by its number.
-    writing: Vec<Option<u8>>,
-    /// The key of the last write that was acknowledged.
-    pub(super) written: Option<u8>,
 }
 
 impl Story {
@@ -43,8 +39,7 @@ impl Story {
     }
 
     /// Call this once after each step.
-    pub(super) fn observe(&mut self, enabled: &Enabled) {
-        let is_acknowledged = self.follow_writes(enabled);
+    pub(super) fn observe(&mut self, is_acknowledged: bool, enabled: &Enabled) {
         let last = enabled.last();
         let Some(((cue, _), node)) = self.acts.front().filter(|_| self.since.is_some()).zip(last.node) else {
             return;
@@ -59,30 +54,6 @@ impl Story {
             Cue::Wrote => is_subject && (last.writes > 0 || last.died),
             _ => false,
         };
-    }
-
-    /// Returns whether the last step has acknowledged a write. Without keys, any answer counts.
-    fn follow_writes(&mut self, enabled: &Enabled) -> bool {
-        let last = enabled.last();
-        if enabled.recent.is_empty() {
-            return last.answered;
-        }
-        self.writing.resize(enabled.clients.into(), None);
-        if let Some(Choice::Request { operation, argument, client, .. }) = last.choice
-            && let Some(writing) = self.writing.get_mut(usize::from(client))
-        {
-            let kind = enabled.operations[usize::from(operation)].1;
-            let writes = matches!(kind, Argument::Keyed { values, .. } if values != KeyedValues::None);
-            *writing = writes.then(|| Keyed::of(argument).key);
-        }
-        if !last.answered {
-            return false;
-        }
-        let served =
-            bits(enabled.clients_free()).filter(|client| enabled.served[usize::from(*client)].is_some());
-        let key = served.filter_map(|client| self.writing[usize::from(client)].take()).last();
-        self.written = key.or(self.written);
-        key.is_some()
     }
 
     /// Whether the predicates hold of a node. That becomes the subject, unless they hold of the subject too.
@@ -119,6 +90,11 @@ impl Story {
             self.subject = rounds.receiver().unwrap_or(self.subject);
         }
         self.acts.pop_front();
+        // A cluster that has not answered one write will not answer the next.
+        let has_failed = cue == Cue::Acknowledged && waited >= patience && !self.has_happened;
+        while has_failed && self.acts.front() == Some(&(cue, Kick::Nothing)) {
+            self.acts.pop_front();
+        }
         self.since = None;
         self.has_happened = false;
         Some(kick)

@@ -65,7 +65,7 @@ impl Mixed {
             member(walk, Box::new(Random::new(faults, steps_max))),
             member(walk, Box::new(Pct::new(faults, steps_max))),
         ];
-        // Otherwise it would run in each short task. The roots of `frontier` do the same work.
+        // Otherwise it would run in each short task. The roots of `frontier` do much the same work.
         members[ROUNDS].spent = if is_warming_up { 0 } else { ROOT_STEPS.into() };
         assert!(members.iter().all(|member| member.share > 0), "every strategy gets its turn");
         Self { members, now: GUIDED }

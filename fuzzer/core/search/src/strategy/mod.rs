@@ -56,7 +56,7 @@ pub struct Plan {
 pub enum Source {
     /// The strategy picks each choice.
     Strategy,
-    /// `rounds` draws it from a seed, so that branches can resume the sampler anywhere in it.
+    /// The sampler of branches draws it from a seed, so that they can resume that anywhere in it.
     Root,
     /// LibAFL schedules a kept schedule and mutates it.
     Mutant,

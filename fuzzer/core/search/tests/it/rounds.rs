@@ -23,7 +23,7 @@ fn sample(name: &str, run: &mut dyn Run, steps: usize) -> Vec<(Plan, Vec<Choice>
         let plan = strategy.plan(&archive, &mut rng);
         let mut execution = Execution::default();
         run.reset(1, Watch::default(), &mut report);
-        // A recipe would draw it, with the sampler of `rounds`.
+        // A recipe would draw it, much as `rounds` does.
         if plan.source == Source::Root {
             execution.choices = sample("rounds", run, 1).remove(0).1;
         }

@@ -8,18 +8,35 @@ use crate::recipe::Wish;
 use misrule_engine::{Drawer, draw_argument};
 use misrule_world::{Argument, Choice, ChoiceKind, Enabled, Keyed, KeyedValues, NodeId, Rng};
 
+/// The operations that the workload uses, each with the kind of its argument.
+fn offered(enabled: &Enabled) -> impl Iterator<Item = (u32, Argument)> {
+    let operations = (0..u64::BITS).zip(&enabled.operations);
+    operations.filter(|(_, (weight, _))| *weight > 0).map(|(at, (_, kind))| (at, *kind))
+}
+
+fn has_keys(enabled: &Enabled) -> bool {
+    offered(enabled).any(|(_, kind)| matches!(kind, Argument::Keyed { .. }))
+}
+
 impl Wish {
-    /// How well an operation fits, from 0 to 2.
+    pub(super) const PERFECT: u8 = 2;
+
+    /// How well an operation fits, from 0 to [`PERFECT`](Self::PERFECT).
     fn fit(self, argument: Argument, has_keys: bool) -> u8 {
         match (self, argument) {
             (Self::Read, Argument::Keyed { values: KeyedValues::None, .. })
             | (Self::Write, Argument::Keyed { values: KeyedValues::Fresh, .. } | Argument::Fresh)
-            | (Self::Other, Argument::Peer | Argument::Below(_)) => 2,
+            | (Self::Other, Argument::Peer | Argument::Below(_)) => Self::PERFECT,
             // Without keys, an operation without an argument may be the read.
-            (Self::Other, Argument::None) if has_keys => 2,
+            (Self::Other, Argument::None) if has_keys => Self::PERFECT,
             (Self::Read | Self::Other, Argument::None) => 1,
             _ => 0,
         }
+    }
+
+    pub(super) fn best_fit(self, enabled: &Enabled) -> Option<u8> {
+        let has_keys = has_keys(enabled);
+        offered(enabled).map(|(_, kind)| self.fit(kind, has_keys)).max()
     }
 
     /// One of the operations that fit best, with its argument.
@@ -30,12 +47,10 @@ impl Wish {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<(u8, u32)> {
-        let offered = || (0..u64::BITS).zip(&enabled.operations).filter(|(_, (weight, _))| *weight > 0);
-        let has_keys = offered().any(|(_, (_, kind))| matches!(kind, Argument::Keyed { .. }));
-        let best = offered().map(|(_, (_, kind))| self.fit(*kind, has_keys)).max()?;
-        let operation = rng.bit_of(
-            offered().map(|(at, (_, kind))| u64::from(self.fit(*kind, has_keys) == best) << at).sum(),
-        )?;
+        let best = self.best_fit(enabled)?;
+        let has_keys = has_keys(enabled);
+        let fitting = offered(enabled).map(|(at, kind)| u64::from(self.fit(kind, has_keys) == best) << at);
+        let operation = rng.bit_of(fitting.sum())?;
         let argument = match (self, written, enabled.operations[usize::from(operation)].1) {
             (Self::Read, Some(key), Argument::Keyed { keys, values: KeyedValues::None }) if key < keys => {
                 Keyed { key, from: 0, value: 0 }.argument()

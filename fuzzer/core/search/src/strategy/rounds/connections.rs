@@ -53,6 +53,13 @@ impl Connections {
         self.separate(group, enabled);
     }
 
+    /// Breaks the link between two nodes, in one direction or both.
+    pub(super) fn sever(&mut self, a: NodeId, b: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        let kept = rng.below(4);
+        self.broken[enabled.link(a, b)] = kept != 0;
+        self.broken[enabled.link(b, a)] = kept != 1;
+    }
+
     /// Breaks the links between the nodes of a bit set and all others, and opens the rest.
     fn separate(&mut self, group: u64, enabled: &Enabled) {
         for (from, links) in self.broken.chunks_mut(enabled.nodes.into()).enumerate() {

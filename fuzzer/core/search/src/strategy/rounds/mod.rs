@@ -8,8 +8,11 @@ mod clients;
 mod connections;
 mod held;
 mod messages;
+mod pace;
 mod parameters;
 mod patience;
+mod quiet;
+mod requests;
 mod steering;
 
 use super::{Plan, Strategy, is_allowed};
@@ -20,10 +23,12 @@ use connections::Connections;
 use messages::Messages;
 use misrule_engine::{Drawer, Execution, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
+use pace::Pace;
 use parameters::{Chance, Parameters};
 use patience::Patience;
+use quiet::Quiet;
 use std::ops::ControlFlow;
-use steering::{Calm, Quiet};
+use steering::Calm;
 
 /// A round gives up on a timer that has fired this often without effect.
 const FIRES_MAX: u32 = 24;
@@ -85,6 +90,8 @@ pub(crate) struct Rounds {
     last: NodeId,
     /// The choice that must come next: the call that a fault was just aimed at, or the restart of a reboot.
     follow_up: Option<Choice>,
+    /// A request that a branch has asked for. It comes after that.
+    granted: Option<Choice>,
     /// How many rounds follow this one.
     more: u32,
     stage: Stage,
@@ -94,6 +101,10 @@ pub(crate) struct Rounds {
     /// How many rounds have ended.
     ended: u32,
     quiet: Option<Quiet>,
+    /// Only in the guided search.
+    pace: Option<Pace>,
+    /// Rounds in which clients only read.
+    idle: u32,
     /// A node that is to crash inside its next call that writes.
     fragile: Option<NodeId>,
     /// A timer that a branch fires until its node reacts, with the fires that are left.
@@ -116,12 +127,15 @@ impl Rounds {
             actor: 0,
             last: 0,
             follow_up: None,
+            granted: None,
             more: 0,
             stage: Stage::Crash,
             left: 0,
             calm: Calm::default(),
             ended: 0,
             quiet: None,
+            pace: None,
+            idle: 0,
             fragile: None,
             firing: None,
         }
@@ -135,11 +149,16 @@ impl Rounds {
         if let Some(choice) = self.follow_up.take().or_else(|| self.fire_again(enabled)) {
             return Some(choice);
         }
-        self.clients.observe(enabled, rng);
+        if self.granted.is_none() {
+            self.clients.observe(enabled, rng);
+        }
         if let Some(patience) = &mut self.patience {
             patience.observe(enabled);
         }
         self.disks.observe(enabled);
+        if let Some(request) = self.granted.take() {
+            return Some(self.interrupt(request, enabled, rng));
+        }
         loop {
             // The drawer expands some faults into several choices, and those come first.
             if let Some(choice) = self.drawer.rest(enabled) {
@@ -194,6 +213,7 @@ impl Rounds {
             Stage::Crash | Stage::Outage => {
                 self.more = self.more.checked_sub(1)?;
                 self.ended += 1;
+                self.idle = self.idle.saturating_sub(1);
                 self.enter(Stage::Restart, enabled.nodes.into());
             }
             Stage::Restart => {
@@ -202,16 +222,26 @@ impl Rounds {
                         self.quiet.as_mut().map_or(&mut self.parameters, |quiet| &mut quiet.usual),
                     );
                 }
-                self.pick_actor(enabled, rng);
+                match self.quiet {
+                    Some(quiet) => self.begin_quiet_round(quiet, enabled, rng),
+                    None => self.pick_actor(enabled, rng),
+                }
                 self.connect(enabled, rng);
                 self.enter_connect(enabled, rng);
             }
+            Stage::Connect if self.quiet.is_some() => self.enter(Stage::Draw, 1),
             Stage::Connect => self.enter(Stage::Draw, rng.below(2)),
             Stage::Draw => {
                 let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
-                self.enter(Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX);
+                let fires = self.pace.as_mut().map_or(FIRES_MAX, |pace| pace.begin(rng));
+                let fires = if self.quiet.is_none_or(Quiet::fires) { fires } else { 0 };
+                self.enter(Stage::Timer(timer, Activity::of(enabled)), fires);
             }
-            Stage::Timer(..) => {
+            Stage::Timer(_, before) => {
+                self.pace
+                    .iter_mut()
+                    .filter(|_| Activity::of(enabled) != before)
+                    .for_each(Pace::note_reaction);
                 let settles = self.calm.keeps_actor() || self.parameters.settle.hits(rng);
                 let deliveries = if settles { DELIVERIES_MAX } else { few(rng) };
                 self.enter(Stage::Deliver, deliveries);
@@ -242,7 +272,8 @@ impl Rounds {
     fn enter_request(&mut self, rng: &mut Rng) {
         // The actor's timer may have made it the leader.
         self.clients.guess = self.actor;
-        self.enter(Stage::Request, u32::from(self.quiet.is_some()) + rng.below(self.parameters.requests + 1));
+        let is_steered = self.quiet.is_some() || self.idle > 0;
+        self.enter(Stage::Request, if is_steered { 1 } else { rng.below(self.parameters.requests + 1) });
     }
 
     /// A round without a crash passes through the stage too, with no choice to make.
@@ -274,17 +305,12 @@ impl Rounds {
 
     /// Mostly picks another node, one whose timer may fire if there is any.
     fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        let has_served = self.quiet.is_some_and(|quiet| quiet.spared != Some(self.actor))
-            && self.clients.is_serving(self.actor);
-        if has_served || self.calm.keeps_actor() || self.parameters.same_actor.hits(rng) {
+        if self.calm.keeps_actor() || self.parameters.same_actor.hits(rng) {
             return;
         }
-        let timers = enabled.timers.iter().enumerate();
-        let armed: u64 = timers.map(|(node, timers)| u64::from(*timers != 0) << node).sum();
+        let armed = armed(enabled);
         let candidates = if armed == 0 { enabled.up } else { armed };
-        let spared = self.quiet.and_then(|quiet| quiet.spared).map_or(0, |node| 1 << node);
-        let others = candidates & !(1 << self.actor) & !spared;
-        self.actor = rng.bit_of(others).unwrap_or(self.actor);
+        self.actor = rng.bit_of(candidates & !(1 << self.actor)).unwrap_or(self.actor);
     }
 
     /// Decides who can talk to whom.
@@ -303,6 +329,7 @@ impl Rounds {
         if !self.happens(partition, fault, rng) {
             return;
         }
+        self.idle_in_partition(enabled, rng);
         if majority.hits(rng) {
             self.connections.majority(self.actor, self.clients.last_server, enabled, rng);
         } else {
@@ -318,7 +345,9 @@ impl Rounds {
             // Sometimes nodes stay down for another round.
             Stage::Restart => None,
             Stage::Connect => self.connections.next(&self.messages.held.messages, enabled),
+            Stage::Draw if self.quiet.is_some() => self.nudge(enabled, rng),
             Stage::Draw => self.drawer.of_kind(ChoiceKind::Draw, enabled, rng),
+            Stage::Timer(timer, before) if self.pace.is_some() => self.tick(timer, before, enabled, rng),
             Stage::Timer(timer, before) => {
                 let timer = timer?;
                 let is_set = enabled.timers[usize::from(self.actor)] & (1 << timer) != 0;
@@ -330,6 +359,7 @@ impl Rounds {
             Stage::Deliver | Stage::DeliverMore => {
                 self.disturb(enabled, rng).or_else(|| self.deliver(enabled, rng))
             }
+            Stage::Request if self.idle > 0 => self.poll(enabled, rng),
             Stage::Request if self.quiet.is_some() => self.ask_quietly(enabled, rng),
             Stage::Request => self.disturb(enabled, rng).or_else(|| self.request(enabled, rng)),
             Stage::Outage => {
@@ -364,57 +394,6 @@ impl Rounds {
         if happens { self.drawer.of_kind(fault, enabled, rng) } else { None }
     }
 
-    /// A request, a retry, or a client that gives up.
-    fn request(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let may_retry = enabled.clients_waiting != 0 && !enabled.asks_once;
-        if may_retry && self.parameters.retry.hits(rng) {
-            return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
-        }
-        if let Some(patience) = &self.patience {
-            if let Some(client) = patience.overdue(enabled) {
-                return self.end_wait(client, enabled, rng);
-            }
-            if let Some(node) = patience.server(enabled, rng) {
-                return self.drawer.ask(ChoiceKind::Request, node, enabled, rng);
-            }
-        } else if enabled.clients > 0 && enabled.clients_free() == 0 {
-            return self.unblock(enabled, rng);
-        }
-        self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
-    }
-
-    /// A patient client has waited long enough, and retries or gives up.
-    fn end_wait(&mut self, client: u8, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if self.retries(enabled, rng) {
-            return rng.bit_of(enabled.up).map(|node| Choice::Retry { node, client });
-        }
-        // Giving up only frees the client, so it does not count as one of the stage's requests.
-        self.left += 1;
-        Some(Choice::Abandon { client })
-    }
-
-    /// All clients wait. So an operator asks, or a client retries or gives up.
-    fn unblock(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if enabled.operators != 0
-            && rng.chance(1, 2)
-            && let Some(request) = self.clients.ask(ChoiceKind::Request, &self.drawer, enabled, rng)
-        {
-            return Some(request);
-        }
-        if self.retries(enabled, rng) {
-            return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
-        }
-        // As in `end_wait`, giving up is no request.
-        self.left += 1;
-        self.drawer.of_kind(ChoiceKind::Abandon, enabled, rng)
-    }
-
-    /// Whether a waiting client retries instead of giving up. Mostly it does: abandoned calls slow down the
-    /// history checker.
-    fn retries(&self, enabled: &Enabled, rng: &mut Rng) -> bool {
-        !enabled.asks_once && !self.parameters.give_up.hits(rng)
-    }
-
     /// Returns the choice, or a fault that is aimed at it. After a fault, the choice comes next.
     fn interrupt(&mut self, choice: Choice, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let Some(node) = choice.caller() else { return choice };
@@ -447,6 +426,11 @@ impl Strategy for Rounds {
     fn learn(&mut self, _plan: &Plan, _run: &Execution) -> ControlFlow<()> {
         ControlFlow::Continue(())
     }
+}
+
+/// Bit set of the nodes that have a timer that may fire.
+fn armed(enabled: &Enabled) -> u64 {
+    enabled.timers.iter().enumerate().map(|(node, timers)| u64::from(*timers != 0) << node).sum()
 }
 
 /// A number of deliveries below 64, small ones more often.

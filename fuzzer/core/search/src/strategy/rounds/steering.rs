@@ -1,9 +1,13 @@
 //! How a branch steers the sampler in the middle of an execution.
 
-use super::{Activity, Disks, FIRES_MAX, Parameters, Rounds, Stage, few};
-use crate::recipe::{Hold, Wish};
+use super::quiet::Aim;
+use super::{Activity, Disks, FIRES_MAX, Pace, Parameters, Quiet, Rounds, Stage, few};
+use crate::recipe::Hold;
 use misrule_engine::draw_keep;
-use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, MessageId, NodeId, Rng};
+
+/// A promoted node may fail to serve in so many quiet rounds before others are asked.
+const PROMOTED_ROUNDS: u32 = 5;
 
 /// Rounds in which the links stay as they are and no round ends with a crash.
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,21 +23,16 @@ impl Calm {
     }
 }
 
-/// The sampler draws no faults, so that it does not undo what a story sets up.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Quiet {
-    /// The parameters afterwards.
-    pub(super) usual: Parameters,
-    /// The node that is cut off. It is no actor, so it stays as it is.
-    pub(super) spared: Option<NodeId>,
-    /// Whether clients read in place of writing.
-    reads: bool,
-}
-
 impl Rounds {
+    /// The sampler of the guided search.
+    pub(crate) fn guided(faults: FaultProfile) -> Self {
+        Self { pace: Some(Pace::default()), ..Self::new(faults, u32::MAX) }
+    }
+
     /// Notes what only branches need. Call it once after each step.
     pub(crate) fn observe_for_branches(&mut self, enabled: &Enabled) {
         self.messages.held.observe(enabled);
+        self.quiet.iter_mut().for_each(|quiet| quiet.observe(enabled));
         let last = enabled.last();
         self.fragile.take_if(|node| Some(*node) == last.node && (last.died || last.writes > 0));
     }
@@ -42,70 +41,14 @@ impl Rounds {
         self.ended
     }
 
-    /// From now on, each round only lets its actor act, and has it write.
-    pub(crate) fn hush(&mut self, rng: &mut Rng) {
-        let usual = std::mem::replace(&mut self.parameters, Parameters::quiet(rng));
-        self.quiet.get_or_insert(Quiet { usual, spared: None, reads: false });
-    }
-
-    /// The same, but the actor is asked to read.
-    pub(crate) fn audit(&mut self, rng: &mut Rng) {
-        self.hush(rng);
-        self.parameters.requests = 4;
-        self.quiet.iter_mut().for_each(|quiet| quiet.reads = true);
-    }
-
-    /// Draws faults again.
-    pub(crate) fn wake(&mut self) {
-        self.parameters = self.quiet.take().map_or(self.parameters, |quiet| quiet.usual);
-    }
-
-    /// Whether the actor acted on its last request.
+    /// Whether the actor acted on its last request. In quiet rounds: whether the last one has not failed.
     pub(crate) fn is_actor_serving(&self) -> bool {
-        self.clients.is_serving(self.actor)
+        self.quiet.map_or(self.clients.is_serving(self.actor), Quiet::is_served)
     }
 
-    /// A request to this node. If all clients wait, one gives up first.
-    pub(crate) fn wish(
-        &self,
-        wish: Wish,
-        written: Option<u8>,
-        node: NodeId,
-        enabled: &Enabled,
-        rng: &mut Rng,
-    ) -> Option<(Option<Choice>, Choice)> {
-        let (operation, argument) =
-            wish.draw(written, node, enabled, rng).filter(|_| self.draws(ChoiceKind::Request))?;
-        let free = enabled.asks(operation, |free| rng.below(free));
-        let client =
-            free.or_else(|| rng.bit_of(enabled.clients_waiting).filter(|_| self.draws(ChoiceKind::Abandon)))?;
-        Some((
-            free.is_none().then_some(Choice::Abandon { client }),
-            Choice::Request { node, operation, argument, client },
-        ))
-    }
-
-    /// The request of a quiet round. Some are of any kind, so that members can change.
-    pub(super) fn ask_quietly(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let reads = self.quiet.is_some_and(|quiet| quiet.reads);
-        let may_retry = reads && enabled.clients_waiting != 0 && !enabled.asks_once;
-        if may_retry && rng.chance(1, 3) {
-            return self.clients.ask(ChoiceKind::Retry, &self.drawer, enabled, rng);
-        }
-        let wish = match reads {
-            true => Wish::Read,
-            false if rng.chance(7, 8) => Wish::Write,
-            false => Wish::Any,
-        };
-        let (abandon, request) =
-            self.wish(wish, None, self.actor, enabled, rng).filter(|_| enabled.is_up(self.actor))?;
-        if abandon.is_some() {
-            // Giving up is no request.
-            self.left += 1;
-            return abandon;
-        }
-        self.clients.note_asked(self.actor, enabled);
-        Some(request)
+    /// The node that acted on a request most recently.
+    pub(crate) fn server(&self) -> NodeId {
+        self.clients.last_server
     }
 
     pub(crate) fn hold(&mut self, node: NodeId, wanted: Hold, enabled: &Enabled, rng: &mut Rng) {
@@ -135,6 +78,7 @@ impl Rounds {
     pub(crate) fn disarm(&mut self) {
         self.messages.held.disarm();
         self.fragile = None;
+        self.idle = 0;
         self.wake();
     }
 
@@ -158,8 +102,9 @@ impl Rounds {
         self.firing = timer.map(|timer| (Choice::Timer { node, timer }, Activity::of(enabled), FIRES_MAX));
     }
 
-    pub(crate) fn is_firing(&self) -> bool {
-        self.firing.is_some()
+    /// Whether it has begun something for a branch, which the next kick would cut short.
+    pub(crate) fn is_busy(&self) -> bool {
+        self.firing.is_some() || self.granted.is_some()
     }
 
     pub(super) fn fire_again(&mut self, enabled: &Enabled) -> Option<Choice> {
@@ -224,10 +169,12 @@ impl Rounds {
     /// Forgets the choice that had to come next.
     pub(crate) fn forget_follow_up(&mut self) {
         self.follow_up = None;
+        self.granted = None;
     }
 
-    fn spare(&mut self, node: Option<NodeId>) {
-        self.quiet.iter_mut().for_each(|quiet| quiet.spared = node);
+    fn turn_to(&mut self, actor: NodeId, aim: Aim) {
+        self.actor = actor;
+        self.quiet.iter_mut().for_each(|quiet| quiet.turn_to(aim));
     }
 
     /// Ends the round without a crash.
@@ -237,8 +184,7 @@ impl Rounds {
 
     /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
     pub(crate) fn promote(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
-        self.actor = node;
-        self.spare(None);
+        self.turn_to(node, Aim { fires: true, insists: PROMOTED_ROUNDS, spared: None });
         self.calm = Calm { rounds: 1 + rng.below(3), keeps_actor: true };
         self.connections.open(true, enabled);
         if self.draws(ChoiceKind::Clog) && rng.chance(1, 2) {
@@ -262,12 +208,41 @@ impl Rounds {
         // With a clock, timers fire in order: a partition must last many rounds before anything times out.
         let has_clock = enabled.contract.clock.within.is_some();
         let rounds = if has_clock { 8 + rng.below(64) } else { rng.below(6) };
-        self.actor = actor;
-        self.spare(Some(node));
+        // The others may go on under their leader.
+        let server = self.clients.last_server;
+        let goes_on = self.quiet.is_some() && server != node && rng.chance(1, 2);
+        let actor = if goes_on { server } else { actor };
+        // What is on its way among them may still arrive, and start something.
+        let keeps_messages = rng.chance(1, 2);
+        self.turn_to(actor, Aim { fires: !goes_on && !keeps_messages, insists: 0, spared: Some(node) });
         self.calm = Calm { rounds, keeps_actor: false };
         let holds = may_hold && (!may_cut || rng.chance(3, 4));
         self.connections.open(holds, enabled);
         self.connections.majority(actor, node, enabled, rng);
+        if keeps_messages {
+            self.enter(Stage::Connect, u32::MAX);
+        } else {
+            self.enter_connect(enabled, rng);
+        }
+    }
+
+    /// Ends a quiet round, and breaks the link between `node` and the server, or another node. Both still reach the rest.
+    pub(crate) fn sever(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
+        let server = self.clients.last_server;
+        let other =
+            if server == node { rng.bit_of(enabled.all_nodes() & !(1 << node)) } else { Some(server) };
+        let Some(other) = other.filter(|_| self.draws(ChoiceKind::Clog)) else { return self.end_round() };
+        let actor = if rng.chance(1, 2) { node } else { other };
+        self.turn_to(actor, Aim { fires: actor != server, ..Aim::default() });
+        self.connections.open(true, enabled);
+        self.connections.sever(node, other, enabled, rng);
+        self.enter_connect(enabled, rng);
+    }
+
+    /// Ends a quiet round, and opens all links. The actor stays.
+    pub(crate) fn heal(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        self.turn_to(self.actor, Aim { fires: true, ..Aim::default() });
+        self.connections.open(true, enabled);
         self.enter_connect(enabled, rng);
     }
 }
