@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs long campaigns on the hardest known bugs, with adaptive and with fixed granularity.
 
-    campaigns.py PROGRAM results/campaigns.jsonl [--minutes N] [--seeds N ...]
+    adaptive.py PROGRAM results/campaigns.jsonl [--minutes N] [--seeds N ...]
 
 PROGRAM needs the feature `openraft`. Each campaign appends a row, and those that have one do not run again. Two
 processes may share the file if their seeds differ. One bug of each target runs for the whole CPU time, to show how
