@@ -17,13 +17,9 @@ To run an experiment, from the root of the repository.
 "Times later" comes from `misrule report`, where a campaign that finds nothing counts as its budget.
 results/ has one row per campaign, but only a summary for verdicts.toml.
 
-hard.toml has 15 bugs that are modeled on other systems, and four real ones. `even` selects the half that was
-not used in tuning. The bug of redb 4.1.0 needs a build of its own, and was not run. The `rounds` rows of all
-targets but openraft come from a build without the guided search. The default gains nothing on
-`read-asked-again`, and `rounds` found the bug of two-phase-commit more often (4 to 1).
-
-In the rows of unseen.toml, about a third of the budget passes before guidance begins. In views.toml, the target's own checkers
-are on.
+hard.toml has 15 bugs that are modeled on other systems, and four real ones. The bug of redb 4.1.0 needs a build of
+its own, and was not run. For hard.toml and unseen.toml, results/ has only the arm of the default.
+In views.toml, the target's own checkers are on.
 """
 
 import csv
