@@ -322,18 +322,42 @@ fn other_failures_are_not_the_bug() {
     }
 }
 
+/// Writes a program that understands everything, and runs `script` as soon as it has work to do.
+#[cfg(unix)]
+fn stand_in(folder: &Folder, name: &str, script: &str) {
+    use std::os::unix::fs::PermissionsExt;
+    let real = env!("CARGO_BIN_EXE_misrule");
+    let text =
+        format!("#!/bin/sh\ncase \"$*\" in *\"--executions 1 \"*) exec {real} \"$@\";; esac\n{script}\n");
+    write(folder, name, &text);
+    std::fs::set_permissions(folder.path().join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_campaign_is_short_of_cpu_time_only_if_it_ends_by_itself() {
+    let folder = Folder::new("short");
+    let summary = r#"summary='{"executions": 1, "cpu_seconds": 0.04}'"#;
+    let spin = r#"trap 'echo "$summary"; exit 130' INT TERM; mkdir run; while :; do :; done"#;
+    stand_in(&folder, "spins", &format!("{summary}; {spin}"));
+    stand_in(&folder, "ends", &format!("{summary}; echo \"$summary\""));
+    let arm = |name| format!("[[arm]]\nname = \"{name}\"\nguidance = \"random\"\nprogram = \"{name}\"\n");
+    let plan = "question = \"?\"\nseed = 1\ncampaigns = 2\ncpu-budget = \"200ms\"\n[[bug]]\ntarget = \"canary-passes\"";
+    write(&folder, "cpu.toml", &format!("{plan}\n{}{}", arm("spins"), arm("ends")));
+    let output = folder.run("experiment cpu.toml --out r --workers 1");
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    let rows = lines(&folder, "r/results.jsonl");
+    assert_eq!(rows.len(), 4);
+    for row in rows {
+        assert_eq!(row["end"], if row["arm"] == "spins" { "censored" } else { "lost" }, "{row}");
+    }
+}
+
 #[cfg(unix)]
 #[test]
 fn a_campaign_that_dies_is_lost() {
-    use std::os::unix::fs::PermissionsExt;
     let folder = Folder::new("lost");
-    // Understands everything, and dies as soon as it has work to do.
-    let script = format!(
-        "#!/bin/sh\ncase \"$*\" in *\"--executions 1 \"*) exec {} \"$@\";; esac\necho 'out of memory' >&2\nkill -9 $$\n",
-        env!("CARGO_BIN_EXE_misrule")
-    );
-    write(&folder, "dies", &script);
-    std::fs::set_permissions(folder.path().join("dies"), std::fs::Permissions::from_mode(0o755)).unwrap();
+    stand_in(&folder, "dies", "echo 'out of memory' >&2; kill -9 $$");
     write(&folder, "tiny.toml", &TINY.replace("tier = ", "program = \"dies\"\ntier = "));
     let output = folder.run("experiment tiny.toml --out r");
     let out = text(&output.stdout);

@@ -125,7 +125,7 @@ impl<'a> Running<'a> {
         };
         match said {
             Ok(said) if is_regular && said["executions"].is_u64() => {
-                checked(&self.planned, &said, self.lost(registration, String::new()))
+                checked(&self.planned, &said, self.is_spent, self.lost(registration, String::new()))
             }
             _ => self.lost(registration, format!("{status}: {}", last_line(&read("stderr")))),
         }
@@ -195,7 +195,9 @@ fn command(planned: &Planned<'_>) -> String {
 }
 
 /// The row of a campaign that said what it saw; `row` has what does not depend on that.
-fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
+///
+/// If we ended it, it `is_spent`. Its own count may be lower: that lacks the last image of its snapshots.
+fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row {
     let bug = planned.cell.cell.bug;
     let number = |value: &Value| value.as_u64().unwrap_or_default();
     let is_bug = |failure: &&Value| {
@@ -243,11 +245,11 @@ fn checked(planned: &Planned<'_>, said: &Value, row: Row) -> Row {
         ..row
     };
     let Some(found) = found else {
+        let is_over = is_spent || said["exhausted"] == true;
         // The last execution may end beyond the budget: all are censored at the same time.
         return match bug.budget {
             Budget::CpuMilliseconds(time)
-                if Duration::from_secs_f64(spent) < Duration::from_millis(time)
-                    && said["exhausted"] != true =>
+                if !is_over && Duration::from_secs_f64(spent) < Duration::from_millis(time) =>
             {
                 Row { end: End::Lost, reason: Some(format!("it got only {spent:.1} s of CPU time")), ..row }
             }
