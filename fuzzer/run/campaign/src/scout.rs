@@ -49,14 +49,17 @@ impl Scouted {
 
     /// Why a campaign that has found nothing is no pass.
     pub(crate) fn doubt(&self) -> Option<String> {
-        self.has_failed
-            .then(|| "the seeds were not read because of a failure that did not show again".to_owned())
+        self.has_failed.then(|| {
+            "the seeds were not read because of a failure or an error that did not show again".to_owned()
+        })
     }
 
     /// A note for people, if it has run.
     pub(crate) fn in_words(&self) -> Option<String> {
         match (self.has_failed, self.steps) {
-            (true, _) => Some("a failure shows without the seeds, so they are not read".to_owned()),
+            (true, _) => {
+                Some("a failure or an error shows without the seeds, so they are not read".to_owned())
+            }
             (false, 0) => None,
             (false, steps) => Some(format!("{} steps without the seeds show no failure", grouped(steps))),
         }
