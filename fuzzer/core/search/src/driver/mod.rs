@@ -119,8 +119,8 @@ impl Driver {
             let seed = seeds.get(*at as usize)?;
             return fitter.next(&seed.script, enabled);
         }
-        if let Some(node) = self.writes.suspect(enabled, &mut self.rng).filter(|_| self.script.is_empty())
-            && let Some(key) = self.writes.acknowledged
+        if let Some((key, node)) = self.writes.suspect(enabled, &mut self.rng)
+            && self.script.is_empty()
         {
             self.rounds.read_back(key, node, enabled, &mut self.rng);
         }

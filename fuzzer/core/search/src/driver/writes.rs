@@ -18,8 +18,8 @@ pub(super) struct Writes {
     writing: Vec<Option<u8>>,
     /// The key of the last write that was acknowledged.
     pub(super) acknowledged: Option<u8>,
-    /// Whether the last step has acknowledged a write, and [`suspect`](Self::suspect) was not asked yet.
-    is_fresh: bool,
+    /// The same if the last step has acknowledged it, until [`suspect`](Self::suspect) takes it.
+    unread: Option<u8>,
     /// Bit set of the nodes that have got no message since the last write was requested.
     behind: u64,
     /// Bit set of the nodes that have ever answered.
@@ -40,7 +40,7 @@ impl Writes {
     /// Call this once after each step. Returns whether that has acknowledged a write. Without keys, any answer counts.
     pub(super) fn observe(&mut self, enabled: &Enabled) -> bool {
         let last = enabled.last();
-        self.is_fresh = false;
+        self.unread = None;
         if enabled.recent.is_empty() {
             return last.answered;
         }
@@ -62,18 +62,18 @@ impl Writes {
             bits(enabled.clients_free()).filter(|client| enabled.served[usize::from(*client)].is_some());
         let key = served.filter_map(|client| self.writing[usize::from(client)].take()).last();
         self.acknowledged = key.or(self.acknowledged);
-        self.is_fresh = key.is_some();
-        self.is_fresh
+        self.unread = key;
+        key.is_some()
     }
 
-    /// The node at which to read back now, if any. A former server that is behind may not know that it is.
-    pub(super) fn suspect(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<NodeId> {
-        if !std::mem::take(&mut self.is_fresh) || self.reach == Reach::Nowhere {
-            return None;
-        }
+    /// The key to read back now, if any, and where. A former server that is behind may not know that it is.
+    pub(super) fn suspect(&mut self, enabled: &Enabled, rng: &mut Rng) -> Option<(u8, NodeId)> {
+        let key = self.unread.take().filter(|_| self.reach != Reach::Nowhere)?;
         let behind = self.behind & enabled.up;
         let others = if self.reach == Reach::Anywhere { enabled.up } else { behind };
-        rng.bit_of(behind & self.servers).or_else(|| rng.bit_of(others).filter(|_| rng.chance(1, 2)))
+        let node =
+            rng.bit_of(behind & self.servers).or_else(|| rng.bit_of(others).filter(|_| rng.chance(1, 2)))?;
+        Some((key, node))
     }
 }
 
@@ -98,7 +98,7 @@ mod tests {
                 driver.observe(run.enabled());
                 let writes = driver.writes.clone();
                 let suspects = writes.behind & writes.servers & run.enabled().up;
-                let is_due = writes.is_fresh && writes.reach != Reach::Nowhere && suspects != 0;
+                let is_due = writes.unread.is_some() && writes.reach != Reach::Nowhere && suspects != 0;
                 let Some(choice) = driver.pick(&*run, &[]) else { break };
                 run.step(choice, &mut report);
                 // A fault or a restart may come first.

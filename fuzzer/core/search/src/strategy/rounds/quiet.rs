@@ -23,7 +23,7 @@ pub(super) struct Quiet {
     ticks: Chance,
     /// A round begins with another request, so that members change and logs get compacted.
     varies: Chance,
-    aim: Aim,
+    intent: Intent,
     /// The client whose call is open, and the rounds since it asked.
     client: Option<u8>,
     waited: u32,
@@ -34,7 +34,7 @@ pub(super) struct Quiet {
 
 /// What the last kick wants.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Aim {
+pub(super) struct Intent {
     /// Whether the actor's timers fire before it is asked.
     pub(super) fires: bool,
     /// For so many rounds without an answer, only the actor is asked.
@@ -73,17 +73,17 @@ impl Quiet {
     }
 
     fn insists(self) -> bool {
-        self.failures < self.aim.insists
+        self.failures < self.intent.insists
     }
 
     /// As a bit set.
     pub(super) fn spared(self) -> u64 {
-        self.aim.spared.map_or(0, |node| 1 << node)
+        self.intent.spared.map_or(0, |node| 1 << node)
     }
 
     /// The client, if its call is open.
     pub(super) fn waiting(self, enabled: &Enabled) -> Option<u8> {
-        self.client.filter(|client| enabled.clients_waiting >> client & 1 != 0)
+        self.client.filter(|client| enabled.is_waiting(*client))
     }
 
     /// Call this once after each step.
@@ -100,8 +100,9 @@ impl Quiet {
     }
 
     /// A kick has begun a round.
-    pub(super) fn turn_to(&mut self, aim: Aim) {
-        *self = Self { aim, failures: 0, round: Round { fires: aim.fires, ..Round::default() }, ..*self };
+    pub(super) fn turn_to(&mut self, intent: Intent) {
+        *self =
+            Self { intent, failures: 0, round: Round { fires: intent.fires, ..Round::default() }, ..*self };
     }
 }
 
@@ -115,7 +116,7 @@ impl Rounds {
             reads: false,
             ticks: Chance(one_of([8, 32, 64], rng)),
             varies: Chance(one_of([0, 16, 48], rng)),
-            aim: Aim::default(),
+            intent: Intent::default(),
             client: None,
             waited: 0,
             failures: 0,
@@ -153,7 +154,10 @@ impl Rounds {
         quiet.waited += 1;
         if self.idle > 0 {
             // Only time passes.
-        } else if has_answer || enabled.clients == 0 && server.is_some() && is_stored {
+            self.quiet = Some(quiet);
+            return;
+        }
+        if has_answer || enabled.clients == 0 && server.is_some() && is_stored {
             self.actor = server.unwrap_or(self.actor);
             quiet.failures = 0;
             quiet.round.fires = quiet.ticks.hits(rng);

@@ -1,6 +1,6 @@
 //! How a branch steers the sampler in the middle of an execution.
 
-use super::quiet::Aim;
+use super::quiet::Intent;
 use super::{Activity, Disks, FIRES_MAX, Pace, Parameters, Quiet, Rounds, Stage, few};
 use crate::recipe::Hold;
 use misrule_engine::draw_keep;
@@ -172,9 +172,9 @@ impl Rounds {
         self.granted = None;
     }
 
-    fn turn_to(&mut self, actor: NodeId, aim: Aim) {
+    fn turn_to(&mut self, actor: NodeId, intent: Intent) {
         self.actor = actor;
-        self.quiet.iter_mut().for_each(|quiet| quiet.turn_to(aim));
+        self.quiet.iter_mut().for_each(|quiet| quiet.turn_to(intent));
     }
 
     /// Ends the round without a crash.
@@ -184,7 +184,7 @@ impl Rounds {
 
     /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
     pub(crate) fn promote(&mut self, node: NodeId, enabled: &Enabled, rng: &mut Rng) {
-        self.turn_to(node, Aim { fires: true, insists: PROMOTED_ROUNDS, spared: None });
+        self.turn_to(node, Intent { fires: true, insists: PROMOTED_ROUNDS, spared: None });
         self.calm = Calm { rounds: 1 + rng.below(3), keeps_actor: true };
         self.connections.open(true, enabled);
         if self.draws(ChoiceKind::Clog) && rng.chance(1, 2) {
@@ -214,7 +214,7 @@ impl Rounds {
         let actor = if goes_on { server } else { actor };
         // What is on its way among them may still arrive, and start something.
         let keeps_messages = rng.chance(1, 2);
-        self.turn_to(actor, Aim { fires: !goes_on && !keeps_messages, insists: 0, spared: Some(node) });
+        self.turn_to(actor, Intent { fires: !goes_on && !keeps_messages, insists: 0, spared: Some(node) });
         self.calm = Calm { rounds, keeps_actor: false };
         let holds = may_hold && (!may_cut || rng.chance(3, 4));
         self.connections.open(holds, enabled);
@@ -233,7 +233,7 @@ impl Rounds {
             if server == node { rng.bit_of(enabled.all_nodes() & !(1 << node)) } else { Some(server) };
         let Some(other) = other.filter(|_| self.draws(ChoiceKind::Clog)) else { return self.end_round() };
         let actor = if rng.chance(1, 2) { node } else { other };
-        self.turn_to(actor, Aim { fires: actor != server, ..Aim::default() });
+        self.turn_to(actor, Intent { fires: actor != server, ..Intent::default() });
         self.connections.open(true, enabled);
         self.connections.sever(node, other, enabled, rng);
         self.enter_connect(enabled, rng);
@@ -241,7 +241,7 @@ impl Rounds {
 
     /// Ends a quiet round, and opens all links. The actor stays.
     pub(crate) fn heal(&mut self, enabled: &Enabled, rng: &mut Rng) {
-        self.turn_to(self.actor, Aim { fires: true, ..Aim::default() });
+        self.turn_to(self.actor, Intent { fires: true, ..Intent::default() });
         self.connections.open(true, enabled);
         self.enter_connect(enabled, rng);
     }
