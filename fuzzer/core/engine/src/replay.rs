@@ -24,6 +24,9 @@ pub struct Step {
     /// Whether a recovery computed this step, so that the schedule has no line for it. False for the step
     /// that begins a recovery.
     pub recovery: bool,
+    /// Whether its node changed its disk. Only a replay knows that, and it is not stored.
+    #[serde(skip)]
+    pub(crate) has_written: bool,
 }
 
 impl Step {
@@ -32,7 +35,14 @@ impl Step {
         let told = report.trace.clone()?;
         let choice = (number > 0).then_some(report.choice);
         let recovery = recovery && !matches!(report.choice, Choice::Recover { .. });
-        Some(Self { choice, sent: report.sent.clone(), sent_at: report.sent_at, told, recovery })
+        Some(Self {
+            choice,
+            sent: report.sent.clone(),
+            sent_at: report.sent_at,
+            told,
+            recovery,
+            has_written: false,
+        })
     }
 }
 
@@ -105,8 +115,9 @@ struct Recording<'a> {
 }
 
 impl Recording<'_> {
-    fn record(&mut self, step: u32, report: &Report, recovery: bool) {
-        let Some(recorded) = Step::of(step, report, recovery) else { return };
+    fn record(&mut self, step: u32, run: &dyn Run, report: &Report, recovery: bool) {
+        let Some(mut recorded) = Step::of(step, report, recovery) else { return };
+        recorded.has_written = run.enabled().last().writes > 0;
         if self.is_hashed {
             self.hash.update(&self.vocabulary, report.choice, &recorded.told);
         }
@@ -118,12 +129,12 @@ impl Recording<'_> {
 }
 
 impl Watcher for Recording<'_> {
-    fn saw(&mut self, step: u32, _: &dyn Run, report: &Report) {
-        self.record(step, report, false);
+    fn saw(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.record(step, run, report, false);
     }
 
-    fn saw_recovery(&mut self, step: u32, _: &dyn Run, report: &Report) {
-        self.record(step, report, true);
+    fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
+        self.record(step, run, report, true);
     }
 
     fn saw_progress(&mut self) {

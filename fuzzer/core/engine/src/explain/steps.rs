@@ -11,12 +11,13 @@ use std::collections::BTreeSet;
 const LAST: usize = 3;
 
 /// Step `at` and its direct causes: the step that sent its message, the last steps that wrote the fields that
-/// it changed, and the node's last change before it.
+/// it changed, and the node's last change before it. A restart also depends on the node's last write to its disk.
 pub fn causes(trace: &Trace, at: usize) -> Vec<usize> {
     let at = at.min(trace.steps.len().saturating_sub(1));
     let Some(step) = trace.steps.get(at) else { return Vec::new() };
     let mut found = BTreeSet::from([at]);
     found.extend(sender(step));
+    found.extend(stored_for(trace, at).next());
     if let Some(node) = step.told.node {
         found.extend(writers(trace, at, &changed(step, node)));
         found.extend(previous(trace, at, node).take(1));
@@ -59,6 +60,9 @@ pub(super) fn of_failure(
         found.extend([late.sent, late.newer_sent, late.newer_taken, late.taken]);
     }
     found.extend((1..last).filter(|at| is_fault(&trace.steps[*at])));
+    // A step that changes only the disk, such as a checkpoint, shows in no field before the next restart.
+    let is_silent = |at: &usize| trace.steps[*at].told.changes.is_empty();
+    found.extend((1..=last).filter_map(|at| stored_for(trace, at).find(is_silent)));
     if Source::of(violation) == Some(Source::History) || !trace.steps[last].told.clients.is_empty() {
         // Clients notice a bug late, so show all their calls, and the changes of leader in between.
         let tells = |step: &Step| !step.told.clients.is_empty() || changes_role(step);
@@ -101,6 +105,17 @@ fn previous(trace: &Trace, at: usize, node: NodeId) -> impl Iterator<Item = usiz
     (1..at).rev().filter(changed)
 }
 
+/// If step `at` is a restart: the steps since the node's previous start in which it wrote to its disk, the latest first.
+fn stored_for(trace: &Trace, at: usize) -> impl Iterator<Item = usize> {
+    let restart = trace.steps[at].choice.filter(|choice| matches!(choice, Choice::Restart { .. }));
+    let life =
+        (1..at).rev().take_while(move |earlier| restart.is_some() && trace.steps[*earlier].choice != restart);
+    life.filter(move |earlier| {
+        let step = &trace.steps[*earlier];
+        step.has_written && step.told.node == trace.steps[at].told.node
+    })
+}
+
 fn changed(step: &Step, node: NodeId) -> Vec<FieldOf> {
     let changes = step.told.changes.iter().filter(|change| !is_digest(&change.field));
     changes.map(|change| (node, change.field.clone())).collect()
@@ -113,4 +128,32 @@ fn writers(trace: &Trace, at: usize, fields: &[FieldOf]) -> BTreeSet<usize> {
         told.node == Some(*node) && told.changes.iter().any(|change| change.field == *field)
     };
     fields.iter().filter_map(|field| (1..at).rev().find(|at| writes(*at, field))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{causes, of_failure};
+    use crate::replay::{Step, Trace};
+    use misrule_world::{Choice, TraceStep, Violation};
+
+    #[test]
+    fn a_restart_shows_the_write_that_changed_no_field() {
+        let step = |choice, node, has_written| Step {
+            choice,
+            sent: Vec::new(),
+            sent_at: None,
+            told: TraceStep { node, ..TraceStep::default() },
+            recovery: false,
+            has_written,
+        };
+        let timer = |node, has_written| step(Some(Choice::Timer { node, timer: 0 }), Some(node), has_written);
+        let restart = step(Some(Choice::Restart { node: 0 }), Some(0), false);
+        let start = step(None, None, false);
+        let before = [start, timer(0, true), timer(0, true), timer(0, false), timer(1, true)];
+        let after = [restart.clone(), timer(0, false), restart, timer(1, false)];
+        let trace = Trace { steps: before.into_iter().chain(after).collect() };
+        assert_eq!(causes(&trace, 5), [2, 5]);
+        assert_eq!(causes(&trace, 7), [7]);
+        assert_eq!(of_failure(&trace, &[], None, &Violation::new("checker", "holds", "no")), [2, 5, 7, 8]);
+    }
 }

@@ -6,9 +6,10 @@ use misrule_engine::explain::causes;
 use misrule_engine::{check, replay};
 use misrule_world::{
     BootError, Checker, Choice, Context, FaultProfile, Fields, Input, MessageId, Report, Schedule, Seen,
-    Settings, Setup, System, Target, Vocabulary, Watch, target,
+    Settings, Setup, System, Tail, Target, Vocabulary, Watch, target,
 };
 use std::cell::Cell;
+use std::collections::BTreeMap;
 use std::fmt::Display;
 
 thread_local! {
@@ -123,4 +124,32 @@ fn the_causes_of_a_step_leave_out_what_has_no_part() {
     assert_eq!(replayed.skipped, 0);
     assert_eq!(causes(&replayed.trace, 4), [1, 3, 4], "who wrote the count last, and the send");
     assert_eq!(causes(&replayed.trace, 5), [1, 5], "node 1 heard of nothing");
+}
+
+#[test]
+fn a_restart_depends_on_the_last_write() {
+    let target = misrule_kv::kv();
+    let mut run = target.open(&setup(&target, &[], &[])).unwrap();
+    let schedule = Schedule {
+        choices: Vec::new(),
+        tail: Some(Tail { seed: 1, steps: 3_000, faults: FaultProfile::Heavy }),
+    };
+    let trace = replay(&mut *run, 1, &schedule, Watch::default(), true, &mut |_, _| {}).trace;
+    let says = |at: usize, words| trace.steps[at].told.effects.iter().any(|line| line.starts_with(words));
+    let mut last_writes = BTreeMap::new();
+    let mut checked = 0;
+    for (at, step) in trace.steps.iter().enumerate() {
+        if let Some(Choice::Restart { node }) = step.choice {
+            let Some(write) = last_writes.remove(&Some(node)) else { continue };
+            // A sync may follow the write.
+            assert!(
+                causes(&trace, at).iter().any(|cause| (write..at).contains(cause) && says(*cause, "disk ")),
+                "{at}"
+            );
+            checked += 1;
+        } else if says(at, "disk write") {
+            last_writes.insert(step.told.node, at);
+        }
+    }
+    assert!(checked > 10, "{checked}");
 }
