@@ -9,6 +9,7 @@ use super::written;
 use crate::snapshots::{NAME, Server};
 use libc::{c_int, c_void};
 use std::convert::Infallible;
+use std::ffi::CStr;
 use std::hint::black_box;
 use std::io;
 use std::mem::MaybeUninit;
@@ -16,7 +17,7 @@ use std::ops::Range;
 use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixStream;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::ptr;
+use std::ptr::{self, NonNull};
 use std::sync::atomic::{AtomicPtr, Ordering::Relaxed};
 use std::time::Duration;
 
@@ -127,18 +128,32 @@ pub(super) fn fork<'a>(
     }
 }
 
+/// Points all descriptors but the socket to `/dev/null`. A copy of a pipe would keep its reader waiting, even in another test.
+///
+/// This uses only glibc's allocator. The program's own may have been locked at the fork.
+fn blank_descriptors(socket: &UnixStream) -> Option<()> {
+    // SAFETY: the calls get valid pointers, and an entry is read before the next one. Each descriptor stays open.
+    unsafe {
+        let null = libc::open(c"/dev/null".as_ptr(), libc::O_RDWR);
+        let directory = NonNull::new(libc::opendir(c"/proc/self/fd".as_ptr()))?.as_ptr();
+        let kept = [socket.as_raw_fd(), libc::dirfd(directory)];
+        while let Some(entry) = NonNull::new(libc::readdir(directory)) {
+            let name = CStr::from_ptr((&raw const (*entry.as_ptr()).d_name).cast());
+            if let Some(descriptor) = name.to_str().ok()?.parse().ok().filter(|it| !kept.contains(it)) {
+                (libc::dup2(null, descriptor) >= 0).then_some(())?;
+            }
+        }
+        libc::closedir(directory);
+    }
+    Some(())
+}
+
 /// Lets the child die with its parent, and touch nothing that they would share.
 fn cut_off(socket: &UnixStream, parent: u32) -> Option<()> {
-    let names = std::fs::read_dir("/proc/self/fd").ok()?.filter_map(|entry| Some(entry.ok()?.file_name()));
-    let open: Vec<c_int> = names.filter_map(|name| name.to_str()?.parse().ok()).collect();
+    blank_descriptors(socket)?;
     let mut signals = MaybeUninit::uninit();
-    // SAFETY: these calls change only this process, and get valid pointers. Each descriptor stays open.
+    // SAFETY: these calls change only this process, and get valid pointers.
     unsafe {
-        // A copy of a pipe would keep its reader waiting, even in another test.
-        let null = libc::open(c"/dev/null".as_ptr(), libc::O_RDWR);
-        for descriptor in open.into_iter().filter(|it| *it != socket.as_raw_fd()) {
-            (libc::dup2(null, descriptor) >= 0).then_some(())?;
-        }
         // Ctrl-C is for the parent. Faults must still arrive.
         libc::sigfillset(signals.as_mut_ptr());
         libc::sigdelset(signals.as_mut_ptr(), libc::SIGSEGV);
