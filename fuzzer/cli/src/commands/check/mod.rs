@@ -201,9 +201,7 @@ fn report(
         write_json(session, &object)?;
     } else {
         if let Some(Differs { between, found, suspects }) = differs {
-            writeln!(session.out, "{between} differ in schedule {}, step {}", found.execution, found.step)?;
-            writeln!(session.out, "  first   {}", found.first)?;
-            writeln!(session.out, "  second  {}", found.second)?;
+            writeln!(session.out, "{between} differ in {}", sources::place(found))?;
             writeln!(session.out, "\nlikely cause")?;
             sources::print_causes(session, found, suspects)?;
             writeln!(session.out)?;

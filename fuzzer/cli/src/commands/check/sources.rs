@@ -73,6 +73,15 @@ fn print_one(session: &mut Session<'_>, asked: &Asked) -> Result<(), Error> {
     Ok(writeln!(session.out, "      {count}, {}", advice(asked.kind))?)
 }
 
+/// Where two executions differ, with the lines of both.
+pub(super) fn place(found: &Difference) -> String {
+    let Difference { execution, step, first, second, .. } = found;
+    if first == second {
+        return format!("schedule {execution}, but not when it runs again");
+    }
+    format!("schedule {execution}, step {step}\n  first   {first}\n  second  {second}")
+}
+
 /// Prints what probably makes two executions differ.
 pub(super) fn print_causes(
     session: &mut Session<'_>,
@@ -127,7 +136,14 @@ fn is_address(number: u64) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::hint;
+    use super::{Difference, hint, place};
+
+    #[test]
+    fn a_difference_that_does_not_return_has_no_step() {
+        let lines = [vec!["start".to_owned()]];
+        let found = Difference::between(1, Vec::new(), &lines, &lines);
+        assert_eq!(place(&found), "schedule 1, but not when it runs again");
+    }
 
     #[test]
     fn numbers_tell_what_they_are() {
