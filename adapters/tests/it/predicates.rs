@@ -109,7 +109,7 @@ fn the_command_line_lists_and_picks_predicates() {
     for (target, lens, why) in [
         ("kv --set model=off", "predicates:guard", "no predicate or class is called `guard`"),
         ("two-phase-commit", "predicates:4", "1 to 3 predicates"),
-        ("redb", "predicates:2", "unknown lens"),
+        ("redb", "predicates:2", "unknown lens `predicates:2`: predicates come from a model"),
     ] {
         let (code, text) = run(&format!("fuzz {target} --lens {lens} --steps 200"));
         assert!(code == Some(misrule::exit::USAGE.into()) && text.contains(why), "{text}");

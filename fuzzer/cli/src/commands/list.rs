@@ -101,7 +101,8 @@ fn in_full(target: &Target, out: &mut String) {
     }
     let _ = writeln!(out, "\nlenses (--lens NAMES)");
     let chosen = default_lenses(target);
-    for lens in &target.lenses {
+    let signals = chosen.iter().map(String::as_str).filter(|name| !target.lenses.contains(name));
+    for lens in target.lenses.iter().copied().chain(signals) {
         let mark = if chosen.iter().any(|name| name == lens) { "  (default)" } else { "" };
         let _ = writeln!(out, "  {lens}{mark}");
     }

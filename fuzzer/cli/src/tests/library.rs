@@ -58,6 +58,16 @@ fn a_saved_schedule_that_passes_is_a_guard_and_a_damaged_one_an_error() {
     assert!(error.contains(&format!("merged.schedule:{}:1", schedule.lines().count() + 1)), "{error}");
 }
 
+#[cfg(all(target_os = "linux", target_env = "gnu", not(misrule_portable)))]
+#[test]
+fn a_result_says_whether_snapshots_were_used() {
+    use crate::SnapshotUse::{Off, On};
+    let sandbox = Sandbox::new();
+    let guided = || campaign(&sandbox).set("safe", "on").strategy("frontier").executions(1_000);
+    let [on, off] = [On, Off].map(|snapshots| guided().snapshots(snapshots).run().snapshot_branches());
+    assert!(on > 0 && off == 0, "{on}, {off}");
+}
+
 #[test]
 fn campaigns_in_parallel_threads_have_the_results_of_the_command() {
     let sandbox = Sandbox::new();

@@ -34,6 +34,7 @@ pub struct CampaignResult {
     seed: u64,
     executions: u64,
     steps: u64,
+    snapshot_branches: u64,
     corpus_digest: u64,
     /// Where the schedules of failures are saved.
     regressions: PathBuf,
@@ -81,6 +82,7 @@ impl CampaignResult {
             seed,
             executions: 0,
             steps: 0,
+            snapshot_branches: 0,
             corpus_digest: 0,
             regressions,
             temporary: None,
@@ -114,6 +116,7 @@ impl CampaignResult {
         self.varied = crate::vary::covered(&plan.search.varied, &summary);
         self.executions = summary.executions;
         self.steps = summary.steps;
+        self.snapshot_branches = summary.snapshots.branches;
         self.corpus_digest = summary.corpus_digest;
         self.goals = summary.tally.sometimes;
         self.unreached = unreached;
@@ -166,6 +169,11 @@ impl CampaignResult {
     /// The seed, which repeats the campaign.
     pub fn seed(&self) -> u64 {
         self.seed
+    }
+
+    /// How many of the executions began from a [snapshot](crate::Campaign::snapshots).
+    pub fn snapshot_branches(&self) -> u64 {
+        self.snapshot_branches
     }
 
     /// How many executions the search ran: none if a saved schedule failed.

@@ -167,7 +167,7 @@ pub(crate) fn run_plan<'a>(
     plan.check()?;
     let resumes = matches!(options.start, Start::Resume(_));
     if plan.workers == 0 && (resumes || options.join.is_some()) {
-        return Err(Error::Usage("--workers 0 runs a campaign that cannot be resumed or shared".to_owned()));
+        return Err(Error::Usage("--resume and --join need at least one worker".to_owned()));
     }
     // What is refused must leave nothing behind.
     let web = serve(options.web.as_ref(), options.public)?;

@@ -184,7 +184,8 @@ pub fn lenses(
                         || picks_predicates(target, full)
                 };
                 let Some(full) = full.into_iter().find(|full| can(full) && has(full)) else {
-                    return Err(Error::unknown("lens", name, known()));
+                    return Err(lacks_predicates(target, name)
+                        .unwrap_or_else(|| Error::unknown("lens", name, known())));
                 };
                 if !chosen.contains(&full) {
                     chosen.push(full);
@@ -199,6 +200,15 @@ pub fn lenses(
         return Err(Error::Usage(text));
     }
     Ok(chosen)
+}
+
+/// The error for a lens of predicates, if the target has none.
+fn lacks_predicates(target: &Target, name: &str) -> Option<Error> {
+    let is_named = |full: &&str| full.split('@').next().is_some_and(Granularity::is_named);
+    let text = format!(
+        "unknown lens `{name}`: predicates come from a model or a replicated log, and the target has none"
+    );
+    (is_named(&name) && !target.lenses.iter().any(is_named)).then_some(Error::Usage(text))
 }
 
 /// Whether the target has the lens of facets that the full name spells: where it has `pairs`, it has parts of it.
