@@ -15,6 +15,7 @@ assignments are still evaluated, with their side effects.
 value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the
 first N are a sample, and the same command resumes. Give each build, arm and budget a file of its own, and build
 again after changing `files`. A `hang` is a campaign that was blocked, or could not stop at the end of its budget.
+A failure that the unchanged crate shows too is no kill, and the campaign runs again with the next seed.
 """
 
 import argparse
@@ -44,6 +45,7 @@ CRATES = tomllib.loads((HERE / "crates.toml").read_text())
 SITE = ["mutant", "file", "line", "function", "change", "code"]
 COLUMNS = [*SITE, "outcome", "by", "cpu_seconds"]
 SEED = 44
+SEEDS_MAX = 10
 MEMORY = 4 << 30
 # A campaign that takes this much more CPU time to obey a signal hangs.
 GRACE = 5
@@ -51,6 +53,7 @@ GRACE = 5
 LEAST_SHARE = 0.1
 # Seconds between two looks at a campaign, and so the resolution of its time.
 POLL = 0.02
+FOUND = "run/failures/*/found.schedule"
 
 Row = dict[str, str]
 
@@ -84,6 +87,8 @@ class Campaign:
     cpu_seconds: float
     # The mutants that were reached, and whether each was infected.
     reached: dict[str, bool] = field(default_factory=dict)
+    # Whether its failure is a bug of the crate itself.
+    is_upstream: bool = False
 
 
 def cpu_seconds(process: int) -> float:
@@ -95,6 +100,12 @@ def cpu_seconds(process: int) -> float:
         for children in Path(f"/proc/{process}/task").glob("*/children"):
             seconds += sum(cpu_seconds(int(child)) for child in children.read_text().split())
     return seconds
+
+
+def fails_unchanged(program: str, schedule: Path) -> bool:
+    environment = {name: value for name, value in os.environ.items() if name != "MUTANT"}
+    replay = [program, "replay", str(schedule)]
+    return subprocess.run(replay, cwd=schedule.parent, env=environment, capture_output=True, check=False).returncode == 1
 
 
 def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
@@ -110,7 +121,7 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         spent = 0.0
         began = time.monotonic()
         is_blocked = False
-        while child.poll() is None and spent < budget + GRACE and not any(directory.glob("run/failures/*/*")):
+        while child.poll() is None and spent < budget + GRACE and not any(directory.glob(FOUND)):
             is_blocked = time.monotonic() - began > 2 * GRACE + spent / LEAST_SHARE
             if is_blocked:
                 break
@@ -121,9 +132,10 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
                 child.terminate()
         child.kill()
         child.wait()
-        for failure in directory.glob("run/failures/*"):
+        for schedule in directory.glob(FOUND):
             # NUMBER-PROPERTY-ID
-            return Campaign(failure.name.partition("-")[2].rpartition("-")[0], spent)
+            broken = schedule.parent.name.partition("-")[2].rpartition("-")[0]
+            return Campaign(broken, spent, is_upstream=fails_unchanged(command[0], schedule))
         if is_blocked:
             return Campaign("hang", spent)
         if spent < budget and child.returncode < 0:
@@ -138,6 +150,14 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         return Campaign("", spent, {number: infected == "true" for number, infected in lines})
 
 
+def judged(command: list[str], mutant: str, budget: float) -> Campaign:
+    for seed in range(SEED, SEED + SEEDS_MAX):
+        own = campaign([*command, f"--seed={seed}"], mutant, budget)
+        if not own.is_upstream:
+            return own
+    sys.exit(f"{mutant}: {SEEDS_MAX} campaigns end at a bug of the crate; crates.toml must avoid it")
+
+
 def read(rows: Path) -> list[Row]:
     return list(csv.DictReader(rows.read_text().splitlines()))
 
@@ -147,10 +167,10 @@ def kill(asked: argparse.Namespace) -> None:
     arms["no-model"] = f"{arms['varied']} --conformance off"
     if asked.arm not in arms:
         sys.exit(f"crates.toml has no arm `{asked.arm}` for {asked.crate}")
-    flags = f"{arms[asked.arm]} --seed {SEED} --workers 0 --no-minimize --quiet --json --out run"
+    flags = f"{arms[asked.arm]} --workers 0 --no-minimize --quiet --json --out run"
     command = [str(OUT / asked.name), "fuzz", asked.crate, *flags.split()]
     # Watching takes time too.
-    probe = campaign(command, f"{asked.crate}:probe", 1.5 * asked.seconds)
+    probe = campaign([*command, f"--seed={SEED}"], f"{asked.crate}:probe", 1.5 * asked.seconds)
     if probe.killed_by:
         sys.exit(f"{asked.crate} fails without a mutant: {probe.killed_by}")
     lines = (OUT / f"{asked.crate}.tsv").read_text().splitlines()
@@ -169,7 +189,7 @@ def kill(asked: argparse.Namespace) -> None:
                 continue
             own = Campaign("", 0, probe.reached)
             if probe.reached.get(number):
-                own = campaign(command, f"{asked.crate}:{number}", asked.seconds)
+                own = judged(command, f"{asked.crate}:{number}", asked.seconds)
             spared = {True: "survived", False: "uninfected", None: "unreached"}[own.reached.get(number)]
             outcome = "killed" if own.killed_by else spared
             out.writerow(site | {"outcome": outcome, "by": own.killed_by, "cpu_seconds": own.cpu_seconds})
