@@ -58,13 +58,14 @@ impl Store {
         Ok(())
     }
 
-    /// The entries of a range.
-    fn range(&self, low: u64, high: u64) -> raft::Result<Vec<Entry>> {
+    /// The entries of a range, but at most so many.
+    fn range(&self, low: u64, high: u64, count_max: usize) -> raft::Result<Vec<Entry>> {
         let image = self.image.borrow();
         let first = image.base() + 1;
         let from = low.checked_sub(first).ok_or(Error::Store(StorageError::Compacted))? as usize;
         let found = image.entries.get(from..high.saturating_sub(first) as usize);
-        found.map(<[Entry]>::to_vec).ok_or(Error::Store(StorageError::Unavailable))
+        let found = found.ok_or(Error::Store(StorageError::Unavailable))?;
+        Ok(found.iter().take(count_max).cloned().collect())
     }
 
     /// The snapshot, if it has what is asked for.
@@ -94,18 +95,22 @@ impl Storage for Store {
         bytes_max: impl Into<Option<u64>>,
         context: Fetch,
     ) -> raft::Result<Vec<Entry>> {
-        let mut entries = self.range(low, high)?;
         if let Some(fetches) = self.fetches.as_ref().filter(|_| context.can_async()) {
+            self.range(low, high, 0)?;
             fetches.borrow_mut().push(context);
             return Err(Error::Store(StorageError::LogTemporarilyUnavailable));
         }
-        raft::util::limit_size(&mut entries, bytes_max.into());
+        let bytes_max: Option<u64> = bytes_max.into();
+        // A follower may be thousands of entries behind. Each has at least two bytes, for its index.
+        let count_max = bytes_max.and_then(|bytes| usize::try_from(bytes / 2 + 1).ok());
+        let mut entries = self.range(low, high, count_max.unwrap_or(usize::MAX))?;
+        raft::util::limit_size(&mut entries, bytes_max);
         Ok(entries)
     }
 
     #[cfg(not(feature = "since-0-6"))]
     fn entries(&self, low: u64, high: u64, _: u64) -> raft::Result<Vec<Entry>> {
-        self.range(low, high)
+        self.range(low, high, usize::MAX)
     }
 
     fn term(&self, index: u64) -> raft::Result<u64> {
@@ -131,5 +136,25 @@ impl Storage for Store {
     #[cfg(not(feature = "since-0-6"))]
     fn snapshot(&self) -> raft::Result<Snapshot> {
         self.base(0)
+    }
+}
+
+#[cfg(all(test, feature = "since-0-6"))]
+mod tests {
+    use super::{Change, DiskHandle, Entry, Fetch, SharedImage, Storage, Store};
+
+    #[test]
+    fn a_limit_of_bytes_gives_what_the_crate_would_keep_of_the_whole_range() {
+        // The smallest entries, so that most of them fit.
+        let all: Vec<Entry> = (1..=40).map(|index| Entry { index, ..Entry::default() }).collect();
+        let image = SharedImage::default();
+        image.borrow_mut().apply(Change::Entries(&all));
+        let store =
+            Store { image, shown: None, disk: DiskHandle::default(), lacks_snapshot: None, fetches: None };
+        for bytes_max in (0..100).map(Some).chain([Some(u64::MAX), None]) {
+            let mut kept = all.clone();
+            raft::util::limit_size(&mut kept, bytes_max);
+            assert_eq!(store.entries(1, 41, bytes_max, Fetch::empty(false)), Ok(kept), "{bytes_max:?}");
+        }
     }
 }

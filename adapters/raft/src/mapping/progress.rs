@@ -103,7 +103,8 @@ fn asked_last(view: &View) -> u64 {
 /// A leader takes the entries behind one index, up to another.
 fn take(me: NodeId, view: &View, behind: u64, last: u64, out: &mut Events) {
     let image = view.image.borrow();
-    let new = image.entries.iter().filter(|entry| entry.index > behind && entry.index <= last);
+    let known = image.entries.partition_point(|entry| entry.index <= behind);
+    let new = image.entries[known..].iter().take_while(|entry| entry.index <= last);
     out.extend(new.map(|entry| Event::Action(Action::Propose { node: me, value: to_entry(entry).value })));
 }
 
