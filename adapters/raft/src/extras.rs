@@ -10,7 +10,8 @@ const SWITCHES: [(&str, &str); 10] = [
     ("priorities", "whether nodes with higher numbers are preferred as leaders"),
     (
         "hints",
-        "whether operators start elections, ping, resize windows, and report peers and snapshots as lost",
+        "whether operators start elections, ping, read without a context, resize windows, and report peers and \
+         snapshots as lost",
     ),
     ("fresh-snapshots", "whether a leader makes a snapshot when a follower needs a newer one"),
     ("ask-snapshots", "whether followers ask for snapshots; it needs fresh-snapshots"),
@@ -42,7 +43,8 @@ pub(crate) fn configure(mut config: raft::Config, settings: &Settings) -> raft::
         config.max_committed_size_per_ready = 2 * ENTRY_BYTES;
     }
     if is_on(settings, "uncommitted-limit") {
-        config.max_uncommitted_size = 2 * ENTRY_BYTES;
+        // At one node no command fits, and the crate must take one at a time all the same.
+        config.max_uncommitted_size = if config.id == 1 { 1 } else { 2 * ENTRY_BYTES };
         // The crate refuses a larger one.
         config.max_size_per_msg = config.max_uncommitted_size;
     }
@@ -72,13 +74,23 @@ pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, asked: &str, ar
             node.raft.maybe_free_inflight_buffers();
         }
         "group" => {
-            let groups: Vec<(u64, u64)> = node.raft.prs().iter().map(|(id, _)| (*id, id % 2 + 1)).collect();
+            let groups: Vec<(u64, u64)> =
+                node.raft.prs().iter().map(|(id, _)| (*id, group_of(*id))).collect();
             node.raft.assign_commit_groups(&groups);
         }
+        // The crate confirms such a read only with a later one, since it looks like a plain heartbeat.
+        "bare-read" if node.raft.state == raft::StateRole::Leader => node.read_index(Vec::new()),
+        "bare-read" => {}
         "ask-snapshot" => drop(node.request_snapshot()),
         _ => return false,
     }
     true
+}
+
+/// The commit group that operators give a node.
+#[cfg(feature = "since-0-6")]
+pub(crate) fn group_of(id: u64) -> u64 {
+    id % 2 + 1
 }
 
 /// Tells the crate that the entries are there which it had to wait for.

@@ -149,7 +149,7 @@ impl Node {
             applied: self.machine.index,
             conf,
             elapsed: (raft.election_elapsed, compat::timeout(&self.raft)),
-            reads: raft.read_only.read_index_queue.len(),
+            reads: self.reads_of_clients(),
             done: self.done
                 | if was_told { LEADER_TRANSFERRED } else { 0 }
                 | if conf.is_joint() { CONFIGURATION_JOINT } else { 0 },
@@ -384,6 +384,8 @@ impl Node {
         crate::extras::fetch(&mut self.raft);
         for node in std::mem::take(&mut self.sent_snapshots) {
             self.raft.report_snapshot(node, SnapshotStatus::Finish);
+            #[cfg(feature = "since-0-6")]
+            self.audit_snapshot_report(node);
         }
     }
 

@@ -5,7 +5,7 @@ use crate::image::{Change, SharedImage};
 use misrule_world::{DiskError, DiskHandle};
 use raft::eraftpb::{Entry, HardState, Snapshot};
 use raft::{Error, RaftState, Storage, StorageError};
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, Ref, RefCell};
 
 #[cfg(feature = "since-0-6")]
 type Fetch = raft::GetEntriesContext;
@@ -58,14 +58,13 @@ impl Store {
         Ok(())
     }
 
-    /// The entries of a range, but at most so many.
-    fn range(&self, low: u64, high: u64, count_max: usize) -> raft::Result<Vec<Entry>> {
+    fn range(&self, low: u64, high: u64) -> raft::Result<Ref<'_, [Entry]>> {
         let image = self.image.borrow();
         let first = image.base() + 1;
         let from = low.checked_sub(first).ok_or(Error::Store(StorageError::Compacted))? as usize;
-        let found = image.entries.get(from..high.saturating_sub(first) as usize);
-        let found = found.ok_or(Error::Store(StorageError::Unavailable))?;
-        Ok(found.iter().take(count_max).cloned().collect())
+        let found =
+            Ref::filter_map(image, |image| image.entries.get(from..high.saturating_sub(first) as usize));
+        found.map_err(|_| Error::Store(StorageError::Unavailable))
     }
 
     /// The snapshot, if it has what is asked for.
@@ -95,22 +94,22 @@ impl Storage for Store {
         bytes_max: impl Into<Option<u64>>,
         context: Fetch,
     ) -> raft::Result<Vec<Entry>> {
+        let range = self.range(low, high)?;
         if let Some(fetches) = self.fetches.as_ref().filter(|_| context.can_async()) {
-            self.range(low, high, 0)?;
             fetches.borrow_mut().push(context);
             return Err(Error::Store(StorageError::LogTemporarilyUnavailable));
         }
         let bytes_max: Option<u64> = bytes_max.into();
         // A follower may be thousands of entries behind. Each has at least two bytes, for its index.
         let count_max = bytes_max.and_then(|bytes| usize::try_from(bytes / 2 + 1).ok());
-        let mut entries = self.range(low, high, count_max.unwrap_or(usize::MAX))?;
+        let mut entries = range.iter().take(count_max.unwrap_or(usize::MAX)).cloned().collect();
         raft::util::limit_size(&mut entries, bytes_max);
         Ok(entries)
     }
 
     #[cfg(not(feature = "since-0-6"))]
     fn entries(&self, low: u64, high: u64, _: u64) -> raft::Result<Vec<Entry>> {
-        self.range(low, high, usize::MAX)
+        Ok(self.range(low, high)?.to_vec())
     }
 
     fn term(&self, index: u64) -> raft::Result<u64> {

@@ -1,16 +1,20 @@
 //! The node: a client that holds the database open and does what requests ask.
 
 #[cfg(not(feature = "until-4-2"))]
+mod kill;
+#[cfg(not(feature = "until-4-2"))]
 mod peer;
+mod reads;
 mod savepoints;
 
 use crate::backend::{Backend, Health, MAGIC};
 use crate::contents::{Contents, SAVED, State, place, split};
-use crate::operations::{self, KEPT};
+use crate::operations;
 use crate::view::{Answer, Phase, Trouble, View};
 use crate::{index, tables};
 use misrule_goals::always;
 use misrule_world::{DiskError, DiskFile, DiskHandle, log};
+use reads::Read;
 use redb::{Builder, Database, Durability, Error, ReadTransaction, ReadableDatabase, WriteTransaction};
 use savepoints::Kept;
 use std::sync::Arc;
@@ -25,6 +29,13 @@ pub(crate) enum Peer {
     Refused,
     Reader,
     Writer,
+}
+
+impl Peer {
+    /// Whether two processes have the file open at once.
+    pub(crate) fn shares(self) -> bool {
+        matches!(self, Self::Reader | Self::Writer)
+    }
 }
 
 /// What does not change while a node runs.
@@ -45,9 +56,11 @@ pub(crate) struct Options {
 pub struct Node {
     // Dropped in this order: before release 4.2 a database waits for its write transaction.
     writing: Option<WriteTransaction>,
-    reads: Vec<(ReadTransaction, State)>,
+    reads: Vec<Read>,
     savepoints: Vec<Kept>,
     database: Option<Database>,
+    /// The process that has `database` open, where there are several.
+    process: u32,
     #[cfg(not(feature = "until-4-2"))]
     sharing: peer::Sharing,
     /// Whether the database was given up after an error.
@@ -70,6 +83,7 @@ impl Node {
             reads: Vec::new(),
             savepoints: Vec::new(),
             database: None,
+            process: 0,
             #[cfg(not(feature = "until-4-2"))]
             sharing: peer::Sharing::default(),
             stopped: false,
@@ -96,6 +110,8 @@ impl Node {
         self.view.trouble = None;
         self.broken = true;
         let answer = self.serve(operation, argument, disk);
+        #[cfg(not(feature = "until-4-2"))]
+        let answer = self.bury(answer).inspect(|_| self.check_sharing());
         self.finish(answer);
     }
 
@@ -114,7 +130,7 @@ impl Node {
             Err(Error::PersistentSavepointModified) => (Answer::Refused, None),
             #[cfg(not(feature = "until-4-2"))]
             Err(Error::NonDurableCommitUnsupported | Error::EphemeralSavepointUnsupported)
-                if matches!(self.options.peer, Peer::Reader | Peer::Writer) =>
+                if self.options.peer.shares() =>
             {
                 (Answer::Refused, None)
             }
@@ -132,7 +148,7 @@ impl Node {
             self.stopped = true;
         }
         // What a commit that failed was about stays visible.
-        let unsure = self.view.answer == Answer::Unsure && trouble.is_some();
+        let unsure = self.view.answer == Answer::Unsure && (trouble.is_some() || answer == Answer::Unsure);
         if !unsure {
             self.view.answer = answer;
             if self.writing.is_none() {
@@ -153,6 +169,10 @@ impl Node {
         }
         if self.stopped {
             return Ok(Answer::Stopped);
+        }
+        #[cfg(not(feature = "until-4-2"))]
+        if let Some(answer) = self.serve_after_kill(operation, argument, disk) {
+            return answer;
         }
         if self.database.is_none() {
             let file = self.file(disk).map_err(disk_error)?;
@@ -187,6 +207,10 @@ impl Node {
             operations::END_READ => self.end_read(at),
             operations::COMPACT => self.compact(),
             operations::CHECK => self.check(),
+            #[cfg(not(feature = "until-4-2"))]
+            operations::SAVE if self.options.peer == Peer::Writer && self.writing.is_none() => {
+                self.save_and_abort()
+            }
             operations::SAVE => self.save(),
             operations::RESTORE => self.restore(at),
             operations::RELEASE => Ok(self.release(at)),
@@ -220,9 +244,14 @@ impl Node {
 
     fn open(&mut self, file: DiskFile) -> Result<Answer, Error> {
         self.health = Arc::default();
+        self.open_again(file)
+    }
+
+    /// Keeps what is known of the disk's health, which a process that goes on shares.
+    fn open_again(&mut self, file: DiskFile) -> Result<Answer, Error> {
         let database = match self.options.peer {
             #[cfg(not(feature = "until-4-2"))]
-            Peer::Refused | Peer::Reader | Peer::Writer => self.open_writer(self.backend(file))?,
+            Peer::Refused | Peer::Reader | Peer::Writer => self.open_serving(file)?,
             _ => self.builder().create_with_backend(self.backend(file))?,
         };
         self.database = Some(database);
@@ -257,11 +286,15 @@ impl Node {
 
     fn close(&mut self) {
         self.writing = None;
-        self.reads.clear();
+        // Read transactions may outlive their database. Only one with locks has anything to undo then.
+        if !self.options.peer.shares() {
+            self.reads.clear();
+        }
         self.savepoints.clear();
         self.database = None;
         #[cfg(not(feature = "until-4-2"))]
         self.sharing.close();
+        self.reads.clear();
     }
 
     fn database(&self) -> Result<&Database, Error> {
@@ -271,7 +304,11 @@ impl Node {
     /// The write transaction, a new one if none is open.
     fn begin(&mut self) -> Result<&mut WriteTransaction, Error> {
         if self.writing.is_none() {
-            self.writing = Some(self.database()?.begin_write()?);
+            self.writing = Some(match self.options.peer {
+                #[cfg(not(feature = "until-4-2"))]
+                Peer::Writer => self.begin_beside_peer()?,
+                _ => self.database()?.begin_write()?,
+            });
             self.view.phase = Phase::Clean;
         }
         self.writing.as_mut().ok_or(Error::DatabaseClosed)
@@ -346,28 +383,6 @@ impl Node {
         Ok(Answer::Done)
     }
 
-    fn begin_read(&mut self) -> Result<Answer, Error> {
-        if self.reads.len() == KEPT {
-            return Ok(Answer::Refused);
-        }
-        let read = self.database()?.begin_read()?;
-        self.reads.push((read, self.view.latest));
-        Ok(Answer::Done)
-    }
-
-    /// Reads all of a read transaction and ends it; of a new one where there is none.
-    fn end_read(&mut self, at: usize) -> Result<Answer, Error> {
-        let (read, expected) = if at < self.reads.len() {
-            self.reads.remove(at)
-        } else {
-            (self.database()?.begin_read()?, self.view.latest)
-        };
-        let contents = self.read(&read)?;
-        self.view.found = State { contents, ..expected };
-        self.view.expected = expected;
-        Ok(Answer::Read)
-    }
-
     /// Whether an open savepoint or transaction explains this refusal to compact or check. Before release 4.2,
     /// commits that are not durable do so too.
     fn is_busy(&self, error: &Error) -> bool {
@@ -408,7 +423,11 @@ impl Node {
         match database.check_integrity().map_err(Error::from) {
             Err(error) if self.is_busy(&error) => Ok(Answer::Refused),
             Err(error) => Err(error),
-            Ok(well) => self.look().map(|()| Answer::Checked(well)),
+            Ok(well) => {
+                #[cfg(not(feature = "until-4-2"))]
+                let well = well | std::mem::take(&mut self.sharing.may_need_repair);
+                self.look().map(|()| Answer::Checked(well))
+            }
         }
     }
 }

@@ -19,7 +19,7 @@
 //!   commit, not older than the last one acknowledged as durable, and not younger than the last one begun.
 //! - `transactions-are-atomic`: they are not a mixture of commits.
 //! - `opens-after-crash`, `opens-after-close`: the database opens.
-//! - `integrity-check-passes`: `check_integrity` returns `Ok(true)`.
+//! - `integrity-check-passes`: `check_integrity` returns `Ok(true)`, but for the first one beside a killed writer.
 //! - `reads-see-one-commit`: a read transaction sees what was committed when it began, a restored savepoint
 //!   is what was saved.
 //! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the savepoints
@@ -27,6 +27,10 @@
 //! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
 //! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one allows.
 //! - `header-is-locked`: with `peer`, a process writes the header only under its lock.
+//! - `commits-show-once-synced`: with `peer`, the header shows a commit to readers after its sync, and by the end of
+//!   the call.
+//! - `locks-are-released`: with `peer`, a process without transactions or savepoints pins none for the others.
+//! - `closed-file-is-left-alone`: with `peer`, redb makes no call on a backend that it has closed.
 //! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
@@ -47,8 +51,8 @@
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
 //! sectors do. The name of the file is synced by the client, as redb leaves that to its user.
 //!
-//! Left out: transactions of hundreds of pages, several threads, calls of two processes that overlap, and a process
-//! that dies while the other goes on.
+//! Left out: transactions of hundreds of pages, several threads, calls of two processes that overlap, and calls
+//! while a panic unwinds.
 //!
 //! ```
 //! use misrule_world::{Choice, Keep, NO_CLIENT, Report, Watch};
@@ -77,6 +81,8 @@ mod ledger;
 #[cfg(not(feature = "until-4-2"))]
 mod locks;
 mod operations;
+#[cfg(not(feature = "until-4-2"))]
+mod processes;
 mod system;
 mod tables;
 mod view;
@@ -139,12 +145,15 @@ pub fn redb() -> Target {
         .steps_max(STEPS_MAX)
         .properties(&[
             ("acknowledged-commits-survive", "A durable commit is there after every crash."),
+            ("closed-file-is-left-alone", "A process makes no call on a file that it has closed."),
+            ("commits-show-once-synced", "Other processes see a commit once it is synced, and no sooner."),
             ("header-is-locked", "A process that shares the file writes the header only under its lock."),
             ("integrity-check-passes", "The database's own check finds nothing to repair."),
             (
                 "io-error-stops-writes",
                 "After an I/O error, the database takes no writes until it is opened again.",
             ),
+            ("locks-are-released", "A process without transactions keeps no other from reusing pages."),
             (
                 "locks-keep-others-out",
                 "A second process cannot open the file unless the first one shares it.",

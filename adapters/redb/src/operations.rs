@@ -24,12 +24,13 @@ pub(crate) const RESTORE_PERSISTENT: u8 = 17;
 pub(crate) const DELETE_PERSISTENT: u8 = 18;
 pub(crate) const RENAME: u8 = 19;
 pub(crate) const PEER: u8 = 20;
+pub(crate) const KILL: u8 = 21;
 
 /// Savepoints and read transactions that a client keeps at once.
 pub(crate) const KEPT: usize = SAVED;
 
 /// The operations by number. The setting that switches one off sets its weight to 0.
-pub(crate) const OPERATIONS: [(&str, Argument, u16); 21] = [
+pub(crate) const OPERATIONS: [(&str, Argument, u16); 22] = [
     ("insert", Argument::Fresh, 20),
     ("remove", Argument::Below(PLACES as u32), 8),
     ("delete-table", Argument::Below(TABLES as u32), 1),
@@ -51,6 +52,8 @@ pub(crate) const OPERATIONS: [(&str, Argument, u16); 21] = [
     ("delete-persistent", Argument::Below(SAVED as u32), 1),
     ("rename", Argument::Below(TABLES as u32), 2),
     ("peer", Argument::None, 10),
+    // A commit makes five of the calls that it counts, and a repair seven.
+    ("kill", Argument::Below(8), 6),
 ];
 
 /// Whether the operation commits.

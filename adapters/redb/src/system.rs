@@ -1,7 +1,7 @@
 //! redb as a system of the world.
 
 use crate::client::{Node, Options, Peer};
-use crate::operations::{CHECK, COMPACT, OPERATIONS, PEER, RENAME, SAVE};
+use crate::operations::{CHECK, COMPACT, KILL, OPERATIONS, PEER, RENAME, SAVE};
 use crate::view::View;
 use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabulary};
 
@@ -27,11 +27,12 @@ impl Redb {
             CHECK => settings.is_on("check"),
             RENAME => settings.is_on("rename"),
             PEER => peer != Peer::None,
+            KILL => peer.shares(),
             SAVE.. => settings.is_on("savepoints"),
             _ => true,
         };
         // Without these settings, the vocabulary is the one that stored schedules were made with.
-        let last = [PEER, RENAME].into_iter().find(|operation| asked(*operation)).unwrap_or(RENAME - 1);
+        let last = [KILL, PEER, RENAME].into_iter().find(|operation| asked(*operation)).unwrap_or(RENAME - 1);
         let known = (0..=last).zip(OPERATIONS);
         let operations = known.map(|(number, (name, argument, weight))| Operation {
             name,

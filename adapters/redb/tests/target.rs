@@ -7,7 +7,10 @@ use misrule_world::{Choice, Enabled, Keep, NO_CLIENT, Report, Rng, Run, TraceHas
 const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trace: false };
 
 const COMMIT: u8 = 3;
+const END_READ: u8 = 9;
 const REOPEN: u8 = 10;
+const PEER: u8 = 20;
+const KILL: u8 = 21;
 
 fn open(given: &[(&str, &str)], contract: &str) -> Box<dyn Run> {
     let target = misrule_redb::redb();
@@ -221,9 +224,45 @@ fn multimaps_renames_and_interrupted_creations_survive_crashes() {
 fn a_second_process_survives_crashes() {
     for peer in ["refused", "reader", "writer"] {
         let mut run = open(&[("peer", peer)], "");
-        assert_eq!(run.about().vocabulary.operations.last().unwrap().name, "peer");
+        let last = if peer == "refused" { "peer" } else { "kill" };
+        assert_eq!(run.about().vocabulary.operations.last().unwrap().name, last);
         for seed in 0..10 {
             assert_eq!(drive(&mut *run, seed, 200, QUIET, with_crashes).0, None, "{peer}, seed {seed}");
+        }
+    }
+}
+
+/// The other process holds a read transaction meanwhile, and power is lost once a writer has looked at the file.
+#[test]
+fn a_writer_is_killed_at_each_call_of_a_commit_and_of_the_repair() {
+    let watch = Watch { trace: true, ..QUIET };
+    for (peer, reads) in [("reader", vec![PEER]), ("writer", vec![PEER, 8, PEER])] {
+        let mut run = open(&[("peer", peer)], "");
+        let mut report = Report::default();
+        let mut traces = Vec::new();
+        for (first, second) in (0..8).flat_map(|first| (0..8).map(move |second| (first, second))) {
+            run.reset(1, watch, &mut report);
+            let mut choices = vec![request(0, 1), request(COMMIT, 0)];
+            choices.extend(reads.iter().map(|operation| request(*operation, 0)));
+            choices.extend([request(0, 2), request(KILL, first), request(COMMIT, 0)]);
+            choices.extend([
+                request(KILL, second),
+                request(COMMIT, 0),
+                request(COMMIT, 0),
+                request(END_READ, 0),
+            ]);
+            choices.extend([Choice::Crash { node: 0, keep: Keep::NONE }, Choice::Restart { node: 0 }]);
+            let mut trace = Vec::new();
+            for choice in choices {
+                run.step(choice, &mut report);
+                assert_eq!(report.violation, None, "{peer}: killed after {first} calls, then {second}");
+                trace.push(format!("{:?}", report.trace.take()));
+            }
+            traces.push(trace.concat());
+        }
+        for answer in ["Unsure", "is killed"] {
+            let count = traces.iter().filter(|trace| trace.contains(answer)).count();
+            assert!(count >= 24, "{peer}: `{answer}` in {count} executions");
         }
     }
 }

@@ -6,6 +6,8 @@
 
 #[cfg(feature = "since-0-6")]
 mod log;
+#[cfg(feature = "since-0-6")]
+mod replies;
 #[cfg(test)]
 #[cfg(feature = "since-0-6")]
 mod tests;
@@ -22,8 +24,11 @@ const AUTO_LEAVE: &str = "joint-ends-itself";
 const PROMPT: &str = "leader-is-prompt";
 const GROUPS: &str = "commit-spans-groups";
 const PERSISTED: &str = "persisted-is-stored";
+const BACKS_OFF: &str = "leader-probes-again";
+const READS: &str = "reads-need-their-heartbeat";
+const COMMIT_BY_VOTE: &str = "votes-carry-commits";
 
-pub(crate) const PROPERTIES: [(&str, &str); 7] = [
+pub(crate) const PROPERTIES: [(&str, &str); 10] = [
     (PRE_VOTES, "A node begins an election only after a majority has said that it would vote for it."),
     (
         HEARTBEATS,
@@ -37,6 +42,9 @@ pub(crate) const PROPERTIES: [(&str, &str); 7] = [
     (PROMPT, "A leader commits, confirms reads and begins a transfer without waiting for another request."),
     (GROUPS, "With group commit, nodes of two groups have each committed entry."),
     (PERSISTED, "A node counts no entry as persisted that it has yet to write."),
+    (BACKS_OFF, "A leader tries earlier entries after a refusal, and probes again after a snapshot."),
+    (READS, "An answer to a heartbeat without a context confirms no read."),
+    (COMMIT_BY_VOTE, "Requests for votes, and refusals, spread the commit index."),
 ];
 
 /// What the checks remember of a node.
@@ -125,6 +133,8 @@ impl Node {
             CHECK_QUORUM,
             "confuses an election with a transfer",
         );
+        #[cfg(feature = "since-0-6")]
+        self.audit_votes(queued);
     }
 
     /// The leader must remember a successor that lags. Section 3.10.
@@ -161,8 +171,12 @@ impl Node {
         if kind == MessageType::MsgRequestPreVoteResponse && !message.reject && is_current {
             self.audit.pre_votes |= 1 << (from - 1);
         }
+        #[cfg(feature = "since-0-6")]
+        let duty = self.duty(&message);
         self.watch_reads(|node| drop(node.raft.step(message)));
 
+        #[cfg(feature = "since-0-6")]
+        self.audit_duty(duty, from, queued);
         self.audit_campaign(queued, kind == MessageType::MsgTimeoutNow);
         #[cfg(feature = "since-0-6")]
         self.audit_persisted();

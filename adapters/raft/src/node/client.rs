@@ -22,7 +22,9 @@ impl Node {
             ("transfer", _) => self.audited_transfer(u64::from(argument) + 1),
             ("compact", _) => self.halted |= self.compact().is_err(),
             #[cfg(feature = "since-0-6")]
-            _ if crate::extras::call(&mut self.raft, asked, argument) => {}
+            _ if crate::extras::call(&mut self.raft, asked, argument) => {
+                self.audit_call(asked, u64::from(argument) + 1);
+            }
             _ => compat::propose_change(&mut self.raft, asked, argument, cx.nodes()),
         }
         if asked == "campaign" {
@@ -62,6 +64,12 @@ impl Node {
             context.extend(self.asked.to_le_bytes());
         }
         self.watch_reads(|node| node.raft.read_index(context));
+    }
+
+    /// How many reads wait in the crate, but for an operator's `bare-read`.
+    pub(super) fn reads_of_clients(&self) -> usize {
+        let waiting = &self.raft.raft.read_only.pending_read_index;
+        waiting.len() - usize::from(waiting.contains_key(&[][..]))
     }
 
     /// Of a client only the last call is waited for.

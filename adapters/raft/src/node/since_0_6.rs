@@ -64,6 +64,7 @@ impl Node {
         let held = std::mem::take(&mut self.image.borrow_mut().held);
         self.send(held, cx);
         self.raft.on_persist_ready(number);
+        self.audit_persisted();
         self.tell_applied();
     }
 
@@ -81,7 +82,10 @@ impl Node {
             let sent = raft.msgs[sent..].iter().filter(|sent| sent.msg_type == MessageType::MsgReadIndexResp);
             let others = sent.filter_map(|answer| Some((&answer.entries.first()?.data[..], answer.index)));
             let waiting = raft.read_only.read_index_queue.iter().map(Vec::as_slice);
-            self.image.borrow_mut().step.read(raft.term, own.chain(others), waiting);
+            // The model knows reads by their contexts. No client waits for one without.
+            let confirmed = own.chain(others).filter(|(context, _)| !context.is_empty());
+            let waiting = waiting.filter(|context| !context.is_empty());
+            self.image.borrow_mut().step.read(raft.term, confirmed, waiting);
         }
         result
     }

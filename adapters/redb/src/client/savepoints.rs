@@ -132,7 +132,7 @@ impl Node {
 }
 
 /// The answer to a call that redb must refuse.
-fn refused<T>(result: Result<T, SavepointError>, otherwise: &str) -> Result<Answer, Error> {
+pub(super) fn refused<T>(result: Result<T, SavepointError>, otherwise: &str) -> Result<Answer, Error> {
     match result {
         Err(SavepointError::InvalidSavepoint) => Ok(Answer::Refused),
         Err(other) => Err(other.into()),

@@ -1,6 +1,7 @@
 //! The checks of replicating and committing. Releases before 0.6 lack what they read.
 
 use super::{GROUPS, HEARTBEATS, PERSISTED, PROMPT};
+use crate::extras::group_of;
 use crate::node::Node;
 use raft::Progress;
 use raft::eraftpb::MessageType;
@@ -16,14 +17,16 @@ impl Node {
         }
     }
 
-    /// The crate documents this invariant of `RaftLog`. Breaking it rarely loses a commit, so check it directly.
-    pub(super) fn audit_persisted(&mut self) {
+    /// The crate documents these invariants of `RaftLog`. Breaking them rarely loses a commit, so check them directly.
+    pub(crate) fn audit_persisted(&mut self) {
         let log = &self.raft.raft.raft_log;
         self.audit.require(
             log.persisted < log.unstable.offset,
             PERSISTED,
             "takes replaced entries for persisted",
         );
+        let is_in_place = log.unstable.entries.first().is_none_or(|first| first.index == log.unstable.offset);
+        self.audit.require(is_in_place, PERSISTED, "is about to write entries that a snapshot has replaced");
     }
 
     /// After a tick of a leader. A smaller configuration can complete a quorum without any new answer.
@@ -40,6 +43,19 @@ impl Node {
         }
         if self.is_alone() && !conf.is_joint() {
             self.audit.require(raft.pending_read_count() == 0, PROMPT, "lets reads wait for nobody");
+        }
+    }
+
+    /// After an operator's call. [`Self::audit_groups`] believes the groups that the crate has.
+    pub(crate) fn audit_call(&mut self, asked: &str, peer: u64) {
+        match asked {
+            "snapshot-lost" => self.audit_snapshot_report(peer),
+            "group" => {
+                let mut nodes = self.raft.raft.prs().iter();
+                let is_noted = nodes.all(|(id, progress)| progress.commit_group_id == group_of(*id));
+                self.audit.require(is_noted, GROUPS, "forgets the group of a node");
+            }
+            _ => {}
         }
     }
 

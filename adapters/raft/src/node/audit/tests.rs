@@ -1,18 +1,20 @@
 //! The crate keeps these rules, so each test breaks one through the crate's public fields.
 
-use super::{AUTO_LEAVE, CHECK_QUORUM, GROUPS, HEARTBEATS, PERSISTED, PROMPT};
+use super::{
+    AUTO_LEAVE, BACKS_OFF, CHECK_QUORUM, COMMIT_BY_VOTE, GROUPS, HEARTBEATS, PERSISTED, PROMPT, READS,
+};
 use crate::image::Image;
 use crate::machine::Machine;
 use crate::node::{Flush, Node, Options};
 use crate::store::Store;
 use misrule_models::raft::Configuration;
 use misrule_world::DiskHandle;
-use raft::eraftpb::{Message, MessageType};
+use raft::eraftpb::{Entry, Message, MessageType};
 use std::cell::RefCell;
 use std::rc::Rc;
 
-/// The property that a leader of three breaks, if this happens before each of its ticks.
-fn broken(heartbeat_tick: usize, before_tick: impl Fn(&mut Node)) -> Option<&'static str> {
+/// A new leader of three nodes, in term 1.
+fn leader(heartbeat_tick: usize) -> Node {
     let image = Rc::new(RefCell::new(Image::new(Configuration::of_voters(3), None)));
     let store = Store {
         image: Rc::clone(&image),
@@ -35,6 +37,12 @@ fn broken(heartbeat_tick: usize, before_tick: impl Fn(&mut Node)) -> Option<&'st
         Node::new(crate::compat::open(&config, store, 3).unwrap(), image, Machine::default(), options);
     node.raft.raft.become_candidate();
     node.raft.raft.become_leader();
+    node
+}
+
+/// The property that it breaks, if this happens before each of its ticks.
+fn broken(heartbeat_tick: usize, before_tick: impl Fn(&mut Node)) -> Option<&'static str> {
+    let mut node = leader(heartbeat_tick);
     for _ in 0..10 {
         before_tick(&mut node);
         node.tick();
@@ -117,4 +125,99 @@ fn an_unwritten_entry_that_counts_as_persisted_fails() {
         answer(node);
     };
     assert_eq!(broken(1, overcounts), Some(PERSISTED));
+}
+
+#[test]
+fn an_unwritten_entry_behind_a_snapshot_fails() {
+    let keeps = |node: &mut Node| {
+        node.raft.raft.raft_log.unstable.offset = 5;
+        node.audit_persisted();
+        node.raft.raft.raft_log.unstable.offset = 1;
+    };
+    assert_eq!(broken(1, keeps), Some(PERSISTED));
+}
+
+/// Each message is audited twice: after the crate has taken it, and as if the crate had done nothing.
+#[test]
+fn a_message_that_is_not_heeded_fails() {
+    type Prepare = fn(&mut Node);
+    let message =
+        |msg_type, index, reject| Message { msg_type, from: 2, term: 1, index, reject, ..Message::default() };
+    let probes: Prepare = |node| node.raft.raft.mut_prs().get_mut(2).unwrap().next_idx = 2;
+    let candidate: Prepare = |node| node.raft.raft.state = raft::StateRole::Candidate;
+    let refusal =
+        Message { commit: 1, commit_term: 1, ..message(MessageType::MsgRequestVoteResponse, 0, true) };
+    let cases: [(Prepare, _, _); 4] = [
+        (|node| node.raft.raft.term = 2, message(MessageType::MsgHeartbeat, 0, false), HEARTBEATS),
+        (probes, message(MessageType::MsgAppendResponse, 1, true), BACKS_OFF),
+        (
+            |node| node.raft.raft.lead_transferee = Some(2),
+            message(MessageType::MsgAppendResponse, 1, false),
+            PROMPT,
+        ),
+        (candidate, refusal, COMMIT_BY_VOTE),
+    ];
+    for (prepare, message, property) in cases {
+        let mut heeds = leader(1);
+        prepare(&mut heeds);
+        heeds.step(message.clone());
+        assert_eq!(heeds.audit.broken, None, "{property}");
+
+        let mut ignores = leader(1);
+        prepare(&mut ignores);
+        ignores.audit_duty(ignores.duty(&message), 2, ignores.raft.raft.msgs.len());
+        assert_eq!(ignores.audit.broken.map(|(broken, _)| broken), Some(property));
+    }
+}
+
+#[test]
+fn a_plain_heartbeat_that_confirms_a_read_fails() {
+    let mut node = leader(1);
+    let mut read = Message::default();
+    read.entries.push(Entry::default());
+    node.raft.raft.read_only.add_request(0, read, 1);
+    answer(&mut node);
+    assert_eq!(
+        (node.audit.broken, node.raft.raft.pending_read_count(), node.reads_of_clients()),
+        (None, 1, 0)
+    );
+
+    let duty =
+        node.duty(&Message { msg_type: MessageType::MsgHeartbeatResponse, term: 1, ..Message::default() });
+    node.raft.raft.read_only.advance(&[], &crate::logger::shared());
+    node.audit_duty(duty, 2, 0);
+    assert_eq!(node.audit.broken.map(|(broken, _)| broken), Some(READS));
+}
+
+#[test]
+fn a_snapshot_that_outlives_its_report_fails() {
+    let reports = |is_heard: bool| {
+        broken(1, |node| {
+            node.raft.raft.mut_prs().get_mut(3).unwrap().become_snapshot(1);
+            if is_heard {
+                node.raft.report_snapshot(3, raft::SnapshotStatus::Failure);
+            }
+            node.audit_call("snapshot-lost", 3);
+        })
+    };
+    assert_eq!(reports(true), None);
+    assert_eq!(reports(false), Some(BACKS_OFF));
+}
+
+#[test]
+fn a_vote_without_the_term_of_its_commit_fails() {
+    let asks = |commit_term| {
+        broken(1, |node| {
+            let request = Message {
+                msg_type: MessageType::MsgRequestVote,
+                commit: 1,
+                commit_term,
+                ..Message::default()
+            };
+            node.raft.raft.msgs.push(request);
+            node.audit_votes(0);
+        })
+    };
+    assert_eq!(asks(1), None);
+    assert_eq!(asks(0), Some(COMMIT_BY_VOTE));
 }

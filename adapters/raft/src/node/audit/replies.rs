@@ -1,0 +1,111 @@
+//! Checks what a node does about one message. Each rule matters to progress only in a corner that few recoveries
+//! begin in, but shows at every message of its kind.
+
+use super::{BACKS_OFF, COMMIT_BY_VOTE, HEARTBEATS, PROMPT, READS};
+use crate::node::Node;
+use raft::eraftpb::{Message, MessageType};
+use raft::{ProgressState, StateRole};
+
+/// What a message obliges its receiver to do.
+#[derive(Clone, Copy)]
+pub(super) enum Duty {
+    None,
+    /// Tell the sender, a leader of an older term, of the newer one.
+    Depose,
+    /// Try an entry before this one, which the sender has refused.
+    BackOff(u64),
+    /// Tell the sender to campaign, since it now has the whole log.
+    HandOver,
+    /// Keep so many reads waiting.
+    KeepReads(usize),
+    /// Commit up to this index.
+    Commit(u64),
+}
+
+impl Node {
+    /// Before the crate takes the message.
+    pub(super) fn duty(&self, message: &Message) -> Duty {
+        let raft = &self.raft.raft;
+        match (raft.state, message.msg_type) {
+            (_, MessageType::MsgAppend | MessageType::MsgHeartbeat) if message.term < raft.term => {
+                if raft.check_quorum || raft.pre_vote { Duty::Depose } else { Duty::None }
+            }
+            _ if message.term != raft.term => Duty::None,
+            (StateRole::Leader, MessageType::MsgAppendResponse) => self.duty_to_follower(message),
+            (StateRole::Leader, MessageType::MsgHeartbeatResponse) if message.context.is_empty() => {
+                Duty::KeepReads(raft.pending_read_count())
+            }
+            (StateRole::Candidate, MessageType::MsgRequestVoteResponse)
+                if message.reject
+                    && message.commit_term > 0
+                    && raft.raft_log.match_term(message.commit, message.commit_term) =>
+            {
+                Duty::Commit(message.commit)
+            }
+            _ => Duty::None,
+        }
+    }
+
+    fn duty_to_follower(&self, response: &Message) -> Duty {
+        let raft = &self.raft.raft;
+        let is_successor = raft.lead_transferee == Some(response.from);
+        if !response.reject && !is_successor {
+            return Duty::None;
+        }
+        let Some(progress) = raft.prs().get(response.from) else { return Duty::None };
+        let last = raft.raft_log.last_index();
+        let answers_probe = progress.state == ProgressState::Probe && response.index + 1 == progress.next_idx;
+        if response.reject && answers_probe && response.request_snapshot == 0 {
+            Duty::BackOff(response.index)
+        } else if !response.reject && progress.matched < last && response.index == last {
+            Duty::HandOver
+        } else {
+            Duty::None
+        }
+    }
+
+    /// After it has. The crate had `queued` messages to send before.
+    pub(super) fn audit_duty(&mut self, duty: Duty, from: u64, queued: usize) {
+        let raft = &self.raft.raft;
+        let sends = |kind| raft.msgs[queued..].iter().any(|sent| sent.to == from && sent.msg_type == kind);
+        let (is_done, property, otherwise) = match duty {
+            Duty::None => return,
+            Duty::Depose => (sends(MessageType::MsgAppendResponse), HEARTBEATS, "ignores an older leader"),
+            Duty::BackOff(refused) => {
+                let is_lower = raft.prs().get(from).is_none_or(|progress| progress.next_idx <= refused);
+                (is_lower, BACKS_OFF, "repeats a probe that was refused")
+            }
+            Duty::HandOver => (sends(MessageType::MsgTimeoutNow), PROMPT, "lets its successor wait"),
+            Duty::KeepReads(waiting) => {
+                (raft.pending_read_count() == waiting, READS, "takes a plain heartbeat for a confirmation")
+            }
+            Duty::Commit(index) => {
+                (raft.raft_log.committed >= index, COMMIT_BY_VOTE, "ignores a voter's commit")
+            }
+        };
+        self.audit.require(is_done, property, otherwise);
+    }
+
+    /// A voter may learn of a committed configuration only from these messages.
+    pub(super) fn audit_votes(&mut self, queued: usize) {
+        let raft = &self.raft.raft;
+        let is_vote = |sent: &&Message| {
+            matches!(sent.msg_type, MessageType::MsgRequestVote | MessageType::MsgRequestVoteResponse)
+        };
+        let mut votes = raft.msgs[queued..].iter().filter(is_vote);
+        let is_told = votes.all(|sent| raft.raft_log.match_term(sent.commit, sent.commit_term));
+        self.audit.require(is_told, COMMIT_BY_VOTE, "names a commit without its term");
+    }
+
+    /// A leader sends nothing to a follower whose snapshot is on its way, so a report must end that state.
+    pub(crate) fn audit_snapshot_report(&mut self, follower: u64) {
+        let raft = &self.raft.raft;
+        let waits =
+            raft.prs().get(follower).is_some_and(|progress| progress.state == ProgressState::Snapshot);
+        self.audit.require(
+            !waits || raft.state != StateRole::Leader,
+            BACKS_OFF,
+            "waits for a snapshot that was reported",
+        );
+    }
+}
