@@ -2,11 +2,11 @@
 
 use misrule_world::{Setting, Settings, Target};
 
-const SWITCHES: [(&str, &str); 10] = [
+const SWITCHES: [(&str, &str); 11] = [
     ("small-messages", "whether a message, and a ready, has at most two entries to append or apply"),
     ("batch-append", "whether a leader adds entries to a message that has not left yet"),
     ("lazy-commit", "whether followers learn of commits only with the next message"),
-    ("uncommitted-limit", "whether a leader refuses proposals while a few are not committed"),
+    ("uncommitted-limit", "whether a leader refuses proposals while a few are not committed, at n1 one"),
     ("priorities", "whether nodes with higher numbers are preferred as leaders"),
     (
         "hints",
@@ -17,6 +17,10 @@ const SWITCHES: [(&str, &str); 10] = [
     ("ask-snapshots", "whether followers ask for snapshots; it needs fresh-snapshots"),
     ("fetch-later", "whether a leader reads stored entries for a follower in a step of its own"),
     ("group-commit", "whether a commit needs nodes of two groups, which operators assign"),
+    (
+        "keeps-applied",
+        "whether a node starts with its committed entries applied, as with a store on the disk",
+    ),
 ];
 
 /// Adds their settings.
@@ -71,16 +75,19 @@ pub(crate) fn call(node: &mut raft::RawNode<impl raft::Storage>, asked: &str, ar
             for id in peers {
                 node.raft.adjust_max_inflight_msgs(id, argument as usize + 1);
             }
-            node.raft.maybe_free_inflight_buffers();
+            // Freeing a buffer hides what the resize left in it.
+            if argument % 2 == 1 {
+                node.raft.maybe_free_inflight_buffers();
+            }
         }
         "group" => {
             let groups: Vec<(u64, u64)> =
                 node.raft.prs().iter().map(|(id, _)| (*id, group_of(*id))).collect();
             node.raft.assign_commit_groups(&groups);
         }
-        // The crate confirms such a read only with a later one, since it looks like a plain heartbeat.
-        "bare-read" if node.raft.state == raft::StateRole::Leader => node.read_index(Vec::new()),
-        "bare-read" => {}
+        // Its heartbeats look like plain ones, so their answers must not confirm it.
+        "empty-read" if node.raft.state == raft::StateRole::Leader => node.read_index(Vec::new()),
+        "empty-read" => {}
         "ask-snapshot" => drop(node.request_snapshot()),
         _ => return false,
     }

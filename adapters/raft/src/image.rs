@@ -8,7 +8,7 @@ use crate::steps::StepLog;
 use misrule_checks::Durable;
 use misrule_models::raft::Configuration;
 use protobuf::CodedInputStream;
-use raft::eraftpb::{Entry, HardState, Message, Snapshot};
+use raft::eraftpb::{Entry, EntryType, HardState, Message, Snapshot};
 use std::cell::RefCell;
 use std::rc::Rc;
 
@@ -111,6 +111,13 @@ impl Image {
     /// The hash of the log up to and with `index`; 0 where it is not known, and beyond the log.
     pub(crate) fn hash(&self, index: u64) -> u64 {
         (index as usize).checked_sub(1).and_then(|at| self.hashes.get(at)).copied().unwrap_or(0)
+    }
+
+    /// The committed entries, up to the first change of the configuration that has yet to take effect.
+    pub(crate) fn applicable(&self) -> impl Iterator<Item = &Entry> {
+        let is_settled =
+            |entry: &Entry| entry.entry_type == EntryType::EntryNormal || entry.index <= self.conf.1;
+        self.entries.iter().take_while(move |entry| entry.index <= self.hard.commit && is_settled(entry))
     }
 
     /// What was written is on the disk.

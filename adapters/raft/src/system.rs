@@ -115,8 +115,15 @@ impl System for Raft {
         cx.disk().read(|record| readable = readable.and_then(|()| image.replay(record)))?;
         readable.ok_or_else(|| BootError("a disk record cannot be read".to_owned()))?;
         image.synced();
-        let machine = Machine::read(&image.base.data).unwrap_or_default();
-        let config = Config { id: u64::from(cx.me()) + 1, applied: image.base(), ..(self.config)() };
+        let mut machine = Machine::read(&image.base.data).unwrap_or_default();
+        let mut applied = image.base();
+        if extras::is_on(&self.settings, "keeps-applied") {
+            for entry in image.applicable() {
+                machine.apply(entry);
+                applied = entry.index;
+            }
+        }
+        let config = Config { id: u64::from(cx.me()) + 1, applied, ..(self.config)() };
         #[cfg(feature = "since-0-6")]
         let config = extras::configure(config, &self.settings);
         let lacks_snapshot = extras::is_on(&self.settings, "fresh-snapshots").then(Cell::default);
@@ -131,6 +138,7 @@ impl System for Raft {
         let mut node = Node::new(raft, image, machine, self.options);
         #[cfg(feature = "since-0-6")]
         node.raft.raft.enable_group_commit(extras::is_on(&self.settings, "group-commit"));
+        node.audit_start(applied);
         with_any_entropy(|| node.settle(cx));
         cx.set_timer(TICK);
         Ok(node)

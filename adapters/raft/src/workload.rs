@@ -34,7 +34,7 @@ pub(crate) fn workload(settings: &Settings) -> Vec<Operation> {
         (hints, "resize", Argument::Below(6), 1),
         (extras::is_on(settings, "ask-snapshots"), "ask-snapshot", Argument::None, 1),
         (extras::is_on(settings, "group-commit"), "group", Argument::None, 2),
-        (hints, "bare-read", Argument::None, 1),
+        (hints, "empty-read", Argument::None, 1),
     ]
     .into_iter()
     .filter_map(|(is_on, name, argument, weight)| is_on.then_some(Operation { name, argument, weight }))

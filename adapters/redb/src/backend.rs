@@ -27,6 +27,8 @@ pub(crate) struct Health {
     is_new: AtomicBool,
     /// Whether the last header that redb wrote asks for a recovery.
     is_marked: AtomicBool,
+    /// Whether the next call of `len` fails. The world's disk has no such fault.
+    fails_len: AtomicBool,
     writes: AtomicU32,
     syncs: AtomicU32,
 }
@@ -35,6 +37,10 @@ impl Health {
     /// Whether the disk has reported an error to redb since the node started.
     pub(crate) fn has_failed(&self) -> bool {
         self.failed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn fail_len(&self) {
+        self.fails_len.store(true, Ordering::Relaxed);
     }
 
     /// redb said that it repairs the file.
@@ -96,6 +102,9 @@ impl Backend {
 
 impl StorageBackend for Backend {
     fn len(&self) -> Result<u64, Failure> {
+        if self.health.fails_len.swap(false, Ordering::Relaxed) {
+            return self.told(Err(DiskError::Other));
+        }
         let len = self.told(self.file.len())?;
         self.health.is_new.fetch_or(len == 0, Ordering::Relaxed);
         Ok(len)

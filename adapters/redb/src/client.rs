@@ -4,11 +4,16 @@
 mod kill;
 #[cfg(not(feature = "until-4-2"))]
 mod peer;
+#[cfg(not(feature = "until-4-2"))]
+mod rare;
 mod reads;
+#[cfg(not(feature = "until-4-2"))]
+mod reopen;
 mod savepoints;
+mod upkeep;
 
 use crate::backend::{Backend, Health, MAGIC};
-use crate::contents::{Contents, SAVED, State, place, split};
+use crate::contents::{Contents, State, place, split};
 use crate::operations;
 use crate::view::{Answer, Phase, Trouble, View};
 use crate::{index, tables};
@@ -38,6 +43,15 @@ impl Peer {
     }
 }
 
+/// The setting `rare-calls`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Rare {
+    Off,
+    On,
+    /// Also an integrity check between a panic and the next durable commit, after which redb panics.
+    All,
+}
+
 /// What does not change while a node runs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Options {
@@ -49,6 +63,7 @@ pub(crate) struct Options {
     pub(crate) recreates: bool,
     /// Whether a multimap table repeats the others.
     pub(crate) has_index: bool,
+    pub(crate) rare: Rare,
     pub(crate) peer: Peer,
 }
 
@@ -63,6 +78,8 @@ pub struct Node {
     process: u32,
     #[cfg(not(feature = "until-4-2"))]
     sharing: peer::Sharing,
+    /// Whether a panic has dropped a transaction since the database was opened or checked.
+    has_leaked: bool,
     /// Whether the database was given up after an error.
     stopped: bool,
     /// Whether a call runs, has panicked, or has met an error that the disk did not cause.
@@ -86,6 +103,7 @@ impl Node {
             process: 0,
             #[cfg(not(feature = "until-4-2"))]
             sharing: peer::Sharing::default(),
+            has_leaked: false,
             stopped: false,
             broken: true,
             options,
@@ -111,7 +129,7 @@ impl Node {
         self.broken = true;
         let answer = self.serve(operation, argument, disk);
         #[cfg(not(feature = "until-4-2"))]
-        let answer = self.bury(answer).inspect(|_| self.check_sharing());
+        let answer = self.after_mishap(answer).inspect(|_| self.check_sharing());
         self.finish(answer);
     }
 
@@ -164,22 +182,21 @@ impl Node {
     fn serve(&mut self, operation: u8, argument: u32, disk: DiskHandle) -> Result<Answer, Error> {
         self.view.answer = Answer::Done;
         if operation == operations::REOPEN {
-            self.close();
             self.stopped = false;
+            return self.reopen(disk);
         }
         if self.stopped {
             return Ok(Answer::Stopped);
         }
         #[cfg(not(feature = "until-4-2"))]
-        if let Some(answer) = self.serve_after_kill(operation, argument, disk) {
+        if let Some(answer) = self.serve_mishap(operation, argument, disk) {
             return answer;
         }
-        if self.database.is_none() {
+        // A read that has outlived its writer needs none.
+        let has_read = operation == operations::END_READ && (argument as usize) < self.reads.len();
+        if self.database.is_none() && !has_read {
             let file = self.file(disk).map_err(disk_error)?;
-            let opened = self.open(file)?;
-            if operation == operations::REOPEN {
-                return Ok(opened);
-            }
+            self.open(file)?;
         }
         #[cfg(not(feature = "until-4-2"))]
         if operation == operations::PEER {
@@ -217,6 +234,14 @@ impl Node {
             operations::PERSIST => self.persist(),
             operations::RESTORE_PERSISTENT => self.restore_persistent(at),
             operations::DELETE_PERSISTENT => self.delete_persistent(at),
+            #[cfg(not(feature = "until-4-2"))]
+            operations::PANIC => Ok(self.panic()),
+            #[cfg(not(feature = "until-4-2"))]
+            operations::BALLAST => self.ballast(),
+            operations::FAIL_LEN => {
+                self.health.fail_len();
+                Ok(Answer::Done)
+            }
             _ => self.commit(operation),
         }
     }
@@ -240,6 +265,13 @@ impl Node {
 
     fn backend(&self, file: DiskFile) -> Backend {
         Backend { file, health: Arc::clone(&self.health) }
+    }
+
+    #[cfg(feature = "until-4-2")]
+    fn reopen(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
+        self.close();
+        let file = self.file(disk).map_err(disk_error)?;
+        self.open(file)
     }
 
     fn open(&mut self, file: DiskFile) -> Result<Answer, Error> {
@@ -295,6 +327,8 @@ impl Node {
         #[cfg(not(feature = "until-4-2"))]
         self.sharing.close();
         self.reads.clear();
+        self.process = 0;
+        self.has_leaked = false;
     }
 
     fn database(&self) -> Result<&Database, Error> {
@@ -330,7 +364,8 @@ impl Node {
         self.begin()?;
         self.view.phase = Phase::Dirty;
         let Some(txn) = &self.writing else { return Ok(Answer::Refused) };
-        let removed = tables::remove(txn, (table, key), &mut self.bytes)?;
+        let measures = self.options.rare != Rare::Off;
+        let removed = tables::remove(txn, (table, key), measures, &mut self.bytes)?;
         self.view.expected = self.view.working;
         self.view.found = self.view.working;
         self.view.found.contents[table][key] = removed;
@@ -370,6 +405,8 @@ impl Node {
             always!("two-phases-sync-twice", !has_two_phases || self.health.syncs() >= syncs + 2);
         }
         self.savepoints.iter_mut().for_each(Kept::commit);
+        #[cfg(not(feature = "until-4-2"))]
+        self.sharing.note_commit();
         self.view.latest = self.view.working;
         self.view.commits.0 += 1;
         self.view.commits.1 = if durable { 0 } else { self.view.commits.1 + 1 };
@@ -381,54 +418,6 @@ impl Node {
         txn.abort()?;
         self.savepoints.iter_mut().for_each(Kept::abort);
         Ok(Answer::Done)
-    }
-
-    /// Whether an open savepoint or transaction explains this refusal to compact or check. Before release 4.2,
-    /// commits that are not durable do so too.
-    fn is_busy(&self, error: &Error) -> bool {
-        let persistent = self.view.latest.saved != [0; SAVED];
-        let ephemeral = !self.savepoints.is_empty();
-        match error {
-            Error::PersistentSavepointExists => persistent,
-            Error::EphemeralSavepointExists => ephemeral,
-            Error::TransactionInProgress => {
-                persistent || ephemeral || self.view.commits.1 > 0 || !self.reads.is_empty()
-            }
-            _ => false,
-        }
-    }
-
-    /// Compacts, but not beside a write transaction of its own, for which releases before 4.4 wait for ever.
-    fn compact(&mut self) -> Result<Answer, Error> {
-        let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {
-            return Ok(Answer::Refused);
-        };
-        #[cfg(not(feature = "since-5"))]
-        let compacted = database.compact();
-        #[cfg(feature = "since-5")]
-        let compacted = {
-            let modes = [redb::CompactionMode::Balanced, redb::CompactionMode::Maximum];
-            database.compact(modes[self.view.commits.0 as usize % modes.len()])
-        };
-        match compacted.map_err(Error::from) {
-            Err(error) if self.is_busy(&error) => Ok(Answer::Refused),
-            other => other.map(|_| Answer::Done),
-        }
-    }
-
-    fn check(&mut self) -> Result<Answer, Error> {
-        let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {
-            return Ok(Answer::Refused);
-        };
-        match database.check_integrity().map_err(Error::from) {
-            Err(error) if self.is_busy(&error) => Ok(Answer::Refused),
-            Err(error) => Err(error),
-            Ok(well) => {
-                #[cfg(not(feature = "until-4-2"))]
-                let well = well | std::mem::take(&mut self.sharing.may_need_repair);
-                self.look().map(|()| Answer::Checked(well))
-            }
-        }
     }
 }
 

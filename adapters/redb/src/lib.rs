@@ -19,7 +19,8 @@
 //!   commit, not older than the last one acknowledged as durable, and not younger than the last one begun.
 //! - `transactions-are-atomic`: they are not a mixture of commits.
 //! - `opens-after-crash`, `opens-after-close`: the database opens.
-//! - `integrity-check-passes`: `check_integrity` returns `Ok(true)`, but for the first one beside a killed writer.
+//! - `integrity-check-passes`: `check_integrity` returns `Ok(true)`. It may repair what a killed writer
+//!   or a panic has left.
 //! - `reads-see-one-commit`: a read transaction sees what was committed when it began, a restored savepoint
 //!   is what was saved.
 //! - `requests-succeed`: no other error, and no panic (the world's checker). redb refuses exactly the savepoints
@@ -31,6 +32,8 @@
 //!   the call.
 //! - `locks-are-released`: with `peer`, a process without transactions or savepoints pins none for the others.
 //! - `closed-file-is-left-alone`: with `peer`, redb makes no call on a backend that it has closed.
+//! - `close-needs-no-repair`: after a close without trouble, the next open repairs nothing. With `peer=refused`,
+//!   a process that only reads can open the file in between.
 //! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
@@ -51,7 +54,7 @@
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
 //! sectors do. The name of the file is synced by the client, as redb leaves that to its user.
 //!
-//! Left out: transactions of hundreds of pages, several threads, calls of two processes that overlap, and calls
+//! Left out: several threads, calls of two processes that overlap, and calls
 //! while a panic unwinds.
 //!
 //! ```
@@ -71,6 +74,8 @@
 //! run.step(Choice::Restart { node: 0 }, &mut report);
 //! assert!(report.violation.is_none());
 //! ```
+
+#![cfg_attr(feature = "until-4-2", allow(dead_code, reason = "older releases have fewer settings"))]
 
 mod backend;
 mod checker;
@@ -104,6 +109,29 @@ const STEPS_MAX: u32 = 1_000;
 const PEERS: &[&str] =
     if cfg!(feature = "until-4-2") { &["none"] } else { &["none", "refused", "reader", "writer"] };
 
+/// The values of `rare-calls`.
+const RARE: &[&str] = if cfg!(feature = "until-4-2") { &["off"] } else { &["off", "on", "all"] };
+
+const PROPERTIES: &[(&str, &str)] = &[
+    ("acknowledged-commits-survive", "A durable commit is there after every crash."),
+    ("close-needs-no-repair", "A database that was closed opens without a repair."),
+    ("closed-file-is-left-alone", "A process makes no call on a file that it has closed."),
+    ("commits-show-once-synced", "Other processes see a commit once it is synced, and no sooner."),
+    ("header-is-locked", "A process that shares the file writes the header only under its lock."),
+    ("integrity-check-passes", "The database's own check finds nothing to repair."),
+    ("io-error-stops-writes", "After an I/O error, the database takes no writes until it is opened again."),
+    ("locks-are-released", "A process without transactions keeps no other from reusing pages."),
+    ("locks-keep-others-out", "A second process cannot open the file unless the first one shares it."),
+    ("magic-comes-last", "A new file is synced before it is marked as a database."),
+    ("open-file-is-marked", "Opening a database writes the mark that asks for a recovery at the next start."),
+    ("opens-after-close", "A database that was closed can be opened again."),
+    ("opens-after-crash", "The database can be opened after every crash."),
+    ("reads-see-one-commit", "A read transaction sees the state of one commit."),
+    ("requests-succeed", "An operation fails only where the disk does."),
+    ("transactions-are-atomic", "After a crash the database is in a state that some commit has left."),
+    ("two-phases-sync-twice", "A commit in two phases syncs twice."),
+];
+
 /// The target `redb`.
 pub fn redb() -> Target {
     target("redb", |setup| Ok((Redb::new(setup), RedbChecker::new(setup)?)))
@@ -126,6 +154,13 @@ pub fn redb() -> Target {
         .setting(Setting::switch("multimap", false, "whether a multimap table repeats the other tables"))
         .setting(Setting::switch("rename", false, "whether clients rename tables"))
         .setting(Setting::words("peer", PEERS.to_vec(), "none", "what a second process may do with the file"))
+        .setting(Setting::words(
+            "rare-calls",
+            RARE.to_vec(),
+            "off",
+            "whether clients also ask for statistics, fill a large table, panic, and meet errors of len and \
+             of locks; all also in an order in which the crate panics",
+        ))
         .contract("fifo,posix-min,block=64")
         .survives("cache", &["0", "1024"])
         .survives("savepoints", &["off"])
@@ -136,6 +171,7 @@ pub fn redb() -> Target {
         .survives("multimap", &["on"])
         .survives("rename", &["on"])
         .survives("peer", &PEERS[1..])
+        .survives("rare-calls", &RARE[1..])
         .survives_contracts(&[
             "posix-min,block=512",
             "fsync-keeps,block=64",
@@ -143,36 +179,7 @@ pub fn redb() -> Target {
             "fsyncgate,block=64",
         ])
         .steps_max(STEPS_MAX)
-        .properties(&[
-            ("acknowledged-commits-survive", "A durable commit is there after every crash."),
-            ("closed-file-is-left-alone", "A process makes no call on a file that it has closed."),
-            ("commits-show-once-synced", "Other processes see a commit once it is synced, and no sooner."),
-            ("header-is-locked", "A process that shares the file writes the header only under its lock."),
-            ("integrity-check-passes", "The database's own check finds nothing to repair."),
-            (
-                "io-error-stops-writes",
-                "After an I/O error, the database takes no writes until it is opened again.",
-            ),
-            ("locks-are-released", "A process without transactions keeps no other from reusing pages."),
-            (
-                "locks-keep-others-out",
-                "A second process cannot open the file unless the first one shares it.",
-            ),
-            ("magic-comes-last", "A new file is synced before it is marked as a database."),
-            (
-                "open-file-is-marked",
-                "Opening a database writes the mark that asks for a recovery at the next start.",
-            ),
-            ("opens-after-close", "A database that was closed can be opened again."),
-            ("opens-after-crash", "The database can be opened after every crash."),
-            ("reads-see-one-commit", "A read transaction sees the state of one commit."),
-            ("requests-succeed", "An operation fails only where the disk does."),
-            (
-                "transactions-are-atomic",
-                "After a crash the database is in a state that some commit has left.",
-            ),
-            ("two-phases-sync-twice", "A commit in two phases syncs twice."),
-        ])
+        .properties(PROPERTIES)
         .lenses(&checker::LENSES)
         .controls(&[Control::Disk])
 }

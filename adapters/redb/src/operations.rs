@@ -25,12 +25,16 @@ pub(crate) const DELETE_PERSISTENT: u8 = 18;
 pub(crate) const RENAME: u8 = 19;
 pub(crate) const PEER: u8 = 20;
 pub(crate) const KILL: u8 = 21;
+pub(crate) const PANIC: u8 = 22;
+pub(crate) const BALLAST: u8 = 23;
+pub(crate) const FAIL_LEN: u8 = 24;
+pub(crate) const FAIL_LOCK: u8 = 25;
 
 /// Savepoints and read transactions that a client keeps at once.
 pub(crate) const KEPT: usize = SAVED;
 
 /// The operations by number. The setting that switches one off sets its weight to 0.
-pub(crate) const OPERATIONS: [(&str, Argument, u16); 22] = [
+pub(crate) const OPERATIONS: [(&str, Argument, u16); 26] = [
     ("insert", Argument::Fresh, 20),
     ("remove", Argument::Below(PLACES as u32), 8),
     ("delete-table", Argument::Below(TABLES as u32), 1),
@@ -52,8 +56,12 @@ pub(crate) const OPERATIONS: [(&str, Argument, u16); 22] = [
     ("delete-persistent", Argument::Below(SAVED as u32), 1),
     ("rename", Argument::Below(TABLES as u32), 2),
     ("peer", Argument::None, 10),
-    // A commit makes five of the calls that it counts, and a repair seven.
-    ("kill", Argument::Below(8), 6),
+    // After so many calls. A commit makes five that count, a close eight, and a repairing open twelve.
+    ("kill", Argument::Below(20), 5),
+    ("panic", Argument::None, 3),
+    ("ballast", Argument::None, 1),
+    ("fail-len", Argument::None, 1),
+    ("fail-lock", Argument::Below(20), 5),
 ];
 
 /// Whether the operation commits.

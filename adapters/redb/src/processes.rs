@@ -1,9 +1,10 @@
-//! Processes that share the file: each is a backend with locks of its own, and can be killed.
+//! Processes that share the file: each is a backend with locks of its own, and can meet a [`Mishap`].
 
 use crate::backend::{Backend, Failure, MAGIC};
 use crate::locks::{Bytes, Locks, Mode, bytes};
 use misrule_goals::always;
 use redb::{BackendError, StorageBackend};
+use std::fmt;
 use std::io;
 use std::ops::Bound;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,10 +12,32 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The bytes of the header, and of its lock (redb's `docs/design.md`).
 const HEADER: Bytes = 0..=319;
-/// The first of the bytes whose locks announce active transactions (there too).
+/// The bytes whose locks say who has the file open, and how (there too).
+const PROTOCOL: Bytes = (1 << 62)..=(1 << 62) + 68;
+/// The first of the bytes whose locks announce active transactions.
 const TRANSACTIONS: u64 = (1 << 62) + 1024;
-/// The bit of the byte after [`MAGIC`] that hides the newest commit from readers until it is synced (there too).
+/// Bits of the byte after [`MAGIC`]. The second hides the newest commit from readers until it is synced.
+const TWO_PHASE: u8 = 4;
 const PRIMARY_UNFLUSHED: u8 = 8;
+
+/// What happens to a process after so many calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mishap {
+    /// What it wrote stays in the page cache, and its locks go. Writes of the header, syncs and resizes count.
+    /// Other writes go to pages that no commit names yet.
+    Kill,
+    /// One request for a lock fails, as with `ENOLCK`.
+    NoLock,
+}
+
+impl fmt::Display for Mishap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Kill => "is killed",
+            Self::NoLock => "gets no lock",
+        })
+    }
+}
 
 /// How far the newest commit is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -32,9 +55,22 @@ struct Kernel {
     locks: Locks,
     newest: Newest,
     started: u32,
-    /// So many more calls that change what is committed go through, and the next one kills its process.
-    fuse: Option<u32>,
-    victim: Option<u32>,
+    /// The next mishap, and how many calls go through before it.
+    fuse: Option<(Mishap, u32)>,
+    /// The last one, and its process.
+    victim: Option<(Mishap, u32)>,
+}
+
+impl Kernel {
+    /// Counts a call that this mishap can strike, and returns whether it does.
+    fn strikes(&mut self, mishap: Mishap, process: u32) -> bool {
+        let Some((_, calls)) = self.fuse.filter(|(armed, _)| *armed == mishap) else { return false };
+        self.fuse = calls.checked_sub(1).map(|calls| (mishap, calls));
+        if calls == 0 {
+            self.victim = Some((mishap, process));
+        }
+        calls == 0
+    }
 }
 
 /// The processes of one machine.
@@ -46,34 +82,50 @@ impl Processes {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn start(&self, backend: Backend) -> Process {
+    pub(crate) fn start(&self, backend: Backend, shares: bool) -> Process {
         let mut kernel = self.kernel();
         kernel.started += 1;
         Process {
             backend,
             all: self.clone(),
             number: kernel.started,
+            shares,
             is_killed: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
         }
     }
 
-    /// Counts writes of the header, syncs and resizes. Other writes go to pages that no commit names yet.
-    pub(crate) fn kill_after(&self, calls: u32) {
-        self.kernel().fuse = Some(calls);
+    /// The number of the process that was started last.
+    pub(crate) fn newest(&self) -> u32 {
+        self.kernel().started
     }
 
-    /// The process that was killed since the last call of this.
-    pub(crate) fn take_victim(&self) -> Option<u32> {
+    /// Replaces a mishap that is still armed.
+    pub(crate) fn arm(&self, mishap: Mishap, calls: u32) {
+        self.kernel().fuse = Some((mishap, calls));
+    }
+
+    /// The mishap since the last call of this, and its process.
+    pub(crate) fn take_victim(&self) -> Option<(Mishap, u32)> {
         self.kernel().victim.take()
     }
 
-    pub(crate) fn hide_a_commit(&self) -> bool {
+    pub(crate) fn has_victim(&self) -> bool {
+        self.kernel().victim.is_some()
+    }
+
+    pub(crate) fn is_commit_hidden(&self) -> bool {
         self.kernel().newest != Newest::Published
     }
 
-    pub(crate) fn pin_a_transaction(&self) -> bool {
+    pub(crate) fn is_transaction_pinned(&self) -> bool {
         self.kernel().locks.any_from(TRANSACTIONS)
+    }
+
+    /// Whether a new process would get none of these locks, whichever version of the protocol it speaks.
+    pub(crate) fn is_protocol_locked(&self) -> bool {
+        let kernel = self.kernel();
+        PROTOCOL.into_iter().all(|byte| kernel.locks.conflict(0, &(byte..=byte), Mode::Shared))
     }
 }
 
@@ -83,6 +135,8 @@ pub(crate) struct Process {
     backend: Backend,
     all: Processes,
     number: u32,
+    /// Whether it lets others open the file.
+    shares: bool,
     is_killed: AtomicBool,
     is_closed: AtomicBool,
 }
@@ -98,16 +152,14 @@ impl Process {
         if self.is_killed.load(Ordering::Relaxed) { Err(io::Error::other("killed").into()) } else { Ok(()) }
     }
 
-    /// Before a call that [`Processes::kill_after`] counts.
+    /// Before a call that [`Mishap::Kill`] counts.
     fn enter_or_die(&self) -> Result<(), Failure> {
         self.enter::<Failure>()?;
         let mut kernel = self.all.kernel();
-        if kernel.fuse == Some(0) {
-            kernel.victim = Some(self.number);
+        if kernel.strikes(Mishap::Kill, self.number) {
             kernel.locks.release_all(self.number);
             self.is_killed.store(true, Ordering::Relaxed);
         }
-        kernel.fuse = kernel.fuse.and_then(|calls| calls.checked_sub(1));
         self.enter()
     }
 
@@ -115,13 +167,15 @@ impl Process {
         // Calls of two processes never overlap here, so no reader would see half a header.
         always!("header-is-locked", self.all.kernel().locks.guard(self.number, &HEADER));
         self.enter_or_die()?;
-        let hides = data.get(MAGIC.len()).is_some_and(|flags| flags & PRIMARY_UNFLUSHED != 0);
+        let has = |bit| data.get(MAGIC.len()).is_some_and(|flags| flags & bit != 0);
+        // Others trust a commit without verifying it.
+        always!("two-phases-sync-twice", !self.shares || has(TWO_PHASE));
         let before = std::mem::take(&mut self.all.kernel().newest);
         // This write would show that commit, or replace the one that readers see. Few power losses come in time
         // to prove the harm.
         always!("commits-show-once-synced", before != Newest::Written);
         self.backend.write(0, data)?;
-        if hides {
+        if has(PRIMARY_UNFLUSHED) {
             self.all.kernel().newest = Newest::Written;
         }
         Ok(())
@@ -129,7 +183,11 @@ impl Process {
 
     fn try_take(&self, bytes: Bytes, mode: Mode) -> Result<bool, BackendError> {
         self.enter::<BackendError>()?;
-        Ok(self.all.kernel().locks.try_take(self.number, bytes, mode))
+        let mut kernel = self.all.kernel();
+        if kernel.strikes(Mishap::NoLock, self.number) {
+            return Err(io::Error::other("no locks available").into());
+        }
+        Ok(kernel.locks.try_take(self.number, bytes, mode))
     }
 
     /// The client never asks for what must wait, and the other process is between two calls.

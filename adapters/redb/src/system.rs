@@ -1,7 +1,9 @@
 //! redb as a system of the world.
 
-use crate::client::{Node, Options, Peer};
-use crate::operations::{CHECK, COMPACT, KILL, OPERATIONS, PEER, RENAME, SAVE};
+use crate::client::{Node, Options, Peer, Rare};
+use crate::operations::{
+    BALLAST, CHECK, COMPACT, FAIL_LEN, FAIL_LOCK, KILL, OPERATIONS, PANIC, PEER, RENAME, SAVE,
+};
 use crate::view::View;
 use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabulary};
 
@@ -22,17 +24,25 @@ impl Redb {
             "writer" => Peer::Writer,
             _ => Peer::None,
         };
+        let rare = match settings.word("rare-calls") {
+            "on" => Rare::On,
+            "all" => Rare::All,
+            _ => Rare::Off,
+        };
+        let is_rare = rare != Rare::Off;
         let asked = |operation: u8| match operation {
             COMPACT => settings.is_on("compact"),
             CHECK => settings.is_on("check"),
             RENAME => settings.is_on("rename"),
             PEER => peer != Peer::None,
             KILL => peer.shares(),
+            PANIC | BALLAST | FAIL_LEN => is_rare,
+            FAIL_LOCK => is_rare && peer.shares(),
             SAVE.. => settings.is_on("savepoints"),
             _ => true,
         };
         // Without these settings, the vocabulary is the one that stored schedules were made with.
-        let last = [KILL, PEER, RENAME].into_iter().find(|operation| asked(*operation)).unwrap_or(RENAME - 1);
+        let last = (RENAME..=FAIL_LOCK).rfind(|operation| asked(*operation)).unwrap_or(RENAME - 1);
         let known = (0..=last).zip(OPERATIONS);
         let operations = known.map(|(number, (name, argument, weight))| Operation {
             name,
@@ -46,6 +56,7 @@ impl Redb {
                 creates_late: settings.is_on("create"),
                 recreates: settings.is_on("create") && settings.is_on("recreate"),
                 has_index: settings.is_on("multimap"),
+                rare,
                 peer,
             },
         }

@@ -8,6 +8,8 @@ use redb::{
 type Definition = TableDefinition<'static, u32, &'static [u8]>;
 
 const DEFINITIONS: [Definition; TABLES] = [Definition::new("a"), Definition::new("b"), Definition::new("c")];
+/// A table that nobody reads.
+const BALLAST: Definition = Definition::new("ballast");
 
 /// Writes a number; `bytes` is room for its value.
 pub(crate) fn insert(
@@ -21,20 +23,39 @@ pub(crate) fn insert(
     Ok(())
 }
 
-/// Removes an entry, and returns the number that stood there, 0 if none.
+/// Removes an entry, and returns the number that stood there, 0 if none. With `measures`, it also asks for
+/// statistics while the table is open.
 pub(crate) fn remove(
     txn: &WriteTransaction,
     (table, key): (usize, usize),
+    measures: bool,
     bytes: &mut Vec<u8>,
 ) -> Result<u32, Error> {
     let mut table = txn.open_table(DEFINITIONS[table])?;
-    let removed = table.remove(key as u32)?;
-    Ok(removed.map_or(0, |value| decode(value.value(), bytes)))
+    let removed = table.remove(key as u32)?.map_or(0, |value| decode(value.value(), bytes));
+    if measures {
+        txn.stats()?;
+    }
+    Ok(removed)
 }
 
 /// Deletes a whole table.
 pub(crate) fn delete(txn: &WriteTransaction, table: usize) -> Result<(), Error> {
     txn.delete_table(DEFINITIONS[table])?;
+    Ok(())
+}
+
+/// Takes more than the 400 pages that redb lists in one entry of its own tables.
+pub(crate) fn fill_ballast(txn: &WriteTransaction) -> Result<(), Error> {
+    let mut table = txn.open_table(BALLAST)?;
+    for key in 0..410 {
+        table.insert(key, &[0; 3000][..])?;
+    }
+    Ok(())
+}
+
+pub(crate) fn delete_ballast(txn: &WriteTransaction) -> Result<(), Error> {
+    txn.delete_table(BALLAST)?;
     Ok(())
 }
 

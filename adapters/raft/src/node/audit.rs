@@ -27,12 +27,14 @@ const PERSISTED: &str = "persisted-is-stored";
 const BACKS_OFF: &str = "leader-probes-again";
 const READS: &str = "reads-need-their-heartbeat";
 const COMMIT_BY_VOTE: &str = "votes-carry-commits";
+const APPLIED: &str = "start-knows-applied";
 
-pub(crate) const PROPERTIES: [(&str, &str); 10] = [
+pub(crate) const PROPERTIES: [(&str, &str); 11] = [
     (PRE_VOTES, "A node begins an election only after a majority has said that it would vote for it."),
     (
         HEARTBEATS,
-        "A leader sends heartbeats at each tick. They put off elections, and let followers catch up.",
+        "A leader sends heartbeats at each tick. They put off elections, let followers catch up, and show an \
+         old leader the new term.",
     ),
     (
         CHECK_QUORUM,
@@ -42,9 +44,10 @@ pub(crate) const PROPERTIES: [(&str, &str); 10] = [
     (PROMPT, "A leader commits, confirms reads and begins a transfer without waiting for another request."),
     (GROUPS, "With group commit, nodes of two groups have each committed entry."),
     (PERSISTED, "A node counts no entry as persisted that it has yet to write."),
-    (BACKS_OFF, "A leader tries earlier entries after a refusal, and probes again after a snapshot."),
+    (BACKS_OFF, "A leader tries earlier entries after a refusal, and waits for a snapshot until its report."),
     (READS, "An answer to a heartbeat without a context confirms no read."),
     (COMMIT_BY_VOTE, "Requests for votes, and refusals, spread the commit index."),
+    (APPLIED, "A node that starts takes note of what its user has applied."),
 ];
 
 /// What the checks remember of a node.
@@ -71,6 +74,11 @@ impl Audit {
 }
 
 impl Node {
+    /// A node does not campaign while it takes a change of the configuration for unapplied.
+    pub(crate) fn audit_start(&mut self, applied: u64) {
+        self.audit.require(self.raft.raft.raft_log.applied >= applied, APPLIED, "forgets what is applied");
+    }
+
     pub(super) fn audited_tick(&mut self) {
         let led = self.raft.raft.state == StateRole::Leader;
         let queued = self.raft.raft.msgs.len();
@@ -83,6 +91,8 @@ impl Node {
             self.audit_leader(queued);
         }
         self.audit_campaign(queued, false);
+        #[cfg(feature = "since-0-6")]
+        self.audit_sent(queued, self.raft.raft.raft_log.committed);
         if self.raft.raft.election_elapsed == 0 {
             self.note_campaign();
         }
@@ -133,8 +143,6 @@ impl Node {
             CHECK_QUORUM,
             "confuses an election with a transfer",
         );
-        #[cfg(feature = "since-0-6")]
-        self.audit_votes(queued);
     }
 
     /// The leader must remember a successor that lags. Section 3.10.
@@ -177,6 +185,8 @@ impl Node {
 
         #[cfg(feature = "since-0-6")]
         self.audit_duty(duty, from, queued);
+        #[cfg(feature = "since-0-6")]
+        self.audit_sent(queued, committed);
         self.audit_campaign(queued, kind == MessageType::MsgTimeoutNow);
         #[cfg(feature = "since-0-6")]
         self.audit_persisted();

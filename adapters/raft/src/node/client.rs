@@ -66,7 +66,7 @@ impl Node {
         self.watch_reads(|node| node.raft.read_index(context));
     }
 
-    /// How many reads wait in the crate, but for an operator's `bare-read`.
+    /// How many reads wait in the crate, but for an operator's `empty-read`.
     pub(super) fn reads_of_clients(&self) -> usize {
         let waiting = &self.raft.raft.read_only.pending_read_index;
         waiting.len() - usize::from(waiting.contains_key(&[][..]))

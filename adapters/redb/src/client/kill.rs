@@ -1,67 +1,94 @@
-//! A process is killed in a call, and the other one goes on. What it wrote stays in the page cache, and its locks go.
+//! A process is killed in a call, or is refused a lock, and the other one goes on.
 
 use super::{Node, disk_error};
 use crate::operations;
+use crate::processes::Mishap;
 use crate::view::Answer;
+use misrule_goals::always;
 use misrule_world::{DiskHandle, log};
-use redb::Error;
+use redb::{Error, ReadableDatabase};
 
 impl Node {
-    /// Serves `kill`, and the requests between a writer's death and the next write transaction. `None` for others.
-    pub(super) fn serve_after_kill(
+    /// Arms a mishap. After one, the next other request is not carried out: a writer takes over instead.
+    /// Returns `None` for a request that is served as usual.
+    pub(super) fn serve_mishap(
         &mut self,
         operation: u8,
         argument: u32,
         disk: DiskHandle,
     ) -> Option<Result<Answer, Error>> {
         let at = argument as usize;
-        match operation {
-            // Not before the file is made: the setting `create` is about that.
-            operations::KILL if self.database.is_some() || self.sharing.has_lost_writer => {
-                self.sharing.processes.kill_after(argument);
-                Some(Ok(Answer::Done))
-            }
-            operations::KILL => Some(Ok(Answer::Refused)),
-            _ if !self.sharing.has_lost_writer => None,
-            operations::END_READ if at < self.reads.len() => Some(self.end_read(at)),
-            _ => Some(self.take_over(disk)),
-        }
-    }
-
-    /// Readers may see the commit before an interrupted one, until a writer has decided on it.
-    fn take_over(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
-        self.sharing.has_lost_writer = false;
-        self.sharing.may_need_repair = self.database.is_some();
-        let Some(survivor) = &self.database else {
-            let file = self.file(disk).map_err(disk_error)?;
-            return self.open_again(file);
+        let mishap = match operation {
+            operations::KILL => Mishap::Kill,
+            operations::FAIL_LOCK => Mishap::NoLock,
+            operations::END_READ if at < self.reads.len() => return None,
+            _ => return self.sharing.lost_writer.take().map(|mishap| self.take_over(mishap, disk)),
         };
-        survivor.begin_write()?.abort()?;
-        self.look()?;
-        Ok(Answer::Opened)
+        // Not before the file is made: the setting `create` is about that.
+        if self.database.is_none() && self.sharing.lost_writer.is_none() {
+            return Some(Ok(Answer::Refused));
+        }
+        self.sharing.processes.arm(mishap, argument);
+        Some(Ok(Answer::Done))
     }
 
-    /// Drops what a process had, if it was killed in the last call. Its error is then nobody's failure.
-    pub(super) fn bury(&mut self, result: Result<Answer, Error>) -> Result<Answer, Error> {
-        let Some(victim) = self.sharing.processes.take_victim() else { return result };
-        log::line(format_args!("process {victim} is killed"));
-        self.reads.retain(|read| read.process != victim);
+    /// The next write transaction decides whether an interrupted commit counts.
+    fn take_over(&mut self, mishap: Mishap, disk: DiskHandle) -> Result<Answer, Error> {
+        match self.database.as_ref().map(redb::Database::begin_write) {
+            None => {}
+            // After a failed call, redb may ask to be opened again.
+            Some(Err(_)) if mishap == Mishap::NoLock && !self.health.has_failed() => self.close(),
+            Some(begun) => {
+                begun?.abort()?;
+                self.sharing.may_need_repair = true;
+                return self.look().map(|()| Answer::Opened);
+            }
+        }
+        let file = self.file(disk).map_err(disk_error)?;
+        self.open_again(file)
+    }
+
+    /// After each call: drops what a mishap in it has ended. The error that the mishap caused is no failure.
+    pub(super) fn after_mishap(&mut self, result: Result<Answer, Error>) -> Result<Answer, Error> {
+        let Some((mishap, victim)) = self.sharing.processes.take_victim() else { return result };
+        log::line(format_args!("process {victim} {mishap}"));
         let was_serving = victim == self.process;
-        if was_serving {
-            self.writing = None;
-            self.savepoints.clear();
-            // A savepoint knows its database by an address, which the next one may get.
-            self.sharing.aborted.clear();
+        let was_opening = victim == self.sharing.processes.newest() && result.is_err();
+        if mishap == Mishap::Kill {
+            self.reads.retain(|read| read.process != victim);
+        }
+        // A process that was closing has been replaced by now.
+        if !was_serving && !was_opening && !self.sharing.is_open(victim) {
+            return result;
+        }
+        self.writing = None;
+        self.savepoints.clear();
+        if was_serving && mishap == Mishap::Kill {
             self.database = None;
             self.swap_writers();
         }
-        // A process that died in closing has been replaced by now.
-        self.sharing.has_lost_writer = was_serving || result.is_err();
+        self.sharing.lost_writer = Some(mishap);
         match result {
             Err(_) if self.health.has_failed() => result,
-            Err(_) if self.view.answer == Answer::Unsure => Ok(Answer::Unsure),
+            Err(_) if self.view.answer == Answer::Unsure => self.check_hidden().map(|()| Answer::Unsure),
             Err(_) => Ok(Answer::Stopped),
             Ok(_) => result,
         }
+    }
+
+    /// While the header hides an interrupted commit, another process must read the one before it.
+    fn check_hidden(&mut self) -> Result<(), Error> {
+        let has_survivor = self.sharing.lost_writer == Some(Mishap::Kill);
+        if !has_survivor || !self.sharing.processes.is_commit_hidden() {
+            return Ok(());
+        }
+        let txn = match (&self.database, &self.sharing.reader) {
+            (Some(writer), _) => writer.begin_read()?,
+            (_, Some((reader, _))) => reader.begin_read()?,
+            (None, None) => return Ok(()),
+        };
+        let contents = self.read(&txn)?;
+        always!("commits-show-once-synced", contents == self.view.latest.contents);
+        Ok(())
     }
 }

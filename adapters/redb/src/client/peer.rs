@@ -5,7 +5,7 @@
 use super::savepoints::refused;
 use super::{Node, Peer, disk_error};
 use crate::operations::KEPT;
-use crate::processes::Processes;
+use crate::processes::{Mishap, Processes};
 use crate::view::Answer;
 use misrule_goals::always;
 use misrule_world::{DiskFile, DiskHandle};
@@ -17,15 +17,15 @@ use redb::{
 /// The second process, which opens the file when it is first asked. Each handle has the number of its process.
 #[derive(Default)]
 pub(super) struct Sharing {
-    reader: Option<(ReadOnlyDatabase, u32)>,
+    pub(super) reader: Option<(ReadOnlyDatabase, u32)>,
     writer: Option<(Database, u32)>,
     pub(super) processes: Processes,
-    /// Whether a writer was killed, and no other has looked at the file since.
-    pub(super) has_lost_writer: bool,
-    /// Whether a writer was killed since the last integrity check. It may have left the file longer than its header says.
+    /// What has interrupted a call, until a writer has looked at the file again.
+    pub(super) lost_writer: Option<Mishap>,
+    /// From then until the next commit, the file may be longer than its header says, or lack the allocator's state.
     pub(super) may_need_repair: bool,
     /// Persistent savepoints whose transactions were aborted. Another process may use their ids again.
-    pub(super) aborted: Vec<Savepoint>,
+    aborted: Vec<Savepoint>,
 }
 
 impl Sharing {
@@ -33,8 +33,22 @@ impl Sharing {
         self.aborted.clear();
         self.reader = None;
         self.writer = None;
-        self.has_lost_writer = false;
+        self.lost_writer = None;
         self.may_need_repair = false;
+    }
+
+    pub(super) fn note_commit(&mut self) {
+        self.may_need_repair = false;
+    }
+
+    pub(super) fn is_well(&self) -> bool {
+        self.lost_writer.is_none() && !self.may_need_repair
+    }
+
+    /// Whether this is the second process.
+    pub(super) fn is_open(&self, process: u32) -> bool {
+        self.reader.as_ref().is_some_and(|(_, number)| *number == process)
+            || self.writer.as_ref().is_some_and(|(_, number)| *number == process)
     }
 }
 
@@ -50,13 +64,13 @@ impl Node {
     }
 
     fn open_writer(&mut self, file: DiskFile) -> Result<(Database, u32), DatabaseError> {
-        let process = self.sharing.processes.start(self.backend(file));
+        let process = self.sharing.processes.start(self.backend(file), self.options.peer.shares());
         let number = process.number();
         Ok((self.sharing_builder().create_with_backend(process)?, number))
     }
 
-    fn open_reader(&mut self, file: DiskFile) -> Result<(ReadOnlyDatabase, u32), DatabaseError> {
-        let process = self.sharing.processes.start(self.backend(file));
+    pub(super) fn open_reader(&mut self, file: DiskFile) -> Result<(ReadOnlyDatabase, u32), DatabaseError> {
+        let process = self.sharing.processes.start(self.backend(file), self.options.peer.shares());
         let number = process.number();
         Ok((self.sharing_builder().open_read_only_with_backend(process)?, number))
     }
@@ -73,6 +87,7 @@ impl Node {
         match self.options.peer {
             Peer::None => Ok(Answer::Refused),
             Peer::Refused => {
+                always!("locks-keep-others-out", self.sharing.processes.is_protocol_locked());
                 locked_out(self.open_writer(file))?;
                 locked_out(self.open_reader(file))
             }
@@ -145,9 +160,12 @@ impl Node {
             return;
         }
         let processes = &self.sharing.processes;
-        always!("commits-show-once-synced", self.sharing.has_lost_writer || !processes.hide_a_commit());
+        always!(
+            "commits-show-once-synced",
+            self.sharing.lost_writer.is_some() || !processes.is_commit_hidden()
+        );
         let is_idle = self.writing.is_none() && self.reads.is_empty() && self.savepoints.is_empty();
-        always!("locks-are-released", !is_idle || !processes.pin_a_transaction());
+        always!("locks-are-released", !is_idle || !processes.is_transaction_pinned());
     }
 }
 

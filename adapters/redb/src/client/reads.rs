@@ -11,7 +11,6 @@ pub(super) struct Read {
     txn: ReadTransaction,
     expected: State,
     /// The process that it belongs to, where there are several.
-    #[cfg_attr(feature = "until-4-2", expect(dead_code, reason = "old releases have one process"))]
     pub(super) process: u32,
 }
 

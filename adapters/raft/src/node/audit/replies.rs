@@ -4,7 +4,7 @@
 use super::{BACKS_OFF, COMMIT_BY_VOTE, HEARTBEATS, PROMPT, READS};
 use crate::node::Node;
 use raft::eraftpb::{Message, MessageType};
-use raft::{ProgressState, StateRole};
+use raft::{Progress, ProgressState, StateRole};
 
 /// What a message obliges its receiver to do.
 #[derive(Clone, Copy)]
@@ -86,26 +86,39 @@ impl Node {
         self.audit.require(is_done, property, otherwise);
     }
 
-    /// A voter may learn of a committed configuration only from these messages.
-    pub(super) fn audit_votes(&mut self, queued: usize) {
+    /// Checks the messages from `queued` on. `committed` is the commit index from before they were made.
+    pub(super) fn audit_sent(&mut self, queued: usize, committed: u64) {
         let raft = &self.raft.raft;
-        let is_vote = |sent: &&Message| {
-            matches!(sent.msg_type, MessageType::MsgRequestVote | MessageType::MsgRequestVoteResponse)
-        };
-        let mut votes = raft.msgs[queued..].iter().filter(is_vote);
-        let is_told = votes.all(|sent| raft.raft_log.match_term(sent.commit, sent.commit_term));
-        self.audit.require(is_told, COMMIT_BY_VOTE, "names a commit without its term");
+        for sent in &raft.msgs[queued..] {
+            match (sent.msg_type, sent.reject) {
+                // A voter may learn of a committed configuration only from these.
+                (MessageType::MsgRequestVote | MessageType::MsgRequestPreVote, _)
+                | (MessageType::MsgRequestVoteResponse, true) => {
+                    let is_told =
+                        sent.commit >= committed && raft.raft_log.match_term(sent.commit, sent.commit_term);
+                    self.audit.require(is_told, COMMIT_BY_VOTE, "keeps its commit from a voter");
+                }
+                (MessageType::MsgSnapshot, _) => {
+                    let waits = raft.prs().get(sent.to).is_some_and(awaits_snapshot);
+                    self.audit.require(waits, BACKS_OFF, "does not wait for its snapshot");
+                }
+                _ => {}
+            }
+        }
     }
 
     /// A leader sends nothing to a follower whose snapshot is on its way, so a report must end that state.
     pub(crate) fn audit_snapshot_report(&mut self, follower: u64) {
         let raft = &self.raft.raft;
-        let waits =
-            raft.prs().get(follower).is_some_and(|progress| progress.state == ProgressState::Snapshot);
+        let waits = raft.prs().get(follower).is_some_and(awaits_snapshot);
         self.audit.require(
             !waits || raft.state != StateRole::Leader,
             BACKS_OFF,
             "waits for a snapshot that was reported",
         );
     }
+}
+
+fn awaits_snapshot(progress: &Progress) -> bool {
+    progress.state == ProgressState::Snapshot
 }

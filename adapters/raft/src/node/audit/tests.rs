@@ -1,7 +1,8 @@
 //! The crate keeps these rules, so each test breaks one through the crate's public fields.
 
 use super::{
-    AUTO_LEAVE, BACKS_OFF, CHECK_QUORUM, COMMIT_BY_VOTE, GROUPS, HEARTBEATS, PERSISTED, PROMPT, READS,
+    APPLIED, AUTO_LEAVE, BACKS_OFF, CHECK_QUORUM, COMMIT_BY_VOTE, GROUPS, HEARTBEATS, PERSISTED, PROMPT,
+    READS,
 };
 use crate::image::Image;
 use crate::machine::Machine;
@@ -205,19 +206,21 @@ fn a_snapshot_that_outlives_its_report_fails() {
 }
 
 #[test]
-fn a_vote_without_the_term_of_its_commit_fails() {
-    let asks = |commit_term| {
-        broken(1, |node| {
-            let request = Message {
-                msg_type: MessageType::MsgRequestVote,
-                commit: 1,
-                commit_term,
-                ..Message::default()
-            };
-            node.raft.raft.msgs.push(request);
-            node.audit_votes(0);
-        })
+fn a_message_that_does_not_fit_its_sender_fails() {
+    let sends = |msg_type, commit, commit_term| {
+        let mut node = leader(1);
+        node.raft.raft.msgs.push(Message { msg_type, to: 2, commit, commit_term, ..Message::default() });
+        node.audit_sent(0, 1);
+        node.audit.broken.map(|(property, _)| property)
     };
-    assert_eq!(asks(1), None);
-    assert_eq!(asks(0), Some(COMMIT_BY_VOTE));
+    assert_eq!(sends(MessageType::MsgRequestVote, 1, 1), None);
+    assert_eq!(sends(MessageType::MsgRequestVote, 1, 0), Some(COMMIT_BY_VOTE));
+    assert_eq!(sends(MessageType::MsgRequestPreVote, 0, 0), Some(COMMIT_BY_VOTE));
+    assert_eq!(sends(MessageType::MsgSnapshot, 0, 0), Some(BACKS_OFF));
+}
+
+#[test]
+fn a_start_that_forgets_what_is_applied_fails() {
+    assert_eq!(broken(1, |node| node.audit_start(0)), None);
+    assert_eq!(broken(1, |node| node.audit_start(1)), Some(APPLIED));
 }
