@@ -6,21 +6,18 @@ const SWITCHES: [(&str, &str); 11] = [
     ("small-messages", "whether a message, and a ready, has at most two entries to append or apply"),
     ("batch-append", "whether a leader adds entries to a message that has not left yet"),
     ("lazy-commit", "whether followers learn of commits only with the next message"),
-    ("uncommitted-limit", "whether a leader refuses proposals while a few are not committed, at n1 one"),
+    ("uncommitted-limit", "whether a leader refuses proposals while a few are not committed; n1 allows one"),
     ("priorities", "whether nodes with higher numbers are preferred as leaders"),
     (
         "hints",
-        "whether operators start elections, ping, read without a context, resize windows, and report peers and \
-         snapshots as lost",
+        "whether operators start elections, ping, read without a context, resize windows, and report \
+         peers and snapshots as lost",
     ),
     ("fresh-snapshots", "whether a leader makes a snapshot when a follower needs a newer one"),
     ("ask-snapshots", "whether followers ask for snapshots; it needs fresh-snapshots"),
     ("fetch-later", "whether a leader reads stored entries for a follower in a step of its own"),
     ("group-commit", "whether a commit needs nodes of two groups, which operators assign"),
-    (
-        "keeps-applied",
-        "whether a node starts with its committed entries applied, as with a store on the disk",
-    ),
+    ("keeps-applied", "whether a node starts with its committed entries applied, and tells the crate so"),
 ];
 
 /// Adds their settings.

@@ -39,6 +39,11 @@ impl Health {
         self.failed.load(Ordering::Relaxed)
     }
 
+    /// For the next open, which inherits only a fault that is still armed.
+    pub(crate) fn renewed(&self) -> Self {
+        Self { fails_len: self.fails_len.swap(false, Ordering::Relaxed).into(), ..Self::default() }
+    }
+
     pub(crate) fn fail_len(&self) {
         self.fails_len.store(true, Ordering::Relaxed);
     }

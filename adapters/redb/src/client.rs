@@ -48,8 +48,18 @@ impl Peer {
 pub(crate) enum Rare {
     Off,
     On,
-    /// Also an integrity check between a panic and the next durable commit, after which redb panics.
+    /// Also what hits two known bugs: an integrity check between a panic and the next durable commit, and a
+    /// kill between growing the file and syncing it, beside another writer.
     All,
+}
+
+/// The pages of a transaction that a panic has dropped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Leak {
+    None,
+    /// They may still be in redb's write buffer.
+    Buffered,
+    Flushed,
 }
 
 /// What does not change while a node runs.
@@ -78,8 +88,7 @@ pub struct Node {
     process: u32,
     #[cfg(not(feature = "until-4-2"))]
     sharing: peer::Sharing,
-    /// Whether a panic has dropped a transaction since the database was opened or checked.
-    has_leaked: bool,
+    leak: Leak,
     /// Whether the database was given up after an error.
     stopped: bool,
     /// Whether a call runs, has panicked, or has met an error that the disk did not cause.
@@ -103,7 +112,7 @@ impl Node {
             process: 0,
             #[cfg(not(feature = "until-4-2"))]
             sharing: peer::Sharing::default(),
-            has_leaked: false,
+            leak: Leak::None,
             stopped: false,
             broken: true,
             options,
@@ -199,8 +208,10 @@ impl Node {
             self.open(file)?;
         }
         #[cfg(not(feature = "until-4-2"))]
-        if operation == operations::PEER {
-            return self.ask_peer(disk);
+        match operation {
+            operations::PEER => return self.ask_peer(disk),
+            operations::BALLAST => return self.ballast(disk),
+            _ => {}
         }
         let before = self.view.working.contents;
         let answer = self.call(operation, argument)?;
@@ -236,8 +247,6 @@ impl Node {
             operations::DELETE_PERSISTENT => self.delete_persistent(at),
             #[cfg(not(feature = "until-4-2"))]
             operations::PANIC => Ok(self.panic()),
-            #[cfg(not(feature = "until-4-2"))]
-            operations::BALLAST => self.ballast(),
             operations::FAIL_LEN => {
                 self.health.fail_len();
                 Ok(Answer::Done)
@@ -275,7 +284,7 @@ impl Node {
     }
 
     fn open(&mut self, file: DiskFile) -> Result<Answer, Error> {
-        self.health = Arc::default();
+        self.health = Arc::new(self.health.renewed());
         self.open_again(file)
     }
 
@@ -328,7 +337,7 @@ impl Node {
         self.sharing.close();
         self.reads.clear();
         self.process = 0;
-        self.has_leaked = false;
+        self.leak = Leak::None;
     }
 
     fn database(&self) -> Result<&Database, Error> {
@@ -406,7 +415,7 @@ impl Node {
         }
         self.savepoints.iter_mut().for_each(Kept::commit);
         #[cfg(not(feature = "until-4-2"))]
-        self.sharing.note_commit();
+        self.note_commit(durable);
         self.view.latest = self.view.working;
         self.view.commits.0 += 1;
         self.view.commits.1 = if durable { 0 } else { self.view.commits.1 + 1 };

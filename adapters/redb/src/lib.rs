@@ -13,6 +13,10 @@
 //! empty; but its user has to see that it may be removed (`recreate`), or has to create it under another name and rename
 //! it.
 //!
+//! Where the setting `peer` shares the file, `kill` ends one writer in the middle of a call. With
+//! `rare-calls`, a transaction may end in a panic, and a request for a lock or for the file's length may
+//! fail. The error of such a call is no failure, and its commit may be there or not.
+//!
 //! # What must hold
 //!
 //! - `acknowledged-commits-survive`: after a start the tables and persistent savepoints are those of a
@@ -28,12 +32,13 @@
 //! - `io-error-stops-writes`: after an I/O error, no write transaction begins until the database is opened again.
 //! - `locks-keep-others-out`: with the setting `peer`, a second process opens the file only as the first one allows.
 //! - `header-is-locked`: with `peer`, a process writes the header only under its lock.
-//! - `commits-show-once-synced`: with `peer`, the header shows a commit to readers after its sync, and by the end of
-//!   the call.
-//! - `locks-are-released`: with `peer`, a process without transactions or savepoints pins none for the others.
+//! - `commits-show-once-synced`: with `peer`, the header shows a commit to readers after its sync, and by the
+//!   end of the call.
+//! - `locks-are-released`: with `peer`, a process without transactions or savepoints pins none for the
+//!   others.
 //! - `closed-file-is-left-alone`: with `peer`, redb makes no call on a backend that it has closed.
-//! - `close-needs-no-repair`: after a close without trouble, the next open repairs nothing. With `peer=refused`,
-//!   a process that only reads can open the file in between.
+//! - `close-needs-no-repair`: after a close without trouble, the next open repairs nothing. With
+//!   `peer=refused`, a process that only reads can open the file in between.
 //! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
@@ -54,8 +59,7 @@
 //! which is what the claim allows. `block=1` is the whole claim, and slow; `block=512` is what disks with
 //! sectors do. The name of the file is synced by the client, as redb leaves that to its user.
 //!
-//! Left out: several threads, calls of two processes that overlap, and calls
-//! while a panic unwinds.
+//! Left out: several threads, calls of two processes that overlap, and calls while a panic unwinds.
 //!
 //! ```
 //! use misrule_world::{Choice, Keep, NO_CLIENT, Report, Watch};
@@ -159,7 +163,7 @@ pub fn redb() -> Target {
             RARE.to_vec(),
             "off",
             "whether clients also ask for statistics, fill a large table, panic, and meet errors of len and \
-             of locks; all also in an order in which the crate panics",
+             of locks; `all` also hits two known bugs",
         ))
         .contract("fifo,posix-min,block=64")
         .survives("cache", &["0", "1024"])

@@ -1,6 +1,7 @@
 //! Processes that share the file: each is a backend with locks of its own, and can meet a [`Mishap`].
 
 use crate::backend::{Backend, Failure, MAGIC};
+use crate::client::{Options, Peer, Rare};
 use crate::locks::{Bytes, Locks, Mode, bytes};
 use misrule_goals::always;
 use redb::{BackendError, StorageBackend};
@@ -23,8 +24,8 @@ const PRIMARY_UNFLUSHED: u8 = 8;
 /// What happens to a process after so many calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mishap {
-    /// What it wrote stays in the page cache, and its locks go. Writes of the header, syncs and resizes count.
-    /// Other writes go to pages that no commit names yet.
+    /// What it wrote stays in the page cache, and its locks go. Writes of the header, syncs and resizes
+    /// count. Other writes go to pages that no commit names yet.
     Kill,
     /// One request for a lock fails, as with `ENOLCK`.
     NoLock,
@@ -82,14 +83,15 @@ impl Processes {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn start(&self, backend: Backend, shares: bool) -> Process {
+    pub(crate) fn start(&self, backend: Backend, options: Options) -> Process {
         let mut kernel = self.kernel();
         kernel.started += 1;
         Process {
             backend,
             all: self.clone(),
             number: kernel.started,
-            shares,
+            options,
+            is_spared: AtomicBool::new(false),
             is_killed: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
         }
@@ -135,8 +137,9 @@ pub(crate) struct Process {
     backend: Backend,
     all: Processes,
     number: u32,
-    /// Whether it lets others open the file.
-    shares: bool,
+    options: Options,
+    /// Whether the next sync is safe from a kill; see [`Rare::All`].
+    is_spared: AtomicBool,
     is_killed: AtomicBool,
     is_closed: AtomicBool,
 }
@@ -168,11 +171,11 @@ impl Process {
         always!("header-is-locked", self.all.kernel().locks.guard(self.number, &HEADER));
         self.enter_or_die()?;
         let has = |bit| data.get(MAGIC.len()).is_some_and(|flags| flags & bit != 0);
-        // Others trust a commit without verifying it.
-        always!("two-phases-sync-twice", !self.shares || has(TWO_PHASE));
+        // Others trust a commit without verifying it, so its pages must be synced first.
+        always!("commits-show-once-synced", !self.options.peer.shares() || has(TWO_PHASE));
         let before = std::mem::take(&mut self.all.kernel().newest);
-        // This write would show that commit, or replace the one that readers see. Few power losses come in time
-        // to prove the harm.
+        // This write would show that commit, or replace the one that readers see. Few power losses come in
+        // time to prove the harm.
         always!("commits-show-once-synced", before != Newest::Written);
         self.backend.write(0, data)?;
         if has(PRIMARY_UNFLUSHED) {
@@ -210,11 +213,17 @@ impl StorageBackend for Process {
 
     fn set_len(&self, len: u64) -> Result<(), Failure> {
         self.enter_or_die()?;
+        let Options { peer, rare, .. } = self.options;
+        self.is_spared.store(peer == Peer::Writer && rare != Rare::All, Ordering::Relaxed);
         self.backend.set_len(len)
     }
 
     fn sync_data(&self) -> Result<(), Failure> {
-        self.enter_or_die()?;
+        if self.is_spared.swap(false, Ordering::Relaxed) {
+            self.enter::<Failure>()?;
+        } else {
+            self.enter_or_die()?;
+        }
         self.backend.sync_data()?;
         let mut kernel = self.all.kernel();
         if kernel.newest == Newest::Written {

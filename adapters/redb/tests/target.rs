@@ -9,8 +9,10 @@ const QUIET: Watch = Watch { keys: false, model: false, conformance: false, trac
 const COMMIT: u8 = 3;
 const END_READ: u8 = 9;
 const REOPEN: u8 = 10;
+const CHECK: u8 = 12;
 const PEER: u8 = 20;
 const KILL: u8 = 21;
+const PANIC: u8 = 22;
 
 fn open(given: &[(&str, &str)], contract: &str) -> Box<dyn Run> {
     let target = misrule_redb::redb();
@@ -232,9 +234,37 @@ fn a_second_process_survives_crashes() {
     }
 }
 
-/// The other process holds a read transaction meanwhile, and power is lost once a writer has looked at the file.
 #[test]
-fn a_writer_is_killed_at_each_call_of_a_commit_and_of_the_repair() {
+fn rare_calls_survive_crashes() {
+    for (peer, last) in
+        [("none", "fail-len"), ("refused", "fail-len"), ("reader", "fail-lock"), ("writer", "fail-lock")]
+    {
+        let mut run = open(&[("peer", peer), ("rare-calls", "on")], "");
+        assert_eq!(run.about().vocabulary.operations.last().unwrap().name, last);
+        for seed in 0..3 {
+            assert_eq!(drive(&mut *run, seed, 150, QUIET, with_crashes).0, None, "{peer}, seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn only_all_rare_calls_hit_the_known_bug_of_a_panic() {
+    let choices = [request(4, 0), request(0, 25), request(PANIC, 0), request(CHECK, 0), request(REOPEN, 0)];
+    for (rare, property) in [("on", None), ("all", Some("no-panic"))] {
+        let mut run = open(&[("rare-calls", rare)], "");
+        let mut report = Report::default();
+        run.reset(1, QUIET, &mut report);
+        for choice in choices {
+            run.step(choice, &mut report);
+        }
+        assert_eq!(report.violation.map(|violation| violation.property).as_deref(), property, "{rare}");
+    }
+}
+
+/// The other process holds a read transaction meanwhile, and power is lost once a writer has looked at the
+/// file.
+#[test]
+fn a_writer_is_killed_at_each_call_of_a_commit_and_then_another() {
     let watch = Watch { trace: true, ..QUIET };
     for (peer, reads) in [("reader", vec![PEER]), ("writer", vec![PEER, 8, PEER])] {
         let mut run = open(&[("peer", peer)], "");

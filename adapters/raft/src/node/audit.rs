@@ -74,7 +74,8 @@ impl Audit {
 }
 
 impl Node {
-    /// A node does not campaign while it takes a change of the configuration for unapplied.
+    /// The crate must take `applied` from its `Config`, or an old change of members keeps it from
+    /// campaigning.
     pub(crate) fn audit_start(&mut self, applied: u64) {
         self.audit.require(self.raft.raft.raft_log.applied >= applied, APPLIED, "forgets what is applied");
     }

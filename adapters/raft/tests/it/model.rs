@@ -38,7 +38,7 @@ const SETTINGS: [&[(&str, &str)]; 8] = [
     &[],
     &[("batches", "on"), ("apply", "later"), ("hints", "on"), ("small-messages", "on")],
     &[("pre-vote", "on"), ("election-ticks", "2")],
-    &[("check-quorum", "on"), ("apply", "later")],
+    &[("check-quorum", "on"), ("apply", "later"), ("keeps-applied", "on")],
     &[("pre-vote", "on"), ("check-quorum", "on"), ("in-flight", "1")],
     &[("snapshots", "off"), ("transfer", "off"), ("sync", "must-sync"), ("election-ticks", "5")],
     &[("flush", "later"), ("election-ticks", "2")],

@@ -1,4 +1,4 @@
-//! A process is killed in a call, or is refused a lock, and the other one goes on.
+//! A process is killed in a call, or is refused a lock, beside another one.
 
 use super::{Node, disk_error};
 use crate::operations;
@@ -9,7 +9,7 @@ use misrule_world::{DiskHandle, log};
 use redb::{Error, ReadableDatabase};
 
 impl Node {
-    /// Arms a mishap. After one, the next other request is not carried out: a writer takes over instead.
+    /// Arms a mishap. Once it has struck, a writer takes over in place of the next ordinary request.
     /// Returns `None` for a request that is served as usual.
     pub(super) fn serve_mishap(
         &mut self,
@@ -36,7 +36,7 @@ impl Node {
     fn take_over(&mut self, mishap: Mishap, disk: DiskHandle) -> Result<Answer, Error> {
         match self.database.as_ref().map(redb::Database::begin_write) {
             None => {}
-            // After a failed call, redb may ask to be opened again.
+            // After a failed call, redb may ask to be opened again. Both processes do that.
             Some(Err(_)) if mishap == Mishap::NoLock && !self.health.has_failed() => self.close(),
             Some(begun) => {
                 begun?.abort()?;
@@ -58,7 +58,7 @@ impl Node {
             self.reads.retain(|read| read.process != victim);
         }
         // A process that was closing has been replaced by now.
-        if !was_serving && !was_opening && !self.sharing.is_open(victim) {
+        if !was_serving && !was_opening && !self.sharing.is_peer(victim) {
             return result;
         }
         self.writing = None;
@@ -78,8 +78,8 @@ impl Node {
 
     /// While the header hides an interrupted commit, another process must read the one before it.
     fn check_hidden(&mut self) -> Result<(), Error> {
-        let has_survivor = self.sharing.lost_writer == Some(Mishap::Kill);
-        if !has_survivor || !self.sharing.processes.is_commit_hidden() {
+        let was_killed = self.sharing.lost_writer == Some(Mishap::Kill);
+        if !was_killed || !self.sharing.processes.is_commit_hidden() {
             return Ok(());
         }
         let txn = match (&self.database, &self.sharing.reader) {

@@ -14,7 +14,8 @@ use redb::{
     TransactionError, WriteTransaction,
 };
 
-/// The second process, which opens the file when it is first asked. Each handle has the number of its process.
+/// The second process, which opens the file when it is first asked. Each handle has the number of its
+/// process.
 #[derive(Default)]
 pub(super) struct Sharing {
     pub(super) reader: Option<(ReadOnlyDatabase, u32)>,
@@ -22,7 +23,7 @@ pub(super) struct Sharing {
     pub(super) processes: Processes,
     /// What has interrupted a call, until a writer has looked at the file again.
     pub(super) lost_writer: Option<Mishap>,
-    /// From then until the next commit, the file may be longer than its header says, or lack the allocator's state.
+    /// Until the next commit, the file may be longer than its header says, or lack the allocator's state.
     pub(super) may_need_repair: bool,
     /// Persistent savepoints whose transactions were aborted. Another process may use their ids again.
     aborted: Vec<Savepoint>,
@@ -37,16 +38,11 @@ impl Sharing {
         self.may_need_repair = false;
     }
 
-    pub(super) fn note_commit(&mut self) {
-        self.may_need_repair = false;
-    }
-
     pub(super) fn is_well(&self) -> bool {
         self.lost_writer.is_none() && !self.may_need_repair
     }
 
-    /// Whether this is the second process.
-    pub(super) fn is_open(&self, process: u32) -> bool {
+    pub(super) fn is_peer(&self, process: u32) -> bool {
         self.reader.as_ref().is_some_and(|(_, number)| *number == process)
             || self.writer.as_ref().is_some_and(|(_, number)| *number == process)
     }
@@ -64,13 +60,13 @@ impl Node {
     }
 
     fn open_writer(&mut self, file: DiskFile) -> Result<(Database, u32), DatabaseError> {
-        let process = self.sharing.processes.start(self.backend(file), self.options.peer.shares());
+        let process = self.sharing.processes.start(self.backend(file), self.options);
         let number = process.number();
         Ok((self.sharing_builder().create_with_backend(process)?, number))
     }
 
     pub(super) fn open_reader(&mut self, file: DiskFile) -> Result<(ReadOnlyDatabase, u32), DatabaseError> {
-        let process = self.sharing.processes.start(self.backend(file), self.options.peer.shares());
+        let process = self.sharing.processes.start(self.backend(file), self.options);
         let number = process.number();
         Ok((self.sharing_builder().open_read_only_with_backend(process)?, number))
     }
@@ -146,7 +142,8 @@ impl Node {
         Ok(txn)
     }
 
-    /// Two writers have no ephemeral savepoints. The nearest thing is a persistent one that is never committed.
+    /// Two writers have no ephemeral savepoints. The nearest thing is a persistent one that is never
+    /// committed.
     pub(super) fn save_and_abort(&mut self) -> Result<Answer, Error> {
         let txn = self.begin_beside_peer()?;
         self.sharing.aborted.push(txn.get_persistent_savepoint(txn.persistent_savepoint()?)?);

@@ -1,30 +1,35 @@
 //! The requests of the setting `rare-calls`.
 
 use super::savepoints::Kept;
-use super::{Node, Peer};
+use super::{Leak, Node, Peer, disk_error};
 use crate::tables;
 use crate::view::Answer;
+use misrule_world::DiskHandle;
 use redb::Error;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+/// Savepoints and reads pin each ballast. A longer file gets no more, so that no step outgrows the disk's
+/// budget.
+const BALLAST_FILE_MAX: u64 = 8 << 20;
 
 impl Node {
     /// Drops the write transaction while a panic unwinds. redb then skips the abort, and leaks its pages.
     pub(super) fn panic(&mut self) -> Answer {
         let Some(txn) = self.writing.take() else { return Answer::Refused };
         // Unlike `panic!`, this does not call the hook that reports a failure.
-        let caught = catch_unwind(AssertUnwindSafe(move || {
+        drop(catch_unwind(AssertUnwindSafe(move || {
             let _unwound = txn;
             resume_unwind(Box::new(()));
-        }));
-        debug_assert!(caught.is_err());
+        })));
         self.savepoints.iter_mut().for_each(Kept::abort);
-        self.has_leaked = true;
+        self.leak = Leak::Buffered;
         Answer::Done
     }
 
     /// Commits a large table, and then its deletion.
-    pub(super) fn ballast(&mut self) -> Result<Answer, Error> {
-        if self.writing.is_some() {
+    pub(super) fn ballast(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
+        let length = self.file(disk).and_then(|file| self.health.checked(file.len())).map_err(disk_error)?;
+        if self.writing.is_some() || length > BALLAST_FILE_MAX {
             return Ok(Answer::Refused);
         }
         for change in [tables::fill_ballast, tables::delete_ballast] {
@@ -32,15 +37,25 @@ impl Node {
             change(&txn)?;
             txn.commit()?;
         }
+        self.note_commit(true);
         self.view.commits.1 = 0;
         Ok(Answer::Committed { durable: true })
     }
 
+    pub(super) fn note_commit(&mut self, is_durable: bool) {
+        self.sharing.may_need_repair = false;
+        if is_durable && self.leak == Leak::Buffered {
+            self.leak = Leak::Flushed;
+        }
+    }
+
     /// Whether an integrity check has a reason to repair. It then removes the reason.
     pub(super) fn excuses_repair(&mut self) -> bool {
-        let is_excused = self.has_leaked | std::mem::take(&mut self.sharing.may_need_repair);
+        let is_excused = (self.leak != Leak::None) | std::mem::take(&mut self.sharing.may_need_repair);
         // The leak may be the other writer's.
-        self.has_leaked &= self.options.peer == Peer::Writer;
+        if self.options.peer != Peer::Writer {
+            self.leak = Leak::None;
+        }
         is_excused
     }
 }

@@ -1,13 +1,13 @@
 //! Compaction and integrity checks.
 
-use super::{Node, Rare};
+use super::{Leak, Node, Rare};
 use crate::contents::SAVED;
 use crate::view::Answer;
 use redb::Error;
 
 impl Node {
-    /// Whether an open savepoint or transaction explains this refusal to compact or check. Before release 4.2,
-    /// commits that are not durable do so too.
+    /// Whether an open savepoint or transaction explains this refusal to compact or check. Before release
+    /// 4.2, commits that are not durable do so too.
     fn is_busy(&self, error: &Error) -> bool {
         let persistent = self.view.latest.saved != [0; SAVED];
         let ephemeral = !self.savepoints.is_empty();
@@ -40,7 +40,7 @@ impl Node {
     }
 
     pub(super) fn check(&mut self) -> Result<Answer, Error> {
-        if self.has_leaked && self.view.commits.1 > 0 && self.options.rare != Rare::All {
+        if self.leak == Leak::Buffered && !self.options.peer.shares() && self.options.rare != Rare::All {
             return Ok(Answer::Refused);
         }
         let Some(database) = self.database.as_mut().filter(|_| self.writing.is_none()) else {

@@ -1,6 +1,7 @@
-//! redb 4.6.0: after a panic in a write transaction, `check_integrity` frees its pages but keeps them in the write buffer.
+//! redb 4.6.0: `check_integrity` frees the pages of a transaction that a panic has dropped, but keeps them
+//! cached.
 
-use redb::{Builder, Durability, TableDefinition, backends::InMemoryBackend};
+use redb::{Builder, TableDefinition, backends::InMemoryBackend};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{error::Error, process::ExitCode};
 
@@ -8,13 +9,16 @@ const TABLE: TableDefinition<u32, &[u8]> = TableDefinition::new("table");
 
 fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut database = Builder::new().create_with_backend(InMemoryBackend::new())?;
-    let mut txn = database.begin_write()?;
-    txn.set_durability(Durability::None)?;
-    txn.commit()?;
+    // The second commit frees a page, which redb records in a commit of its own that is not durable.
+    for key in 0..2 {
+        let txn = database.begin_write()?;
+        txn.open_table(TABLE)?.insert(key, &[0][..])?;
+        txn.commit()?;
+    }
 
     let txn = database.begin_write()?;
     // The value takes two pages.
-    txn.open_table(TABLE)?.insert(1, &[1; 5000][..])?;
+    txn.open_table(TABLE)?.insert(2, &[1; 5000][..])?;
     let caught = catch_unwind(AssertUnwindSafe(move || {
         let _txn = txn;
         panic!("the user's code fails");

@@ -17,7 +17,8 @@ impl Node {
         }
     }
 
-    /// The crate documents these invariants of `RaftLog`. Breaking them rarely loses a commit, so check them directly.
+    /// The crate documents these invariants of `RaftLog`. Breaking them rarely loses a commit, so check them
+    /// directly.
     pub(crate) fn audit_persisted(&mut self) {
         let log = &self.raft.raft.raft_log;
         self.audit.require(

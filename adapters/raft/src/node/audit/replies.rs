@@ -1,5 +1,5 @@
-//! Checks what a node does about one message. Each rule matters to progress only in a corner that few recoveries
-//! begin in, but shows at every message of its kind.
+//! Checks what a node does about one message. Each rule matters to progress only in a corner that few
+//! recoveries begin in, but shows at every message of its kind.
 
 use super::{BACKS_OFF, COMMIT_BY_VOTE, HEARTBEATS, PROMPT, READS};
 use crate::node::Node;
