@@ -128,6 +128,8 @@ fn recovery(settings: &Settings) -> Option<Recovery> {
     policy.timers = vec![TICK_ROUNDS];
     // Ticks slow down during a recovery, so twice as many take four times as many rounds.
     policy.rounds_max *= (settings.integer("election-ticks") as u32).div_ceil(3).pow(2);
+    // Followers that catch up may each have a full window of appends, or of their answers.
+    policy.waiting_max += ((settings.integer("nodes") - 1) * settings.integer("in-flight")) as u32;
     if extras::is_on(settings, "group-commit") {
         policy.may_stay_down = 0;
     }

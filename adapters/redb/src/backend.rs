@@ -9,7 +9,7 @@ use misrule_world::{DiskError, DiskFile};
 use redb::StorageBackend;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 /// The first bytes of a database, which redb writes last (its `docs/design.md`).
 pub(crate) const MAGIC: &[u8] = b"redb\x1a\n\xa9\r\n";
@@ -29,6 +29,7 @@ pub(crate) struct Health {
     is_marked: AtomicBool,
     /// Whether the next call of `len` fails. The world's disk has no such fault.
     fails_len: AtomicBool,
+    length: AtomicU64,
     writes: AtomicU32,
     syncs: AtomicU32,
 }
@@ -66,6 +67,11 @@ impl Health {
     /// Writes and changes of length since the last sync.
     pub(crate) fn writes(&self) -> u32 {
         self.writes.load(Ordering::Relaxed)
+    }
+
+    /// The length of the file, as redb last read or set it.
+    pub(crate) fn length(&self) -> u64 {
+        self.length.load(Ordering::Relaxed)
     }
 
     pub(crate) fn syncs(&self) -> u32 {
@@ -112,6 +118,7 @@ impl StorageBackend for Backend {
         }
         let len = self.told(self.file.len())?;
         self.health.is_new.fetch_or(len == 0, Ordering::Relaxed);
+        self.health.length.store(len, Ordering::Relaxed);
         Ok(len)
     }
 
@@ -130,6 +137,7 @@ impl StorageBackend for Backend {
 
     fn set_len(&self, len: u64) -> Result<(), Failure> {
         self.health.wrote();
+        self.health.length.store(len, Ordering::Relaxed);
         self.told(self.file.set_len(len))
     }
 

@@ -208,10 +208,8 @@ impl Node {
             self.open(file)?;
         }
         #[cfg(not(feature = "until-4-2"))]
-        match operation {
-            operations::PEER => return self.ask_peer(disk),
-            operations::BALLAST => return self.ballast(disk),
-            _ => {}
+        if operation == operations::PEER {
+            return self.ask_peer(disk);
         }
         let before = self.view.working.contents;
         let answer = self.call(operation, argument)?;
@@ -247,6 +245,8 @@ impl Node {
             operations::DELETE_PERSISTENT => self.delete_persistent(at),
             #[cfg(not(feature = "until-4-2"))]
             operations::PANIC => Ok(self.panic()),
+            #[cfg(not(feature = "until-4-2"))]
+            operations::BALLAST => self.ballast(),
             operations::FAIL_LEN => {
                 self.health.fail_len();
                 Ok(Answer::Done)

@@ -248,6 +248,21 @@ fn rare_calls_survive_crashes() {
 }
 
 #[test]
+fn an_error_of_the_disk_in_any_request_is_no_failure() {
+    let settings = [("rare-calls", "on"), ("create", "on"), ("recreate", "on"), ("cache", "0")];
+    let mut run = open(&settings, "media=read-error");
+    let mut report = Report::default();
+    let error = Choice::Disk { node: 0, outcome: misrule_world::DiskOutcome::ReadError, at: 1 };
+    for operation in 0..run.about().vocabulary.operations.len() as u8 {
+        run.reset(1, QUIET, &mut report);
+        for choice in [request(COMMIT, 0), error, request(operation, 0), request(REOPEN, 0)] {
+            run.step(choice, &mut report);
+            assert_eq!(report.violation, None, "operation {operation}");
+        }
+    }
+}
+
+#[test]
 fn only_all_rare_calls_hit_the_known_bug_of_a_panic() {
     let choices = [request(4, 0), request(0, 25), request(PANIC, 0), request(CHECK, 0), request(REOPEN, 0)];
     for (rare, property) in [("on", None), ("all", Some("no-panic"))] {

@@ -79,10 +79,12 @@ impl Node {
     }
 
     pub(super) fn ask_peer(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
+        if self.options.peer == Peer::None {
+            return Ok(Answer::Refused);
+        }
         let file = self.file(disk).map_err(disk_error)?;
         match self.options.peer {
-            Peer::None => Ok(Answer::Refused),
-            Peer::Refused => {
+            Peer::None | Peer::Refused => {
                 always!("locks-keep-others-out", self.sharing.processes.is_protocol_locked());
                 locked_out(self.open_writer(file))?;
                 locked_out(self.open_reader(file))

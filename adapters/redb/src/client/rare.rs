@@ -1,10 +1,9 @@
 //! The requests of the setting `rare-calls`.
 
 use super::savepoints::Kept;
-use super::{Leak, Node, Peer, disk_error};
+use super::{Leak, Node, Peer};
 use crate::tables;
 use crate::view::Answer;
-use misrule_world::DiskHandle;
 use redb::Error;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
@@ -27,9 +26,8 @@ impl Node {
     }
 
     /// Commits a large table, and then its deletion.
-    pub(super) fn ballast(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
-        let length = self.file(disk).and_then(|file| self.health.checked(file.len())).map_err(disk_error)?;
-        if self.writing.is_some() || length > BALLAST_FILE_MAX {
+    pub(super) fn ballast(&mut self) -> Result<Answer, Error> {
+        if self.writing.is_some() || self.health.length() > BALLAST_FILE_MAX {
             return Ok(Answer::Refused);
         }
         for change in [tables::fill_ballast, tables::delete_ballast] {
