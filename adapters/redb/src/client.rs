@@ -15,6 +15,7 @@ mod upkeep;
 use crate::backend::{Backend, Health, MAGIC};
 use crate::contents::{Contents, State, place, split};
 use crate::operations;
+use crate::options::{Options, Peer, Rare};
 use crate::view::{Answer, Phase, Trouble, View};
 use crate::{index, tables};
 use misrule_goals::always;
@@ -27,32 +28,6 @@ use std::sync::Arc;
 /// The name of the file.
 const FILE: &str = "redb";
 
-/// What a second process may do with the file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Peer {
-    None,
-    Refused,
-    Reader,
-    Writer,
-}
-
-impl Peer {
-    /// Whether two processes have the file open at once.
-    pub(crate) fn shares(self) -> bool {
-        matches!(self, Self::Reader | Self::Writer)
-    }
-}
-
-/// The setting `rare-calls`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Rare {
-    Off,
-    On,
-    /// Also what hits two known bugs: an integrity check between a panic and the next durable commit, and a
-    /// kill between growing the file and syncing it, beside another writer.
-    All,
-}
-
 /// The pages of a transaction that a panic has dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Leak {
@@ -60,21 +35,6 @@ enum Leak {
     /// They may still be in redb's write buffer.
     Buffered,
     Flushed,
-}
-
-/// What does not change while a node runs.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Options {
-    /// Bytes that redb may cache.
-    pub(crate) cache: usize,
-    /// Whether the file is created by the first request instead of the first start.
-    pub(crate) creates_late: bool,
-    /// Whether a file without [`MAGIC`] is emptied.
-    pub(crate) recreates: bool,
-    /// Whether a multimap table repeats the others.
-    pub(crate) has_index: bool,
-    pub(crate) rare: Rare,
-    pub(crate) peer: Peer,
 }
 
 /// A running node. A crash drops it; only the file survives.

@@ -90,6 +90,7 @@ mod ledger;
 #[cfg(not(feature = "until-4-2"))]
 mod locks;
 mod operations;
+mod options;
 #[cfg(not(feature = "until-4-2"))]
 mod processes;
 mod system;

@@ -1,8 +1,8 @@
 //! Processes that share the file: each is a backend with locks of its own, and can meet a [`Mishap`].
 
 use crate::backend::{Backend, Failure, MAGIC};
-use crate::client::{Options, Peer, Rare};
 use crate::locks::{Bytes, Locks, Mode, bytes};
+use crate::options::{Options, Peer, Rare};
 use misrule_goals::always;
 use redb::{BackendError, StorageBackend};
 use std::fmt;

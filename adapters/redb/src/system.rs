@@ -1,9 +1,10 @@
 //! redb as a system of the world.
 
-use crate::client::{Node, Options, Peer, Rare};
+use crate::client::Node;
 use crate::operations::{
     BALLAST, CHECK, COMPACT, FAIL_LEN, FAIL_LOCK, KILL, OPERATIONS, PANIC, PEER, RENAME, SAVE,
 };
+use crate::options::{Options, Peer, Rare};
 use crate::view::View;
 use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabulary};
 
