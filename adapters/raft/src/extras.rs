@@ -6,7 +6,7 @@ const SWITCHES: [(&str, &str); 11] = [
     ("small-messages", "whether a message, and a ready, has at most two entries to append or apply"),
     ("batch-append", "whether a leader adds entries to a message that has not left yet"),
     ("lazy-commit", "whether followers learn of commits only with the next message"),
-    ("uncommitted-limit", "whether a leader refuses proposals while a few are not committed; n1 allows one"),
+    ("uncommitted-limit", "whether a leader refuses proposals while one or two wait for their commit"),
     ("priorities", "whether nodes with higher numbers are preferred as leaders"),
     (
         "hints",

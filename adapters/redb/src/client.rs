@@ -206,7 +206,7 @@ impl Node {
             #[cfg(not(feature = "until-4-2"))]
             operations::PANIC => Ok(self.panic()),
             #[cfg(not(feature = "until-4-2"))]
-            operations::BALLAST => self.ballast(),
+            operations::BALLAST | operations::UNDO_BALLAST => self.ballast(operation),
             operations::FAIL_LEN => {
                 self.health.fail_len();
                 Ok(Answer::Done)
@@ -373,13 +373,17 @@ impl Node {
                 matches!(operation, operations::COMMIT_TWO_PHASE | operations::COMMIT_QUICK_REPAIR);
             always!("two-phases-sync-twice", !has_two_phases || self.health.syncs() >= syncs + 2);
         }
+        Ok(self.committed(durable))
+    }
+
+    fn committed(&mut self, durable: bool) -> Answer {
         self.savepoints.iter_mut().for_each(Kept::commit);
         #[cfg(not(feature = "until-4-2"))]
         self.note_commit(durable);
         self.view.latest = self.view.working;
         self.view.commits.0 += 1;
         self.view.commits.1 = if durable { 0 } else { self.view.commits.1 + 1 };
-        Ok(Answer::Committed { durable })
+        Answer::Committed { durable }
     }
 
     fn abort(&mut self) -> Result<Answer, Error> {

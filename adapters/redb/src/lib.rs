@@ -37,6 +37,7 @@
 //! - `locks-are-released`: with `peer`, a process without transactions or savepoints pins none for the
 //!   others.
 //! - `closed-file-is-left-alone`: with `peer`, redb makes no call on a backend that it has closed.
+//! - `close-keeps-commits`: a close without trouble keeps the last commit, also one with `Durability::None`.
 //! - `close-needs-no-repair`: after a close without trouble, the next open repairs nothing. With
 //!   `peer=refused`, a process that only reads can open the file in between.
 //! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start.
@@ -119,6 +120,7 @@ const RARE: &[&str] = if cfg!(feature = "until-4-2") { &["off"] } else { &["off"
 
 const PROPERTIES: &[(&str, &str)] = &[
     ("acknowledged-commits-survive", "A durable commit is there after every crash."),
+    ("close-keeps-commits", "A database that was closed opens with its last commit."),
     ("close-needs-no-repair", "A database that was closed opens without a repair."),
     ("closed-file-is-left-alone", "A process makes no call on a file that it has closed."),
     ("commits-show-once-synced", "Other processes see a commit once it is synced, and no sooner."),
@@ -163,8 +165,8 @@ pub fn redb() -> Target {
             "rare-calls",
             RARE.to_vec(),
             "off",
-            "whether clients also ask for statistics, fill a large table, panic, and meet errors of len and \
-             of locks; `all` also hits two known bugs",
+            "whether clients also ask for statistics, panic, meet errors of len and of locks, and fill a \
+             large table (with cache=1024 or more); `all` also hits two known bugs",
         ))
         .contract("fifo,posix-min,block=64")
         .survives("cache", &["0", "1024"])

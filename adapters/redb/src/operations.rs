@@ -29,12 +29,13 @@ pub(crate) const PANIC: u8 = 22;
 pub(crate) const BALLAST: u8 = 23;
 pub(crate) const FAIL_LEN: u8 = 24;
 pub(crate) const FAIL_LOCK: u8 = 25;
+pub(crate) const UNDO_BALLAST: u8 = 26;
 
 /// Savepoints and read transactions that a client keeps at once.
 pub(crate) const KEPT: usize = SAVED;
 
 /// The operations by number. The setting that switches one off sets its weight to 0.
-pub(crate) const OPERATIONS: [(&str, Argument, u16); 26] = [
+pub(crate) const OPERATIONS: [(&str, Argument, u16); 27] = [
     ("insert", Argument::Fresh, 20),
     ("remove", Argument::Below(PLACES as u32), 8),
     ("delete-table", Argument::Below(TABLES as u32), 1),
@@ -62,6 +63,7 @@ pub(crate) const OPERATIONS: [(&str, Argument, u16); 26] = [
     ("ballast", Argument::None, 1),
     ("fail-len", Argument::None, 1),
     ("fail-lock", Argument::Below(20), 5),
+    ("undo-ballast", Argument::None, 1),
 ];
 
 /// Whether the operation commits.

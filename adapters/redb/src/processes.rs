@@ -98,7 +98,7 @@ impl Processes {
     }
 
     /// The number of the process that was started last.
-    pub(crate) fn newest(&self) -> u32 {
+    pub(crate) fn youngest(&self) -> u32 {
         self.kernel().started
     }
 
@@ -152,24 +152,22 @@ impl Process {
     /// Before each call.
     fn enter<F: From<io::Error>>(&self) -> Result<(), F> {
         always!("closed-file-is-left-alone", !self.is_closed.load(Ordering::Relaxed));
-        if self.is_killed.load(Ordering::Relaxed) { Err(io::Error::other("killed").into()) } else { Ok(()) }
+        if self.is_killed.load(Ordering::Relaxed) { Err(killed()) } else { Ok(()) }
     }
 
-    /// Before a call that [`Mishap::Kill`] counts.
-    fn enter_or_die(&self) -> Result<(), Failure> {
-        self.enter::<Failure>()?;
+    /// In a call that [`Mishap::Kill`] counts.
+    fn die_if_due(&self) -> Result<(), Failure> {
         let mut kernel = self.all.kernel();
-        if kernel.strikes(Mishap::Kill, self.number) {
-            kernel.locks.release_all(self.number);
-            self.is_killed.store(true, Ordering::Relaxed);
+        if !kernel.strikes(Mishap::Kill, self.number) {
+            return Ok(());
         }
-        self.enter()
+        kernel.locks.release_all(self.number);
+        self.is_killed.store(true, Ordering::Relaxed);
+        Err(killed())
     }
 
     fn write_header(&self, data: &[u8]) -> Result<(), Failure> {
-        // Calls of two processes never overlap here, so no reader would see half a header.
-        always!("header-is-locked", self.all.kernel().locks.guard(self.number, &HEADER));
-        self.enter_or_die()?;
+        self.die_if_due()?;
         let has = |bit| data.get(MAGIC.len()).is_some_and(|flags| flags & bit != 0);
         // Others trust a commit without verifying it, so its pages must be synced first.
         always!("commits-show-once-synced", !self.options.peer.shares() || has(TWO_PHASE));
@@ -200,6 +198,10 @@ impl Process {
     }
 }
 
+fn killed<F: From<io::Error>>() -> F {
+    io::Error::other("killed").into()
+}
+
 impl StorageBackend for Process {
     fn len(&self) -> Result<u64, Failure> {
         self.enter::<Failure>()?;
@@ -212,17 +214,17 @@ impl StorageBackend for Process {
     }
 
     fn set_len(&self, len: u64) -> Result<(), Failure> {
-        self.enter_or_die()?;
+        self.enter::<Failure>()?;
+        self.die_if_due()?;
         let Options { peer, rare, .. } = self.options;
         self.is_spared.store(peer == Peer::Writer && rare != Rare::All, Ordering::Relaxed);
         self.backend.set_len(len)
     }
 
     fn sync_data(&self) -> Result<(), Failure> {
-        if self.is_spared.swap(false, Ordering::Relaxed) {
-            self.enter::<Failure>()?;
-        } else {
-            self.enter_or_die()?;
+        self.enter::<Failure>()?;
+        if !self.is_spared.swap(false, Ordering::Relaxed) {
+            self.die_if_due()?;
         }
         self.backend.sync_data()?;
         let mut kernel = self.all.kernel();
@@ -234,6 +236,10 @@ impl StorageBackend for Process {
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), Failure> {
         self.enter::<Failure>()?;
+        // Calls of two processes never overlap here, so no reader would see half a header.
+        if HEADER.contains(&offset) {
+            always!("header-is-locked", self.all.kernel().locks.guard(self.number, &HEADER));
+        }
         if offset == 0 { self.write_header(data) } else { self.backend.write(offset, data) }
     }
 

@@ -2,11 +2,14 @@
 
 use crate::client::Node;
 use crate::operations::{
-    BALLAST, CHECK, COMPACT, FAIL_LEN, FAIL_LOCK, KILL, OPERATIONS, PANIC, PEER, RENAME, SAVE,
+    BALLAST, CHECK, COMPACT, FAIL_LEN, FAIL_LOCK, KILL, OPERATIONS, PANIC, PEER, RENAME, SAVE, UNDO_BALLAST,
 };
 use crate::options::{Options, Peer, Rare};
 use crate::view::View;
 use misrule_world::{BootError, Context, Input, Operation, Setup, System, Vocabulary};
+
+/// In KiB. With a smaller cache, the large table takes half of a campaign's time.
+const BALLAST_CACHE_MIN: u64 = 1024;
 
 /// A database with one client.
 #[derive(Debug)]
@@ -31,19 +34,22 @@ impl Redb {
             _ => Rare::Off,
         };
         let is_rare = rare != Rare::Off;
+        let has_ballast = is_rare && settings.integer("cache") >= BALLAST_CACHE_MIN;
         let asked = |operation: u8| match operation {
             COMPACT => settings.is_on("compact"),
             CHECK => settings.is_on("check"),
             RENAME => settings.is_on("rename"),
             PEER => peer != Peer::None,
             KILL => peer.shares(),
-            PANIC | BALLAST | FAIL_LEN => is_rare,
+            PANIC | FAIL_LEN => is_rare,
+            BALLAST => has_ballast,
+            UNDO_BALLAST => has_ballast && settings.is_on("savepoints"),
             FAIL_LOCK => is_rare && peer.shares(),
             SAVE.. => settings.is_on("savepoints"),
             _ => true,
         };
         // Without these settings, the vocabulary is the one that stored schedules were made with.
-        let last = (RENAME..=FAIL_LOCK).rfind(|operation| asked(*operation)).unwrap_or(RENAME - 1);
+        let last = (RENAME..=UNDO_BALLAST).rfind(|operation| asked(*operation)).unwrap_or(RENAME - 1);
         let known = (0..=last).zip(OPERATIONS);
         let operations = known.map(|(number, (name, argument, weight))| Operation {
             name,

@@ -236,11 +236,9 @@ fn a_second_process_survives_crashes() {
 
 #[test]
 fn rare_calls_survive_crashes() {
-    for (peer, last) in
-        [("none", "fail-len"), ("refused", "fail-len"), ("reader", "fail-lock"), ("writer", "fail-lock")]
-    {
-        let mut run = open(&[("peer", peer), ("rare-calls", "on")], "");
-        assert_eq!(run.about().vocabulary.operations.last().unwrap().name, last);
+    for peer in ["none", "refused", "reader", "writer"] {
+        let mut run = open(&[("peer", peer), ("rare-calls", "on"), ("cache", "1024")], "");
+        assert_eq!(run.about().vocabulary.operations.last().unwrap().name, "undo-ballast");
         for seed in 0..3 {
             assert_eq!(drive(&mut *run, seed, 150, QUIET, with_crashes).0, None, "{peer}, seed {seed}");
         }
@@ -249,15 +247,18 @@ fn rare_calls_survive_crashes() {
 
 #[test]
 fn an_error_of_the_disk_in_any_request_is_no_failure() {
-    let settings = [("rare-calls", "on"), ("create", "on"), ("recreate", "on"), ("cache", "0")];
-    let mut run = open(&settings, "media=read-error");
-    let mut report = Report::default();
-    let error = Choice::Disk { node: 0, outcome: misrule_world::DiskOutcome::ReadError, at: 1 };
-    for operation in 0..run.about().vocabulary.operations.len() as u8 {
-        run.reset(1, QUIET, &mut report);
-        for choice in [request(COMMIT, 0), error, request(operation, 0), request(REOPEN, 0)] {
-            run.step(choice, &mut report);
-            assert_eq!(report.violation, None, "operation {operation}");
+    use misrule_world::DiskOutcome::{ReadError, WriteError};
+    for (cache, outcome) in [("0", ReadError), ("1024", WriteError)] {
+        let settings = [("rare-calls", "on"), ("create", "on"), ("recreate", "on"), ("cache", cache)];
+        let mut run = open(&settings, "media=read-error+write-error");
+        let mut report = Report::default();
+        let error = Choice::Disk { node: 0, outcome, at: 1 };
+        for operation in 0..run.about().vocabulary.operations.len() as u8 {
+            run.reset(1, QUIET, &mut report);
+            for choice in [request(COMMIT, 0), error, request(operation, 0), request(REOPEN, 0)] {
+                run.step(choice, &mut report);
+                assert_eq!(report.violation, None, "{outcome:?} in operation {operation}");
+            }
         }
     }
 }

@@ -53,7 +53,7 @@ impl Node {
         let Some((mishap, victim)) = self.sharing.processes.take_victim() else { return result };
         log::line(format_args!("process {victim} {mishap}"));
         let was_serving = victim == self.process;
-        let was_opening = victim == self.sharing.processes.newest() && result.is_err();
+        let was_opening = victim == self.sharing.processes.youngest() && result.is_err();
         if mishap == Mishap::Kill {
             self.reads.retain(|read| read.process != victim);
         }

@@ -38,10 +38,6 @@ impl Sharing {
         self.may_need_repair = false;
     }
 
-    pub(super) fn is_well(&self) -> bool {
-        self.lost_writer.is_none() && !self.may_need_repair
-    }
-
     pub(super) fn is_peer(&self, process: u32) -> bool {
         self.reader.as_ref().is_some_and(|(_, number)| *number == process)
             || self.writer.as_ref().is_some_and(|(_, number)| *number == process)

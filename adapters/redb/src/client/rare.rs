@@ -2,8 +2,8 @@
 
 use super::savepoints::Kept;
 use super::{Leak, Node, Peer};
-use crate::tables;
 use crate::view::Answer;
+use crate::{operations, tables};
 use redb::Error;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
@@ -25,19 +25,23 @@ impl Node {
         Answer::Done
     }
 
-    /// Commits a large table, and then its deletion.
-    pub(super) fn ballast(&mut self) -> Result<Answer, Error> {
+    /// Commits a large table. Then deletes it, or restores a savepoint from before it.
+    pub(super) fn ballast(&mut self, operation: u8) -> Result<Answer, Error> {
         if self.writing.is_some() || self.health.length() > BALLAST_FILE_MAX {
             return Ok(Answer::Refused);
         }
-        for change in [tables::fill_ballast, tables::delete_ballast] {
-            let txn = self.database()?.begin_write()?;
-            change(&txn)?;
-            txn.commit()?;
+        let txn = self.database()?.begin_write()?;
+        let restores = operation == operations::UNDO_BALLAST;
+        let before = restores.then(|| txn.ephemeral_savepoint()).transpose()?;
+        tables::fill_ballast(&txn)?;
+        txn.commit()?;
+        let mut txn = self.database()?.begin_write()?;
+        match &before {
+            Some(savepoint) => txn.restore_savepoint(savepoint)?,
+            None => tables::delete_ballast(&txn)?,
         }
-        self.note_commit(true);
-        self.view.commits.1 = 0;
-        Ok(Answer::Committed { durable: true })
+        txn.commit()?;
+        Ok(self.committed(true))
     }
 
     pub(super) fn note_commit(&mut self, is_durable: bool) {

@@ -1,4 +1,4 @@
-//! Closing and opening again. After a close without trouble, the file needs no repair.
+//! Closing and opening again. A close without trouble keeps every commit, and leaves nothing to repair.
 
 use super::{Leak, Node, Peer, disk_error};
 use crate::view::Answer;
@@ -8,9 +8,12 @@ use redb::{Error, ReadableDatabase};
 
 impl Node {
     pub(super) fn reopen(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
-        let was_well = self.database.is_some() && self.leak == Leak::None && self.sharing.is_well();
+        let was_open = self.database.is_some() && self.sharing.lost_writer.is_none();
+        let needed_repair = self.leak != Leak::None || self.sharing.may_need_repair;
+        let latest = self.view.latest;
         self.close();
-        let is_clean = was_well && !self.health.has_failed() && !self.sharing.processes.has_victim();
+        let is_closed = was_open && !self.health.has_failed() && !self.sharing.processes.has_victim();
+        let is_clean = is_closed && !needed_repair;
         let file = self.file(disk).map_err(disk_error)?;
         // A process that only reads cannot repair, so it needs the mark of a clean close.
         let mut read_alone = None;
@@ -21,6 +24,8 @@ impl Node {
         let opened = self.open(file)?;
         let is_same = read_alone.is_none_or(|contents| contents == self.view.found.contents);
         always!("reads-see-one-commit", is_same);
+        // Also one that is not durable: redb's changelog lists its loss as a bug, in release 4.4.0.
+        always!("close-keeps-commits", !is_closed || self.view.found == latest);
         always!("close-needs-no-repair", !is_clean || !self.view.repaired);
         Ok(opened)
     }
