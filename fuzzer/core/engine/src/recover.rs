@@ -7,14 +7,16 @@ mod directed;
 mod errands;
 mod limit;
 mod requests;
+mod retrial;
+mod timers;
 
 use crate::execution::{Execution, Recovered, RecoveryEnd, Watcher};
 use errands::Awaited;
 use limit::{Overtime, Trend};
 use misrule_world::{
-    Choice, Core, Effect, Keep, NodeId, Recovery, Report, Run, Standing, TIMERS_MAX, Violation, bits, mix,
-    whole_core,
+    Choice, Core, Effect, Keep, Recovery, Report, Run, Standing, Violation, bits, whole_core,
 };
+use timers::Timers;
 
 /// Rounds until the messages that piled up during the faults must be gone.
 const BACKLOG_ROUNDS: u32 = 8;
@@ -23,9 +25,8 @@ const BACKLOG_ROUNDS: u32 = 8;
 const CATCH_UP_ROUNDS: u64 = 4;
 /// The bounds of a policy cover catching up with this many requests.
 const REQUESTS_COVERED: u64 = 100;
-/// A timer's timeout grows by its base value each time it has fired this often. Partially synchronous
-/// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
-const FIRED_TO_GROW: u32 = 16;
+/// The checker that reports a lack of progress.
+const PROGRESS: &str = "progress";
 
 /// Ends an execution with a recovery of `core`. If a checker fails, the violation is in `out`.
 pub fn recover(
@@ -46,7 +47,6 @@ pub fn recover(
     // A schedule may name nodes that this world does not have.
     let core = core & whole_core(nodes);
     let promised = policy.refusal(core, nodes).is_none();
-    let timers = usize::from(nodes) * TIMERS_MAX;
     let links = run.enabled().deliverable.len();
     let mut driver = Driver {
         policy,
@@ -58,12 +58,12 @@ pub fn recover(
         steps: 0,
         requests: 0,
         asked: vec![0; usize::from(run.enabled().clients)],
-        due: vec![0; timers],
-        fired: vec![0; timers],
+        timers: Timers::new(nodes),
         waiting: Vec::with_capacity(links),
         overflow: 0,
         trend: Trend::default(),
         overtime: None,
+        is_retrial: false,
         awaited: None,
         run,
         watcher,
@@ -130,10 +130,7 @@ struct Driver<'a> {
     requests: u32,
     /// For each client, how often it has asked.
     asked: Vec<u32>,
-    /// For each node and timer, the first round in which it may fire.
-    due: Vec<u32>,
-    /// For each node and timer, how often it has fired.
-    fired: Vec<u32>,
+    timers: Timers,
     /// For each link, how many messages waited when the round began.
     waiting: Vec<u16>,
     /// The messages that full links had lost by the end of the backlog. Only later losses count as a failure.
@@ -141,6 +138,7 @@ struct Driver<'a> {
     trend: Trend,
     /// Set once the step limit is reached without progress.
     overtime: Option<Overtime>,
+    is_retrial: bool,
     /// The last call of an errand.
     awaited: Option<Awaited>,
     run: &'a mut dyn Run,
@@ -158,6 +156,7 @@ impl Driver<'_> {
         }
         let result = self.rounds_until_progress();
         let Some(overtime) = self.overtime.take() else {
+            let result = result.map_err(|over| self.retry(over, Self::progress_again));
             let result = match result.and_then(|()| self.quiet()) {
                 // The step limit may cut the quiet rounds short. Errands have steps of their own.
                 Ok(()) | Err(Over::Progressed) => self.errands(),
@@ -173,7 +172,8 @@ impl Driver<'_> {
         // The counts must match the trace, which ends at the limit.
         self.rounds = overtime.rounds;
         self.steps = self.policy.steps_max;
-        if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) }
+        let over = if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) };
+        self.retry(over, Self::progress_again)
     }
 
     fn rounds_until_progress(&mut self) -> Result<(), Over> {
@@ -203,6 +203,9 @@ impl Driver<'_> {
     /// Decides whether the check may take a step beyond its step limit.
     #[cold]
     fn beyond_limit(&mut self) -> Result<(), Over> {
+        if self.is_retrial {
+            return Err(Over::Inconclusive);
+        }
         if self.progressed {
             // Only growth is checked after the progress, and that is not worth more steps.
             return Err(Over::Progressed);
@@ -243,11 +246,7 @@ impl Driver<'_> {
         // Timers that were set during the faults count from the beginning of the recovery.
         self.run.take_armed();
         self.tell(self.first)?;
-        for node in Core(self.core).nodes() {
-            for timer in 0..TIMERS_MAX as u8 {
-                self.set(node, timer);
-            }
-        }
+        self.timers.set_all(&self.policy, self.core, self.rounds);
         // A node that has halted, for example after a disk error, needs an operator to restart it. That
         // keeps all that the contract lets a crash keep.
         let stopped = self.standing()?.stopped;
@@ -287,9 +286,7 @@ impl Driver<'_> {
             }
             for timer in bits(self.run.enabled().timers[at]) {
                 let is_set = self.run.enabled().timers[at] & (1 << timer) != 0;
-                let slot = timer_slot(node, timer);
-                if is_set && self.due[slot] <= self.rounds {
-                    self.fired[slot] += 1;
+                if is_set && self.timers.fires(node, timer, self.rounds) {
                     self.step(Choice::Timer { node, timer })?;
                 }
             }
@@ -321,35 +318,21 @@ impl Driver<'_> {
             let restarted = armed & self.policy.restarting;
             let started = after & (!before | fired | restarted);
             for timer in bits(started) {
-                self.set(node, timer);
+                self.timers.set(&self.policy, node, timer, self.rounds);
             }
         }
         self.tell(self.first.saturating_add(self.steps))
     }
 
-    /// Shows the step to the watcher, except in overtime, and ends the recovery if a checker has failed.
+    /// Shows the step to the watcher, except in overtime or a retrial, and ends the recovery if a checker has failed.
     fn tell(&mut self, number: u32) -> Result<(), Over> {
-        if self.overtime.is_none() {
+        if self.overtime.is_none() && !self.is_retrial {
             self.watcher.saw_recovery(number, &*self.run, self.report);
         }
         match self.report.violation.take() {
             Some(violation) => Err(Over::Failed(violation)),
             None => Ok(()),
         }
-    }
-
-    /// Starts a timer in this round.
-    ///
-    /// Timers count rounds here: if a timeout fired as often as a heartbeat, no node could stay leader.
-    fn set(&mut self, node: NodeId, timer: u8) {
-        let slot = timer_slot(node, timer);
-        let least = self.policy.timer_rounds(timer);
-        let fired = self.fired[slot];
-        // The timeout differs by node and by firing. In a fixed order, nodes that count their timeouts could
-        // tie forever.
-        let spread = mix(u64::from(node) << 32 | u64::from(fired)) % u64::from(least + 1);
-        let growth = least * (fired / FIRED_TO_GROW);
-        self.due[slot] = self.rounds + least + spread as u32 + growth;
     }
 
     fn standing(&self) -> Result<Standing, Over> {
@@ -391,11 +374,6 @@ impl Driver<'_> {
             if away == 0 { "all nodes run".to_owned() } else { format!("without {}", names.join(", ")) };
         let waits = if self.promised { self.run.stall() } else { String::new() };
         let text = format!("no progress in {time} of fair delivery ({} steps), {away}: {waits}", self.steps);
-        Violation::new("progress", "recovers-after-heal", text)
+        Violation::new(PROGRESS, "recovers-after-heal", text)
     }
-}
-
-/// The position of a node's timer in [`Driver::due`] and [`Driver::fired`].
-fn timer_slot(node: NodeId, timer: u8) -> usize {
-    usize::from(node) * TIMERS_MAX + usize::from(timer)
 }

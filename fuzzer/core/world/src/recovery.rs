@@ -32,8 +32,9 @@ pub struct Recovery {
     /// The operation that clients keep asking for, as an index into the vocabulary's operations.
     pub operation: Option<u8>,
     /// For each timer of the vocabulary, the fewest rounds from setting it to firing it. It may take up to
-    /// twice as long, so that nodes do not tie forever. 0 or a missing entry means 8. A timeout must be
-    /// longer than what it waits for, and a round trip takes two rounds.
+    /// twice as long, so that nodes do not tie forever, and grows by this value with every 16 firings. 0 or a
+    /// missing entry means 8. A timeout must be longer than what it waits for, and a round trip takes two
+    /// rounds.
     pub timers: Vec<u32>,
     /// Bit set of the timers that start over when a node sets them again, such as an election timeout that
     /// each heartbeat puts off. Setting another timer again has no effect.

@@ -4,7 +4,7 @@
 //! that none can be blamed for another.
 
 use super::requests::argument;
-use super::{Driver, Over};
+use super::{Driver, Over, PROGRESS};
 use misrule_world::{Argument, Choice, Core, Duty, Enabled, NO_CLIENT, NodeId, Violation, bits};
 
 /// Rounds that a short attempt waits: enough to pass a request to a leader, replicate it, and tell the result.
@@ -50,7 +50,7 @@ impl Driver<'_> {
         match self.each_errand(usual) {
             // That is how the step limit ends a recovery that has made progress.
             Err(Over::Progressed) => Err(Over::Inconclusive),
-            result => result,
+            result => result.map_err(|over| self.retry(over, |driver| driver.each_errand(usual))),
         }
     }
 
@@ -237,7 +237,7 @@ impl Driver<'_> {
         let rounds = self.rounds - began;
         let text =
             format!("{who} `{name}` in {rounds} rounds of fair delivery, although the cluster has recovered");
-        let mut violation = Violation::new("progress", "requests-finish", text);
+        let mut violation = Violation::new(PROGRESS, "requests-finish", text);
         name.clone_into(&mut violation.detail);
         Over::Stalled(violation)
     }

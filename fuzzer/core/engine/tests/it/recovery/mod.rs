@@ -1,5 +1,6 @@
 //! Recoveries: what the fair driver does, what stalls and what does not.
 
+mod drift;
 mod errands;
 mod toy;
 
