@@ -118,6 +118,23 @@ impl Progress {
         let lacks = Core(core).nodes().map(|node| goal.saturating_sub(cluster.replica(node).commit));
         lacks.fold(base, u64::saturating_add)
     }
+
+    /// What a node waits for, as the message of a stall says it.
+    pub(crate) fn waits_for(&self, cluster: &Cluster, node: NodeId) -> String {
+        let replica = cluster.replica(node);
+        // A leader of an older term cannot help this node.
+        let leader = cluster.all().find(|other| {
+            let other = cluster.replica(*other);
+            other.up && other.leads && other.term >= replica.term
+        });
+        let what = match leader {
+            _ if self.wanted.is_some_and(|wanted| replica.commit >= wanted) => "nothing".to_owned(),
+            Some(leader) if leader == node => "a majority to store its entries".to_owned(),
+            Some(leader) => format!("entries of n{}", leader + 1),
+            None => "a leader".to_owned(),
+        };
+        format!("{what} ({} of {} entries committed)", replica.commit, replica.length)
+    }
 }
 
 fn longest(cluster: &Cluster) -> u64 {
@@ -138,22 +155,6 @@ pub(crate) fn members(cluster: &Cluster) -> Members {
     if best.members == Members::default() { Members::first(cluster.count()) } else { best.members }
 }
 
-/// What a node waits for, as the message of a stall says it.
-pub(crate) fn waits_for(cluster: &Cluster, node: NodeId) -> String {
-    let replica = cluster.replica(node);
-    // A leader of an older term cannot help this node.
-    let leader = cluster.all().find(|other| {
-        let other = cluster.replica(*other);
-        other.up && other.leads && other.term >= replica.term
-    });
-    let what = match leader {
-        Some(leader) if leader == node => "a majority to store its entries".to_owned(),
-        Some(leader) => format!("entries of n{}", leader + 1),
-        None => "a leader".to_owned(),
-    };
-    format!("{what} ({} of {} entries committed)", replica.commit, replica.length)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -172,6 +173,17 @@ mod tests {
             left.push(progress.remaining(&cluster, 1));
         }
         assert!(left[..4].is_sorted_by(|before, after| before > after) && left[4] == left[3], "{left:?}");
+    }
+
+    #[test]
+    fn a_node_that_has_committed_enough_waits_for_nothing() {
+        let progress = Progress { wanted: Some(2), ..Progress::new(Recovery::default()) };
+        let mut cluster = Cluster::default();
+        cluster.reset(2);
+        cluster.nodes[0].replica =
+            Replica { up: true, leads: true, length: 3, commit: 2, ..Replica::default() };
+        assert_eq!(progress.waits_for(&cluster, 0), "nothing (2 of 3 entries committed)");
+        assert_eq!(progress.waits_for(&cluster, 1), "entries of n1 (0 of 0 entries committed)");
     }
 
     #[test]

@@ -187,7 +187,7 @@ fn by_checkers(
         _ if followed == walked => {
             format!("the protocol's model takes the same {walked} steps and breaks no rule")
         }
-        _ => format!("the protocol's model takes {walked} of the {followed} steps, and not the others"),
+        _ => format!("the protocol's model can follow only {walked} of the {followed} steps"),
     };
     (Class::Implementation, text)
 }

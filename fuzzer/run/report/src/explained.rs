@@ -216,13 +216,14 @@ fn settings(failure: &Failure, out: &mut String) {
         };
         section("settings", &clean(&text), out);
     }
-    // The minimizer returns a drawn setting to its usual value first, and shrinks it from there.
+    // The minimizer returns a drawn setting to its usual value if it can, and shrinks it from there.
     let told = failure.settings_needed.as_ref().unwrap_or(drawn);
     let change = |(name, to): &(String, String)| {
         let usual = failure.settings_usual.iter().find(|(known, _)| known == name).map(|(_, usual)| usual);
-        let from = usual.or_else(|| failure.shrunk.iter().find(|it| it[0] == *name).map(|it| &it[1]))?;
+        let found = failure.shrunk.iter().find(|it| it[0] == *name).map(|it| &it[1]);
         let now = format!("{name}={to}");
-        (from != to && !told.contains(&now)).then(|| format!("{now} (was {from})"))
+        let from = usual.filter(|_| !told.contains(&now)).or(found)?;
+        (from != to).then(|| format!("{now} (was {from})"))
     };
     let changes: Vec<String> = failure.settings.iter().filter_map(change).collect();
     if !changes.is_empty() {
@@ -240,4 +241,25 @@ fn section(title: &str, text: &str, out: &mut String) {
 
 fn plural(count: usize, word: &str) -> String {
     if count == 1 { word.to_owned() } else { format!("{word}s") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_needed_setting_that_shrank_names_its_drawn_value() {
+        let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+        let failure = Failure {
+            settings: vec![pair("chunk", "32"), pair("keys", "4"), pair("nodes", "2")],
+            shrunk: vec![["chunk", "40", "32"].map(str::to_owned), ["nodes", "5", "2"].map(str::to_owned)],
+            settings_drawn: ["chunk=40", "keys=4", "nodes=5"].map(str::to_owned).to_vec(),
+            settings_needed: Some(["chunk=32", "keys=4"].map(str::to_owned).to_vec()),
+            settings_usual: vec![pair("chunk", "1"), pair("keys", "1"), pair("nodes", "3")],
+            ..Failure::default()
+        };
+        let mut out = String::new();
+        settings(&failure, &mut out);
+        assert!(out.ends_with("\nshrunk     chunk=32 (was 40), nodes=2 (was 3)\n"), "{out}");
+    }
 }

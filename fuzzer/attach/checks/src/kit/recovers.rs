@@ -2,7 +2,7 @@
 
 use super::Replication;
 use crate::Replicated;
-use crate::progress::{members, waits_for};
+use crate::progress::members;
 use misrule_models::{NodeId, Replicas};
 use misrule_world::{Duty, Recovering, Recovers, Recovery};
 
@@ -24,7 +24,8 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
     }
 
     fn waits_for(&self, _: &Recovering<'_, S>, node: NodeId) -> String {
-        waits_for(&self.memory.cluster, node)
+        let progress = self.memory.progress.as_ref();
+        progress.map(|progress| progress.waits_for(&self.memory.cluster, node)).unwrap_or_default()
     }
 
     fn duty(&self, now: &Recovering<'_, S>, operation: u8, node: NodeId) -> Duty {
