@@ -69,7 +69,7 @@ impl RedbChecker {
             }
             Answer::Closed | Answer::Opened | Answer::Checked(_) => {
                 place = self.ledger.found(&view.found);
-                misplaced(place, &view.found)
+                misplaced(place, view)
             }
             Answer::Read => differs(&view.found, &view.expected),
             Answer::Restored(id) => {
@@ -132,8 +132,13 @@ fn failed(checker: &'static str, property: &str, text: &str) -> Violation {
 }
 
 /// What is wrong with a state that was found after a start.
-fn misplaced(place: Place, found: &State) -> Option<Violation> {
+fn misplaced(place: Place, view: &View) -> Option<Violation> {
     match place {
+        // redb's changelog lists such a loss as a bug, in release 4.4.0.
+        Place::Durable | Place::Later if view.was_closed => {
+            let text = "a close without errors has lost a commit that was not durable";
+            Some(failed("durability", "close-keeps-commits", text))
+        }
         Place::Durable | Place::Later | Place::Last => None,
         Place::Past => {
             let text = "the database is in the state of a commit before the last durable one";
@@ -142,7 +147,7 @@ fn misplaced(place: Place, found: &State) -> Option<Violation> {
         Place::Nowhere => {
             let text = "the database is in a state that no commit has left";
             let mut violation = failed("atomicity", "transactions-are-atomic", text);
-            mark_garbage(&mut violation, found);
+            mark_garbage(&mut violation, &view.found);
             Some(violation)
         }
     }
@@ -197,5 +202,21 @@ impl Checker<Redb> for RedbChecker {
 
     fn reads_io(&self) -> bool {
         false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Place, View, misplaced};
+
+    #[test]
+    fn only_a_close_must_keep_what_is_not_durable() {
+        let broken = |place, was_closed| {
+            misplaced(place, &View { was_closed, ..View::default() }).map(|it| it.property)
+        };
+        assert_eq!(broken(Place::Later, false), None);
+        assert_eq!(broken(Place::Last, true), None);
+        assert_eq!(broken(Place::Later, true).as_deref(), Some("close-keeps-commits"));
+        assert_eq!(broken(Place::Past, true).as_deref(), Some("acknowledged-commits-survive"));
     }
 }

@@ -95,6 +95,7 @@ impl Node {
     /// Serves a request.
     pub(crate) fn request(&mut self, operation: u8, argument: u32, disk: DiskHandle) {
         self.view.trouble = None;
+        self.view.was_closed = false;
         self.broken = true;
         let answer = self.serve(operation, argument, disk);
         #[cfg(not(feature = "until-4-2"))]

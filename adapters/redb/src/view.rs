@@ -67,6 +67,8 @@ pub struct View {
     pub disk_failed: bool,
     /// Whether redb repaired the file when it was opened last.
     pub repaired: bool,
+    /// Whether the last call has closed the database without trouble, and opened it again.
+    pub was_closed: bool,
     /// What was committed last, as far as the client knows.
     pub latest: State,
     /// What a commit now would leave.

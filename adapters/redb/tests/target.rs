@@ -13,6 +13,8 @@ const CHECK: u8 = 12;
 const PEER: u8 = 20;
 const KILL: u8 = 21;
 const PANIC: u8 = 22;
+const BALLAST: u8 = 23;
+const UNDO_BALLAST: u8 = 26;
 
 fn open(given: &[(&str, &str)], contract: &str) -> Box<dyn Run> {
     let target = misrule_redb::redb();
@@ -241,6 +243,20 @@ fn rare_calls_survive_crashes() {
         assert_eq!(run.about().vocabulary.operations.last().unwrap().name, "undo-ballast");
         for seed in 0..3 {
             assert_eq!(drive(&mut *run, seed, 150, QUIET, with_crashes).0, None, "{peer}, seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn the_large_table_is_committed_and_leaves_nothing() {
+    let mut run = open(&[("rare-calls", "on"), ("cache", "1024")], "");
+    let mut report = Report::default();
+    for operation in [BALLAST, UNDO_BALLAST] {
+        run.reset(1, Watch { trace: true, ..QUIET }, &mut report);
+        for (operation, answer) in [(operation, "Committed"), (CHECK, "Checked(true)")] {
+            run.step(request(operation, 0), &mut report);
+            let trace = format!("{:?}", report.trace.take());
+            assert!(report.violation.is_none() && trace.contains(answer), "{operation}: {trace}");
         }
     }
 }

@@ -10,7 +10,6 @@ impl Node {
     pub(super) fn reopen(&mut self, disk: DiskHandle) -> Result<Answer, Error> {
         let was_open = self.database.is_some() && self.sharing.lost_writer.is_none();
         let needed_repair = self.leak != Leak::None || self.sharing.may_need_repair;
-        let latest = self.view.latest;
         self.close();
         let is_closed = was_open && !self.health.has_failed() && !self.sharing.processes.has_victim();
         let is_clean = is_closed && !needed_repair;
@@ -24,8 +23,7 @@ impl Node {
         let opened = self.open(file)?;
         let is_same = read_alone.is_none_or(|contents| contents == self.view.found.contents);
         always!("reads-see-one-commit", is_same);
-        // Also one that is not durable: redb's changelog lists its loss as a bug, in release 4.4.0.
-        always!("close-keeps-commits", !is_closed || self.view.found == latest);
+        self.view.was_closed = is_closed;
         always!("close-needs-no-repair", !is_clean || !self.view.repaired);
         Ok(opened)
     }

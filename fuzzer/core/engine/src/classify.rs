@@ -8,7 +8,7 @@ use crate::source::Source;
 use crate::target::{has_processes, has_specification};
 use crate::watch::{FULL, MODEL, PLAIN};
 use misrule_models::Outcome;
-use misrule_world::{Choice, Report, Run, Violation, Watch};
+use misrule_world::{Choice, Report, Run, Tally, Violation, Watch};
 use serde::{Deserialize, Serialize};
 
 /// Whose fault a failure is.
@@ -39,10 +39,18 @@ impl Class {
     }
 }
 
-/// Remembers whether the model's property failed at any step.
+/// Remembers what the model made of the traced steps, such as a property that failed.
 #[derive(Default)]
 struct PropertyWatch {
     broken: Option<&'static str>,
+    /// The tally at the end of the trace, if the execution went on.
+    traced: Option<Tally>,
+}
+
+impl PropertyWatch {
+    fn tally(&mut self, run: &dyn Run) -> Tally {
+        self.traced.take().unwrap_or_else(|| run.about().tally)
+    }
 }
 
 impl Watcher for PropertyWatch {
@@ -52,6 +60,10 @@ impl Watcher for PropertyWatch {
 
     fn saw_recovery(&mut self, step: u32, run: &dyn Run, report: &Report) {
         self.saw(step, run, report);
+    }
+
+    fn sees_untraced(&mut self, run: &dyn Run) {
+        self.traced.get_or_insert_with(|| run.about().tally);
     }
 }
 
@@ -143,7 +155,7 @@ fn by_checkers(
     let mut report = Report::default();
     let mode = Mode { seed, watch: watched, misfit: Misfit::Skip };
     execute(run, mode, choices, None, &mut watch, &mut report, &mut first);
-    let after = run.about().tally;
+    let after = watch.tally(run);
     execute(run, mode, choices, None, &mut Unwatched, &mut report, &mut second);
     // All evidence below comes from replays, so it is worthless if they differ.
     if first.choices != second.choices || first.violation != second.violation {

@@ -60,7 +60,7 @@ pub enum RecoveryEnd {
     /// It made none, and none was promised: the core is too small, or the target has no policy. A partition
     /// that never heals proves nothing.
     Unknown,
-    /// A limit ended the check while the core was still advancing: neither a pass nor a failure.
+    /// A limit ended the check, and the core may only need more time: neither a pass nor a failure.
     Inconclusive,
 }
 
@@ -101,6 +101,9 @@ pub trait Watcher {
 
     /// A recovery has made progress, and goes on to try every kind of request.
     fn saw_progress(&mut self) {}
+
+    /// Before each step that only tests a stall. Those end a recovery, and are in no trace and no count.
+    fn sees_untraced(&mut self, _run: &dyn Run) {}
 }
 
 /// A watcher that ignores every step.

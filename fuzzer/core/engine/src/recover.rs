@@ -70,8 +70,9 @@ pub fn recover(
         report,
     };
     let mut over = driver.drive();
-    // A specification may still object to steps whose checks it has put off.
-    if !matches!(over, Over::Failed(_) | Over::Stalled(_)) {
+    // A specification may still object to steps whose checks it has put off. No trace would show those of a
+    // retrial.
+    if !matches!(over, Over::Failed(_) | Over::Stalled(_)) && !driver.is_retrial {
         driver.run.conclude(driver.report);
         over = driver.report.violation.take().map_or(over, Over::Failed);
     }
@@ -173,7 +174,8 @@ impl Driver<'_> {
         self.rounds = overtime.rounds;
         self.steps = self.policy.steps_max;
         let over = if advances { Over::Inconclusive } else { Over::Stalled(overtime.stall) };
-        self.retry(over, Self::progress_again)
+        // A node that has panicked is half way through a step.
+        if matches!(result, Err(Over::Failed(_))) { over } else { self.retry(over, Self::progress_again) }
     }
 
     fn rounds_until_progress(&mut self) -> Result<(), Over> {
@@ -299,6 +301,9 @@ impl Driver<'_> {
         if self.steps >= self.policy.steps_max {
             self.beyond_limit()?;
         }
+        if !self.is_traced() {
+            self.watcher.sees_untraced(&*self.run);
+        }
         let node = choice.caller();
         let before = node.map_or(0, |node| self.run.enabled().timers[usize::from(node)]);
         self.run.step(choice, self.report);
@@ -324,9 +329,13 @@ impl Driver<'_> {
         self.tell(self.first.saturating_add(self.steps))
     }
 
-    /// Shows the step to the watcher, except in overtime or a retrial, and ends the recovery if a checker has failed.
+    fn is_traced(&self) -> bool {
+        self.overtime.is_none() && !self.is_retrial
+    }
+
+    /// Shows a traced step to the watcher, and ends the recovery if a checker has failed.
     fn tell(&mut self, number: u32) -> Result<(), Over> {
-        if self.overtime.is_none() && !self.is_retrial {
+        if self.is_traced() {
             self.watcher.saw_recovery(number, &*self.run, self.report);
         }
         match self.report.violation.take() {

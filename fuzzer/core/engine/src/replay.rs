@@ -92,8 +92,8 @@ impl Replay {
         // A recovery that the checker directs has no rounds.
         let rounds = if rounds == 0 { String::new() } else { format!(" ({rounds} rounds)") };
         Some(format!(
-            "inconclusive: the progress check reached its limit after {steps} steps{rounds} while the nodes \
-             were still advancing"
+            "inconclusive: the progress check reached its limit after {steps} steps{rounds}, but the nodes \
+             may only need more time"
         ))
     }
 

@@ -39,7 +39,7 @@ pub struct RecoverySummary {
     pub progressed: u64,
     /// Those in which the core did not do what is promised.
     pub stalled: u64,
-    /// Those that a limit ended while the core was still advancing.
+    /// Those that a limit ended although the core may only have needed more time.
     #[serde(default)]
     pub inconclusive: u64,
 }

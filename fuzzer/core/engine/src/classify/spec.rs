@@ -1,7 +1,7 @@
 //! What a specification adds to the blame.
 
-use super::{Class, Drain, by_model};
-use crate::execute::{Misfit, Mode, execute, execute_explicit};
+use super::{Class, Drain, PropertyWatch, by_model};
+use crate::execute::{Misfit, Mode, execute};
 use crate::execution::{Execution, Unwatched};
 use crate::source::Source;
 use crate::watch::{PLAIN, SPEC};
@@ -10,11 +10,12 @@ use misrule_world::{Choice, Report, Run, Violation};
 
 /// Executes the choices with the specification, and returns what it counted meanwhile.
 fn follow(run: &mut dyn Run, seed: u64, choices: &[Choice]) -> (Execution, SpecCounts) {
-    let counts = |run: &dyn Run| run.about().tally.of_spec().unwrap_or_default();
-    let before = counts(run);
+    let before = run.about().tally.of_spec().unwrap_or_default();
+    let mut watch = PropertyWatch::default();
     let mut execution = Execution::default();
-    execute_explicit(run, Mode { seed, watch: SPEC, misfit: Misfit::Skip }, choices, &mut execution);
-    (execution, counts(run).since(&before))
+    let mode = Mode { seed, watch: SPEC, misfit: Misfit::Skip };
+    execute(run, mode, choices, None, &mut watch, &mut Report::default(), &mut execution);
+    (execution, watch.tally(run).of_spec().unwrap_or_default().since(&before))
 }
 
 /// Refines the verdict on nodes that are processes. It stays if replays differ, or their time runs out.

@@ -50,7 +50,7 @@ impl Driver<'_> {
         match self.each_errand(usual) {
             // That is how the step limit ends a recovery that has made progress.
             Err(Over::Progressed) => Err(Over::Inconclusive),
-            result => result.map_err(|over| self.retry(over, |driver| driver.each_errand(usual))),
+            result => result,
         }
     }
 
@@ -69,12 +69,18 @@ impl Driver<'_> {
                 if duty == Duty::None || (duty != Duty::Answer && is_known) {
                     continue;
                 }
-                deaf |= u32::from(!self.visit(node, operation, usual)?) << node;
+                let has_answered = self.with_retrial(|driver| driver.visit(node, operation, usual))?;
+                deaf |= u32::from(!has_answered) << node;
                 is_answered = true;
             }
         }
         // These come last, since they may take nodes out of the cluster.
-        of_operators.into_iter().try_for_each(|operation| self.operate(operation))
+        for operation in of_operators {
+            if let Some(argument) = self.owed(operation)? {
+                self.with_retrial(|driver| driver.operate(operation, argument))?;
+            }
+        }
+        Ok(())
     }
 
     /// The rounds that each attempt of an errand waits. Most are short, to catch a leader that keeps changing. Some
@@ -187,9 +193,8 @@ impl Driver<'_> {
         Ok(awaited.reply.unwrap_or(Reply::Lost))
     }
 
-    /// Asks the nodes in turn for a request of an operator, if the system owes one of this kind.
-    fn operate(&mut self, operation: u8) -> Result<(), Over> {
-        let Some(argument) = self.owed(operation)? else { return Ok(()) };
+    /// Asks the nodes in turn for a request of an operator that the system owes.
+    fn operate(&mut self, operation: u8, argument: u32) -> Result<(), Over> {
         let names_peer = self.run.enabled().operations[usize::from(operation)].1 == Argument::Peer;
         let began = self.rounds;
         for rounds in self.waits() {

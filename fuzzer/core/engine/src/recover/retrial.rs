@@ -1,18 +1,27 @@
 //! A stall gets a second trial if growing timeouts may have caused it.
 //!
-//! In a long recovery a heartbeat outgrows the election timeout, and a sound leader is deposed again and again.
-//! So the core gets its time once more, with the policy's own timeouts. Stored traces depend on the growth, which
-//! is why it stays. Like overtime, a retrial is in no trace and no count, and can only withdraw the stall.
+//! In a long recovery a heartbeat outgrows the election timeout, and a sound leader is deposed again and
+//! again. So the core gets its time once more, with the policy's own timeouts. Stored traces depend on the
+//! growth, which is why it stays. Like overtime, a retrial is in no trace and no count, and can only withdraw
+//! the stall.
 
-use super::limit::Overtime;
+use super::limit::{Overtime, Trend};
 use super::{Driver, Over, PROGRESS, with_time_to_catch_up};
 
 impl Driver<'_> {
-    /// Returns `over`, unless it is a lack of progress and `attempt` succeeds.
+    /// Runs an errand, and once more if it does not finish.
+    pub(super) fn with_retrial<T>(
+        &mut self,
+        errand: impl Fn(&mut Self) -> Result<T, Over>,
+    ) -> Result<T, Over> {
+        errand(self).map_err(|over| self.retry(over, |driver| errand(driver).map(drop)))
+    }
+
+    /// Returns `over`, unless it is a lack of progress and `attempt` casts doubt on it.
     pub(super) fn retry(&mut self, over: Over, attempt: impl FnOnce(&mut Self) -> Result<(), Over>) -> Over {
         let is_stall = matches!(&over, Over::Stalled(violation) if violation.checker == PROGRESS);
-        let count = self.run.about().vocabulary.timers.len() as u8;
-        if !is_stall || !self.promised || !self.timers.have_drifted(&self.policy, self.core, count) {
+        let set = &self.run.enabled().timers;
+        if !is_stall || !self.promised || !self.timers.have_drifted(&self.policy, self.core, set) {
             return over;
         }
         let Some(policy) = self.run.recovery() else { return over };
@@ -21,21 +30,29 @@ impl Driver<'_> {
         self.policy.steps_max = Overtime::steps_max(&self.policy).saturating_add(self.steps);
         self.timers.stop_growing();
         self.timers.set_all(&self.policy, self.core, self.rounds);
+        self.awaited = None;
         self.is_retrial = true;
         let counts = (self.rounds, self.steps);
         let result = attempt(self);
         (self.rounds, self.steps) = counts;
-        if result.is_ok() { Over::Inconclusive } else { over }
+        if matches!(result, Ok(()) | Err(Over::DiskFull)) { Over::Inconclusive } else { over }
     }
 
+    /// Succeeds also if the core still advances when a limit is reached.
     pub(super) fn progress_again(&mut self) -> Result<(), Over> {
-        for _ in 0..self.policy.rounds_max {
-            self.round()?;
-            self.request()?;
+        let mut trend = Trend::default();
+        let mut rounds = 0;
+        while rounds < self.policy.rounds_max {
+            match self.round().and_then(|()| self.request()) {
+                Err(Over::Inconclusive) => break,
+                other => other?,
+            }
             if self.checked()?.progressed {
                 return Ok(());
             }
+            rounds += 1;
+            trend.note(rounds, self.run.remaining());
         }
-        Err(Over::Inconclusive)
+        if trend.falls(rounds) { Ok(()) } else { Err(Over::Inconclusive) }
     }
 }

@@ -1,7 +1,7 @@
 //! When the timers of a recovery fire. They count rounds: if a timeout fired as often as a heartbeat, no node
 //! could stay leader.
 
-use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, mix};
+use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, bits, mix};
 
 /// A timer's timeout grows by its base value each time it has fired this often. Partially synchronous
 /// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
@@ -45,15 +45,16 @@ impl Timers {
         is_due
     }
 
-    /// Whether one of the vocabulary's `count` timers has grown more than another that the policy makes at least as
+    /// Whether a timer has grown more than another one that is `set`, and that the policy makes at least as
     /// long. A heartbeat does that, since the election timeout that it puts off never fires.
-    pub(super) fn have_drifted(&self, policy: &Recovery, core: u32, count: u8) -> bool {
-        let growths = |timer| Core(core).nodes().map(move |node| self.growth(node, timer));
-        let gains_on = |short, long| {
-            policy.timer_rounds(short) <= policy.timer_rounds(long)
-                && growths(short).max() > growths(long).min()
+    pub(super) fn have_drifted(&self, policy: &Recovery, core: u32, set: &[u32]) -> bool {
+        let most = |timer| Core(core).nodes().map(|node| self.growth(node, timer)).max();
+        let is_outgrown = |node, long| {
+            let is_rival =
+                |short: &u8| *short != long && policy.timer_rounds(*short) <= policy.timer_rounds(long);
+            (0..TIMERS_MAX as u8).filter(is_rival).any(|short| most(short) > Some(self.growth(node, long)))
         };
-        (0..count).any(|short| (0..count).any(|long| short != long && gains_on(short, long)))
+        Core(core).nodes().any(|node| bits(set[usize::from(node)]).any(|long| is_outgrown(node, long)))
     }
 
     /// From now on, each timer that is set has the policy's timeout.

@@ -110,4 +110,8 @@ impl Watcher for Beating {
     fn saw_recovery(&mut self, _: u32, _: &dyn Run, _: &Report) {
         beat();
     }
+
+    fn sees_untraced(&mut self, _: &dyn Run) {
+        beat();
+    }
 }

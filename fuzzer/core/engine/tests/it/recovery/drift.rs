@@ -59,8 +59,15 @@ impl System for Heart {
     }
 }
 
-/// The beats in a row that progress takes, and those that an operator's request takes.
-struct Needs(u32, u32);
+/// Beats in a row.
+#[derive(Clone, Copy, Debug, Default)]
+struct Needs {
+    progress: u32,
+    /// For an operator's request.
+    request: u32,
+    is_measured: bool,
+    steps_max: Option<u32>,
+}
 
 impl Checker<Heart> for Needs {
     fn reset(&mut self, _: &Seen<'_, Heart>, _: &mut Report) {}
@@ -74,15 +81,21 @@ impl Checker<Heart> for Needs {
 
 impl Recovers<Heart> for Needs {
     fn policy(&self) -> Recovery {
-        Recovery { timers: vec![12, 3], restarting: 1 << TIMEOUT, ..Recovery::of_majority(1) }
+        let usual = Recovery::of_majority(1);
+        let steps_max = self.steps_max.unwrap_or(usual.steps_max);
+        Recovery { timers: vec![12, 3], restarting: 1 << TIMEOUT, steps_max, ..usual }
     }
 
     fn progressed(&self, now: &Recovering<'_, Heart>) -> bool {
-        now.views[0].0 >= self.0
+        now.views[0].0 >= self.progress
+    }
+
+    fn remaining(&self, now: &Recovering<'_, Heart>) -> Option<u64> {
+        self.is_measured.then(|| self.progress.saturating_sub(now.views[0].0).into())
     }
 
     fn owes(&self, now: &Recovering<'_, Heart>, _: u8, _: u32) -> bool {
-        now.views[0].0 < self.1
+        now.views[0].0 < self.request
     }
 
     fn waits_for(&self, _: &Recovering<'_, Heart>, _: NodeId) -> String {
@@ -92,14 +105,21 @@ impl Recovers<Heart> for Needs {
 
 #[test]
 fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
+    use RecoveryEnd::{Inconclusive, Progressed, Stalled};
+    let needs = |progress, request| Needs { progress, request, ..Needs::default() };
     for (needs, end, property) in [
-        (Needs(20, 30), RecoveryEnd::Progressed, None),
-        (Needs(300, 0), RecoveryEnd::Inconclusive, None),
-        (Needs(20, 300), RecoveryEnd::Inconclusive, None),
-        (Needs(u32::MAX, 0), RecoveryEnd::Stalled, Some("recovers-after-heal")),
-        (Needs(20, u32::MAX), RecoveryEnd::Stalled, Some("requests-finish")),
+        (needs(20, 30), Progressed, None),
+        (needs(300, 0), Inconclusive, None),
+        (needs(20, 300), Inconclusive, None),
+        (needs(u32::MAX, 0), Stalled, Some("recovers-after-heal")),
+        (needs(20, u32::MAX), Stalled, Some("requests-finish")),
+        // Still on its way when the retrial ends.
+        (Needs { is_measured: true, ..needs(u32::MAX, 0) }, Inconclusive, None),
+        // After overtime.
+        (Needs { steps_max: Some(300), ..needs(500, 0) }, Inconclusive, None),
+        (Needs { steps_max: Some(300), ..needs(u32::MAX, 0) }, Stalled, Some("recovers-after-heal")),
     ] {
-        let case = format!("{} and {} beats", needs.0, needs.1);
+        let case = format!("{needs:?}");
         let vocabulary = Vocabulary {
             nodes: 1,
             kinds: vec!["None"],
