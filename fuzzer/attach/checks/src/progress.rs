@@ -105,8 +105,8 @@ impl Progress {
         }
     }
 
-    /// The entries that the nodes of `core` have yet to commit: first of the backlog, then of what is wanted.
-    /// The goals are fixed, so terms and logs that grow forever do not count as advancing.
+    /// The entries that the nodes of `core` have yet to store and to commit: first of the backlog, then of
+    /// what is wanted. The goals are fixed, so terms and logs that grow forever do not count as advancing.
     pub(crate) fn remaining(&self, cluster: &Cluster, core: u32) -> u64 {
         let goal = self.wanted.unwrap_or(self.backlog);
         // Each goal begins below all that was left of the one before.
@@ -115,8 +115,10 @@ impl Progress {
             None => NOTHING_NEW / 2,
             Some(_) => 0,
         };
-        let lacks = Core(core).nodes().map(|node| goal.saturating_sub(cluster.replica(node).commit));
-        lacks.fold(base, u64::saturating_add)
+        // A new leader commits nothing until a majority has its whole log.
+        let replicas = Core(core).nodes().map(|node| cluster.replica(node));
+        let reached = replicas.flat_map(|replica| [replica.length, replica.commit]);
+        reached.map(|index| goal.saturating_sub(index)).fold(base, u64::saturating_add)
     }
 
     /// What a node waits for, as the message of a stall says it.
@@ -173,6 +175,20 @@ mod tests {
             left.push(progress.remaining(&cluster, 1));
         }
         assert!(left[..4].is_sorted_by(|before, after| before > after) && left[4] == left[3], "{left:?}");
+    }
+
+    #[test]
+    fn a_follower_that_stores_the_backlog_advances_before_any_commit() {
+        let mut cluster = Cluster::default();
+        cluster.reset(2);
+        cluster.nodes[0].replica.length = 100;
+        let mut progress = Progress::new(Recovery::default());
+        progress.begin(&cluster, true);
+        let left = [0, 60, 100, 140].map(|length| {
+            cluster.nodes[1].replica.length = length;
+            progress.remaining(&cluster, 0b11)
+        });
+        assert!(left[0] > left[1] && left[1] > left[2] && left[2] == left[3], "{left:?}");
     }
 
     #[test]

@@ -17,7 +17,7 @@ impl<S: Replicated> Recovers<S> for Replication<S> {
         progress.is_made(&self.memory.cluster, now.core)
     }
 
-    /// The entries that nodes have yet to commit.
+    /// The entries that nodes have yet to store and to commit.
     fn remaining(&self, now: &Recovering<'_, S>) -> Option<u64> {
         let progress = self.memory.progress.as_ref()?;
         Some(progress.remaining(&self.memory.cluster, now.core))

@@ -1,9 +1,9 @@
 //! A stall gets a second trial if growing timeouts may have caused it.
 //!
-//! In a long recovery a heartbeat outgrows the election timeout, and a sound leader is deposed again and
-//! again. So the core gets its time once more, with the policy's own timeouts. Stored traces depend on the
-//! growth, which is why it stays. Like overtime, a retrial is in no trace and no count, and can only withdraw
-//! the stall.
+//! In a long recovery, work that waits for a timer gets ever slower. A heartbeat also outgrows the election
+//! timeout that it puts off, so that a sound leader is deposed again and again. So the core gets its time
+//! once more, with the policy's own timeouts. Stored traces depend on the growth, which is why it stays. Like
+//! overtime, a retrial is in no trace and no count, and can only withdraw the stall.
 
 use super::limit::{Overtime, Trend};
 use super::{Driver, Over, PROGRESS, with_time_to_catch_up};
@@ -20,8 +20,7 @@ impl Driver<'_> {
     /// Returns `over`, unless it is a lack of progress and `attempt` casts doubt on it.
     pub(super) fn retry(&mut self, over: Over, attempt: impl FnOnce(&mut Self) -> Result<(), Over>) -> Over {
         let is_stall = matches!(&over, Over::Stalled(violation) if violation.checker == PROGRESS);
-        let set = &self.run.enabled().timers;
-        if !is_stall || !self.promised || !self.timers.have_drifted(&self.policy, self.core, set) {
+        if !is_stall || !self.promised || !self.timers.have_grown() {
             return over;
         }
         let Some(policy) = self.run.recovery() else { return over };

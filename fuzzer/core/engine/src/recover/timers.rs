@@ -1,7 +1,7 @@
 //! When the timers of a recovery fire. They count rounds: if a timeout fired as often as a heartbeat, no node
 //! could stay leader.
 
-use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, bits, mix};
+use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, mix};
 
 /// A timer's timeout grows by its base value each time it has fired this often. Partially synchronous
 /// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
@@ -27,7 +27,8 @@ impl Timers {
         // The timeout differs by node and by firing. In a fixed order, nodes that count their timeouts could
         // tie forever.
         let spread = mix(u64::from(node) << 32 | u64::from(fired)) % u64::from(least + 1);
-        self.due[slot(node, timer)] = round + least + spread as u32 + least * self.growth(node, timer);
+        let growth = if self.grows { least * (fired / FIRED_TO_GROW) } else { 0 };
+        self.due[slot(node, timer)] = round + least + spread as u32 + growth;
     }
 
     pub(super) fn set_all(&mut self, policy: &Recovery, core: u32, round: u32) {
@@ -45,25 +46,13 @@ impl Timers {
         is_due
     }
 
-    /// Whether a timer has grown more than another one that is `set`, and that the policy makes at least as
-    /// long. A heartbeat does that, since the election timeout that it puts off never fires.
-    pub(super) fn have_drifted(&self, policy: &Recovery, core: u32, set: &[u32]) -> bool {
-        let most = |timer| Core(core).nodes().map(|node| self.growth(node, timer)).max();
-        let is_outgrown = |node, long| {
-            let is_rival =
-                |short: &u8| *short != long && policy.timer_rounds(*short) <= policy.timer_rounds(long);
-            (0..TIMERS_MAX as u8).filter(is_rival).any(|short| most(short) > Some(self.growth(node, long)))
-        };
-        Core(core).nodes().any(|node| bits(set[usize::from(node)]).any(|long| is_outgrown(node, long)))
+    pub(super) fn have_grown(&self) -> bool {
+        self.grows && self.fired.iter().any(|fired| *fired >= FIRED_TO_GROW)
     }
 
     /// From now on, each timer that is set has the policy's timeout.
     pub(super) fn stop_growing(&mut self) {
         self.grows = false;
-    }
-
-    fn growth(&self, node: NodeId, timer: u8) -> u32 {
-        if self.grows { self.fired[slot(node, timer)] / FIRED_TO_GROW } else { 0 }
     }
 }
 

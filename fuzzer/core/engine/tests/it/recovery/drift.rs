@@ -1,4 +1,4 @@
-//! Timeouts grow in a long recovery, and a heartbeat's grows fastest. That must not cause a stall.
+//! Timeouts grow in a long recovery, and a heartbeat's fastest. That must not cause a stall.
 
 use super::replayed;
 use misrule_engine::RecoveryEnd;
@@ -8,8 +8,8 @@ use misrule_world::{
 };
 use std::fmt::Display;
 
-const TIMEOUT: u8 = 0;
-const BEAT: u8 = 1;
+const BEAT: u8 = 0;
+const TIMEOUT: u8 = 1;
 
 /// The beats since the last timeout.
 #[derive(Clone, Copy, Debug, Default)]
@@ -21,7 +21,7 @@ impl Fields for Beats {
     }
 }
 
-/// Each beat puts off a timeout, which would undo all of them.
+/// Each beat puts off a timeout, if the vocabulary has one. That would undo all beats.
 struct Heart(Vocabulary);
 
 impl System for Heart {
@@ -43,7 +43,9 @@ impl System for Heart {
             Input::Timer(BEAT) => {
                 node.0 += 1;
                 cx.set_timer(BEAT);
-                cx.set_timer(TIMEOUT);
+                if self.0.timers.len() > 1 {
+                    cx.set_timer(TIMEOUT);
+                }
             }
             Input::Timer(_) => node.0 = 0,
             _ => {}
@@ -83,7 +85,7 @@ impl Recovers<Heart> for Needs {
     fn policy(&self) -> Recovery {
         let usual = Recovery::of_majority(1);
         let steps_max = self.steps_max.unwrap_or(usual.steps_max);
-        Recovery { timers: vec![12, 3], restarting: 1 << TIMEOUT, steps_max, ..usual }
+        Recovery { timers: vec![3, 12], restarting: 1 << TIMEOUT, steps_max, ..usual }
     }
 
     fn progressed(&self, now: &Recovering<'_, Heart>) -> bool {
@@ -119,20 +121,18 @@ fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
         (Needs { steps_max: Some(300), ..needs(500, 0) }, Inconclusive, None),
         (Needs { steps_max: Some(300), ..needs(u32::MAX, 0) }, Stalled, Some("recovers-after-heal")),
     ] {
-        let case = format!("{needs:?}");
-        let vocabulary = Vocabulary {
-            nodes: 1,
-            kinds: vec!["None"],
-            timers: vec!["timeout", "beat"],
-            operations: vec![Operation { name: "wait", argument: Argument::None, weight: 1 }],
-            ..Vocabulary::default()
-        };
-        let mut world = World::new(Heart(vocabulary), needs, Contract::default());
-        let shown = replayed(&mut world, &[Choice::Recover { core: 1 }]);
-        let recovered = shown.recovery.unwrap();
-        assert_eq!(recovered.end, end, "{case}");
-        assert_eq!(shown.violation.as_ref().map(|it| it.property.as_str()), property, "{case}");
-        // A retrial is in no trace and no count.
-        assert_eq!(shown.trace.steps.len(), recovered.steps as usize + 2, "{case}");
+        for timers in [vec!["beat"], vec!["beat", "timeout"]] {
+            let case = format!("{needs:?} with {timers:?}");
+            let operations = vec![Operation { name: "wait", argument: Argument::None, weight: 1 }];
+            let vocabulary =
+                Vocabulary { nodes: 1, kinds: vec!["None"], timers, operations, ..Vocabulary::default() };
+            let mut world = World::new(Heart(vocabulary), needs, Contract::default());
+            let shown = replayed(&mut world, &[Choice::Recover { core: 1 }]);
+            let recovered = shown.recovery.unwrap();
+            assert_eq!(recovered.end, end, "{case}");
+            assert_eq!(shown.violation.as_ref().map(|it| it.property.as_str()), property, "{case}");
+            // A retrial is in no trace and no count.
+            assert_eq!(shown.trace.steps.len(), recovered.steps as usize + 2, "{case}");
+        }
     }
 }
