@@ -36,7 +36,7 @@ pub(crate) fn missed(summary: &Summary, faults_asked: FaultProfile, unreached: &
     }
     if summary.recovery.inconclusive > 0 {
         problems.push(format!(
-            "{} of {} progress checks were inconclusive: a limit ended them, but the nodes may only need more time",
+            "{} of {} progress checks were inconclusive: at their limit, the nodes may only have needed more time",
             grouped(summary.recovery.inconclusive),
             grouped(summary.recovery.executions)
         ));
