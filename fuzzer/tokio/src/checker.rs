@@ -135,6 +135,11 @@ impl Recovers<Cluster> for Watcher {
         if has_ended { "a start: its service has ended".to_owned() } else { now.system.waits(node) }
     }
 
+    /// A tick lets the clock run for as long as its rounds took.
+    fn keeps_pace(&self) -> bool {
+        true
+    }
+
     /// A client that got an error has finished, though it has no answer. The error may be a failed comparison.
     fn duty(&self, now: &Recovering<'_, Cluster>, _: u8, node: NodeId) -> Duty {
         if now.system.has_erred(node) { Duty::Erred } else { Duty::Usual }

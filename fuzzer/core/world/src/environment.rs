@@ -52,7 +52,7 @@ pub(crate) use messages::Outgoing;
 use misrule_models::NodeId;
 pub(crate) use observing::Observing;
 use recover::Ongoing;
-pub(crate) use recover::{Progress, duty, owes, remaining};
+pub(crate) use recover::{Progress, duty, keeps_pace, owes, remaining};
 pub(crate) use snapshot::SavedEnvironment;
 use std::fmt::{Debug, Display};
 pub(crate) use threads::Threads;

@@ -182,6 +182,12 @@ pub trait Recovers<S: System> {
         None
     }
 
+    /// Whether the nodes make up for [growing timeouts](Recovery::timers), by letting more time pass in each
+    /// firing. If not, a stalled core gets its time once more, with timeouts that do not grow.
+    fn keeps_pace(&self) -> bool {
+        false
+    }
+
     /// Whether `node` has given up by itself, as after an error of its disk, and wants to be started again.
     /// The recovery does that, as an operator would.
     fn stopped(&self, _now: &Recovering<'_, S>, _node: NodeId) -> bool {

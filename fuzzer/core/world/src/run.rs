@@ -67,6 +67,11 @@ pub trait Run {
         None
     }
 
+    /// Whether the nodes [make up](crate::Recovers::keeps_pace) for the growing timeouts of the recovery.
+    fn keeps_pace(&self) -> bool {
+        false
+    }
+
     /// A node's [duty](crate::Recovers::duty) in the recovery.
     ///
     /// # Errors
@@ -140,6 +145,10 @@ macro_rules! forward_run {
 
         fn remaining(&self) -> Option<u64> {
             self.$field.remaining()
+        }
+
+        fn keeps_pace(&self) -> bool {
+            self.$field.keeps_pace()
         }
 
         fn duty(&self, operation: u8, node: $crate::NodeId) -> Result<$crate::Duty, $crate::Violation> {

@@ -20,7 +20,7 @@ impl Driver<'_> {
     /// Returns `over`, unless it is a lack of progress and `attempt` casts doubt on it.
     pub(super) fn retry(&mut self, over: Over, attempt: impl FnOnce(&mut Self) -> Result<(), Over>) -> Over {
         let is_stall = matches!(&over, Over::Stalled(violation) if violation.checker == PROGRESS);
-        if !is_stall || !self.promised || !self.timers.have_grown() {
+        if !is_stall || !self.promised || !self.timers.have_grown() || self.run.keeps_pace() {
             return over;
         }
         let Some(policy) = self.run.recovery() else { return over };

@@ -21,6 +21,8 @@ pub(crate) trait Progress {
 
     fn remaining(&self) -> Option<u64>;
 
+    fn keeps_pace(&self) -> bool;
+
     fn stopped(&self, node: NodeId) -> bool;
 
     fn duty(&self, operation: u8, node: NodeId) -> Duty;
@@ -43,6 +45,10 @@ pub(crate) struct Ongoing {
 /// The checker's measure of the work that is left. `None` if it has none, or panics.
 pub(crate) fn remaining(progress: &dyn Progress) -> Option<u64> {
     guard(CHECKER, || progress.remaining()).ok()?
+}
+
+pub(crate) fn keeps_pace(progress: &dyn Progress) -> bool {
+    guard(CHECKER, || progress.keeps_pace()).unwrap_or(false)
 }
 
 pub(crate) fn duty(progress: &dyn Progress, operation: u8, node: NodeId) -> Result<Duty, Violation> {

@@ -93,6 +93,10 @@ impl<S: System> Progress for Asked<'_, S> {
         self.recovers.remaining(&self.now)
     }
 
+    fn keeps_pace(&self) -> bool {
+        self.recovers.keeps_pace()
+    }
+
     fn stopped(&self, node: NodeId) -> bool {
         self.recovers.stopped(&self.now, node)
     }

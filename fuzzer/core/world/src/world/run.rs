@@ -123,6 +123,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
         crate::environment::remaining(&self.asked()?)
     }
 
+    fn keeps_pace(&self) -> bool {
+        self.asked().is_some_and(|asked| crate::environment::keeps_pace(&asked))
+    }
+
     fn duty(&self, operation: u8, node: NodeId) -> Result<Duty, Violation> {
         self.asked().map_or(Ok(Duty::None), |asked| duty(&asked, operation, node))
     }

@@ -68,6 +68,7 @@ struct Needs {
     /// For an operator's request.
     request: u32,
     is_measured: bool,
+    keeps_pace: bool,
     steps_max: Option<u32>,
 }
 
@@ -96,6 +97,10 @@ impl Recovers<Heart> for Needs {
         self.is_measured.then(|| self.progress.saturating_sub(now.views[0].0).into())
     }
 
+    fn keeps_pace(&self) -> bool {
+        self.keeps_pace
+    }
+
     fn owes(&self, now: &Recovering<'_, Heart>, _: u8, _: u32) -> bool {
         now.views[0].0 < self.request
     }
@@ -115,6 +120,7 @@ fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
         (needs(20, 300), Inconclusive, None),
         (needs(u32::MAX, 0), Stalled, Some("recovers-after-heal")),
         (needs(20, u32::MAX), Stalled, Some("requests-finish")),
+        (Needs { keeps_pace: true, ..needs(300, 0) }, Stalled, Some("recovers-after-heal")),
         // Still on its way when the retrial ends.
         (Needs { is_measured: true, ..needs(u32::MAX, 0) }, Inconclusive, None),
         // After overtime.
