@@ -389,6 +389,8 @@ impl Mapping<Raft> for Steps {
         self.known.clear();
         self.floors.reset();
         self.known.extend(seen.views.iter().map(|view| view.state));
+        // Below a snapshot all hashes are equal, so an old shadow would keep its entries there.
+        self.shadows.get_mut().clear();
         self.shadows.get_mut().resize_with(seen.views.len(), Shadow::default);
         self.deviates = None;
     }

@@ -1,7 +1,7 @@
-//! The lenses `message`, `persistence` and `detailed` on every target with a model.
+//! The lenses of every target with a model.
 
 use misrule_testing::{Drive, Driver, open};
-use misrule_world::{FaultProfile, Report, Target, Watch};
+use misrule_world::{FaultProfile, Report, Run, Target, Watch};
 use std::collections::BTreeSet;
 
 const LENSES: [&str; 6] = [
@@ -50,4 +50,37 @@ fn each_granularity_refines_the_one_before() {
     assert_refines(&misrule_omnipaxos::omnipaxos(), &[]);
     #[cfg(feature = "openraft")]
     assert_refines(&misrule_openraft::openraft(), &[]);
+}
+
+/// Otherwise a campaign would depend on which worker runs a task.
+#[test]
+fn keys_do_not_depend_on_earlier_executions() {
+    let targets = [
+        misrule_small_raft::small_raft(),
+        misrule_two_phase_commit::two_phase_commit(),
+        misrule_kv::kv(),
+        misrule_raft::raft(),
+        misrule_omnipaxos::omnipaxos(),
+    ];
+    for target in targets {
+        let world = || open(&target, &[], "", &target.lenses);
+        let mut used = world();
+        for seed in 0..3 {
+            let drive = Drive { seed, steps: 200, ..Drive::default() };
+            let mut choices = Vec::new();
+            Driver::new(FaultProfile::Heavy).drive_seen(&mut *used, drive, &mut |_, it| choices.push(it));
+            let keys = |run: &mut dyn Run| {
+                let mut report = Report::default();
+                run.reset(seed, Watch { keys: true, model: true, ..Watch::default() }, &mut report);
+                let mut keys = report.keys.clone();
+                for choice in &choices {
+                    run.step(*choice, &mut report);
+                    keys.extend(&report.keys);
+                }
+                keys
+            };
+            let fresh = keys(&mut *world());
+            assert!(!fresh.is_empty() && fresh == keys(&mut *used), "{}, seed {seed}", target.name);
+        }
+    }
 }

@@ -17,8 +17,6 @@ pub(crate) struct Lenses {
     pub(crate) wholes: Wholes,
     pub(crate) read_deliveries: bool,
     read_waiting: bool,
-    /// Kinds of heartbeats, as far as one was seen: bit set.
-    heartbeats: u64,
 }
 
 impl Lenses {
@@ -43,7 +41,7 @@ impl Lenses {
 
     /// Takes in a step and makes its keys. `before` is the node that ran, where it has changed.
     pub(crate) fn look<S: Replicated>(
-        &mut self,
+        &self,
         cluster: &mut Cluster,
         seen: &Seen<'_, S>,
         before: Option<Replica>,
@@ -65,38 +63,34 @@ impl Lenses {
         let mut inboxes = states;
         if self.read_waiting {
             for to in cluster.all() {
-                if seen.links.changed_kinds(to) & !self.heartbeats != 0 || states & 1 << to != 0 {
-                    inboxes |= u64::from(self.gather(cluster, seen, to)) << to;
+                if seen.links.changed_kinds(to) != 0 || states & 1 << to != 0 {
+                    inboxes |= u64::from(gather(cluster, seen, to)) << to;
                 }
             }
         }
         self.made.keys(cluster, (states, inboxes), keys);
         self.wholes.look(cluster, seen, keys);
     }
+}
 
-    /// Finds the set of messages that wait for a node. Returns whether it is another now.
-    fn gather<S: Replicated>(&mut self, cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) -> bool {
-        let node = &mut cluster.nodes[usize::from(to)];
-        let term = node.replica.term;
-        let length = node.replica.length;
-        let mut set = WaitingSet::default();
-        for from in 0..seen.views.len() as NodeId {
-            for (message, kind) in seen.links.waiting(from, to) {
-                if self.heartbeats & 1 << kind.min(63) != 0 {
-                    continue;
-                }
-                let facts = seen.system.facts(message);
-                let its = facts.term.unwrap_or(term);
-                if facts.heartbeat {
-                    self.heartbeats |= 1 << kind.min(63);
-                } else if its >= term {
-                    let index = facts.index.map_or(1, |index| relation(&index, &length)) as u8;
-                    set.insert(WaitingMessage { kind, newer: its > term, index });
-                }
+/// Finds the set of messages that wait for a node. Returns whether it is another now.
+fn gather<S: Replicated>(cluster: &mut Cluster, seen: &Seen<'_, S>, to: NodeId) -> bool {
+    let node = &mut cluster.nodes[usize::from(to)];
+    let term = node.replica.term;
+    let length = node.replica.length;
+    let mut set = WaitingSet::default();
+    for from in 0..seen.views.len() as NodeId {
+        for (message, kind) in seen.links.waiting(from, to) {
+            // The kind does not tell a heartbeat: in many crates, that is an append without entries.
+            let facts = seen.system.facts(message);
+            let its = facts.term.unwrap_or(term);
+            if !facts.heartbeat && its >= term {
+                let index = facts.index.map_or(1, |index| relation(&index, &length)) as u8;
+                set.insert(WaitingMessage { kind, newer: its > term, index });
             }
         }
-        std::mem::replace(&mut node.waiting, set) != set
     }
+    std::mem::replace(&mut node.waiting, set) != set
 }
 
 /// What the step delivered, against the node before it.
