@@ -58,9 +58,11 @@ pub struct FacetKeys {
 /// campaign has only about a hundred.
 pub(crate) fn sample(samples: &mut Vec<Sample>, now: Sample, last: bool) {
     let before = samples.last().map_or(0, |sample| sample.executions);
+    // Stored results, which a resume reads, come without their time.
+    let elapsed = samples.last().map_or(now.elapsed, |sample| sample.elapsed.max(now.elapsed));
     let is_due = last || now.executions >= before + before / 5;
     if now.executions > before && is_due {
-        samples.push(now);
+        samples.push(Sample { elapsed, ..now });
     }
 }
 
@@ -137,5 +139,15 @@ mod tests {
         assert!(samples.len() < 90, "{}", samples.len());
         assert!(samples.is_sorted_by(|a, b| a.executions < b.executions));
         assert_eq!((samples[0].executions, samples.last().unwrap().executions), (1, executions));
+    }
+
+    #[test]
+    fn the_time_of_samples_never_goes_back() {
+        let mut samples = Vec::new();
+        for (executions, seconds) in [(10, 5), (20, 0), (40, 9)] {
+            let elapsed = Duration::from_secs(seconds);
+            sample(&mut samples, Sample { executions, steps: 0, elapsed, cells: Vec::new() }, false);
+        }
+        assert_eq!(samples.iter().map(|it| it.elapsed.as_secs()).collect::<Vec<_>>(), [5, 5, 9]);
     }
 }
