@@ -7,8 +7,6 @@ use crate::system::Input;
 use crate::target::Target;
 use crate::vocabulary::Vocabulary;
 
-const SETTING: &str = "batches";
-
 /// Lets the schedule decide when a node writes and sends what its inputs have caused.
 ///
 /// Each input stays a step of its own, so checkers and models see them one by one. The local step `end-batch`
@@ -39,19 +37,24 @@ pub struct Batches {
 }
 
 impl Batches {
+    /// The name of the setting.
+    pub const SETTING: &str = "batches";
+    /// The name of the local step.
+    pub const STEP: &str = "end-batch";
+
     /// Adds the local step `end-batch` to the vocabulary, after the others.
     ///
     /// # Panics
     /// If the target lacks [`Target::batches`].
     pub fn new(setup: &Setup, vocabulary: &mut Vocabulary) -> Self {
         let step = vocabulary.locals.len() as u8;
-        vocabulary.locals.push("end-batch");
-        Self { step, is_on: setup.settings.is_on(SETTING) }
+        vocabulary.locals.push(Self::STEP);
+        Self { step, is_on: setup.settings.is_on(Self::SETTING) }
     }
 
     /// Whether the target has the setting `batches`, and it is on.
     pub fn are_on(settings: &Settings) -> bool {
-        settings.has(SETTING, "on")
+        settings.has(Self::SETTING, "on")
     }
 
     /// Whether the setting `batches` is on.
@@ -79,6 +82,6 @@ impl Target {
     #[must_use]
     pub fn batches(self) -> Self {
         let help = "whether a node may take several inputs before it writes and sends";
-        self.setting(Setting::switch(SETTING, false, help)).survives(SETTING, &["on"])
+        self.setting(Setting::switch(Batches::SETTING, false, help)).survives(Batches::SETTING, &["on"])
     }
 }

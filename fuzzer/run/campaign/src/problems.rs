@@ -8,7 +8,7 @@ use misrule_report::Exercised;
 use misrule_report::terminal::grouped;
 use misrule_search::{Campaign, RecoveryWhen, Summary};
 use misrule_world::{
-    ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
+    Batches, ChoiceKind, FaultCount, FaultKind, FaultProfile, FaultWeights, Survive, Target, Traffic,
 };
 use std::collections::BTreeMap;
 
@@ -200,6 +200,22 @@ pub(crate) fn never_drawn(summary: &Summary, plan: &Plan<'_>) -> Vec<String> {
         .filter(|(_, list)| !list.is_empty())
         .map(|(what, list)| format!("no {what} ran with {}", list.join(", ")))
         .collect()
+}
+
+/// An adapter that never defers ignores the setting for batches. Other local steps of its nodes hide that.
+pub(crate) fn never_deferred(summary: &Summary, plan: &Plan<'_>) -> Option<String> {
+    let axes = &plan.search.varied.axes;
+    let steps = match axes.iter().position(|axis| axis.subject == Subject::Setting(Batches::SETTING)) {
+        Some(at) => summary.covered.of(at, axes[at].values.iter().position(|value| value == "on")?).steps,
+        None => Batches::are_on(&plan.setup.settings).then_some(summary.steps)?,
+    };
+    if steps < STEPS_TO_HEAR || summary.choices[ChoiceKind::Local as usize].applied > 0 {
+        return None;
+    }
+    let has_batches = plan.vocabulary(Combination::default()).ok()?.locals.contains(&Batches::STEP);
+    has_batches.then(|| {
+        format!("no batch ended in {} steps with batches; does `handle` call `defers`?", grouped(steps))
+    })
 }
 
 /// Says why the search has replayed its way back. That costs time, and misses nothing.

@@ -9,6 +9,7 @@ struct Counter {
     vocabulary: Vocabulary,
     batches: Batches,
     coalesces: bool,
+    ignores_batches: bool,
 }
 
 #[derive(Clone, Default)]
@@ -38,7 +39,7 @@ impl System for Counter {
             let adds = u32::from(self.vocabulary.operations[usize::from(operation)].name == "add");
             node.asked += adds;
             node.waiting += adds;
-            if self.batches.defers(cx) {
+            if !self.ignores_batches && self.batches.defers(cx) {
                 return;
             }
         }
@@ -63,13 +64,16 @@ fn counter() -> Target {
         let nodes = setup.settings.integer("nodes") as u8;
         let mut vocabulary = Vocabulary { nodes, operations, ..Vocabulary::default() };
         let batches = Batches::new(setup, &mut vocabulary);
-        Counter { vocabulary, batches, coalesces: setup.settings.is_on("coalesce") }
+        let coalesces = setup.settings.is_on("coalesce");
+        let ignores_batches = setup.settings.is_on("ignore-batches");
+        Counter { vocabulary, batches, coalesces, ignores_batches }
     })
     .invariant("adds-count", |nodes| nodes.iter().all(|node| node.asked == node.waiting + node.written))
     .target()
     .setting(Setting::integer("nodes", 1, 3, 1, ""))
     .setting(Setting::switch("pings", false, ""))
     .setting(Setting::switch("coalesce", false, ""))
+    .setting(Setting::switch("ignore-batches", false, ""))
     .batches()
     .contract("no-crash")
     .survives("nodes", &["2"])
@@ -111,4 +115,18 @@ fn a_saved_failure_guards_the_campaigns_that_could_draw_it() {
     std::fs::write(directory.path().join("counter/saved.schedule"), &found.failures()[0].schedule).unwrap();
     let replays = |what| campaign.clone().vary(what).steps_max(1).steps(1).run().failures().len();
     assert_eq!(["all", "coalesce,batches", "coalesce,contract"].map(replays), [1, 0, 0]);
+}
+
+#[test]
+fn an_adapter_that_never_defers_gets_a_warning() {
+    let sound = Campaign::new(counter()).seed(1).steps(40_000);
+    let ignoring = sound.clone().set("ignore-batches", "on");
+    let campaigns = [
+        ignoring.clone().set("batches", "on"),
+        ignoring.clone().vary("batches"),
+        ignoring,
+        sound.vary("batches"),
+    ];
+    let warns = campaigns.map(|campaign| campaign.run().to_string().contains("does `handle` call `defers`?"));
+    assert_eq!(warns, [true, true, false, false]);
 }
