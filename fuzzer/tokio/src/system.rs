@@ -12,7 +12,7 @@ use misrule_kernel::files::Shared;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
 use misrule_world::{
-    BootError, Context, DrawName, Input, NodeId, Settings, Setup, System, TOKIO_RULES, Vocabulary,
+    BootError, Context, DrawName, Input, NodeId, Recovery, Settings, Setup, System, TOKIO_RULES, Vocabulary,
     caught_panic, log,
 };
 use std::cell::{Cell, RefCell};
@@ -319,7 +319,7 @@ impl System for Cluster {
                     // Timers of a recovery take more rounds the oftener they fire, and a round must not get
                     // shorter.
                     server.ticks += 1;
-                    Run::For(TICK * (1 + server.ticks / 16))
+                    Run::For(TICK * (1 + server.ticks / Recovery::FIRED_TO_GROW))
                 } else if self.has_clock {
                     Run::For(TICK)
                 } else {

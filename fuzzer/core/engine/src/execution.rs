@@ -102,7 +102,7 @@ pub trait Watcher {
     /// A recovery has made progress, and goes on to try every kind of request.
     fn saw_progress(&mut self) {}
 
-    /// Before each step that only tests a stall. Those end a recovery, and are in no trace and no count.
+    /// Before each step that only tests a stall. Those end a recovery, and are in no trace or budget.
     fn sees_untraced(&mut self, _run: &dyn Run) {}
 }
 

@@ -63,7 +63,6 @@ pub fn recover(
         overflow: 0,
         trend: Trend::default(),
         overtime: None,
-        is_retrial: false,
         awaited: None,
         run,
         watcher,
@@ -72,7 +71,7 @@ pub fn recover(
     let mut over = driver.drive();
     // A specification may still object to steps whose checks it has put off. No trace would show those of a
     // retrial.
-    if !matches!(over, Over::Failed(_) | Over::Stalled(_)) && !driver.is_retrial {
+    if !matches!(over, Over::Failed(_) | Over::Stalled(_)) && !driver.is_retrial() {
         driver.run.conclude(driver.report);
         over = driver.report.violation.take().map_or(over, Over::Failed);
     }
@@ -139,7 +138,6 @@ struct Driver<'a> {
     trend: Trend,
     /// Set once the step limit is reached without progress.
     overtime: Option<Overtime>,
-    is_retrial: bool,
     /// The last call of an errand.
     awaited: Option<Awaited>,
     run: &'a mut dyn Run,
@@ -205,7 +203,7 @@ impl Driver<'_> {
     /// Decides whether the check may take a step beyond its step limit.
     #[cold]
     fn beyond_limit(&mut self) -> Result<(), Over> {
-        if self.is_retrial {
+        if self.is_retrial() {
             return Err(Over::Inconclusive);
         }
         if self.progressed {
@@ -330,7 +328,7 @@ impl Driver<'_> {
     }
 
     fn is_traced(&self) -> bool {
-        self.overtime.is_none() && !self.is_retrial
+        self.overtime.is_none() && !self.is_retrial()
     }
 
     /// Shows a traced step to the watcher, and ends the recovery if a checker has failed.

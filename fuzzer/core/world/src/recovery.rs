@@ -78,6 +78,10 @@ impl Default for Recovery {
 }
 
 impl Recovery {
+    /// A timer's timeout grows by its base value each time it has fired this often. Partially synchronous
+    /// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
+    pub const FIRED_TO_GROW: u32 = 16;
+
     /// Any majority of `nodes` makes progress, while clients ask for the first operation of the vocabulary.
     ///
     /// It gets 2,000 rounds. With some nodes down, only one may be able to win an election, and it loses

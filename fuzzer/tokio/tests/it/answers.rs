@@ -4,6 +4,7 @@ use misrule_search::{Campaign, Options, RecoveryWhen};
 use misrule_testing::campaign;
 use misrule_tokio::net::{TcpListener, TcpStream};
 use misrule_tokio::{Answer, Node, Service, spawn};
+use misrule_world::{Report, Watch};
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -80,4 +81,16 @@ fn an_error_finishes_its_own_request_and_no_other() {
         let failures = outcome.unwrap().failures;
         assert_eq!(failures.first().map(|failure| &*failure.violation.detail), expected);
     }
+}
+
+/// A second trial with timeouts that do not grow would let the clocks outrun the messages.
+#[test]
+fn a_service_keeps_pace_with_growing_timeouts() {
+    let ask = |_: misrule_tokio::Request| async { Ok(Answer::Nothing) };
+    let target = Service::new("leader", 3, serve).clients(1, &["get"], ask).target();
+    let mut run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
+    let mut report = Report::default();
+    run.reset(1, Watch::default(), &mut report);
+    run.recover(0b111, &mut report);
+    assert!(run.keeps_pace());
 }

@@ -3,12 +3,17 @@
 //! In a long recovery, work that waits for a timer gets ever slower. A heartbeat also outgrows the election
 //! timeout that it puts off, so that a sound leader is deposed again and again. So the core gets its time
 //! once more, with the policy's own timeouts. Stored traces depend on the growth, which is why it stays. Like
-//! overtime, a retrial is in no trace and no count, and can only withdraw the stall.
+//! overtime, a retrial is in no trace and no count of steps, and can only withdraw the stall.
 
 use super::limit::{Overtime, Trend};
 use super::{Driver, Over, PROGRESS, with_time_to_catch_up};
 
 impl Driver<'_> {
+    /// Nothing else stops timeouts from growing.
+    pub(super) fn is_retrial(&self) -> bool {
+        !self.timers.grows
+    }
+
     /// Runs an errand, and once more if it does not finish.
     pub(super) fn with_retrial<T>(
         &mut self,
@@ -27,10 +32,9 @@ impl Driver<'_> {
         // The requests of the first trial have lengthened the logs too.
         self.policy = with_time_to_catch_up(policy, self.run.enabled().totals.requests);
         self.policy.steps_max = Overtime::steps_max(&self.policy).saturating_add(self.steps);
-        self.timers.stop_growing();
+        self.timers.grows = false;
         self.timers.set_all(&self.policy, self.core, self.rounds);
         self.awaited = None;
-        self.is_retrial = true;
         let counts = (self.rounds, self.steps);
         let result = attempt(self);
         (self.rounds, self.steps) = counts;

@@ -3,16 +3,13 @@
 
 use misrule_world::{Core, NodeId, Recovery, TIMERS_MAX, mix};
 
-/// A timer's timeout grows by its base value each time it has fired this often. Partially synchronous
-/// protocols need timeouts that outgrow every delay (Dwork, Lynch and Stockmeyer 1988, section 4).
-const FIRED_TO_GROW: u32 = 16;
-
 /// By node and timer.
 pub(super) struct Timers {
     /// The first round in which each may fire.
     due: Vec<u32>,
     fired: Vec<u32>,
-    grows: bool,
+    /// If not, each timer that is set has the policy's timeout.
+    pub(super) grows: bool,
 }
 
 impl Timers {
@@ -27,7 +24,7 @@ impl Timers {
         // The timeout differs by node and by firing. In a fixed order, nodes that count their timeouts could
         // tie forever.
         let spread = mix(u64::from(node) << 32 | u64::from(fired)) % u64::from(least + 1);
-        let growth = if self.grows { least * (fired / FIRED_TO_GROW) } else { 0 };
+        let growth = if self.grows { least * (fired / Recovery::FIRED_TO_GROW) } else { 0 };
         self.due[slot(node, timer)] = round + least + spread as u32 + growth;
     }
 
@@ -47,12 +44,7 @@ impl Timers {
     }
 
     pub(super) fn have_grown(&self) -> bool {
-        self.grows && self.fired.iter().any(|fired| *fired >= FIRED_TO_GROW)
-    }
-
-    /// From now on, each timer that is set has the policy's timeout.
-    pub(super) fn stop_growing(&mut self) {
-        self.grows = false;
+        self.grows && self.fired.iter().any(|fired| *fired >= Recovery::FIRED_TO_GROW)
     }
 }
 
