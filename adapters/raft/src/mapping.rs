@@ -389,9 +389,12 @@ impl Mapping<Raft> for Steps {
         self.known.clear();
         self.floors.reset();
         self.known.extend(seen.views.iter().map(|view| view.state));
-        // Below a snapshot all hashes are equal, so an old shadow would keep its entries there.
-        self.shadows.get_mut().clear();
         self.shadows.get_mut().resize_with(seen.views.len(), Shadow::default);
+        // Below a snapshot all hashes are equal, so an old shadow would keep its entries there.
+        for shadow in self.shadows.get_mut() {
+            shadow.log.truncate(0);
+            shadow.hashes.clear();
+        }
         self.deviates = None;
     }
 
