@@ -127,7 +127,8 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
                 break
             time.sleep(POLL)
             was_within = spent < budget
-            spent = cpu_seconds(child.pid)
+            # The sum dips while a child ends. A second signal would end the campaign without its summary.
+            spent = max(spent, cpu_seconds(child.pid))
             if was_within and spent >= budget:
                 child.terminate()
         child.kill()
