@@ -186,6 +186,7 @@ pub fn raft() -> Target {
     extras::declare(settings().into_iter().fold(target, Target::setting))
         .batches()
         .formerly("read-index", "off")
+        .formerly("unique-reads", "off")
         .survives("nodes", &["5", "7"])
         .survives("in-flight", &["1", "256"])
         .survives("keys", &["1"])
@@ -254,6 +255,7 @@ fn settings() -> Vec<Setting> {
             true,
             "whether the model checks the index that a client is answered from",
         ),
+        Setting::switch("unique-reads", true, "whether a read's context differs from those before a restart"),
         Setting::switch("history", true, "check what clients saw"),
     ]
 }

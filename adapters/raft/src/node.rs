@@ -85,6 +85,8 @@ pub(crate) struct Node {
     pub(crate) confirmed: Vec<(u64, u32)>,
     /// How often the node has asked for a read since it started.
     pub(crate) asked: u32,
+    /// Tells these reads from those before a restart; 0 for the first start.
+    pub(crate) incarnation: u32,
     /// For a bug: the call of each of these reads.
     pub(crate) reads: Vec<u32>,
     /// The term in which the node asked for votes since a leader told it to; 0 for none.
@@ -116,6 +118,7 @@ impl Node {
             waiting: Vec::new(),
             confirmed: Vec::new(),
             asked: 0,
+            incarnation: 0,
             reads: Vec::new(),
             transfer_term: 0,
             audit: audit::Audit::default(),

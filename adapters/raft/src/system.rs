@@ -35,6 +35,8 @@ pub(crate) struct Raft {
     pub(crate) settings: Settings,
     /// Makes the configuration of a node; in old releases it cannot be copied.
     config: Box<dyn Fn() -> Config>,
+    /// How often each node has restarted. A real node would draw an id when it starts.
+    restarts: Vec<Cell<u32>>,
 }
 
 impl Raft {
@@ -96,7 +98,15 @@ impl Raft {
             bug: crate::BUGS.map(|(name, _)| name).into_iter().find(|name| *name == settings.word("bug")),
         };
         let batches = Batches::new(setup, &mut vocabulary);
-        Ok(Self { vocabulary, batches, settings: settings.clone(), options, config: Box::new(config) })
+        let restarts = vec![Cell::new(0); usize::from(nodes)];
+        Ok(Self {
+            vocabulary,
+            batches,
+            settings: settings.clone(),
+            options,
+            config: Box::new(config),
+            restarts,
+        })
     }
 }
 
@@ -110,6 +120,8 @@ impl System for Raft {
     }
 
     fn boot(&self, cx: &mut Context<Wire>) -> Result<Node, BootError> {
+        let restarts = &self.restarts[usize::from(cx.me())];
+        restarts.set(if cx.restarts() { restarts.get() + 1 } else { 0 });
         let mut image = Image::new(Configuration::of_voters(cx.nodes()), self.options.bug);
         let mut readable = Some(());
         cx.disk().read(|record| readable = readable.and_then(|()| image.replay(record)))?;
@@ -136,6 +148,7 @@ impl System for Raft {
         let raft = with_any_entropy(|| compat::open(&config, store, u64::from(cx.nodes())));
         let raft = raft.map_err(BootError)?;
         let mut node = Node::new(raft, image, machine, self.options);
+        node.incarnation = if self.settings.is_on("unique-reads") { restarts.get() } else { 0 };
         #[cfg(feature = "since-0-6")]
         node.raft.raft.enable_group_commit(extras::is_on(&self.settings, "group-commit"));
         node.audit_start(applied);

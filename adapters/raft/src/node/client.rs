@@ -43,7 +43,7 @@ impl Node {
     /// The crate tells reads apart by their bytes: the call, the node that was asked, and a number of this
     /// asking. Where a call that is asked again comes with the bytes of before, an old answer to a heartbeat
     /// confirms it, and with it every read that waits in front of it. Numbers begin anew when the node
-    /// starts.
+    /// starts, so the bytes also name its incarnation.
     fn read(&mut self, key: u8, call: Call, cx: &Context<Wire>) {
         self.wait(call, Some(key));
         if self.options.bug == Some("read-unconfirmed") {
@@ -61,6 +61,9 @@ impl Node {
         let mut context = number(call).to_le_bytes().to_vec();
         context.push(cx.me());
         if self.options.bug != Some("read-asked-again") {
+            if self.incarnation > 0 {
+                context.extend(self.incarnation.to_le_bytes());
+            }
             context.extend(self.asked.to_le_bytes());
         }
         self.watch_reads(|node| node.raft.read_index(context));
