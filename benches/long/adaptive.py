@@ -28,18 +28,23 @@ class Bug:
     runs_on: bool
 
 
+# The bugs of these targets that the default never finds in 10 s: see hard.toml, unseen.toml and held-out.toml.
 BUGS = {
-    "match-survives-snapshot": Bug("kv --set bug=match-survives-snapshot --set model=off", None, runs_on=True),
-    "replay-skips-truncation": Bug(
-        "kv --set bug=replay-skips-truncation --set snapshot-every=500 --set model=off", None, runs_on=False
+    "candidate-keeps-acknowledgement": Bug(
+        "kv --set bug=candidate-keeps-acknowledgement --set model=off", None, runs_on=True
     ),
-    "read-asked-again": Bug("raft --set bug=read-asked-again", "linearizable", runs_on=True),
-    "openraft: logs of two leaders mix": Bug(
-        "openraft --set nodes=5 --set snapshots=off --set stale-appends=sent", "logs-match", runs_on=True
+    "calls-lost-in-interrupted-install": Bug(
+        "kv --set bug=calls-lost-in-interrupted-install --set model=off", None, runs_on=False
+    ),
+    "lease-forgotten-at-restart": Bug(
+        "raft --set bug=lease-forgotten-at-restart --set check-quorum=on --contract clock=within-10%",
+        "linearizable",
+        runs_on=True,
     ),
     "openraft: a log with a hole": Bug(
-        "openraft --set nodes=5 --set flush=late --set stale-appends=sent", "contract-of-storage", runs_on=False
+        "openraft --set nodes=5 --set flush=late --set stale-appends=sent", "contract-of-storage", runs_on=True
     ),
+    "snapshot-id-reused": Bug("openraft --set bug=snapshot-id-reused", None, runs_on=False),
 }
 ARMS = {"fixed": "predicates@impl,shape", "adaptive": "predicates@impl,shape,adaptive"}
 COMMON = "--conformance off --workers 0 --no-explain --quiet --json --out run"
