@@ -11,22 +11,35 @@ The same command continues after a campaign was stopped with SIGTERM.
 
 import argparse
 import csv
+import ctypes
 import json
 import math
 import os
 import subprocess
 import sys
 import tomllib
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 SEED = 20261228
 INTERRUPTED = 130
+PR_SET_CHILD_SUBREAPER = 36
 MUTATED = tomllib.loads((Path(__file__).resolve().parent.parent / "mutants/crates.toml").read_text())
 AVOIDING = {name: crate["arms"]["varied"] for name, crate in MUTATED.items()}
 
 
+def adopt_orphans() -> None:
+    """The child that holds a worker's snapshots dies with it, and its CPU time goes to whoever waits for it."""
+    if ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, ctypes.c_ulong(1), 0, 0, 0) != 0:
+        sys.exit("cannot count the CPU time of orphans")
+
+
 def cpu_seconds() -> float:
+    """Of all processes that this script has started, once they have ended."""
+    with suppress(ChildProcessError):
+        while True:
+            os.wait()
     times = os.times()
     return times.children_user + times.children_system
 
@@ -68,6 +81,7 @@ def main() -> None:
     parser.add_argument("--minutes", type=float, default=60)
     parser.add_argument("--arm", choices=["avoiding", "all"], help="run only this half")
     asked = parser.parse_args()
+    adopt_orphans()
     asked.directory.mkdir(parents=True, exist_ok=True)
     arms = {"avoiding": AVOIDING[asked.target]} if asked.target in AVOIDING else {}
     arms["all"] = "--vary all"
