@@ -1,7 +1,7 @@
 """Finds per CPU second, which `misrule report` lacks.
 
     rates.py save DIR > results/NAME.csv    the rows of an experiment's directory, without their coverage curves
-    rates.py results/NAME.csv ARM [odd|even]    each arm against ARM, on all bugs or on every second one of NAME.toml
+    rates.py results/NAME.csv ARM [odd|even|TARGET]    each arm against ARM, on all bugs of NAME.toml, every second one, or a target's
     rates.py pairs results/settings.csv    each bug with varied settings against the same with its setting given
 
 A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
@@ -59,13 +59,17 @@ def ratio(strata: list[tuple[list[Campaign], list[Campaign]]]) -> float:
     return above / below if below else float("inf")
 
 
-def compare(rows: Path, against: str, half: str) -> None:
+def compare(rows: Path, against: str, part: str) -> None:
     plan = tomllib.loads((rows.parent.parent / rows.with_suffix(".toml").name).read_text())
     bugs = [bug.get("name") or bug["set"]["bug"] for bug in plan["bug"]]
-    bugs = {"all": bugs, "odd": bugs[::2], "even": bugs[1::2]}[half]
+    parts = {"all": bugs, "odd": bugs[::2], "even": bugs[1::2]}
+    for name, bug in zip(bugs, plan["bug"], strict=True):
+        parts.setdefault(bug["target"], []).append(name)
+    if part not in parts:
+        sys.exit(f"`{part}` is none of: {', '.join(parts)}")
     cells: dict[str, dict[str, list[Campaign]]] = defaultdict(lambda: defaultdict(list))
     for row in csv.DictReader(rows.read_text().splitlines()):
-        if row["end"] != "lost" and row["bug"] in bugs:
+        if row["end"] != "lost" and row["bug"] in parts[part]:
             cells[row["arm"]][row["bug"]].append((row["end"] == "found", float(row["seconds"])))
     rng = random.Random(1)
     for arm, own in cells.items():
@@ -98,8 +102,8 @@ def main() -> None:
             pairs(Path(rows))
         case [rows, against]:
             compare(Path(rows), against, "all")
-        case [rows, against, "odd" | "even" as half]:
-            compare(Path(rows), against, half)
+        case [rows, against, part]:
+            compare(Path(rows), against, part)
         case _:
             sys.exit(__doc__)
 
