@@ -10,7 +10,6 @@ cells and memory grow. The others stop when they are found. The memory is the su
 
 import argparse
 import json
-import os
 import subprocess
 import sys
 import tempfile
@@ -18,6 +17,9 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from process_tree import usage
 
 
 @dataclass
@@ -49,21 +51,6 @@ BUGS = {
 ARMS = {"fixed": "predicates@impl,shape", "adaptive": "predicates@impl,shape,adaptive"}
 COMMON = "--conformance off --workers 0 --no-explain --quiet --json --out run"
 SAMPLES = 20
-
-
-def usage(pid: int) -> tuple[float, int]:
-    """The CPU seconds and resident KiB of a process and its descendants."""
-    process = Path(f"/proc/{pid}")
-    try:
-        fields = (process / "stat").read_text().rpartition(")")[2].split()
-        children = [int(it) for task in process.glob("task/*/children") for it in task.read_text().split()]
-    except (FileNotFoundError, ProcessLookupError):
-        # Its parent has counted its time by now.
-        return 0, 0
-    others = [usage(child) for child in children]
-    seconds = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
-    kib = int(fields[21]) * os.sysconf("SC_PAGE_SIZE") // 1024
-    return seconds + sum(it[0] for it in others), kib + sum(it[1] for it in others)
 
 
 def cells(directory: Path) -> int:

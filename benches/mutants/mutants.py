@@ -33,10 +33,12 @@ import tempfile
 import time
 import tomllib
 from collections import Counter
-from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import groupby
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from process_tree import usage
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -91,17 +93,6 @@ class Campaign:
     is_upstream: bool = False
 
 
-def cpu_seconds(process: int) -> float:
-    """With its children, since one of those holds the snapshots."""
-    fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    seconds = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
-    # A thread or a child may end meanwhile.
-    with suppress(OSError):
-        for children in Path(f"/proc/{process}/task").glob("*/children"):
-            seconds += sum(cpu_seconds(int(child)) for child in children.read_text().split())
-    return seconds
-
-
 def fails_unchanged(program: str, schedule: Path) -> bool:
     environment = {name: value for name, value in os.environ.items() if name != "MUTANT"}
     replay = [program, "replay", str(schedule)]
@@ -128,7 +119,7 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
             time.sleep(POLL)
             was_within = spent < budget
             # The sum dips while a child ends. A second signal would end the campaign without its summary.
-            spent = max(spent, cpu_seconds(child.pid))
+            spent = max(spent, usage(child.pid).cpu_seconds)
             if was_within and spent >= budget:
                 child.terminate()
         child.kill()

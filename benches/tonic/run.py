@@ -23,8 +23,8 @@ The rate of requests comes from five campaigns with faults and no bug. A request
 Linux takes 25% of its time, mainly to start and switch threads; libc 17%; h2, hyper and tonic 16%; misrule 14%;
 tokio 11%.
 
-Bugs, seeds and the time limit were committed before the first run. We decided only later that misrule's time
-ends when it has saved the failing schedule.
+Bugs, seeds and the time limit were committed before the first run. The other tools explain nothing, so misrule
+runs with `--no-explain`.
 """
 
 import json
@@ -39,6 +39,9 @@ import tempfile
 import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from process_tree import usage
 
 HERE = Path(__file__).resolve().parent
 EXAMPLE = HERE.parents[1] / "adapters/examples/tonic-register"
@@ -78,18 +81,16 @@ def prepare() -> None:
             subprocess.run(["patch", "-sp1", "-i", HERE / f"{patch}.patch"], cwd=package, check=True)
 
 
-def watch(pid: int, directory: Path, cap: float) -> None:
-    """Waits for a campaign, and kills it at the cap.
-
-    misrule saves a failing schedule at once, and then takes seconds to explain it. The others explain nothing, so its
-    campaign ends with that file.
-    """
+def watch(pid: int, cap: float) -> float:
+    """Waits for a campaign, and kills it at the cap. Returns the CPU seconds that it last saw."""
+    seconds = 0.0
     while not os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
-        ticks = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]
-        if sum(map(int, ticks)) >= cap * os.sysconf("SC_CLK_TCK") or any(directory.glob(FAILURES)):
+        seconds = usage(pid).cpu_seconds
+        if seconds >= cap:
             os.kill(pid, signal.SIGKILL)
-            return
+            break
         time.sleep(0.02)
+    return seconds
 
 
 def campaign(tool: str, program: Path, bug: str, seed: int) -> Row:
@@ -97,16 +98,18 @@ def campaign(tool: str, program: Path, bug: str, seed: int) -> Row:
     size, cap = (SOUND_SIZE[tool], math.inf) if bug == "none" else (10**9, CAP)
     arguments = f"{seed} {size}"
     if tool == "misrule":
-        arguments = f"fuzz --json --quiet --workers 0 --no-minimize --out run --seed {seed} --steps {size}"
+        arguments = f"fuzz --json --quiet --workers 0 --no-explain --out run --seed {seed} --steps {size}"
     with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as file:
         environment = {**os.environ, "BUG": bug}
         child = subprocess.Popen([program, *arguments.split()], cwd=directory, env=environment, stdout=file)
-        watch(child.pid, Path(directory), cap)
-        _, status, usage = os.wait4(child.pid, 0)
+        seen = watch(child.pid, cap)
+        _, status, used = os.wait4(child.pid, 0)
         failures = [path.parent.name for path in Path(directory).glob(FAILURES)]
         file.seek(0)
         output = file.read()
-    code, seconds = os.waitstatus_to_exitcode(status), round(usage.ru_utime + usage.ru_stime, 4)
+    code = os.waitstatus_to_exitcode(status)
+    # A process that is killed has not waited for its children, so its own count lacks them.
+    seconds = round(max(seen, used.ru_utime + used.ru_stime), 4)
     found = code == 1 or bool(failures)
     as_expected = code == 0 if bug == "none" else found or seconds >= cap
     if not as_expected or any("linearizable" not in name for name in failures):
