@@ -71,6 +71,8 @@ def compare(rows: Path, against: str, part: str) -> None:
     for row in csv.DictReader(rows.read_text().splitlines()):
         if row["end"] != "lost" and row["bug"] in parts[part]:
             cells[row["arm"]][row["bug"]].append((row["end"] == "found", float(row["seconds"])))
+    if against not in cells:
+        sys.exit(f"`{against}` is none of: {', '.join(cells)}")
     rng = random.Random(1)
     for arm, own in cells.items():
         finds, time = totals([campaign for campaigns in own.values() for campaign in campaigns])
