@@ -103,7 +103,7 @@ fn misrule(tool: &str, target: &str, bug: &str, seed: u64) -> Command {
     // misrule wants a new folder.
     let _ = std::fs::remove_dir_all(&out);
     let mut command = Command::new(program());
-    command.args(["fuzz", target, "--json", "--quiet", "--workers", "0", "--no-minimize"]);
+    command.args(["fuzz", target, "--json", "--quiet", "--workers", "0", "--no-explain"]);
     // This limits wall time, so on a busy machine misrule gets less processor time than the other tools.
     command.args(["--time", &format!("{}s", cap().ceil()), "--seed", &seed.to_string()]);
     command.args(["--set", &format!("bug={bug}"), "--out"]).arg(out);
@@ -114,6 +114,8 @@ fn small_raft(tool: &str, bug: &str, seed: u64) -> Command {
     let mut command = misrule(tool, "small-raft", bug, seed);
     if tool != "misrule" {
         command.args(["--recovery", "never", "--set", "reads=off", "--set", WITHOUT]);
+        // The model's verdict would be one more check.
+        command.args(["--set", "model=guide"]);
     }
     command
 }
@@ -133,7 +135,9 @@ fn run(contest: &Contest, tool: &Tool, bug: &str, seed: u64) -> Run {
     // A harness that crashes must not count as one that missed the bug.
     let seconds = number("cpu_seconds_found").or_else(|| number("cpu_seconds"));
     let seconds = seconds.unwrap_or_else(|| panic!("{command:?} gave no result: {}", output.status));
-    Run { found: found.is_some(), seconds, steps }
+    let found = found.is_some();
+    eprintln!("{},{bug},{seed},{found},{seconds},{steps}", tool.name);
+    Run { found, seconds, steps }
 }
 
 /// Runs with all seeds, but no more once most have not found the bug.
@@ -161,9 +165,10 @@ fn medians(runs: &[Run], seeds: usize) -> String {
     }
 }
 
-/// Runs every tool on every bug with so many seeds, and prints one row a tool.
+/// Runs every tool on every bug with so many seeds, and prints one row a tool. Each run goes to standard error, as CSV.
 pub fn table(contest: &Contest, seeds: usize) {
     let bugs = contest.bugs;
+    eprintln!("tool,bug,seed,found,cpu_seconds,steps");
     println!("Medians until the bug is found: processor seconds (steps)\n");
     println!("| tool | {} | steps a second | lines |", bugs.join(" | "));
     println!("|{}", " --- |".repeat(bugs.len() + 3));
