@@ -20,8 +20,7 @@ pool. turmoil runs tonic and HTTP/2. madsim replaces tonic and tokio, and encode
 nothing in a crash, so its harness has a disk that we wrote.
 
 The rate of requests comes from five campaigns with faults and no bug. A request takes misrule about 25 steps.
-Linux takes 25% of its time, mainly to start and switch threads; libc 17%; h2, hyper and tonic 16%; misrule 14%;
-tokio 11%.
+Before guidance begins, Linux takes about a third of its time, mainly to start and switch threads.
 
 Bugs, seeds and the time limit were committed before the first run. The other tools explain nothing, so misrule
 runs with `--no-explain`.
