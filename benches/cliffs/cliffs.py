@@ -10,6 +10,7 @@ cut from which none does. A *cliff* is a step that multiplies this chance by ten
 `list` prints each schedule's cliffs. The method sees only the last ones; once those are gone, measure again.
 It overstates a cliff at a step with a crash point, since the mutator `aim` needs that step's cell.
 
+results/known.csv is of the schedules in adapters/tests/planted and docs/trophies.
 Do not run it on the even bugs of ../experiments/held-out.toml: nothing may be tuned on those.
 """
 
