@@ -17,8 +17,8 @@ To run an experiment, from the root of the repository.
 "Times later" comes from `misrule report`, where a campaign that finds nothing counts as its budget.
 results/ has one row per campaign, but only a summary for verdicts.toml.
 
-hard.toml has 15 bugs that are modeled on other systems, and four real ones. The bug of redb 4.1.0 needs a build of
-its own, and was not run. For hard.toml and unseen.toml, results/ has only the arm of the default.
+hard.toml has 15 bugs that are modeled on other systems, and four real ones. The bug of redb 4.1.0 needs the build of
+adapters/redb/history/4.1.0, at the path that the file names. For hard.toml and unseen.toml, results/ has only the arm of the default.
 In views.toml, the target's own checkers are on.
 """
 
