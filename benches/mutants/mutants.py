@@ -11,8 +11,8 @@ crates.toml has each crate's files, and the flags of each arm. A mutant forces a
 moves the boundary of a comparison, or deletes a statement. Forced conditions and the values of deleted
 assignments are still evaluated, with their side effects.
 
-`kill` first runs the crate unchanged, which must pass, and watches all mutants. Those that would have changed no
-value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the
+`kill` first runs the crate unchanged, until a seed passes, and watches all mutants. Those that would have changed
+no value there get no campaign: with the same seed, it would be the same. Mutants run in a fixed random order, so the
 first N are a sample, and the same command resumes. Give each build, arm and budget a file of its own, and build
 again after changing `files`. A `hang` is a campaign that was blocked, or could not stop at the end of its budget.
 A failure that the unchanged crate shows too is no kill, and the campaign runs again with the next seed.
@@ -142,11 +142,12 @@ def campaign(command: list[str], mutant: str, budget: float) -> Campaign:
         return Campaign("", spent, {number: infected == "true" for number, infected in lines})
 
 
-def judged(command: list[str], mutant: str, budget: float) -> Campaign:
-    for seed in range(SEED, SEED + SEEDS_MAX):
+def judged(command: list[str], mutant: str, budget: float, first_seed: int) -> tuple[Campaign, int]:
+    """The first campaign that does not end at a bug of the crate, and its seed."""
+    for seed in range(first_seed, first_seed + SEEDS_MAX):
         own = campaign([*command, f"--seed={seed}"], mutant, budget)
         if not own.is_upstream:
-            return own
+            return own, seed
     sys.exit(f"{mutant}: {SEEDS_MAX} campaigns end at a bug of the crate; crates.toml must avoid it")
 
 
@@ -162,7 +163,7 @@ def kill(asked: argparse.Namespace) -> None:
     flags = f"{arms[asked.arm]} --workers 0 --no-minimize --quiet --json --out run"
     command = [str(OUT / asked.name), "fuzz", asked.crate, *flags.split()]
     # Watching takes time too.
-    probe = campaign([*command, f"--seed={SEED}"], f"{asked.crate}:probe", 1.5 * asked.seconds)
+    probe, seed = judged(command, f"{asked.crate}:probe", 1.5 * asked.seconds, SEED)
     if probe.killed_by:
         sys.exit(f"{asked.crate} fails without a mutant: {probe.killed_by}")
     lines = (OUT / f"{asked.crate}.tsv").read_text().splitlines()
@@ -171,8 +172,6 @@ def kill(asked: argparse.Namespace) -> None:
     if not asked.rows.exists():
         asked.rows.write_text(",".join(COLUMNS) + "\n")
     done = {row["mutant"] for row in read(asked.rows)}
-    if asked.after:
-        done |= {row["mutant"] for row in read(asked.after) if row["outcome"] == "killed"}
     with asked.rows.open("a", buffering=1) as file:
         out = csv.DictWriter(file, COLUMNS, lineterminator="\n")
         for site in sites[: asked.first]:
@@ -181,7 +180,7 @@ def kill(asked: argparse.Namespace) -> None:
                 continue
             own = Campaign("", 0, probe.reached)
             if probe.reached.get(number):
-                own = judged(command, f"{asked.crate}:{number}", asked.seconds)
+                own, _ = judged(command, f"{asked.crate}:{number}", asked.seconds, seed)
             spared = {True: "survived", False: "uninfected", None: "unreached"}[own.reached.get(number)]
             outcome = "killed" if own.killed_by else spared
             out.writerow(site | {"outcome": outcome, "by": own.killed_by, "cpu_seconds": own.cpu_seconds})
@@ -229,7 +228,6 @@ def main() -> None:
     command.add_argument("rows", type=Path)
     command.add_argument("--seconds", type=float, default=10, help="CPU time of a campaign")
     command.add_argument("--first", type=int, help="size of the sample")
-    command.add_argument("--after", type=Path, metavar="ROWS", help="leave out the mutants that ROWS has killed")
     command.set_defaults(run=kill)
     command = commands.add_parser("list")
     command.add_argument("rows", type=Path)
