@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the tables of docs/benchmarks.md from the rows of adaptive.py: medians.py results/campaigns.jsonl"""
+"""Prints Markdown tables of finds and of cells over time, from the rows of adaptive.py: medians.py results/campaigns.jsonl"""
 
 import json
 import sys
