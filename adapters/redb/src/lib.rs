@@ -40,7 +40,8 @@
 //! - `close-keeps-commits`: a close without trouble keeps the last commit, also one with `Durability::None`.
 //! - `close-needs-no-repair`: after a close without trouble, the next open repairs nothing. With
 //!   `peer=refused`, a process that only reads can open the file in between.
-//! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start.
+//! - `open-file-is-marked`: opening a database writes the mark that asks for a recovery at the next start,
+//!   and so does each durable commit.
 //! - `magic-comes-last`: a new file is synced before it is marked as a database.
 //! - `two-phases-sync-twice`: a commit in two phases syncs twice.
 //!
@@ -132,7 +133,7 @@ const PROPERTIES: &[(&str, &str)] = &[
     ("locks-are-released", "A process without transactions keeps no other from reusing pages."),
     ("locks-keep-others-out", "A second process cannot open the file unless the first one shares it."),
     ("magic-comes-last", "A new file is synced before it is marked as a database."),
-    ("open-file-is-marked", "Opening a database writes the mark that asks for a recovery at the next start."),
+    ("open-file-is-marked", "Each open and durable commit writes the mark that asks for a recovery."),
     ("opens-after-close", "A database that was closed can be opened again."),
     ("opens-after-crash", "The database can be opened after every crash."),
     ("reads-see-one-commit", "A read transaction sees the state of one commit."),

@@ -14,6 +14,7 @@ const PEER: u8 = 20;
 const KILL: u8 = 21;
 const PANIC: u8 = 22;
 const BALLAST: u8 = 23;
+const FAIL_LOCK: u8 = 25;
 const UNDO_BALLAST: u8 = 26;
 
 fn open(given: &[(&str, &str)], contract: &str) -> Box<dyn Run> {
@@ -326,6 +327,29 @@ fn a_writer_is_killed_at_each_call_of_a_commit_and_then_another() {
             let count = traces.iter().filter(|trace| trace.contains(answer)).count();
             assert!(count >= 24, "{peer}: `{answer}` in {count} executions");
         }
+    }
+}
+
+/// A refused lock, unlike an I/O error, does not stop redb by itself.
+#[test]
+fn commits_go_on_after_each_refused_lock_of_an_integrity_check() {
+    for peer in ["reader", "writer"] {
+        let mut run = open(&[("peer", peer), ("rare-calls", "on")], "");
+        let mut report = Report::default();
+        let mut refused = 0;
+        for locks in 0..8 {
+            run.reset(1, Watch { trace: true, ..QUIET }, &mut report);
+            let mut choices = vec![request(0, 1), request(COMMIT, 0), request(FAIL_LOCK, locks)];
+            choices.extend([request(CHECK, 0), request(0, 2), request(0, 3), request(COMMIT, 0)]);
+            choices.extend([Choice::Crash { node: 0, keep: Keep::NONE }, Choice::Restart { node: 0 }]);
+            for choice in choices {
+                run.step(choice, &mut report);
+                assert_eq!(report.violation, None, "{peer}: refused after {locks} locks");
+                let trace = format!("{:?}", report.trace.take());
+                refused += u32::from(choice == request(CHECK, 0) && trace.contains("gets no lock"));
+            }
+        }
+        assert!(refused >= 3, "{peer}: {refused} checks were refused a lock");
     }
 }
 

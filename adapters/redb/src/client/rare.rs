@@ -4,6 +4,7 @@ use super::savepoints::Kept;
 use super::{Leak, Node, Peer};
 use crate::view::Answer;
 use crate::{operations, tables};
+use misrule_goals::always;
 use redb::Error;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
@@ -45,6 +46,8 @@ impl Node {
     }
 
     pub(super) fn note_commit(&mut self, is_durable: bool) {
+        // An integrity check clears the mark for a moment, and may fail just then.
+        always!("open-file-is-marked", !is_durable || self.health.is_marked());
         self.sharing.may_need_repair = false;
         if is_durable && self.leak == Leak::Buffered {
             self.leak = Leak::Flushed;
