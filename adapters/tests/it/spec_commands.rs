@@ -17,6 +17,7 @@ Crash == /\ crashes < Limit \/ tag = "spare"
 Repair == crashes > 0 /\ crashes' = 0 /\ UNCHANGED tag
 Next == Crash \/ Repair
 Live == []<>(crashes = 0)
+Once == [][crashes' < 2]_crashes
 ====
 "#;
 
@@ -43,11 +44,7 @@ fn project(name: &str, limit: u32) -> Folder {
 }
 
 fn allow(folder: &Folder, limit: u32) {
-    write(
-        folder,
-        "tla/Map.cfg",
-        &format!("INIT Init\nNEXT Next\nCONSTANT Limit = {limit}\nVIEW Few\nPROPERTY Live\n"),
-    );
+    write(folder, "tla/Map.cfg", &format!("INIT Init\nNEXT Next\nCONSTANT Limit = {limit}\nVIEW Few\n"));
 }
 
 fn write(folder: &Folder, file: &str, text: &str) {
@@ -185,13 +182,26 @@ fn the_summary_says_what_was_followed_and_workers_agree() {
     let (spec, count) = (&one["spec"], |value: &Value| value.as_u64().unwrap());
     assert_eq!(spec["never_taken"], serde_json::json!(["Repair"]), "{spec}");
     assert!(count(&spec["actions"]["Crash"]) > 0 && count(&spec["deviations"]["restart"]) > 0, "{spec}");
-    assert!(count(&spec["executions"]) > 0 && spec["notes"].to_string().contains("Live"), "{spec}");
+    assert!(count(&spec["executions"]) > 0, "{spec}");
     assert!(one["events"]["deviations"].get("restart").is_none(), "those are the Rust model's");
     says(&folder.run("fuzz guided --out run"), 0, &["spec       followed", "never took Repair", "restart"]);
     let page = read(&folder, "run/report.html");
     assert!(
         page.contains("<td>Repair</td><td colspan=\"2\"><b>never</b>") && page.contains("<td>restart</td>")
     );
+}
+
+#[test]
+fn a_campaign_checks_safety_and_does_not_pass_over_liveness() {
+    let folder = project("properties", 1000);
+    let config = read(&folder, "tla/Map.cfg");
+    let fuzz = format!("{FUZZ} --spec tla/Map.tla --conformance always");
+    write(&folder, "tla/Map.cfg", &format!("{config}PROPERTY Live"));
+    says(&folder.run(&fuzz), 2, &["cannot check all of Live; --skip-liveness"]);
+    says(&folder.run(&format!("{fuzz} --skip-liveness --out run")), 0, &["Live is not checked whole"]);
+    says(&folder.run("fuzz --resume run --executions 50"), 0, &["executions=50"]);
+    write(&folder, "tla/Map.cfg", &format!("{config}PROPERTY Live Once"));
+    says(&folder.run(&format!("{fuzz} --until Once")), 1, &["the property Once is false", "crashes' is 2"]);
 }
 
 #[test]

@@ -53,7 +53,10 @@ pub fn attach(target: &Target, sources: &Sources, options: &Options) -> Result<T
     }
     let invariants =
         spec.invariants().iter().map(|name| (kept(name), "this invariant of the specification holds"));
-    for property in [(SPECIFICATION, "the specification allows each step")].into_iter().chain(invariants) {
+    let properties = spec.config().properties.iter();
+    let properties = properties.map(|name| (kept(&name.text), "this property of the specification holds"));
+    let steps = (SPECIFICATION, "each step must be one that the specification allows");
+    for property in [steps].into_iter().chain(invariants).chain(properties) {
         if !target.properties.contains(&property) {
             target.properties.push(property);
         }

@@ -241,7 +241,7 @@ impl Writer<'_> {
     }
 
     fn stops(&self, refusal: &Refusal) -> Option<Claim> {
-        let (sentence, predicate) = match &refusal.invariant {
+        let (sentence, predicate) = match refusal.invariant.as_ref().filter(|_| !refusal.is_property) {
             Some(name) => (format!("The last state violates {name}."), name),
             None => (
                 format!("The conjunct at {} is false in the last state.", refusal.place),

@@ -2,7 +2,7 @@
 //!
 //! [`attach()`] puts a follower into each world of a target. The world shows it the steps of nodes as
 //! [`Datum`](misrule_world::observe::Datum)s, which become the record `s` that the mapping's `Step` and `Agrees` read. A
-//! [`Probe`] only collects those records.
+//! [`Probe`] only collects those records. A [`Trace`] reads them from JSON lines.
 
 mod attach;
 mod convert;
@@ -11,8 +11,10 @@ pub mod falsify;
 mod following;
 mod probe;
 mod records;
+mod trace;
 mod verdict;
 
 pub use attach::{Options, VIEW, attach};
 pub use probe::{Probe, Recorded, Recording};
+pub use trace::{Halt, Trace};
 pub use verdict::violation;

@@ -36,10 +36,7 @@ pub(crate) fn in_step(stop: &Stop, step: &Step<'_>, record: &Value) -> Option<Vi
     let message = match stop {
         Stop::Refused(_) => format!("{what}: {text}"),
         Stop::Error(_) => {
-            let mut shown = record.to_string();
-            if let Some((cut, _)) = shown.char_indices().nth(SHOWN_MAX) {
-                shown.replace_range(cut.., " ...");
-            }
+            let shown = record.brief(SHOWN_MAX);
             format!("{text}\nin step {} ({what}), with the record {shown}", step.number)
         }
         _ => return Some(violation),

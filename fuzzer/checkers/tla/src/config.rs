@@ -30,7 +30,11 @@ pub struct Config {
     pub view: Option<Name>,
     /// `CHECK_DEADLOCK`.
     pub check_deadlock: Option<bool>,
-    /// Keywords that misrule reads and does not act on, such as `ALIAS` and `POSTCONDITION`.
+    /// `ALIAS`.
+    pub alias: Option<Name>,
+    /// `POSTCONDITION` and `POSTCONDITIONS`.
+    pub postconditions: Vec<Name>,
+    /// Keywords that misrule reads and does not act on, such as `_PERIODIC`.
     pub ignored: Vec<Name>,
 }
 
@@ -39,6 +43,8 @@ pub struct Config {
 pub struct Constant {
     /// The constant or the definition that is replaced.
     pub name: Name,
+    /// Those of `name(1, a) = value`, which gives an operator one of its results.
+    pub arguments: Vec<Literal>,
     /// `M` in `name <- [M]other` and `name = [M]value`: the replacement holds for that module.
     pub module: Option<Name>,
     /// What it stands for.

@@ -55,6 +55,8 @@ pub enum ErrorKind {
     Evaluation,
     /// The evaluation needs more work or a larger set than misrule allows.
     Limit,
+    /// An `Assert` fails. [`Spec::explore`](crate::Spec::explore) makes a counterexample of it.
+    Assertion,
 }
 
 /// Why a specification cannot be read or evaluated. It is never a finding about the system under test.

@@ -2,6 +2,7 @@
 
 use crate::program::{Native, Node, Op, Program, Variables, indexes};
 use crate::sources::Sources;
+use crate::surroundings::is_orderless;
 
 /// Further actions are followed, but not counted. The other labels are left for deviations.
 const MAX_ACTIONS: u8 = 224;
@@ -42,10 +43,17 @@ impl Labels {
 
 /// What an expression mentions, with the definitions that it calls.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Mentions {
     pub variables: Variables,
     pub primes: bool,
     pub temporal: bool,
+    /// Whether it asks `TLCGet`, or draws at random.
+    pub beyond_state: bool,
+    /// Whether it uses `TLCGet` or `TLCSet`, or writes a file. It is then no constant, even without a variable.
+    pub registers: bool,
+    /// Whether it needs the states to be visited one by one, for a register, a count of the search, or an effect.
+    pub order: bool,
 }
 
 /// [`Mentions`] of every definition.
@@ -65,19 +73,38 @@ impl Survey {
         survey
     }
 
+    /// A `Once` finds out that it varies by evaluating its expression in vain. That must not draw, or have an effect.
+    pub(crate) fn forbid_trials(&self, root: &Node) {
+        if !self.of(root).beyond_state {
+            return;
+        }
+        root.walk(|node| {
+            let Op::Once(kept) = &node.op else { return };
+            let Mentions { variables, beyond_state, registers, .. } = self.of(node);
+            kept.varies.set(beyond_state && (!kept.draws_once || variables != 0 || registers));
+        });
+    }
+
     pub(crate) fn of(&self, node: &Node) -> Mentions {
         let mut all = Mentions::default();
         node.walk(|node| match node.op {
             Op::Variable(index) => all.variables |= 1 << index,
             Op::Prime | Op::Unchanged(_) | Op::MayStep | Op::MustStep => all.primes = true,
-            Op::Always | Op::Temporal => all.temporal = true,
+            Op::Temporal(_) => all.temporal = true,
+            Op::Native(native) if native.draws() || native.is_impure() => {
+                let key = node.kids.first().and_then(|key| key.constant()?.as_str());
+                all.beyond_state = true;
+                all.registers |= native.is_impure() && native != Native::Run && key != Some("config");
+                all.order |= native.is_impure() && !(native == Native::Get && key.is_some_and(is_orderless));
+            }
             Op::Call(index) => {
-                let Mentions { variables, primes, temporal } = self.0[index];
-                all = Mentions {
-                    variables: all.variables | variables,
-                    primes: all.primes | primes,
-                    temporal: all.temporal | temporal,
-                };
+                let called = self.0[index];
+                all.variables |= called.variables;
+                all.primes |= called.primes;
+                all.temporal |= called.temporal;
+                all.beyond_state |= called.beyond_state;
+                all.registers |= called.registers;
+                all.order |= called.order;
             }
             _ => {}
         });
@@ -171,7 +198,7 @@ impl<'a> Finder<'a> {
         let mut calls = Vec::new();
         while let Some(node) = open.pop() {
             match node.op {
-                Op::Native(Native::Deviation) | Op::Enabled => continue,
+                Op::Native(Native::Deviation) | Op::Enabled(_) => continue,
                 Op::Call(index) if !std::mem::replace(&mut seen[index], true) => {
                     let definition = &self.program.definitions[index];
                     if definition.span.file == Sources::ROOT {
@@ -190,6 +217,16 @@ impl<'a> Finder<'a> {
     }
 }
 
+/// With `Next == Add`, the action is `Add`.
+fn behind_aliases<'a>(program: &'a Program, next: &'a Node) -> &'a Node {
+    let inner = |node: &&'a Node| {
+        let Op::Call(index) = node.op else { return None };
+        Some(&program.definitions[index].body).filter(|body| matches!(body.op, Op::Call(_)))
+    };
+    // Bounded, since a definition may be its own body.
+    std::iter::successors(Some(next), inner).take(100).last().unwrap_or(next)
+}
+
 /// Labels the definitions that are actions, and then the deviations. `next` are the candidates for the next-state relation:
 /// the first that has actions counts.
 pub(crate) fn assign<'a>(
@@ -202,7 +239,7 @@ pub(crate) fn assign<'a>(
     let mut finder = Finder { program, survey, visited, actions: Vec::new() };
     for next in next {
         if finder.actions.is_empty() {
-            finder.visit(next, true);
+            finder.visit(behind_aliases(program, next), true);
         }
     }
     if let Some(step) = step {

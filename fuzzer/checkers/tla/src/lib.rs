@@ -1,4 +1,4 @@
-//! TLA+ without Java: a front end, and an evaluator with TLC's semantics. It does no I/O.
+//! TLA+ without Java: a front end, and an evaluator with TLC's semantics. Its only I/O is through [`Outside`].
 //!
 //! [`Sources::gather`] collects the files, and [`Spec::load`] resolves their names. [`Spec::explore`] then visits all
 //! states, as TLC does. A [`Follower`] checks the steps of one execution.
@@ -6,6 +6,7 @@
 #![expect(clippy::unnecessary_box_returns, reason = "problems are boxed so that results stay small")]
 
 pub mod config;
+mod dead;
 mod error;
 mod eval;
 mod explore;
@@ -16,14 +17,16 @@ mod program;
 mod resolve;
 mod sources;
 mod spec;
-mod symmetry;
+mod surroundings;
 pub mod syntax;
+mod temporal;
 mod value;
 
 pub use error::{Error, ErrorKind, Fallible, Place, Problem, Span};
-pub use explore::{Broken, Counterexample, Explored, Limits};
+pub use explore::{Broken, Counterexample, Explored, Limits, Obstacle, Unchecked, Watch};
 pub use follow::{Follower, Following, Refusal, Stop};
 pub use labels::Label;
 pub use sources::{File, Sources};
 pub use spec::{Spec, Stage};
+pub use surroundings::{Outside, Progress, Ran, Setup, Simulation};
 pub use value::{Function, Shape, State, Text, Value};

@@ -5,9 +5,10 @@ mod native;
 pub(crate) use native::Native;
 
 use crate::error::Span;
+use crate::surroundings::Surroundings;
 use crate::value::{Merges, Value, Words};
 use std::cell::{Cell, OnceCell, RefCell};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// A set of variables, by index.
@@ -20,6 +21,8 @@ pub(crate) struct Node {
     pub op: Op,
     pub kids: Box<[Node]>,
     pub span: Span,
+    /// Up to [`Program::nodes`]. A node that only wraps another has that one's.
+    pub id: u32,
     /// How many scopes are open around it.
     pub depth: u16,
     /// The outermost scope that it uses, from 1.
@@ -47,6 +50,10 @@ impl Node {
         if matches!(self.op, Op::Once(_)) { &self.kids[0] } else { self }
     }
 
+    pub(crate) fn constant(&self) -> Option<&Value> {
+        if let Op::Const(value) = &self.op { Some(value) } else { None }
+    }
+
     /// Calls `visit` for this node and all below it, but not for the bodies of definitions.
     pub(crate) fn walk<'a>(&'a self, mut visit: impl FnMut(&'a Self)) {
         let mut open = vec![self];
@@ -69,6 +76,9 @@ pub(crate) struct Slot {
 pub(crate) enum Op {
     Const(Value),
     Variable(usize),
+    /// `[expression]`: a variable of an instance that [mixes variables](Mixing). Below that instance's `ENABLED` it is free
+    /// in the next state, with this index, which no real variable has.
+    Mapped(Mixing, usize),
     /// A bound name, a parameter or a `LET` without parameters.
     Local(Slot),
     /// Item `.1` of a bound tuple of `.2` items.
@@ -124,16 +134,33 @@ pub(crate) enum Op {
     Prime,
     /// `[expression]`, and the variables if it is only a tuple of those.
     Unchanged(Option<Box<Variables>>),
-    Enabled,
+    Enabled(Option<Mixing>),
     /// `[action, subscript]`.
     MayStep,
     MustStep,
     Compose,
-    Always,
-    /// Any other temporal operator.
-    Temporal,
+    Temporal(Temporal),
     /// The text completes "misrule cannot evaluate ...".
     Unsupported(Box<str>),
+}
+
+/// An instance in which some variable stands for anything but a variable of its own, as in a refinement mapping.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mixing(pub u32);
+
+/// An operator on behaviors.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Temporal {
+    Always,
+    Eventually,
+    LeadsTo,
+    /// `[subscript, action]`.
+    Fair {
+        strong: bool,
+        mixing: Option<Mixing>,
+    },
+    /// `-+->`, `\AA` and `\EE`, which TLC does not check either.
+    Other,
 }
 
 /// The value of an [`Op::Once`].
@@ -144,6 +171,10 @@ pub(crate) struct Kept {
     pub varies: Cell<bool>,
     /// Set once it has turned out to be infinite, or too large to build.
     pub too_large: Cell<bool>,
+    /// Whether it is a set that had better be built than tested by its form.
+    pub is_plain: OnceCell<bool>,
+    /// Whether it is the body of a definition that draws at random or runs a command. As in TLC, a constant does so once.
+    pub draws_once: bool,
 }
 
 /// A definition of a module, or one with parameters of a `LET`.
@@ -152,6 +183,8 @@ pub(crate) struct Kept {
 pub(crate) struct Definition {
     /// Empty if it stands for a substitution.
     pub name: String,
+    /// The instances that it stands in, such as `A!B!`.
+    pub prefix: Rc<str>,
     /// From its name to its end.
     pub span: Span,
     /// The arity of each parameter.
@@ -178,6 +211,9 @@ pub(crate) struct Definition {
 pub(crate) struct Program {
     pub definitions: Vec<Definition>,
     pub variables: Vec<String>,
+    pub nodes: usize,
+    /// None if the specification follows executions, which must not depend on them.
+    pub surroundings: Option<Surroundings>,
     /// For each file, whether it is one of misrule's own modules.
     pub built_in: Vec<bool>,
     pub words: Words,
@@ -189,6 +225,26 @@ pub(crate) struct Program {
 impl Program {
     pub(crate) fn all_variables(&self) -> Variables {
         Variables::MAX.checked_shr(Variables::BITS - self.variables.len() as u32).unwrap_or(0)
+    }
+
+    /// Calls `visit` for all below these nodes, and below each definition that they call.
+    pub(crate) fn walk_calls<'a>(
+        &'a self,
+        roots: impl IntoIterator<Item = &'a Node>,
+        mut visit: impl FnMut(&Node),
+    ) {
+        let mut open: Vec<_> = roots.into_iter().collect();
+        let mut seen = BTreeSet::new();
+        while let Some(node) = open.pop() {
+            node.walk(|node| {
+                visit(node);
+                if let Op::Call(index) = node.op
+                    && seen.insert(index)
+                {
+                    open.push(&self.definitions[index].body);
+                }
+            });
+        }
     }
 
     pub(crate) fn string(&self, text: &str) -> Value {

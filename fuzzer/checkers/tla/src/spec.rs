@@ -2,12 +2,14 @@
 
 use crate::config::Config;
 use crate::error::{Error, ErrorKind, Fallible, Problem, Span};
-use crate::eval::{History, MUCH_WORK, Machine, Path};
-use crate::labels::{self, Label, Survey};
+use crate::eval::{History, MUCH_WORK, Machine, Path, Route};
+use crate::labels::{self, Label, Mentions, Survey};
 use crate::program::{Definition, Node, Op, Program, Variables};
 use crate::resolve::{Operator, Resolved, decompose, resolve};
 use crate::sources::Sources;
+use crate::surroundings::{Setup, Surroundings};
 use crate::syntax::Name;
+use crate::temporal::Properties;
 use crate::value::{Shape, State, Value};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -25,13 +27,22 @@ pub struct Spec {
     /// The name of the root module.
     pub(crate) title: Span,
     behavior: Option<(Node, Node)>,
-    /// Each with the variables that it reads.
-    pub(crate) checks: Vec<(Node, Variables)>,
+    pub(crate) survey: Survey,
+    pub(crate) checks: Vec<Invariant>,
+    pub(crate) properties: Properties,
     invariants: Vec<String>,
-    extends: Vec<String>,
     mentioned: BTreeSet<String>,
     labels: Vec<Label>,
     notes: Vec<String>,
+}
+
+/// An invariant, or a conjunct `[]P` of a property.
+pub(crate) struct Invariant {
+    pub name: String,
+    pub formula: Route,
+    /// Those that it reads. None if its value depends on more.
+    pub variables: Option<Variables>,
+    pub is_property: bool,
 }
 
 /// A state of a behavior, and what led to it.
@@ -54,15 +65,14 @@ fn named<'a>(operators: &'a BTreeMap<String, Operator>, name: &Name) -> Fallible
     }
 }
 
-fn behavior(resolved: &mut Resolved, config: &Config) -> Fallible<Option<(Node, Node)>> {
+fn behavior(resolved: &mut Resolved, config: &Config, survey: &Survey) -> Fallible<Option<(Node, Node)>> {
     let Resolved { program, operators, .. } = resolved;
     let named = |name| named(operators, name);
     match (&config.specification, &config.init, &config.next) {
         (None, None, None) => Ok(None),
         (Some(name), None, None) => {
-            let survey = Survey::new(program);
             let formula = named(name)?;
-            match decompose(program, &survey, formula, name.span) {
+            match decompose(program, survey, formula, name.span) {
                 // Such a model only evaluates its assumptions.
                 Err(_) if program.variables.is_empty() => Ok(None),
                 parts => parts.map(Some),
@@ -96,6 +106,30 @@ fn check_constants(resolved: &Resolved, survey: &Survey) -> Fallible<()> {
     Ok(())
 }
 
+/// What must hold in each state.
+fn invariants(
+    resolved: &Resolved,
+    config: &Config,
+    properties: &Properties,
+    survey: &Survey,
+) -> Fallible<Vec<Invariant>> {
+    let invariant = |name: &str, formula: Route, is_property| {
+        let Mentions { variables, beyond_state, .. } = survey.of(formula.root());
+        Invariant {
+            name: name.to_owned(),
+            formula,
+            variables: (!beyond_state).then_some(variables),
+            is_property,
+        }
+    };
+    let own = config
+        .invariants
+        .iter()
+        .map(|name| Ok(invariant(&name.text, Route::to(named(&resolved.operators, name)?), false)));
+    own.chain(properties.always.iter().map(|part| Ok(invariant(&part.name, part.formula.clone(), true))))
+        .collect()
+}
+
 /// A mapping whose operator has almost the right name checks less than it seems to.
 fn misspelled(operators: &BTreeMap<String, Operator>) -> impl Iterator<Item = String> {
     let own = operators.iter().filter(|(_, operator)| {
@@ -116,31 +150,45 @@ impl Spec {
     /// # Errors
     /// A name is unknown, the configuration does not fit, or an assumption is false.
     pub fn load(sources: &Sources) -> Result<Self, Error> {
-        Self::resolved(sources).map_err(|problem| sources.locate(&problem))
+        Self::resolved(sources, None, true).map_err(|problem| sources.locate(&problem))
     }
 
-    fn resolved(sources: &Sources) -> Fallible<Self> {
+    /// Like [`load`](Self::load), for a specification that is checked by itself. It may then use `TLCGet`, files and chance.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn load_with(sources: &Sources, setup: Setup) -> Result<Self, Error> {
+        Self::resolved(sources, Some(setup), true).map_err(|problem| sources.locate(&problem))
+    }
+
+    /// A worker's copy does not check the assumptions again, since they may have effects.
+    pub(crate) fn resolved(sources: &Sources, setup: Option<Setup>, assumes: bool) -> Fallible<Self> {
         let (files, config) = sources.parse()?;
         let mut resolved = resolve(sources, &files, &config)?;
-        let behavior = behavior(&mut resolved, &config)?;
+        resolved.program.surroundings = setup.map(Surroundings::new);
+        let survey = Survey::new(&resolved.program);
+        let bodies = resolved.program.definitions.iter().map(|definition| &definition.body);
+        bodies.chain(&resolved.assumptions).for_each(|root| survey.forbid_trials(root));
+        let behavior = behavior(&mut resolved, &config, &survey)?;
+        // That may have added definitions.
         let survey = Survey::new(&resolved.program);
         for definition in &mut resolved.program.definitions {
             // A memo evaluates the argument first, and a prime on the parameter would then mean nothing.
             definition.memo.take_if(|_| survey.of(&definition.body).primes);
         }
-        check_constants(&resolved, &survey)?;
-        let Resolved { program, operators, .. } = &mut resolved;
+        if assumes {
+            check_constants(&resolved, &survey)?;
+        }
         let others =
-            [&config.properties, &config.constraints, &config.action_constraints].into_iter().flatten();
-        others
-            .chain(&config.view)
-            .chain(&config.symmetry)
-            .try_for_each(|name| named(operators, name).map(drop))?;
-        let checks = config
-            .invariants
-            .iter()
-            .map(|name| named(operators, name).map(|node| (node.clone(), survey.of(node).variables)));
-        let checks = checks.collect::<Fallible<_>>()?;
+            [&config.constraints, &config.action_constraints, &config.postconditions].into_iter().flatten();
+        let single = [&config.view, &config.symmetry, &config.alias].into_iter().flatten();
+        others.chain(single).try_for_each(|name| named(&resolved.operators, name).map(drop))?;
+        let mut properties = Properties::default();
+        for name in &config.properties {
+            properties.add(&resolved.program, &name.text, named(&resolved.operators, name)?)?;
+        }
+        let checks = invariants(&resolved, &config, &properties, &survey)?;
+        let Resolved { program, operators, .. } = &mut resolved;
         let call = |name: &str| operators.get(name).map(|operator| &operator.call);
         let labels = labels::assign(
             program,
@@ -151,14 +199,10 @@ impl Spec {
         // A module with variables of its own is a specification, and may name its operators as it likes.
         let is_mapping =
             !program.variables.iter().any(|name| operators[name].call.span.file == Sources::ROOT);
-        let properties = config
-            .properties
-            .iter()
-            .map(|name| format!("the property {} is not checked: misrule checks only invariants", name.text));
-        let notes = properties
-            .chain(config.ignored.iter().map(|name| format!("{} is ignored", name.text)))
-            .chain(misspelled(operators).filter(|_| is_mapping))
-            .collect();
+        let unused = config.postconditions.iter().filter(|_| program.surroundings.is_none());
+        let ignored = config.ignored.iter().map(|name| format!("{} is ignored", name.text));
+        let ignored = ignored.chain(unused.map(|name| format!("POSTCONDITION {} is ignored", name.text)));
+        let notes = ignored.chain(misspelled(operators).filter(|_| is_mapping)).collect();
         let users = files.iter().zip(sources.files()).filter(|(_, file)| !file.built_in);
         let root = &files[Sources::ROOT as usize].modules[0];
         Ok(Self {
@@ -171,7 +215,6 @@ impl Spec {
                 .map(|name| name.span.file)
                 .collect(),
             title: root.name.span,
-            extends: root.extends.iter().map(|name| name.text.clone()).collect(),
             mentioned: users.flat_map(|(parsed, _)| parsed.words.iter().cloned()).collect(),
             invariants: config.invariants.iter().map(|name| name.text.clone()).collect(),
             program: resolved.program,
@@ -179,7 +222,9 @@ impl Spec {
             extended: resolved.extended,
             config,
             behavior,
+            survey,
             checks,
+            properties,
             labels,
             notes,
         })
@@ -203,11 +248,6 @@ impl Spec {
     /// The names of the configuration's invariants.
     pub fn invariants(&self) -> &[String] {
         &self.invariants
-    }
-
-    /// The modules that the root module extends.
-    pub fn extends(&self) -> &[String] {
-        &self.extends
     }
 
     /// The actions, then the deviations.
@@ -307,6 +347,7 @@ impl Spec {
         let init = &self.behavior()?.0;
         let nothing = Path::at(Rc::new([]));
         let machine = Machine::new(&self.program, MUCH_WORK);
+        machine.draw_for(u64::MAX);
         machine.before(&nothing).act(init, None, &mut |start| each(start.next_state(init)?)).map(drop)
     }
 

@@ -22,6 +22,7 @@ use std::path::{Path, PathBuf};
 #[command(
     after_help = "Examples:\n  misrule model list\n  misrule model check two-phase-commit --size 5\n  \
                   misrule model check Spec.tla --config Small.cfg\n  \
+                  misrule model check Map.tla --trace run.ndjson\n  \
                   misrule model graph two-phase-commit --size 1 --out states.dot"
 )]
 pub(super) struct Arguments {
@@ -39,9 +40,9 @@ enum Command {
     },
     /// Checks a model's properties in every reachable state
     ///
-    /// For a TLA+ module, it searches breadth first, on one core and in memory. It prints a shortest path to
-    /// the first violated invariant or deadlock, or else the actions that were never taken. --json adds
-    /// `actions`, `skipped`, `notes` and each property's `behavior`.
+    /// For a TLA+ module, it searches breadth first and in memory. It prints a behavior that breaks an
+    /// invariant or a property, or else the actions that were never taken. --json adds `verdict`,
+    /// `actions`, `never_taken`, `skipped`, `notes` and each property's `behavior`.
     ///
     /// `states` is TLC's count of distinct states, and `depth` is one less than TLC's. `transitions` can be
     /// less than TLC's generated states, since TLC counts each way in which a guard holds.
@@ -56,18 +57,49 @@ struct Check {
     name: Option<String>,
     #[command(flatten)]
     instance: Instance,
-    /// For a TLA+ file: its TLC configuration [default: the file's name with `.cfg`]
-    #[arg(long, value_name = "FILE")]
-    config: Option<PathBuf>,
-    /// For a TLA+ file: a state without a successor is no failure
-    #[arg(long)]
-    no_deadlock: bool,
     /// Stop after N states
     #[arg(long, value_name = "N", value_parser = numbers::steps, default_value = "4000000")]
     states_max: u32,
     /// Print one JSON object
     #[arg(long)]
     json: bool,
+    #[command(flatten)]
+    tla: TlaFlags,
+}
+
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[command(next_help_heading = "For a TLA+ file")]
+struct TlaFlags {
+    /// Its TLC configuration [default: the file's name with `.cfg`]
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
+    /// A state without a successor is no failure
+    #[arg(long)]
+    no_deadlock: bool,
+    /// Check only the parts of properties that are an initial predicate, `[]P` or `[][A]_v`
+    #[arg(long)]
+    skip_liveness: bool,
+    /// Follow these JSON lines, with the file as their mapping
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["simulate", "seed", "workers", "memory", "trust", "states_max"])]
+    trace: Option<PathBuf>,
+    /// Check N random behaviors instead of all states
+    #[arg(long, value_name = "N", value_parser = numbers::some_count, conflicts_with = "states_max")]
+    simulate: Option<u64>,
+    /// The most steps of a simulated behavior [default: 100]
+    #[arg(long, value_name = "N", value_parser = numbers::length, requires = "simulate")]
+    depth: Option<u32>,
+    /// Random seed, for --simulate and the module Randomization [default: 1]
+    #[arg(long, value_parser = numbers::seed)]
+    seed: Option<u64>,
+    /// Threads; any number gives the same result [default: one for each core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    workers: Option<u16>,
+    /// Stop at this much memory, e.g. 512M or 4G [default: three quarters of what is free]
+    #[arg(long, value_name = "SIZE", value_parser = numbers::memory)]
+    memory: Option<u64>,
+    /// Let the specification write files and run commands
+    #[arg(long)]
+    trust: bool,
 }
 
 #[derive(Debug, Args)]
@@ -145,9 +177,9 @@ fn run_check(check: &Check, session: &mut Session<'_>) -> Result<u8, Error> {
         Some(name) if is_tla(name) => return tla::run(check, name, session),
         #[cfg(not(feature = "tla"))]
         Some(name) if is_tla(name) => return Err(super::spec::missing()),
-        _ if check.config.is_some() || check.no_deadlock => {
+        _ if check.tla != TlaFlags::default() => {
             return Err(Error::Usage(
-                "--config and --no-deadlock are for a file that ends in .tla".to_owned(),
+                "--config, and the flags beside it in --help, are for a file that ends in .tla".to_owned(),
             ));
         }
         _ => {}

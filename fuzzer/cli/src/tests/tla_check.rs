@@ -38,12 +38,11 @@ fn a_check_counts_states_and_says_what_it_left_out() {
     let ran = sandbox.run("model check Count.tla");
     // Each of the four states in which both nodes have counted is there twice, for `last`.
     let expected = "always    Typed                            holds\n\
-                    temporal  Ends                             skipped\n\
+                    temporal  Ends                             holds\n\
                     never taken: Never\n\
                     model=Count.tla states=13 transitions=17 depth=4 verdict=pass\n";
-    assert_eq!((ran.code, ran.out.as_str()), (0, expected));
-    assert!(ran.err.contains("Ends"), "{ran:?}");
-    let object = sandbox.run("model check Count.tla --json").json();
+    assert_eq!((ran.code, ran.out.as_str(), ran.err.as_str()), (0, expected, ""));
+    let object = sandbox.run("model check Count.tla --skip-liveness --json").json();
     assert_eq!(json!([object["states"], object["bound"], object["skipped"]]), json!([13, null, ["Ends"]]));
     assert_eq!(object["actions"][0], json!({ "name": "Never", "taken": 0 }));
     let of_rust = sandbox.run("model check two-phase-commit --size 1 --json").json();
@@ -96,6 +95,90 @@ fn a_deadlock_fails_unless_that_is_turned_off() {
 }
 
 #[test]
+fn a_cycle_is_shown_and_what_is_not_checked_is_no_pass() {
+    let sandbox = Sandbox::new();
+    let body =
+        "VARIABLE on\nNext == on' = ~on\nSpec == on = FALSE /\\ [][Next]_on /\\ WF_on(Next)\nRests == <>[]on";
+    write_module(&sandbox, "Blink", body, "SPECIFICATION Spec PROPERTY Rests");
+    let ran = sandbox.run("model check Blink.tla");
+    assert!(
+        ran.code == 1
+            && ran.out.contains("     2  Next\n          on = FALSE\n        (this is state 0 again"),
+        "{ran:?}"
+    );
+    assert_eq!(sandbox.run("model check Blink.tla --json").json()["properties"][1]["cycle"], 0);
+    let sampled = sandbox.run("model check Blink.tla --simulate 3 --depth 4");
+    assert_eq!((sampled.code, sampled.last("behaviors"), sampled.last("states")), (2, "3", "15"));
+    assert!(sampled.err.contains("Rests is not checked whole"), "{sampled:?}");
+    assert_eq!(sandbox.run("model check Blink.tla --simulate 3 --skip-liveness").code, 0);
+}
+
+#[test]
+fn a_specification_writes_and_runs_nothing_without_trust() {
+    for effect in [r#"JsonSerialize("made", 1)"#, r#"IOExec(<<"touch", "made">>).exitValue = 0"#] {
+        let sandbox = Sandbox::new();
+        write_module(&sandbox, "Effect", &format!("EXTENDS Json, IOUtils\nASSUME {effect}"), "");
+        write_module(&sandbox, "Look", "EXTENDS Json\nASSUME JsonDeserialize(\"made\") = 1", "");
+        let is_made = || !sandbox.run("model check Look.tla").err.contains("cannot read made");
+        let refused = sandbox.run("model check Effect.tla");
+        assert!(refused.code == 65 && refused.err.contains("--trust") && !is_made(), "{refused:?}");
+        assert!(sandbox.run("model check Effect.tla --trust").code == 0 && is_made());
+    }
+}
+
+#[test]
+fn a_search_stops_at_its_memory_limit() {
+    let sandbox = Sandbox::new();
+    let body =
+        "EXTENDS Naturals\nVARIABLE x\nInit == \\E n \\in 1..500 : x = n..n + 20000\nNext == UNCHANGED x";
+    write_module(&sandbox, "Fat", body, "INIT Init NEXT Next");
+    let ran = sandbox.run("model check Fat.tla --memory 64M --workers 1 --json");
+    assert_eq!(json!([ran.code, ran.json()["bound"]]), json!([2, "memory"]), "{ran:?}");
+}
+
+#[test]
+fn a_trace_is_followed_with_the_mapping_of_campaigns() {
+    let sandbox = with_mapping(MAP, 2);
+    let step = |count| {
+        format!(r#"{{"kind":"deliver","node":2,"got":{{"args":[{count}]}},"view":{{"count":{count}}}}}"#)
+    };
+    let check = |text: &str| {
+        sandbox.write("run.ndjson", text);
+        sandbox.run("model check Map.tla --trace run.ndjson")
+    };
+    for end in ["\n", "\r\n\r\n", "\r"] {
+        let ran = check(&format!("\u{feff}{}{end}{}", step(1), step(2)));
+        assert_eq!((ran.code, ran.last("steps")), (0, "2"), "{ran:?}");
+    }
+    let refused = check(&format!("{}\n\n{}\n", step(1), step(3)));
+    assert!(refused.code == 1 && refused.out.starts_with("run.ndjson:3: "), "{refused:?}");
+    assert!(refused.out.contains("in Take, is false: v <= Max\n  v is 3"), "{refused:?}");
+    assert_eq!(check(r#"{"view":{"count":0}}"#).code, 2, "no action was taken");
+    for (text, error) in [
+        (" \n", "run.ndjson: the trace has no step"),
+        (&format!("{}\n{}", step(1), &step(2)[..20]), "run.ndjson:2:20: the JSON is cut off"),
+        ("[1]", "run.ndjson:1:1: a step must be a JSON object"),
+        (r#"{"node":0}"#, "run.ndjson:1:1: \"node\" must be"),
+        (r#"{"kind":"deliver"}"#, "run.ndjson:1: this step cannot be followed: Map.tla:3:"),
+    ] {
+        let ran = check(text);
+        assert!(ran.code == 65 && ran.err.contains(error), "{ran:?}");
+    }
+}
+
+#[test]
+fn a_check_of_nothing_is_no_pass() {
+    let sandbox = with_count("");
+    write_module(&sandbox, "Void", "VARIABLE x\nInit == x \\in {}\nNext == x' = x", "INIT Init NEXT Next");
+    assert_eq!(sandbox.run("model check Void.tla").code, 2);
+    for line in [r#"{"event":{"name":"Take"}}"#, r#"{"kind":"local","evnt":"Take"}"#] {
+        sandbox.write("run.ndjson", &format!("{}\n{line}", r#"{"event":"Take","args":[1,1]}"#));
+        let ran = sandbox.run("model check Count.tla --trace run.ndjson");
+        assert!(ran.code == 65 && ran.err.contains("run.ndjson:2:1: "), "{ran:?}");
+    }
+}
+
+#[test]
 fn bad_files_and_flags_are_refused() {
     let sandbox = with_count("");
     write_module(&sandbox, "Bad", "VARIABLE x\nInit == x = <<>>\nNext == x' = x[1]", "INIT Init NEXT Next");
@@ -106,6 +189,10 @@ fn bad_files_and_flags_are_refused() {
         ("check Count.tla --config Missing.cfg", 65),
         ("check Count.tla --size 3", 64),
         ("check two-phase-commit --config Count.cfg", 64),
+        ("check two-phase-commit --trust", 64),
+        ("check Count.tla --depth 5", 64),
+        ("check Count.tla --workers 0", 64),
+        ("check Count.tla --trace missing.ndjson", 65),
         ("graph Count.tla", 64),
     ] {
         assert_eq!(sandbox.run(&format!("model {line}")).code, code, "{line}");

@@ -107,6 +107,12 @@ impl Campaign {
         self
     }
 
+    /// Lets the campaign pass though it cannot check the liveness in the [specification](Self::spec)'s properties.
+    pub fn skip_liveness(mut self) -> Self {
+        self.options.skip_liveness = true;
+        self
+    }
+
     /// Guides the search by an operator of the [specification](Self::spec). Can be repeated.
     pub fn view(mut self, name: &str) -> Self {
         self.options.views.push(name.to_owned());

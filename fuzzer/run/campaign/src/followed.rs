@@ -2,6 +2,7 @@
 
 use crate::plan::Plan;
 use crate::watch::count;
+use misrule_files::spec::Skipped;
 use misrule_report::Exercised;
 use misrule_report::terminal::{clean, grouped};
 use misrule_search::Summary;
@@ -17,6 +18,8 @@ pub struct Followed {
     executions: u64,
     /// What the specification has and misrule skips.
     notes: Vec<String>,
+    /// The properties that are not checked whole, unless the user has accepted that.
+    unchecked: Vec<String>,
 }
 
 impl Followed {
@@ -26,7 +29,10 @@ impl Followed {
         plan.spec()?;
         let counts = summary.tally.of_spec().unwrap_or_default();
         summary.tally = summary.tally.without_spec();
-        Some(Self { counts, executions: summary.executions, notes: plan.notes.clone() })
+        let Skipped { mut notes, properties } = plan.skipped.clone();
+        notes.extend(properties.iter().map(|name| format!("the property {name} is not checked whole")));
+        let unchecked = if plan.options.skip_liveness { Vec::new() } else { properties };
+        Some(Self { counts, executions: summary.executions, notes, unchecked })
     }
 
     /// The actions that no followed execution took.
@@ -43,6 +49,13 @@ impl Followed {
         let mut counts = self.counts.actions.iter().chain(&self.counts.deviations).peekable();
         self.executions > 0
             && (self.counts.steps == 0 || counts.peek().is_some() && counts.all(|(_, count)| *count == 0))
+    }
+
+    /// Why the configuration's properties keep a campaign from passing.
+    pub(crate) fn unchecked(&self) -> Option<String> {
+        let names = self.unchecked.join(", ");
+        (!names.is_empty())
+            .then(|| format!("a campaign cannot check all of {names}; --skip-liveness accepts that"))
     }
 
     /// What keeps a campaign without a failure from meaning much.

@@ -54,6 +54,9 @@ pub struct Options {
     /// The TLA+ specification that follows executions.
     #[serde(default)]
     pub spec: Given,
+    /// Whether a campaign may pass though it cannot check the liveness in the specification's properties.
+    #[serde(default)]
+    pub skip_liveness: bool,
     /// Its files. The supervisor reads them, and everybody else gets this text.
     #[serde(default)]
     pub spec_text: Option<Spec>,
@@ -185,6 +188,7 @@ impl Default for Options {
             steps: None,
             time: None,
             strict: false,
+            skip_liveness: false,
             limits: Limits::default(),
             start: Start::New,
             corpus: None,
@@ -219,6 +223,7 @@ impl Options {
             ("spec", self.spec.module.clone().into()),
             ("spec-config", self.spec.config.clone().into()),
             ("spec-only", self.spec.only.then_some(true).into()),
+            ("skip-liveness", self.skip_liveness.then_some(true).into()),
             ("guidance", self.strategy.clone().into()),
             ("lens", self.lens.clone().into()),
             ("contract", self.contract.clone().into()),

@@ -8,7 +8,7 @@ use misrule_files::failures::{Draws, Saver, pretty};
 use misrule_files::folder::{Folder, write};
 use misrule_files::resolve;
 use misrule_files::schedules::Loaded;
-use misrule_files::spec::{self, Spec};
+use misrule_files::spec::{self, Skipped, Spec};
 use misrule_host::brake::Brake;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
@@ -35,7 +35,7 @@ pub struct Plan<'a> {
     /// Holds its runs.
     pub(crate) brake: Brake,
     /// What the specification has and misrule skips.
-    pub notes: Vec<String>,
+    pub skipped: Skipped,
     /// What it is opened with.
     pub setup: Setup,
     /// The options with all defaults filled in. They resolve to the same plan in any directory.
@@ -109,14 +109,14 @@ impl<'a> Plan<'a> {
         };
         setup.lenses = lenses;
         let faults = asked.faults.clone();
-        let notes = options.spec_text.as_ref().map(Spec::notes).unwrap_or_default();
+        let skipped = options.spec_text.as_ref().map(Spec::skipped).unwrap_or_default();
         let brake = Brake::default();
         let attached = brake.on(&attached);
         Ok(Self {
             target,
             attached,
             brake,
-            notes,
+            skipped,
             setup,
             options,
             search,

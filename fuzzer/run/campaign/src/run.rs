@@ -340,7 +340,9 @@ fn conclude<'a>(
     let idle = problems::decided_nothing(summary, plan.target, &all_traffic).filter(|_| may_pass);
     let silence = problems::silence(summary, &plan).filter(|_| may_pass);
     let steady_verdict = steady.as_ref().map_or(Verdict::Pass, Steady::verdict);
+    let unchecked = followed.as_ref().and_then(Followed::unchecked).filter(|_| may_pass);
     let is_in_doubt = idle.is_some()
+        || unchecked.is_some()
         || (silence.is_some() && problems::is_silence_inconclusive(summary, plan.target))
         || steady_verdict == Verdict::Unknown
         || matches!(goal(&plan, &outcome), Some((_, 0)))
@@ -358,7 +360,7 @@ fn conclude<'a>(
     problems.extend(problems::lost_snapshots(summary));
     problems.extend(problems::unchecked(&plan.attached).filter(|_| may_pass));
     problems.extend(problems::kind_disk(&plan).filter(|_| may_pass && writes_files));
-    problems.extend(idle.into_iter().chain(silence).chain(doubts).chain(missing));
+    problems.extend(idle.into_iter().chain(silence).chain(unchecked).chain(doubts).chain(missing));
     let mut errors: Vec<Error> = error.into_iter().collect();
     for saved in &mut saved {
         let failure = outcome.failures.iter().find(|failure| saved.record.is_of(failure));

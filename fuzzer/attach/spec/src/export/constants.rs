@@ -34,14 +34,26 @@ fn model_values<'a>(literal: &'a Literal, names: &mut BTreeSet<&'a str>) {
     }
 }
 
+fn list(literals: &[Literal]) -> String {
+    let written = |literal: &Literal| match literal {
+        Literal::Bool(truth) => if *truth { "TRUE" } else { "FALSE" }.to_owned(),
+        Literal::Number(number) => number.to_string(),
+        Literal::String(text) => format!("\"{text}\""),
+        Literal::Model(name) => name.clone(),
+        Literal::Set(items) => format!("{{{}}}", list(items)),
+    };
+    literals.iter().map(written).collect::<Vec<_>>().join(", ")
+}
+
 /// A line for each constant.
 pub(super) fn section(spec: &Spec, declared: &[&str], words: &[String]) -> String {
     let mut text = String::new();
-    for Constant { name, module, meaning } in &spec.config().constants {
+    for Constant { name, arguments, module, meaning } in &spec.config().constants {
+        let arguments = if arguments.is_empty() { String::new() } else { format!("({})", list(arguments)) };
         let module = module.as_ref().map_or_else(String::new, |module| format!("[{}]", module.text));
         let _ = match meaning {
             Meaning::Value(_, span) => {
-                writeln!(text, "CONSTANT {} = {module}{}", name.text, spec.sources().text(*span))
+                writeln!(text, "CONSTANT {}{arguments} = {module}{}", name.text, spec.sources().text(*span))
             }
             Meaning::Operator(other) => writeln!(text, "CONSTANT {} <- {module}{}", name.text, other.text),
         };

@@ -86,7 +86,7 @@ fn is_temporal(expr: &Expr, definitions: &BTreeMap<&str, &Expr>) -> bool {
     let mut seen = BTreeSet::new();
     while let Some(expr) = open.pop() {
         match (&expr.kind, applied(expr)) {
-            (Kind::Fairness(_) | Kind::TemporalQuantifier(..), _)
+            (Kind::WeakFairness(_) | Kind::StrongFairness(_) | Kind::TemporalQuantifier(..), _)
             | (_, Some(("[]" | "<>" | "~>" | "-+->", _))) => {
                 return true;
             }

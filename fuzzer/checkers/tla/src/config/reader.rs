@@ -29,9 +29,9 @@ fn section(keyword: &str) -> Option<Section> {
         "PROPERTY" | "PROPERTIES" => Section::Many(|config| &mut config.properties),
         "CONSTRAINT" | "CONSTRAINTS" => Section::Many(|config| &mut config.constraints),
         "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => Section::Many(|config| &mut config.action_constraints),
-        "ALIAS" | "POSTCONDITION" | "POSTCONDITIONS" | "_PERIODIC" | "_RL_REWARD" | "_POSSIBLE" => {
-            Section::Ignored
-        }
+        "ALIAS" => Section::One(|config| &mut config.alias),
+        "POSTCONDITION" | "POSTCONDITIONS" => Section::Many(|config| &mut config.postconditions),
+        "_PERIODIC" | "_RL_REWARD" | "_POSSIBLE" => Section::Ignored,
         _ => return None,
     })
 }
@@ -103,14 +103,14 @@ fn constant(p: &mut Parser) -> Fallible<Constant> {
         name.text.extend(["!", &next.text]);
         name.span = name.span.to(next.span);
     }
-    if p.peek() == Tok::Paren {
-        let message =
-            "misrule cannot set an operator for single arguments; define one, and replace it with `<-`";
-        return Err(ErrorKind::Unsupported.at(p.span(), message));
+    let mut arguments = Vec::new();
+    if p.eat(Tok::Paren) {
+        arguments = p.list(value)?;
+        p.expect(Tok::ParenEnd, "`,` or `)`")?;
     }
-    let replaced = p.eat(Tok::Gets);
+    let replaced = arguments.is_empty() && p.eat(Tok::Gets);
     if !replaced && !p.eat_operator("=") {
-        return Err(p.expected("`=` or `<-`"));
+        return Err(p.expected(if arguments.is_empty() { "`=` or `<-`" } else { "`=`" }));
     }
     let mut module = None;
     if p.eat(Tok::Square) {
@@ -120,7 +120,7 @@ fn constant(p: &mut Parser) -> Fallible<Constant> {
     let start = p.span();
     let meaning =
         if replaced { Meaning::Operator(operator(p)?) } else { Meaning::Value(value(p)?, p.since(start)) };
-    Ok(Constant { name, module, meaning })
+    Ok(Constant { name, arguments, module, meaning })
 }
 
 fn value(p: &mut Parser) -> Fallible<Literal> {

@@ -1,7 +1,8 @@
 //! The steps of an action, found as TLC finds them: the first `x' = e` or `x' \in S` gives `x'` its value.
 
 use super::scope::{Env, thunk, with_value};
-use super::{Assigned, Context, Path, READS_NEXT, READS_STATE, Then, Trail, equal, expected};
+use super::{Assigned, Context, READS_NEXT, READS_STATE, Then, Trail, equal, expected};
+use crate::dead::Cover;
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Native, Node, Op, Variables, indexes};
 use crate::value::{State, Value};
@@ -20,9 +21,28 @@ impl Context<'_> {
         (self.changed | self.kept) == self.machine.program.all_variables()
     }
 
+    #[inline]
     pub(crate) fn act(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        match self.machine.cover {
+            Some(cover) if !cover.has(node) => self.covering(cover, node, env, then),
+            _ => self.act_by_form(node, env, then),
+        }
+    }
+
+    /// `then` runs inside the call, so each next state that is made meanwhile has passed through the node.
+    #[inline(never)]
+    fn covering(&self, cover: &Cover, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
+        let before = self.machine.steps.get();
+        let result = self.act_by_form(node, env, then);
+        if self.machine.steps.get() > before {
+            cover.add(node);
+        }
+        result
+    }
+
+    fn act_by_form(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
         if self.machine.stack_is_low() {
-            return self.machine.on_more_stack(node.span, || self.act(node, env, then));
+            return self.machine.on_more_stack(node.span, || self.act_by_form(node, env, then));
         }
         let kids = &*node.kids;
         match &node.op {
@@ -160,11 +180,17 @@ impl Context<'_> {
     }
 
     /// The variable that the node stands for in the next state, if that has no value yet.
-    fn target<'n>(&'n self, mut node: &'n Node, mut env: Env<'n>, mut primed: bool) -> Option<usize> {
+    pub(super) fn target<'n>(
+        &'n self,
+        mut node: &'n Node,
+        mut env: Env<'n>,
+        mut primed: bool,
+    ) -> Option<usize> {
         // Only a recursion without end has a longer chain of names.
         for _ in 0..super::MAX_CALLS {
             match node.op {
-                Op::Variable(index) => {
+                Op::Mapped(mixing, _) if self.free != Some(mixing) => node = &node.kids[0],
+                Op::Variable(index) | Op::Mapped(_, index) => {
                     return Some(index).filter(|_| primed && (self.changed | self.kept) & 1 << index == 0);
                 }
                 Op::Once(_) => node = &node.kids[0],
@@ -217,7 +243,11 @@ impl Context<'_> {
         match node.op {
             Op::Variable(index) => self.keep(1 << index, node, then),
             Op::Tuple => self.all_unchanged(&node.kids, env, then),
-            Op::Once(_) => self.unchanged(&node.kids[0], env, then),
+            Op::Mapped(mixing, index) if self.free == Some(mixing) => match self.next(index) {
+                Some(_) => Ok(self.stays(node, env)? && then(self)?),
+                None => self.assign(index, &*self.eval(node, env)?, then),
+            },
+            Op::Once(_) | Op::Mapped(..) => self.unchanged(&node.kids[0], env, then),
             Op::Call(_) | Op::Let => {
                 self.machine.enter(node, env, |body, env| self.unchanged(body, env, then))
             }
@@ -245,6 +275,9 @@ impl Context<'_> {
 
     /// The next state, once every variable has its value.
     pub(crate) fn next_state(&self, action: &Node) -> Fallible<State> {
+        if self.free.is_some() {
+            return Err(super::enabled::below_free(action.span));
+        }
         let program = self.machine.program;
         let frozen = self.machine.frozen;
         if let Some(index) = indexes(program.all_variables() & !(self.changed | self.kept | frozen)).next() {
@@ -264,17 +297,6 @@ impl Context<'_> {
             }
         }
         Ok(state)
-    }
-
-    pub(super) fn enabled(&self, action: &Node, env: Env<'_>) -> Fallible<bool> {
-        let state = if self.primed { self.next_state(action)? } else { self.state.into() };
-        let here = Path::at(state);
-        let before = self.machine.reads.get();
-        let quiet = self.machine.probe.map(super::Probe::silence);
-        let enabled = self.machine.at(&here).act(action, env, &mut |_| Ok(true));
-        drop(quiet);
-        self.machine.reads.set(before | if self.primed { READS_NEXT } else { READS_STATE });
-        enabled
     }
 
     /// An action as a formula over two known states.

@@ -5,6 +5,8 @@ use super::scope::{Bound, Env, lookup, thunk, with_value};
 use super::{Context, Miss, Then};
 use crate::error::Fallible;
 use crate::program::{Node, Op, Slot};
+use crate::value::Value;
+use rustc_hash::FxHashMap;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
@@ -16,7 +18,12 @@ const MAX_DISJUNCTS: usize = 3;
 pub(crate) struct Probe {
     /// Whether a path may step over one false guard of an action, to see whether that was all that stood in its way.
     pub waives: bool,
+    /// Whether each stage of `\cdot` counts its conjuncts from 0. In a trace specification the first stage is mostly a step
+    /// that was not logged, which brings it no nearer to the line.
+    pub restarts: bool,
     pub furthest: RefCell<Option<Rc<Miss>>>,
+    /// How often each of these values was picked from a sequence, by [address](Value::address).
+    pub picks: RefCell<FxHashMap<usize, u32>>,
     silent: Cell<bool>,
 }
 
@@ -32,6 +39,17 @@ impl Drop for Silence<'_> {
 impl Probe {
     pub(crate) fn waiving() -> Self {
         Self { waives: true, ..Self::default() }
+    }
+
+    pub(crate) fn restarting() -> Self {
+        Self { restarts: true, ..Self::default() }
+    }
+
+    #[cold]
+    pub(super) fn picked(&self, value: &Value) {
+        if let Some(count) = self.picks.borrow_mut().get_mut(&value.address()) {
+            *count += 1;
+        }
     }
 
     pub(super) fn silence(&self) -> Silence<'_> {
@@ -157,7 +175,7 @@ impl Context<'_> {
                 })?;
             }
             Op::Implies => offer(self.blame(&kids[1], env)),
-            Op::Once(_) => offer(self.blame(&kids[0], env)),
+            Op::Once(_) | Op::MayStep => offer(self.blame(&kids[0], env)),
             Op::Case => offer(self.blame(self.branch(formula, env)?, env)),
             Op::Call(index) if self.machine.program.definitions[*index].built_in => {}
             Op::Call(_) | Op::CallLocal(_) | Op::Let => {

@@ -1,12 +1,14 @@
 //! `\cdot`, `Repeat` and `Each`. They take all states of one stage before the next, so that equal ones count once.
 
+use super::enabled::below_free;
 use super::scope::{Env, with_applied};
-use super::{Context, Machine, Path, Paths, READS_NEXT, READS_STATE, Then};
+use super::{Context, Machine, Path, Paths, READS_NEXT, READS_STATE, Route, Then};
 use crate::error::Fallible;
 use crate::labels::Labels;
 use crate::program::{Native, Node, Op, indexes};
 use crate::value::Digester;
 use rustc_hash::FxHashMap;
+use std::cell::Cell;
 use std::mem::take;
 use std::rc::Rc;
 
@@ -26,7 +28,7 @@ impl Table {
 
     fn digest(&mut self, paths: &Paths) -> Option<u128> {
         let digest = self.digester.digest(paths.all.iter().flat_map(|path| path.state.iter()));
-        self.digested += self.digester.bytes();
+        self.digested += self.digester.bytes().len();
         digest.ok()
     }
 
@@ -36,13 +38,47 @@ impl Table {
     }
 }
 
+/// The properties `[][A]_v`. A step of an execution may be several actions, and each of them must satisfy these.
+#[derive(Clone, Copy)]
+pub(crate) struct StepRules<'a> {
+    pub steps: &'a [Route],
+    /// The ids of the specification's own `\cdot`: each is one action.
+    pub atomic: &'a [u32],
+    /// The two states of the last action that broke a rule.
+    pub broken: &'a Cell<Option<[Path; 2]>>,
+}
+
 impl Machine<'_> {
+    fn starts_atomic(&self, node: &Node) -> bool {
+        self.rules.is_some_and(|rules| rules.atomic.contains(&node.id)) && !self.is_atomic.get()
+    }
+
+    /// A deviation is no action of the specification, so its properties say nothing of it.
+    fn obeys(&self, from: &Path, step: &Context<'_>, to: &Path) -> Fallible<bool> {
+        let Some(rules) = self.rules else { return Ok(true) };
+        if self.is_atomic.get() || step.staged || step.deviates() {
+            return Ok(true);
+        }
+        for rule in rules.steps {
+            if !self.between(from, to).allows(rule)? {
+                rules.broken.set(Some([from.clone(), to.clone()]));
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
     /// Adds the states that an action leads to from one.
     #[inline]
     fn steps(&self, from: &Path, action: &Node, env: Env<'_>, to: &mut Paths) -> Fallible<()> {
-        let result = self
-            .at(from)
-            .act(action, env, &mut |next| to.add(next.path(action)?, self, action.span).map(|()| false));
+        let progress = if self.probe.is_some_and(|probe| probe.restarts) { 0 } else { from.progress };
+        let result = Context { progress, ..self.at(from) }.act(action, env, &mut |next| {
+            let path = next.path(action)?;
+            if self.obeys(from, next, &path)? {
+                to.add(path, self, action.span)?;
+            }
+            Ok(false)
+        });
         // Beyond a false guard an expression need not have a value.
         result.map(drop).or_else(|problem| if from.waived.is_some() { Ok(()) } else { Err(problem) })
     }
@@ -56,9 +92,12 @@ impl Machine<'_> {
         let is_plain = |index: usize| self.program.definitions[index].label.is_none();
         match (&action.op, &*paths.all) {
             (_, []) => Ok(()),
+            (Op::Compose, _) if self.starts_atomic(action) => self.plain_stage(paths, action, env),
             (Op::Compose, _) => kids.iter().try_for_each(|kid| self.stage(paths, kid, env)),
             (Op::Native(Native::Repeat), _) => self.repeat(paths, &kids[0], env),
-            _ if self.probe.is_some() || !action.acts => self.plain_stage(paths, action, env),
+            _ if self.probe.is_some() || self.cover.is_some() || !action.acts => {
+                self.plain_stage(paths, action, env)
+            }
             (Op::Native(Native::Skip), _) => Ok(()),
             (Op::Call(index), _) if !is_plain(*index) => self.plain_stage(paths, action, env),
             (Op::Call(_) | Op::CallLocal(_) | Op::Let, _) => {
@@ -150,15 +189,26 @@ impl Context<'_> {
     #[inline(never)]
     pub(super) fn composite(&self, node: &Node, env: Env<'_>, then: Then<'_>) -> Fallible<bool> {
         self.prime(node.span)?;
+        if self.free.is_some() {
+            return Err(below_free(node.span));
+        }
         let machine = self.machine;
         let start = self.path_to(if self.composed { self.state.into() } else { Rc::clone(&self.base.state) });
         let mut reached = Paths::from_iter([start]);
-        match node.op {
-            Op::Native(Native::Each) => {
-                machine.each(&mut reached, &self.sequence(&node.kids[0], env)?, &node.kids[1], env)?;
-            }
-            _ => machine.stage(&mut reached, node, env)?,
-        }
+        let starts_atomic = machine.starts_atomic(node);
+        let steps = machine.steps.get();
+        let was_atomic =
+            machine.is_atomic.replace(starts_atomic || self.deviates() || machine.is_atomic.get());
+        let result = match node.op {
+            Op::Native(Native::Each) => self
+                .sequence(&node.kids[0], env)
+                .and_then(|items| machine.each(&mut reached, &items, &node.kids[1], env)),
+            _ => machine.stage(&mut reached, node, env),
+        };
+        machine.is_atomic.set(was_atomic);
+        // The states between the stages do not show that the whole was taken.
+        machine.steps.set(steps);
+        result?;
         machine.note(READS_STATE | READS_NEXT);
         let given = (self.changed | self.kept) & !machine.frozen;
         let kept = machine.program.all_variables();
@@ -169,6 +219,7 @@ impl Context<'_> {
                 changed: 0,
                 kept,
                 composed: true,
+                staged: !starts_atomic,
                 trail: None,
                 stamp: machine.stamp(),
                 ..*self

@@ -2,10 +2,10 @@
 
 use super::natives::arithmetic;
 use super::scope::{Env, peek, thunk, with_value};
-use super::{Context, SHOWN, equal, expected, filled};
+use super::{Context, READS_NEXT, READS_STATE, SHOWN, equal, expected, filled};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use crate::program::{Native, Node, Op};
-use crate::value::Value;
+use crate::value::{Text, Value};
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::rc::Rc;
@@ -66,6 +66,14 @@ impl Context<'_> {
                 },
             },
             Op::Variable(index) if self.primed => self.next_value(*index, node.span).map(Cow::Borrowed),
+            Op::Mapped(mixing, index) if self.primed && self.free == Some(*mixing) => {
+                self.next_value(*index, node.span).map(Cow::Borrowed)
+            }
+            Op::Mapped(..) => {
+                // Even one that stands for a constant may change below `ENABLED`.
+                self.machine.note(if self.primed { READS_NEXT } else { READS_STATE });
+                self.eval(&node.kids[0], env)
+            }
             Op::Local(slot) => self.local(*slot, env),
             Op::Const(_) | Op::Variable(_) => self.eval(node, env),
             Op::Case => self.eval(self.branch(node, env)?, env),
@@ -96,6 +104,9 @@ impl Context<'_> {
             Cow::Borrowed(function) => function.get_near(&key, hint).map(Cow::Borrowed),
             Cow::Owned(function) => function.get_near(&key, hint).cloned().map(Cow::Owned),
         };
+        if let (Some(probe), Some(value)) = (self.machine.probe, &value) {
+            probe.picked(value);
+        }
         value.ok_or_else(|| outside_domain(&function, &key, node.span))
     }
 
@@ -148,11 +159,11 @@ impl Context<'_> {
             | Op::In
             | Op::Subseteq
             | Op::Unchanged(_)
-            | Op::Enabled
+            | Op::Enabled(_)
             | Op::MayStep
             | Op::MustStep
             | Op::Compose => self.truth(node, env).map(Value::Bool),
-            Op::Always | Op::Temporal => {
+            Op::Temporal(_) => {
                 Err(ErrorKind::Unsupported.at(span, "misrule cannot evaluate a temporal formula"))
             }
             Op::Unsupported(what) => {
@@ -281,7 +292,7 @@ impl Context<'_> {
             | Op::Equivalent
             | Op::Subseteq
             | Op::Unchanged(_)
-            | Op::Enabled
+            | Op::Enabled(_)
             | Op::MayStep
             | Op::MustStep
             | Op::Compose => self.longer_truth(node, env),
@@ -308,7 +319,7 @@ impl Context<'_> {
             Op::Unchanged(_) => self.stays(&kids[0], env),
             Op::MayStep => Ok(self.truth(&kids[0], env)? || self.stays(&kids[1], env)?),
             Op::MustStep => Ok(self.truth(&kids[0], env)? && !self.stays(&kids[1], env)?),
-            Op::Enabled => self.enabled(&kids[0], env),
+            Op::Enabled(mixing) => self.enabled(&kids[0], env, *mixing, &mut |_| Ok(true)),
             Op::Compose => self.holds_of_step(node, env),
             _ => self.machine.enter(node, env, |body, env| self.truth(body, env)),
         }
@@ -353,6 +364,13 @@ impl Context<'_> {
         match self.value(node, env)? {
             Value::Set(elements) => Ok(elements),
             other => Err(expected("a set", &other, node.span)),
+        }
+    }
+
+    pub(super) fn text(&self, node: &Node, env: Env<'_>) -> Fallible<Text> {
+        match self.value(node, env)? {
+            Value::Str(text) => Ok(text),
+            other => Err(expected("a string", &other, node.span)),
         }
     }
 

@@ -3,7 +3,7 @@
 use super::scope::{Bound, Env, lookup, with_value};
 use super::{Context, comparable, equal, expected};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::{Native, Node, Op};
+use crate::program::{Kept, Native, Node, Op};
 use crate::value::Value;
 
 impl Context<'_> {
@@ -58,6 +58,27 @@ impl Context<'_> {
         Ok(true)
     }
 
+    /// Whether it is a `UNION` in which no set is infinite or grows exponentially. Asking each of its parts may cost as much as
+    /// building it.
+    fn is_plain_union(&self, kept: &Kept, set: &Node) -> bool {
+        let is_plain = || {
+            let mut is_plain = true;
+            self.machine.program.walk_calls([set], |node| {
+                is_plain &= !matches!(
+                    node.op,
+                    Op::Subset
+                        | Op::Product
+                        | Op::Functions
+                        | Op::Records(_)
+                        | Op::Strings
+                        | Op::Native(Native::Nat | Native::Int | Native::Seq)
+                );
+            });
+            is_plain
+        };
+        matches!(set.op, Op::Union) && *kept.is_plain.get_or_init(is_plain)
+    }
+
     fn member_by_form(&self, element: &Value, set: &Node, env: Env<'_>) -> Fallible<bool> {
         if self.machine.stack_is_low() {
             return self.machine.on_more_stack(set.span, || self.member_by_form(element, set, env));
@@ -71,7 +92,8 @@ impl Context<'_> {
             Op::Case => member(self.branch(set, env)?),
             // What a call returns may have taken long to compute.
             Op::Once(kept)
-                if matches!(kids[0].op, Op::Call(_) | Op::Let | Op::Case)
+                if (matches!(kids[0].op, Op::Call(_) | Op::Let | Op::Case)
+                    || self.is_plain_union(kept, &kids[0]))
                     && self.constant(set, kept, env)?.is_some() =>
             {
                 self.listed(element, set, env)

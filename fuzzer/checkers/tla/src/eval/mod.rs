@@ -4,23 +4,30 @@
 
 mod action;
 mod blame;
+mod chance;
 mod compose;
+mod enabled;
 mod expression;
 mod membership;
 mod memory;
 mod natives;
 mod once;
+mod outside;
 mod path;
+mod registers;
+mod route;
 mod scope;
 mod sets;
 
 pub(crate) use blame::Probe;
-pub(crate) use compose::Table;
+pub(crate) use compose::{StepRules, Table};
 pub(crate) use path::{History, Miss, Path, Paths};
+pub(crate) use route::{Hop, Level, Route};
 pub(crate) use scope::with_values;
 
+use crate::dead::Cover;
 use crate::error::{ErrorKind, Fallible, Problem, Span};
-use crate::program::{Node, Op, Program, Variables};
+use crate::program::{Mixing, Node, Op, Program, Variables};
 use crate::value::Value;
 use scope::Env;
 use std::cell::{Cell, RefCell};
@@ -51,6 +58,19 @@ pub(crate) struct Machine<'a> {
     /// Set while a refusal is explained.
     pub probe: Option<&'a Probe>,
     pub table: Option<&'a RefCell<Table>>,
+    /// What each action must satisfy while an execution is followed.
+    pub rules: Option<StepRules<'a>>,
+    pub cover: Option<&'a Cover>,
+    /// The place of the state in its behavior, from 1; 0 before the first.
+    pub level: Cell<u32>,
+    /// The state of the generator for random choices.
+    pub chance: Cell<u64>,
+    /// Whether a constant is being drawn.
+    draws_once: Cell<bool>,
+    /// Whether the stages at hand are parts of one action of the specification.
+    is_atomic: Cell<bool>,
+    /// How many next states it has made.
+    steps: Cell<u64>,
     /// Whether paths keep their intermediate states.
     pub records: bool,
     /// The work that is left.
@@ -84,6 +104,13 @@ impl<'a> Machine<'a> {
             frozen: 0,
             probe: None,
             table: None,
+            rules: None,
+            cover: None,
+            level: Cell::new(0),
+            chance: Cell::new(0),
+            draws_once: Cell::new(false),
+            is_atomic: Cell::new(false),
+            steps: Cell::new(0),
             records: false,
             fuel: Cell::new(fuel),
             count_below: Cell::new(fuel - memory::UNCOUNTED),
@@ -171,12 +198,19 @@ impl<'a> Machine<'a> {
             kept: 0,
             primed: false,
             composed: false,
+            staged: false,
+            free: None,
             state_stamp: self.stamp(),
             stamp: self.stamp(),
             trail: None,
             waived: path.waived.as_ref(),
             progress: path.progress,
         }
+    }
+
+    /// A step whose two states are known.
+    pub(crate) fn between(&'a self, from: &'a Path, to: &'a Path) -> Context<'a> {
+        Context { base: to, kept: self.program.all_variables(), composed: true, ..self.at(from) }
     }
 
     /// Before any state. An initial predicate gives values to the variables as an action does to the primed ones.
@@ -215,6 +249,10 @@ pub(crate) struct Context<'a> {
     /// Whether a variable means its next value.
     primed: bool,
     composed: bool,
+    /// Whether the way to `base` had stages that are actions of their own.
+    staged: bool,
+    /// Below `ENABLED`, the instance whose variables are free in the next state.
+    free: Option<Mixing>,
     /// Contexts with the same `state_stamp` give variables the same values; with the same `stamp`, primed ones too.
     state_stamp: u64,
     stamp: u64,
@@ -245,8 +283,11 @@ impl Context<'_> {
     #[cold]
     fn unassigned(&self, index: usize, span: Span) -> Box<Problem> {
         let prime = if self.state.is_empty() { "" } else { "'" };
-        ErrorKind::Evaluation
-            .at(span, format!("{}{prime} has no value here", self.machine.program.variables[index]))
+        let message = match self.machine.program.variables.get(index) {
+            Some(name) => format!("{name}{prime} has no value here"),
+            None => "ENABLED needs the next value of this variable before the action gives it one".to_owned(),
+        };
+        ErrorKind::Evaluation.at(span, message)
     }
 
     /// The context for what stands below a prime.

@@ -160,10 +160,10 @@ impl Context<'_> {
             Native::Assert if self.truth(&kids[0], env)? => Ok(Value::Bool(true)),
             Native::Assert => {
                 let text = self.eval(&kids[1], env)?.brief(SHOWN);
-                Err(ErrorKind::Evaluation.at(span, format!("an assertion fails: {text}")))
+                Err(ErrorKind::Assertion.at(span, format!("an assertion fails: {text}")))
             }
             Native::ToString => {
-                let text = self.eval(&kids[0], env)?.brief(super::sets::MAX_ELEMENTS);
+                let text = self.printed(&kids[0], env)?;
                 within_limit(text.len(), span)?;
                 self.machine.spend(text.len() / 8, span).map(|()| self.machine.program.string(&text))
             }
@@ -172,12 +172,30 @@ impl Context<'_> {
                 Ok(Value::Bool(self.eval(&kids[0], env)?.values().is_some_and(is_bag)))
             }
             Native::BitAnd => Ok(Value::Int(self.number(&kids[0], env)? & self.number(&kids[1], env)?)),
-            // Specifications ask whether TLC's `\cdot` is switched on.
-            Native::Setting if self.eval(&kids[0], env)?.as_str() == Some("-Dtlc2.tool.impl.Tool.cdot") => {
-                Ok(self.machine.program.string("true"))
+            Native::ModelValue => {
+                Ok(Value::Model(self.machine.program.words.text(self.text(&kids[0], env)?.as_str())))
             }
-            Native::Setting => Err(ErrorKind::Unsupported.at(span, "misrule cannot evaluate TLCGet")),
-            _ => self.holds_of_step(node, env).map(Value::Bool),
+            Native::Get | Native::GetOr | Native::Put => self.register(native, node, env),
+            Native::RandomElement | Native::RandomSubset | Native::RandomSubsets => {
+                self.drawn(native, node, env)
+            }
+            Native::Skip | Native::Repeat | Native::Each | Native::Deviation => {
+                self.holds_of_step(node, env).map(Value::Bool)
+            }
+            _ => self.outside(native, node, env),
+        }
+    }
+
+    /// TLC prints `1..3` as it is written, unless it has listed the elements for some other use.
+    fn printed(&self, node: &Node, env: Env<'_>) -> Fallible<String> {
+        let node = node.bare();
+        match (&node.op, &*node.kids) {
+            (Op::Native(Native::Range), [first, last])
+                if self.number(first, env)? <= self.number(last, env)? =>
+            {
+                Ok(format!("{}..{}", self.number(first, env)?, self.number(last, env)?))
+            }
+            _ => Ok(self.eval(node, env)?.brief(super::sets::MAX_ELEMENTS)),
         }
     }
 

@@ -88,7 +88,10 @@ impl Context<'_> {
             let uncounted = (self.machine.fuel.get() - self.machine.count_below.get()).max(0);
             let count_below = self.machine.count_below.replace(MUCH_WORK - uncounted);
             let fuel = self.machine.fuel.replace(MUCH_WORK);
-            let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
+            let (value, reads) = self.machine.watching(|| {
+                let value = || self.value(&node.kids[0], env);
+                if kept.draws_once { self.machine.drawing_once(node, value) } else { value() }
+            });
             let checked = value
                 .as_ref()
                 .map_or(Ok(()), |value| if reads == 0 { bound_constant(value, node.span) } else { Ok(()) });

@@ -166,6 +166,11 @@ impl Context<'_> {
         std::iter::successors(self.trail, |trail| trail.before)
     }
 
+    pub(super) fn deviates(&self) -> bool {
+        let deviations = &self.machine.program.deviations;
+        self.entered().any(|trail| deviations.iter().any(|(_, label)| *label == trail.label))
+    }
+
     /// The path so far, as if it had come to `state`.
     #[inline]
     pub(super) fn path_to(&self, state: State) -> Path {
@@ -182,6 +187,7 @@ impl Context<'_> {
     /// The path to the next state.
     pub(crate) fn path(&self, action: &Node) -> Fallible<Path> {
         let mut path = self.path_to(self.next_state(action)?);
+        self.machine.steps.set(self.machine.steps.get() + 1);
         if self.machine.records && !self.composed && (self.trail.is_some() || path.state != self.base.state) {
             let call = |trail: &Trail<'_>| {
                 let Op::Call(index) = trail.call.op else { return None };

@@ -2,13 +2,15 @@
 
 use super::Following;
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::eval::{History, MUCH_WORK, Machine, Path, Paths, SHOWN, Table, with_values};
-use crate::labels::Survey;
+use crate::eval::{
+    History, MUCH_WORK, Machine, Miss, Path, Paths, Route, SHOWN, StepRules, Table, with_values,
+};
 use crate::program::{Native, Node, Op, Variables};
 use crate::resolve::Operator;
 use crate::spec::Spec;
+use crate::temporal::Part;
 use crate::value::Value;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -17,17 +19,62 @@ const TOO_MANY_ACTIONS: &str = "a step without events broke Agrees, and Repeat(N
 /// What all executions share.
 pub(super) struct Mapping {
     pub spec: Rc<Spec>,
-    step: Option<Node>,
+    pub step: Option<Node>,
     pub agrees: Option<Node>,
     pub copies: Option<Node>,
     pub views: Vec<Node>,
     /// None if there are too many.
     pub initial: Option<Rc<[Path]>>,
+    /// A property that no initial state satisfies, and what is false in it.
+    pub wrong_start: Option<(String, Miss)>,
     /// Whether it can tell a step that a crash cut short from others.
     pub handles_died: bool,
+    pub rules: Rules,
+    pub is_thorough: bool,
     frozen: Variables,
     table: Option<RefCell<Table>>,
     records: bool,
+}
+
+/// The conjuncts `[][A]_v` of the properties. See [`StepRules`].
+pub(super) struct Rules {
+    pub steps: Vec<Route>,
+    /// The property of each.
+    pub names: Vec<String>,
+    atomic: Vec<u32>,
+    pub broken: Cell<Option<[Path; 2]>>,
+}
+
+fn reads(spec: &Spec, part: &Part<Route>, variables: Variables) -> bool {
+    spec.survey.of(part.formula.root()).variables & variables != 0
+}
+
+impl Spec {
+    /// The properties that a [`Follower`](super::Follower) cannot check whole: those with liveness, and those that ask how
+    /// a `Frozen` variable changes.
+    pub fn unfollowed_properties(&self) -> Vec<&str> {
+        let frozen = frozen(self).unwrap_or(0);
+        let steps = self.properties.steps.iter().filter(|part| reads(self, part, frozen));
+        let mut names = self.properties.beyond_safety();
+        names.extend(steps.map(|part| part.name.as_str()));
+        names.sort_unstable();
+        names.dedup();
+        names
+    }
+}
+
+impl Rules {
+    fn new(spec: &Spec, frozen: Variables) -> Fallible<Self> {
+        let parts: Vec<_> = spec.properties.steps.iter().filter(|part| !reads(spec, part, frozen)).collect();
+        let mut atomic = Vec::new();
+        walk_specification(spec, |node| atomic.extend(matches!(node.op, Op::Compose).then_some(node.id)))?;
+        Ok(Self {
+            steps: parts.iter().map(|part| part.formula.clone()).collect(),
+            names: parts.iter().map(|part| part.name.clone()).collect(),
+            atomic,
+            broken: Cell::new(None),
+        })
+    }
 }
 
 /// A step's record, and the key of a copy if the mapping has `Copies`.
@@ -48,18 +95,20 @@ fn is_mapping(spec: &Spec, span: Span) -> bool {
     span.file == spec.title.file || spec.mappings.contains(&span.file)
 }
 
+/// Visits the initial predicate, the next-state relation, and all that they call.
+fn walk_specification(spec: &Spec, visit: impl FnMut(&Node)) -> Fallible<()> {
+    let (init, next) = spec.behavior()?;
+    spec.program.walk_calls([init, next], visit);
+    Ok(())
+}
+
 /// Whether the initial predicate or the next-state relation calls the same definition as `call`.
 fn is_of_specification(spec: &Spec, call: &Node) -> Fallible<bool> {
-    let (init, next) = spec.behavior()?;
-    let mut open = vec![init, next];
-    let mut seen = BTreeSet::new();
-    while let Some(node) = open.pop() {
-        node.walk(|node| match node.op {
-            Op::Call(index) if seen.insert(index) => open.push(&spec.program.definitions[index].body),
-            _ => {}
-        });
-    }
-    Ok(matches!(call.op, Op::Call(index) if seen.contains(&index)))
+    let mut found = false;
+    walk_specification(spec, |node| {
+        found |= matches!((&node.op, &call.op), (Op::Call(a), Op::Call(b)) if a == b);
+    })?;
+    Ok(found)
 }
 
 /// An operator of the mapping. A specification may have one of the same name: `Step(p)` is a common action.
@@ -106,7 +155,6 @@ fn frozen(spec: &Spec) -> Fallible<Variables> {
 /// A mapping that gives the specification's variables their values would check nothing, and no report would say so.
 /// After an action, `x' = e` only narrows it.
 fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
-    let survey = Survey::new(&spec.program);
     let mut open = vec![step];
     let mut seen = BTreeSet::new();
     while let Some(node) = open.pop() {
@@ -119,7 +167,7 @@ fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
                     return Err(ErrorKind::Name.at(node.span, message));
                 }
             }
-            (Op::And, kids) => open.extend(kids.iter().find(|kid| kid.acts && survey.of(kid).primes)),
+            (Op::And, kids) => open.extend(kids.iter().find(|kid| kid.acts && spec.survey.of(kid).primes)),
             (Op::Case, kids) => open.extend(kids.chunks(2).filter_map(<[_]>::last)),
             (Op::Call(index), _) => {
                 let definition = &spec.program.definitions[*index];
@@ -135,6 +183,30 @@ fn refuse_own_rules(spec: &Spec, step: &Node) -> Fallible<()> {
         }
     }
     Ok(())
+}
+
+/// The initial states that satisfy the properties, or all of them with a property that none satisfies.
+fn allowed_starts(
+    spec: &Spec,
+    machine: &Machine<'_>,
+    mut initial: Paths,
+) -> Fallible<(Paths, Option<(String, Miss)>)> {
+    // Too many to follow, and so not all there.
+    if initial.all.len() > super::MAX_INITIAL {
+        return Ok((initial, None));
+    }
+    for part in spec.properties.initial.iter().chain(&spec.properties.always) {
+        let mut allowed = Vec::new();
+        for path in &initial.all {
+            allowed.extend(machine.at(path).holds(&part.formula)?.then(|| path.clone()));
+        }
+        if allowed.is_empty() {
+            let miss = machine.at(&initial.all[0]).blame_along(&part.formula)?;
+            return Ok((initial, Some((part.name.clone(), miss))));
+        }
+        initial = Paths::from_iter(allowed);
+    }
+    Ok((initial, None))
 }
 
 fn view(spec: &Spec, name: &str) -> Fallible<Node> {
@@ -171,16 +243,21 @@ impl Mapping {
                 ErrorKind::Evaluation.at(spec.behavior()?.0.span, "no state satisfies the initial predicate")
             );
         }
+        let (initial, wrong_start) = allowed_starts(&spec, &machine, initial)?;
         let step = own(&spec, "Step", arity, parameters)?;
         step.iter().try_for_each(|step| refuse_own_rules(&spec, step))?;
+        let frozen = frozen(&spec)?;
         Ok(Self {
             handles_died: step.is_some() && names_died(&spec),
             step,
             agrees: own(&spec, "Agrees", arity, parameters)?,
             copies,
+            wrong_start,
+            is_thorough: following.thorough,
             views: following.views.iter().map(|name| view(&spec, name)).collect::<Fallible<_>>()?,
             initial: (initial.all.len() <= super::MAX_INITIAL).then(|| initial.all.as_slice().into()),
-            frozen: frozen(&spec)?,
+            rules: Rules::new(&spec, frozen)?,
+            frozen,
             table: following.table.then(RefCell::default),
             records: following.record,
             spec,
@@ -192,6 +269,8 @@ impl Mapping {
         machine.frozen = self.frozen;
         machine.table = self.table.as_ref();
         machine.records = self.records;
+        let Rules { steps, atomic, broken, .. } = &self.rules;
+        machine.rules = (!steps.is_empty()).then_some(StepRules { steps, atomic, broken });
         machine
     }
 
@@ -223,7 +302,7 @@ impl Mapping {
     }
 
     /// `Repeat(Next)`, put off for a candidate that still agrees: the next `Repeat` reaches all that this one would have.
-    /// An event gets no such help: who emits events must emit all that a later one depends on.
+    /// An event gets no such help, so a node must emit every event that a later one depends on.
     fn any_actions(&self, machine: &Machine<'_>, paths: Paths, input: Input<'_>) -> Fallible<Paths> {
         let mut staying = Vec::new();
         let mut moving = Paths::default();

@@ -8,7 +8,7 @@ pub use refusal::Refusal;
 use crate::error::{Error, ErrorKind, Fallible, Problem};
 use crate::eval::{History, Machine, Miss, Path, SHOWN, with_values};
 use crate::program::Variables;
-use crate::spec::{Spec, Stage};
+use crate::spec::{Invariant, Spec, Stage};
 use crate::value::{Digester, MAX_DEPTH, Value};
 use mapping::{Input, Mapping};
 use smallvec::SmallVec;
@@ -39,11 +39,13 @@ pub struct Following {
     pub table: bool,
     /// Whether to keep all states, for [`Follower::behavior`].
     pub record: bool,
+    /// Whether to evaluate the invariants after every step, whatever that costs.
+    pub thorough: bool,
 }
 
 impl Default for Following {
     fn default() -> Self {
-        Self { views: Vec::new(), table: true, record: false }
+        Self { views: Vec::new(), table: true, record: false, thorough: false }
     }
 }
 
@@ -52,7 +54,7 @@ impl Default for Following {
 pub enum Stop {
     /// The specification does not allow the step.
     Refused(Box<Refusal>),
-    /// An invariant is false in every state that the specification may be in.
+    /// An invariant or a property is false in every state that the specification may be in.
     Invariant(Box<Refusal>),
     /// misrule cannot tell. The reason is one of a few texts.
     Inconclusive(String),
@@ -107,6 +109,16 @@ impl Follower {
         }
     }
 
+    /// Whether the mapping has `Step`.
+    pub fn has_step(&self) -> bool {
+        self.mapping.step.is_some()
+    }
+
+    /// Whether the mapping has `Agrees`.
+    pub fn has_agrees(&self) -> bool {
+        self.mapping.agrees.is_some()
+    }
+
     /// Back to the initial states.
     pub fn reset(&mut self) {
         *self = Self::starting(Rc::clone(&self.mapping));
@@ -125,6 +137,9 @@ impl Follower {
                 "a node crashed in the middle of a step, and Step does not handle the kind \"died\"".into(),
             ));
         }
+        if let Some((name, miss)) = &mapping.wrong_start {
+            return Err(Stop::Invariant(Box::new(self.of_property(name, miss, None))));
+        }
         let machine = mapping.machine(STEP_FUEL);
         let keys = self.keys(&machine, record).map_err(|problem| self.stop(&problem))?;
         for key in &keys {
@@ -133,7 +148,7 @@ impl Follower {
         let work = STEP_FUEL - machine.fuel.get() + STEP_OVERHEAD;
         self.work += work.unsigned_abs();
         self.credit += work / WORK_PER_CHECK;
-        if self.steps <= STEPS_ALWAYS_CHECKED || self.credit >= 0 {
+        if mapping.is_thorough || self.steps <= STEPS_ALWAYS_CHECKED || self.credit >= 0 {
             self.credit = 0;
             keys.iter().try_for_each(|key| self.check(key.as_ref()))?;
         }
@@ -230,6 +245,24 @@ impl Follower {
         Box::new(self.mapping.spec.refusal(miss, key))
     }
 
+    fn of_property(&mut self, name: &str, miss: &Miss, key: Option<&Value>) -> Refusal {
+        Refusal { invariant: Some(name.to_owned()), is_property: true, ..*self.refuse(miss, key) }
+    }
+
+    /// Why a step leaves no candidate.
+    fn without_survivors(&mut self, candidates: &[Path], input: Input<'_>) -> Stop {
+        let mapping = Rc::clone(&self.mapping);
+        let Some((name, miss)) = mapping.broken_property(candidates, input) else {
+            let mut refusal = self.refuse(&mapping.explain(candidates, input), input.key);
+            if !mapping.rules.steps.is_empty() || !mapping.spec.properties.initial.is_empty() {
+                refusal.context.push("only behaviors that satisfy each PROPERTY were tried".to_owned());
+            }
+            return Stop::Refused(refusal);
+        };
+        let refusal = self.of_property(name, &miss, input.key);
+        mapping.unless_beyond_bounds(refusal, &mapping.machine(CHECK_FUEL).at(&miss.path))
+    }
+
     fn advance(&mut self, machine: &Machine<'_>, input: Input<'_>) -> Result<(), Stop> {
         let too_many = |what: &str, limit| Stop::Inconclusive(format!("more than {limit} {what}"));
         let key = input.key.cloned();
@@ -254,8 +287,7 @@ impl Follower {
         }
         let Some(closest) = survivors.iter().min_by_key(|path| path.labels.deviations(machine.program))
         else {
-            let miss = self.mapping.explain(&candidates, input);
-            return Err(Stop::Refused(self.refuse(&miss, input.key)));
+            return Err(self.without_survivors(&candidates, input));
         };
         if survivors.len() > MAX_CANDIDATES {
             return Err(too_many("candidate states", MAX_CANDIDATES));
@@ -285,21 +317,22 @@ impl Follower {
         let candidates = Rc::clone(&copy.candidates);
         let unchecked = std::mem::take(&mut copy.unchecked);
         let machine = mapping.machine(CHECK_FUEL);
-        for ((invariant, variables), name) in mapping.spec.checks.iter().zip(mapping.spec.invariants()) {
-            if unchecked & variables == 0 && unchecked != Variables::MAX {
+        for Invariant { name, formula, variables, is_property } in &mapping.spec.checks {
+            if variables.is_some_and(|variables| unchecked & variables == 0) && unchecked != Variables::MAX {
                 continue;
             }
             let holds = candidates
                 .iter()
-                .map(|path| machine.at(path).truth(invariant, None))
+                .map(|path| machine.at(path).holds(formula))
                 .find(|holds| *holds != Ok(false));
             let inside = |problem: Box<Problem>| Problem {
                 message: format!("in the invariant {name}: {}", problem.message),
                 ..*problem
             };
             if holds.transpose().map_err(|problem| self.stop(&inside(problem)))?.is_none() {
-                let miss = machine.at(&candidates[0]).blame(invariant, None);
-                let refusal = Refusal { invariant: Some(name.clone()), ..*self.refuse(&miss, key) };
+                let miss =
+                    machine.at(&candidates[0]).blame_along(formula).map_err(|problem| self.stop(&problem))?;
+                let refusal = Refusal { is_property: *is_property, ..self.of_property(name, &miss, key) };
                 return Err(mapping.unless_beyond_bounds(refusal, &machine.at(&candidates[0])));
             }
         }

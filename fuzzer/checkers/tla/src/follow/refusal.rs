@@ -3,7 +3,7 @@
 use super::Stop;
 use super::mapping::{Input, Mapping};
 use crate::error::{Place, Span};
-use crate::eval::{Context, Miss, Path, Probe, SHOWN, with_values};
+use crate::eval::{Context, Machine, Miss, Path, Probe, SHOWN, StepRules, with_values};
 use crate::spec::Spec;
 use crate::syntax::Name;
 use crate::value::{State, Value};
@@ -21,8 +21,10 @@ pub struct Refusal {
     pub action: Option<String>,
     /// The definition in which the conjunct stands.
     pub definition: String,
-    /// The invariant, if the step itself was allowed.
+    /// The invariant or the property, if the step itself was allowed.
     pub invariant: Option<String>,
+    /// Whether that is a property.
+    pub is_property: bool,
     /// The key of the copy, if the mapping has `Copies`.
     pub copy: Option<String>,
     /// Where the conjunct stands.
@@ -44,6 +46,7 @@ pub struct Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.invariant, &self.action) {
+            (Some(property), _) if self.is_property => write!(f, "the property {property} is false")?,
             (Some(invariant), _) => write!(f, "the invariant {invariant} is false")?,
             (None, Some(action)) => {
                 write!(f, "the specification does not allow this step; {action} got furthest")?;
@@ -114,7 +117,7 @@ impl Spec {
         ))
     }
 
-    pub(super) fn refusal(&self, miss: &Miss, key: Option<&Value>) -> Refusal {
+    pub(crate) fn refusal(&self, miss: &Miss, key: Option<&Value>) -> Refusal {
         let sources = self.sources();
         let mut names: Vec<(&str, &Value)> = Vec::new();
         for (span, value) in &miss.bindings {
@@ -145,6 +148,7 @@ impl Spec {
                 .map_or("the module", |definition| &definition.name)
                 .to_owned(),
             invariant: None,
+            is_property: false,
             copy: key.map(|key| key.brief(SHOWN)),
             place: sources.place(miss.span),
             conjunct: one_line(sources.text(miss.span)),
@@ -183,6 +187,33 @@ impl Mapping {
             ));
         }
         Stop::Invariant(Box::new(refusal))
+    }
+
+    /// If the step is allowed but for a property `[][A]_v`: its name, and what is false in it.
+    pub(super) fn broken_property(&self, candidates: &[Path], input: Input<'_>) -> Option<(&str, Miss)> {
+        let is_allowed = |machine: &Machine<'_>| {
+            let reached = self.successors(machine, candidates, input).ok()?.all;
+            Some(reached.iter().any(|path| self.agrees(machine, path, input) == Ok(true)))
+        };
+        let with_rules = |count: usize| {
+            let mut machine = self.machine(FUEL);
+            machine.table = None;
+            machine.rules = machine.rules.map(|rules| StepRules { steps: &rules.steps[..count], ..rules });
+            machine
+        };
+        if self.rules.steps.is_empty() || !is_allowed(&with_rules(0))? {
+            return None;
+        }
+        let count =
+            (1..=self.rules.steps.len()).find(|count| is_allowed(&with_rules(*count)) == Some(false))?;
+        let [from, to] = self.rules.broken.take()?;
+        let machine = self.machine(FUEL);
+        let step = machine.between(&from, &to);
+        let place = (0..count).rev().find(|place| step.allows(&self.rules.steps[*place]) == Ok(false))?;
+        let mut miss = step.blame_along(&self.rules.steps[place]).ok()?;
+        miss.path = to;
+        miss.is_closed = false;
+        Some((&self.rules.names[place], miss))
     }
 
     /// The one false guard without which the step would be allowed.

@@ -1,13 +1,17 @@
 ---- MODULE IOUtils ----
+LOCAL FormatText(template, parameters) == NATIVE
+LOCAL Filled(template, parameters) == [k \in DOMAIN template |-> FormatText(template[k], parameters)]
+
+IOEnv == NATIVE
+atoi(text) == NATIVE
+IOEnvExec(environment, command) == NATIVE
+IOExec(command) == IOEnvExec(<<>>, command)
+IOExecTemplate(template, parameters) == IOExec(Filled(template, parameters))
+IOEnvExecTemplate(environment, template, parameters) == IOEnvExec(environment, Filled(template, parameters))
+
 IOSerialize(val, file, compress) == UNSUPPORTED
 IODeserialize(file, compressed) == UNSUPPORTED
 Serialize(val, file, options) == UNSUPPORTED
 Deserialize(file, options) == UNSUPPORTED
-IOExec(command) == UNSUPPORTED
-IOEnvExec(environment, command) == UNSUPPORTED
-IOExecTemplate(template, parameters) == UNSUPPORTED
-IOEnvExecTemplate(environment, template, parameters) == UNSUPPORTED
-IOEnv == UNSUPPORTED
-atoi(text) == UNSUPPORTED
 zeroPadN(n, width) == UNSUPPORTED
 ====

@@ -1,5 +1,5 @@
 ---- MODULE Randomization ----
-RandomSubset(k, S) == UNSUPPORTED
-RandomSetOfSubsets(k, n, S) == UNSUPPORTED
+RandomSubset(k, S) == NATIVE
+RandomSetOfSubsets(k, n, S) == NATIVE
 TestRandomSetOfSubsets(k, n, S) == UNSUPPORTED
 ====

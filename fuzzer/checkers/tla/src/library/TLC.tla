@@ -5,12 +5,12 @@ PrintT(out) == TRUE
 Assert(val, out) == NATIVE
 JavaTime == UNSUPPORTED
 TLCGet(i) == NATIVE
-TLCSet(i, v) == UNSUPPORTED
+TLCSet(i, v) == NATIVE
 d :> e == NATIVE
 f @@ g == NATIVE
 Permutations(S) == NATIVE
 SortSeq(s, Op(_, _)) == NATIVE
-RandomElement(s) == UNSUPPORTED
+RandomElement(s) == NATIVE
 Any == UNSUPPORTED
 ToString(v) == NATIVE
 TLCEval(v) == v

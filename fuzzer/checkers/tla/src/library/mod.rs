@@ -15,11 +15,11 @@ macro_rules! modules {
 }
 
 static MODULES: &[(&str, &str)] = modules! {
-    Bags BagsExt BagsTheorems Bitwise CSV Combinatorics DyadicRationals FiniteSetTheorems FiniteSets
+    Apalache Bags BagsExt BagsTheorems Bitwise CSV Combinatorics DyadicRationals FiniteSetTheorems FiniteSets
     FiniteSetsExt FiniteSetsExtTheorems Folds FoldsTheorems FunctionTheorems Functions GraphTheorems GraphViz
     Graphs IOUtils Integers Json Misrule Naturals NaturalsInduction Quorum QuorumTheorems Randomization
     RealTime Reals Relation SVG SequenceTheorems Sequences SequencesExt SequencesExtTheorems Statistics TLAPS
-    TLC TLCExt Toolbox UndirectedGraphs VectorClocks WellFoundedInduction
+    TLC TLCExt Toolbox UndirectedGraphs Variants VectorClocks WellFoundedInduction
 };
 
 /// The text of the built-in module `name`.

@@ -13,6 +13,12 @@ macro_rules! natives {
                     _ => None,
                 }
             }
+
+            pub(crate) fn name(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $name,)*
+                }
+            }
         }
     };
 }
@@ -26,6 +32,21 @@ natives! {
     Pair ":>" Merge "@@" Assert "Assert" Permutations "Permutations" SortSeq "SortSeq" ToString "ToString"
     SetToSeq "SetToSeq" IsPrefix "IsPrefix" FoldLeft "FoldLeft"
     EmptyBag "EmptyBag" BagPlus "(+)" BagMinus "(-)" SetToBag "SetToBag" BagAdd "BagAdd" FoldBag "FoldBag"
-    IsABag "IsABag" BitAnd "&" Setting "TLCGet"
+    IsABag "IsABag" BitAnd "&"
+    Get "TLCGet" GetOr "TLCGetOrDefault" Put "TLCSet" ModelValue "TLCModelValue"
+    RandomElement "RandomElement" RandomSubset "RandomSubset" RandomSubsets "RandomSetOfSubsets"
+    Environment "IOEnv" Number "atoi" ToJson "ToJson" Json "JsonDeserialize" JsonLines "ndJsonDeserialize"
+    Write "WriteText" Run "IOEnvExec" Format "FormatText"
     Repeat "Repeat" Skip "Skip" Each "Each" Deviation "Deviation"
+}
+
+impl Native {
+    pub(crate) fn draws(self) -> bool {
+        matches!(self, Self::RandomElement | Self::RandomSubset | Self::RandomSubsets)
+    }
+
+    /// Whether its result may depend on the search so far, or it has an effect.
+    pub(crate) fn is_impure(self) -> bool {
+        matches!(self, Self::Get | Self::GetOr | Self::Put | Self::Write | Self::Run)
+    }
 }

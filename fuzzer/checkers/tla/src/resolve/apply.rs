@@ -1,14 +1,14 @@
 //! Names and their arguments.
 
-use super::{Entity, Resolver};
+use super::{Entity, Instantiated, Resolver};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Node, Op, Slot};
+use crate::program::{Definition, Node, Op, Slot, Temporal};
 use crate::syntax::{Expr, Kind, Name, Segment};
 use crate::value::Value;
 use std::rc::Rc;
 
 /// The operators of the language itself, with their arity and whether the result is negated.
-fn primitive(name: &str) -> Option<(Op, usize, bool)> {
+pub(super) fn primitive(name: &str) -> Option<(Op, usize, bool)> {
     let (op, arity) = match name {
         "TRUE" => (Op::Const(Value::Bool(true)), 0),
         "FALSE" => (Op::Const(Value::Bool(false)), 0),
@@ -32,18 +32,17 @@ fn primitive(name: &str) -> Option<(Op, usize, bool)> {
         "DOMAIN" => (Op::Domain, 1),
         "'" => (Op::Prime, 1),
         "UNCHANGED" => (Op::Unchanged(None), 1),
-        "ENABLED" => (Op::Enabled, 1),
-        "[]" => (Op::Always, 1),
-        "<>" => (Op::Temporal, 1),
-        "~>" | "-+->" => (Op::Temporal, 2),
+        "ENABLED" => (Op::Enabled(None), 1),
+        "[]" => (Op::Temporal(Temporal::Always), 1),
+        "<>" => (Op::Temporal(Temporal::Eventually), 1),
+        "~>" => (Op::Temporal(Temporal::LeadsTo), 2),
+        "-+->" => (Op::Temporal(Temporal::Other), 2),
         _ => return None,
     };
     Some((op, arity, matches!(name, "/=" | "\\notin")))
 }
 
 const PART: &str = "a reference to a part of a definition";
-const MIXED_ENABLED: &str =
-    "ENABLED in an instance whose variables do not each stand for a variable of their own";
 
 fn arguments(count: usize) -> String {
     format!("{count} argument{}", if count == 1 { "" } else { "s" })
@@ -86,7 +85,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// The parameters of the innermost scope from `first` on, as arguments.
-    fn passed_on(&mut self, first: usize, count: usize, span: Span) -> Vec<Node> {
+    pub(super) fn passed_on(&mut self, first: usize, count: usize, span: Span) -> Vec<Node> {
         (first..first + count)
             .map(|index| self.node(Op::Local(Slot { up: 0, index: index as u16 }), Vec::new(), span))
             .collect()
@@ -162,12 +161,14 @@ impl<'a> Resolver<'a> {
                 let entity = match path.last() {
                     None => self.find(name)?,
                     Some(Entity::Instance(instance)) => {
-                        let entry =
-                            instance.names.get(&name.text).filter(|entry| entry.exported && !entry.parameter);
-                        let missing = || {
-                            format!("{} has no definition {}", segments[position - 1].name.text, name.text)
+                        self.member(instance, &segments[position - 1].name, name)?
+                    }
+                    Some(Entity::Definition(index)) if given.is_empty() && position + 1 == segments.len() => {
+                        let Some(part) = self.labeled(*index, name) else {
+                            return Ok(Self::unsupported(PART, span));
                         };
-                        entry.ok_or_else(|| ErrorKind::Name.at(name.span, missing()))?.entity.clone()
+                        *path.last_mut().expect("it has matched") = part.clone();
+                        part
                     }
                     Some(_) => return Ok(Self::unsupported(PART, span)),
                 };
@@ -209,11 +210,19 @@ impl<'a> Resolver<'a> {
         let op = match op {
             Op::Unchanged(_) => Op::Unchanged(self.variables_of(&all[0]).map(Box::new)),
             // It binds the primed variables of its own module, before they are substituted.
-            Op::Enabled if self.mixes_variables => return Ok(Self::unsupported(MIXED_ENABLED, span)),
+            Op::Enabled(_) => Op::Enabled(self.mixing),
             op => op,
         };
         let node = self.node(op, all, span);
         Ok(if negated { self.node(Op::Not, vec![node], span) } else { node })
+    }
+
+    /// `owner!name`.
+    fn member(&mut self, instance: &Instantiated, owner: &Name, name: &Name) -> Fallible<Entity> {
+        let entry = instance.names.get(&name.text).filter(|entry| entry.exported && !entry.parameter);
+        let missing =
+            || ErrorKind::Name.at(name.span, format!("{} has no definition {}", owner.text, name.text));
+        Ok(self.original(entry.ok_or_else(missing)?.entity.clone(), name))
     }
 
     /// `Op!:`, or `Op!2` for an item of a list of `/\` or `\/`.
@@ -230,13 +239,31 @@ impl<'a> Resolver<'a> {
             && self.sources.text(list.span).starts_with(['/', '\\', '∧', '∨']);
         let place = selector.name.text.parse::<usize>().ok()?.checked_sub(1)?;
         let item = list.kids.get(place).filter(|_| has_bullets || list.kids.len() == 2)?.clone();
+        Some(self.part(item, depth))
+    }
+
+    /// `Op!label`, if no name is bound around the label.
+    fn labeled(&mut self, index: usize, label: &Name) -> Option<Entity> {
+        let Definition { body, depth, .. } = &self.program.definitions[index];
+        let mut found = None;
+        body.walk(|node| {
+            let is_labeled = |own: &&Name| own.span == node.span && own.text == label.text;
+            if found.is_none() && node.depth == *depth && self.labels.iter().any(is_labeled) {
+                found = Some(node.clone());
+            }
+        });
+        Some(self.part(found?, *depth))
+    }
+
+    /// A part of a definition at `depth`, as a definition of its own.
+    fn part(&mut self, item: Node, depth: u16) -> Entity {
         item.walk(|_| self.nodes += 1);
         let index = self.declare("", item.span, Rc::new([]));
         let defined = &mut self.program.definitions[index];
         defined.body = item;
         defined.depth = depth;
         defined.settled = true;
-        Some(Entity::Definition(index))
+        Entity::Definition(index)
     }
 
     /// What is given for a parameter of this arity: an expression, or a `Lambda`.

@@ -2,7 +2,7 @@
 
 use crate::error::{ErrorKind, Fallible, Span};
 use crate::labels::Survey;
-use crate::program::{Definition, Node, Op, Program};
+use crate::program::{Definition, Node, Op, Program, Temporal};
 use std::collections::BTreeSet;
 
 /// How many temporal formulas a specification may consist of.
@@ -65,7 +65,7 @@ impl Splitter<'_> {
                 }
             }
             Op::Let => self.split_inside(node, &node.kids[1], parts),
-            Op::Always => self.always(node, parts),
+            Op::Temporal(Temporal::Always) => self.always(node, parts),
             _ => Ok(()),
         })
     }
@@ -111,7 +111,15 @@ impl Splitter<'_> {
         let definitions = &mut self.program.definitions;
         let original = &definitions[index];
         let parameters = original.parameters.clone();
-        definitions.push(Definition { name: String::new(), parameters, body, memo: None, ..*original });
+        let prefix = original.prefix.clone();
+        definitions.push(Definition {
+            name: String::new(),
+            prefix,
+            parameters,
+            body,
+            memo: None,
+            ..*original
+        });
         Node { op: Op::Call(definitions.len() - 1), acts: true, ..outer.clone() }
     }
 }

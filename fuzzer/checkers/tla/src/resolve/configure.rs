@@ -1,12 +1,14 @@
 //! What the configuration does to names: constants, and replaced definitions.
 
+use super::apply::primitive;
 use super::{Entity, Operator, Resolver};
 use crate::config::{Config, Constant, Literal, Meaning};
 use crate::error::{ErrorKind, Fallible};
-use crate::program::Definition;
+use crate::program::{Definition, Node, Op};
 use crate::sources::Sources;
 use crate::syntax::Name;
 use crate::value::{Value, Words};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 
 /// TLC reads the configuration first.
@@ -20,6 +22,7 @@ pub(super) fn words(config: &Config, of_modules: &[String]) -> Words {
     }
     let mut words = Words::default();
     for constant in &config.constants {
+        constant.arguments.iter().for_each(|argument| add(&mut words, argument));
         if let Meaning::Value(literal, _) = &constant.meaning {
             add(&mut words, literal);
         }
@@ -57,11 +60,31 @@ impl Resolver<'_> {
         }
     }
 
+    /// What `I!name` stands for. As in TLC, `name <- other` leaves that the original, so that `other` can call it.
+    pub(super) fn original(&mut self, entity: Entity, name: &Name) -> Entity {
+        let mut given = self.config.constants.iter().filter(|given| given.name.text == name.text).peekable();
+        let is_replaced = given.peek().is_some() && given.all(|given| given.module.is_none());
+        let (Entity::Definition(index), true) = (&entity, is_replaced) else { return entity };
+        let definitions = &mut self.program.definitions;
+        Entity::Definition(*self.originals.entry(*index).or_insert_with(|| {
+            let replaced = &definitions[*index];
+            definitions.push(Definition {
+                name: replaced.name.clone(),
+                prefix: replaced.prefix.clone(),
+                parameters: replaced.parameters.clone(),
+                body: replaced.body.clone(),
+                memo: None,
+                ..*replaced
+            });
+            definitions.len() - 1
+        }))
+    }
+
     /// Acts on `name = value` and `name <- other` for all that is a definition. `names` are those of the root module.
     pub(super) fn replace_definitions(&mut self) -> Fallible<()> {
         let is_operator = |constant: &&Constant| matches!(constant.meaning, Meaning::Operator(_));
         let (operators, values): (Vec<_>, Vec<_>) = self.config.constants.iter().partition(is_operator);
-        for constant @ Constant { name, module, meaning } in values.into_iter().chain(operators) {
+        for constant @ Constant { name, module, meaning, .. } in values.into_iter().chain(operators) {
             let entries: Vec<_> = match module {
                 None => self.names.get(&name.text).into_iter().collect(),
                 Some(module) => {
@@ -82,7 +105,8 @@ impl Resolver<'_> {
                     Entity::Definition(index) => {
                         let span = self.program.definitions[index].span;
                         let is_copy = |copy: &Definition| copy.span == span && copy.name == name.text;
-                        let copies: Vec<_> = self.program.definitions.iter().map(is_copy).collect();
+                        let mut copies: Vec<_> = self.program.definitions.iter().map(is_copy).collect();
+                        self.originals.values().for_each(|original| copies[*original] = false);
                         (0..copies.len())
                             .filter(|copy| copies[*copy])
                             .try_for_each(|copy| self.replace(copy, constant))?;
@@ -103,24 +127,48 @@ impl Resolver<'_> {
             .at(*span, format!("the configuration {} gives the constant {name} no value{lack}", file.name)))
     }
 
-    fn replace(&mut self, index: usize, Constant { name, meaning, .. }: &Constant) -> Fallible<()> {
+    fn replace(&mut self, index: usize, constant: &Constant) -> Fallible<()> {
         let Definition { parameters, depth, .. } = &self.program.definitions[index];
         let parameters = parameters.clone();
         self.depth = depth + u16::from(!parameters.is_empty());
-        let (entity, span) = match meaning {
+        let (entity, span) = match &constant.meaning {
             Meaning::Value(literal, span) => (Entity::Const(self.literal(literal)), *span),
-            Meaning::Operator(other) => (self.find(other)?, other.span),
+            Meaning::Operator(other) => match primitive(&other.text) {
+                Some((Op::Const(value), ..)) => (Entity::Const(value), other.span),
+                _ => (self.find(other)?, other.span),
+            },
         };
         // TLC takes a value for an operator too, and ignores the arguments.
-        if self.signature(&entity) != parameters && !matches!(meaning, Meaning::Value(..)) {
-            return Err(
-                ErrorKind::Config.at(span, format!("this does not have the parameters of {}", name.text))
-            );
+        let is_value =
+            !matches!(&constant.meaning, Meaning::Operator(other) if primitive(&other.text).is_none());
+        let fits = match constant.arguments.len() {
+            0 => self.signature(&entity) == parameters || is_value,
+            given => *parameters == *vec![0; given],
+        };
+        if !fits {
+            let message = format!("this does not have the parameters of {}", constant.name.text);
+            return Err(ErrorKind::Config.at(span, message));
         }
-        self.program.definitions[index].body = self.forward(&entity, span)?;
+        self.program.definitions[index].body =
+            if constant.arguments.is_empty() { self.forward(&entity, span)? } else { self.table(constant) };
         self.open_constants.retain(|open| *open != index);
         self.depth = 0;
         Ok(())
+    }
+
+    /// The body of an operator that the configuration gives result by result.
+    fn table(&mut self, Constant { name, arguments, .. }: &Constant) -> Node {
+        let rows = self.config.constants.iter().rev().filter_map(|row| match &row.meaning {
+            Meaning::Value(result, _) if row.name.text == name.text => {
+                let key = Value::sequence(row.arguments.iter().map(|argument| self.literal(argument)));
+                Some((key, self.literal(result)))
+            }
+            _ => None,
+        });
+        let table = self.node(Op::Const(Value::function(rows)), Vec::new(), name.span);
+        let given = self.passed_on(0, arguments.len(), name.span);
+        let key = self.node(Op::Tuple, given, name.span);
+        self.node(Op::Index(Cell::new(0)), vec![table, key], name.span)
     }
 
     pub(super) fn operators(&mut self) -> Fallible<BTreeMap<String, Operator>> {

@@ -2,7 +2,7 @@
 
 use super::{Entity, Entry, Instantiated, Names, Resolver, Setting, deeper};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Definition, Native, Op};
+use crate::program::{Definition, Mixing, Native, Op, Variables};
 use crate::syntax::{self, Declared, Instance, Kind, Name, Unit};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -20,6 +20,7 @@ impl<'a> Resolver<'a> {
         let built_in = self.is_built_in(span);
         self.program.definitions.push(Definition {
             name,
+            prefix: Rc::clone(&self.prefix),
             span,
             parameters,
             depth,
@@ -121,6 +122,7 @@ impl<'a> Resolver<'a> {
         if parameters.is_empty() {
             node = self.kept(node);
         }
+        node = self.drawn_once(index, node);
         let entity = match &node.op {
             Op::Const(value) if parameters.is_empty() && !replaced => Entity::Const(value.clone()),
             _ => Entity::Definition(index),
@@ -143,7 +145,13 @@ impl<'a> Resolver<'a> {
     fn instance(&mut self, instance: &'a Instance, exported: Option<bool>) -> Fallible<()> {
         let names = self.with_parameters(&instance.parameters, |this| {
             let mut setting = this.setting(instance)?;
-            this.module(&instance.module, &mut setting)
+            let outer = Rc::clone(&this.prefix);
+            if let Some(name) = &instance.name {
+                this.prefix = format!("{outer}{}!", name.text).into();
+            }
+            let names = this.module(&instance.module, &mut setting);
+            this.prefix = outer;
+            names
         })?;
         if let Some(name) = &instance.name {
             let instantiated =
@@ -205,14 +213,43 @@ impl<'a> Resolver<'a> {
             };
             substitutions.insert(name.text.clone(), entity);
         }
-        let mut taken = BTreeSet::new();
-        let mixes_variables = parameters.iter().filter(|(_, is_variable)| *is_variable).any(|(variable, _)| {
-            !matches!(substitutions.get(&variable.name.text), Some(Entity::Variable(index)) if taken.insert(*index))
-        });
+        let variables: Vec<&Name> = parameters
+            .iter()
+            .filter(|(_, is_variable)| *is_variable)
+            .map(|(variable, _)| &variable.name)
+            .collect();
+        let mixing = self.mix(&variables, &mut substitutions, instance.module.span)?;
         Ok(Setting {
             substitutions: Some((substitutions, instance.module.span)),
             resolved: BTreeMap::new(),
-            mixes_variables,
+            mixing,
         })
+    }
+
+    /// Unless each variable of an instance stands for a variable of its own, marks them all as [`Op::Mapped`].
+    fn mix(
+        &mut self,
+        variables: &[&Name],
+        substitutions: &mut BTreeMap<String, Entity>,
+        at: Span,
+    ) -> Fallible<Option<Mixing>> {
+        let mut taken = BTreeSet::new();
+        let is_own = |variable: &&Name| matches!(substitutions.get(&variable.text), Some(Entity::Variable(index)) if taken.insert(*index));
+        if variables.iter().all(is_own) {
+            return Ok(None);
+        }
+        let mixing = Mixing(self.program.definitions.len() as u32);
+        self.mapped_max = self.mapped_max.max(variables.len());
+        self.count_variables(0, at)?;
+        for (variable, free) in variables.iter().zip((0..Variables::BITS as usize).rev()) {
+            let Some(entity) = substitutions.get_mut(&variable.text) else { continue };
+            let value = self.forward(entity, variable.span)?;
+            let body = self.node(Op::Mapped(mixing, free), vec![value], variable.span);
+            let index = self.declare("", variable.span, Rc::new([]));
+            self.program.definitions[index].body = body;
+            self.program.definitions[index].settled = true;
+            *entity = Entity::Definition(index);
+        }
+        Ok(Some(mixing))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{Entity, Resolver, deeper};
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Node, Op};
+use crate::program::{Node, Op, Temporal};
 use crate::syntax::{Bound, Definition, Expr, Kind, Name, Unit, Update};
 use crate::value::Value;
 use std::cell::Cell;
@@ -58,8 +58,11 @@ impl<'a> Resolver<'a> {
             }
             Kind::MayStep(parts) => self.all(Op::MayStep, &**parts, span),
             Kind::MustStep(parts) => self.all(Op::MustStep, &**parts, span),
-            Kind::Fairness(parts) => self.all(Op::Temporal, &**parts, span),
-            Kind::TemporalQuantifier(..) => self.all(Op::Temporal, [], span),
+            Kind::WeakFairness(parts) | Kind::StrongFairness(parts) => {
+                let strong = matches!(kind, Kind::StrongFairness(_));
+                self.all(Op::Temporal(Temporal::Fair { strong, mixing: self.mixing }), &**parts, span)
+            }
+            Kind::TemporalQuantifier(..) => self.all(Op::Temporal(Temporal::Other), [], span),
             Kind::Let(units, body) => {
                 let locals = self.locals.len();
                 let promised = self.promised.len();

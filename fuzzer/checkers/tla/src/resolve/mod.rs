@@ -13,11 +13,11 @@ pub(crate) use behavior::decompose;
 
 use crate::config::Config;
 use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::{Definition, Native, Node, Program, Variables};
+use crate::program::{Definition, Mixing, Native, Node, Program, Variables};
 use crate::sources::Sources;
 use crate::syntax::{Declared, Module, Name, Parsed, Unit};
 use crate::value::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{replace, take};
 use std::rc::Rc;
 
@@ -71,8 +71,7 @@ struct Setting {
     /// None for the root module, where the configuration says it.
     substitutions: Option<(BTreeMap<String, Entity>, Span)>,
     resolved: BTreeMap<String, Rc<Names>>,
-    /// Whether some variable stands for anything but a variable of its own.
-    mixes_variables: bool,
+    mixing: Option<Mixing>,
 }
 
 /// An operator of the root module, applied to the names of one scope.
@@ -106,7 +105,17 @@ struct Resolver<'a> {
     copies: Vec<(&'a str, Rc<Names>)>,
     open_modules: Vec<&'a str>,
     /// That of the [`Setting`] at hand.
-    mixes_variables: bool,
+    mixing: Option<Mixing>,
+    /// The most variables that such an instance has.
+    mapped_max: usize,
+    /// The instances around the module at hand, such as `A!B!`.
+    prefix: Rc<str>,
+    /// For a definition that the configuration replaces, the one that keeps its body for `I!Op`.
+    originals: BTreeMap<usize, usize>,
+    /// The definitions that draw at random, or run a command.
+    drawing: BTreeSet<usize>,
+    /// Those of all files, each with the span of its expression.
+    labels: Vec<&'a Name>,
     /// Those of the module at hand.
     names: Names,
     /// The bound names and `LET` definitions around the expression at hand.
@@ -135,7 +144,12 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
         shared: BTreeMap::new(),
         copies: Vec::new(),
         open_modules: Vec::new(),
-        mixes_variables: false,
+        mixing: None,
+        mapped_max: 0,
+        prefix: "".into(),
+        originals: BTreeMap::new(),
+        drawing: BTreeSet::new(),
+        labels: files.iter().flat_map(|file| &file.labels).collect(),
         names: Names::new(),
         locals: Vec::new(),
         depth: 0,
@@ -151,12 +165,13 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
     constants.retain(|index| resolver.program.definitions[*index].parameters.is_empty());
     resolver.replace_definitions()?;
     let operators = resolver.operators()?;
+    resolver.program.nodes = resolver.nodes + 1;
     let Resolver { program, assumptions, extended, .. } = resolver;
     Ok(Resolved { program, operators, assumptions, constants, extended })
 }
 
 /// Runs `work` with enough stack for one level of a tree.
-fn deeper<T>(work: impl FnOnce() -> T) -> T {
+pub(crate) fn deeper<T>(work: impl FnOnce() -> T) -> T {
     stacker::maybe_grow(128 << 10, 2 << 20, work)
 }
 
@@ -202,14 +217,17 @@ impl<'a> Resolver<'a> {
         if setting.substitutions.is_none() && !self.extended.contains(&module.name.span.file) {
             self.extended.push(module.name.span.file);
         }
-        if let Some(names) = setting.resolved.get(key).or_else(|| self.shared.get(key)) {
+        // Its `ENABLED` binds the variables of the instance that extends it.
+        let may_share = setting.mixing.is_none() || self.is_built_in(module.name.span);
+        if let Some(names) = setting.resolved.get(key).or_else(|| self.shared.get(key).filter(|_| may_share))
+        {
             return Ok(Rc::clone(names));
         }
         if self.open_modules.contains(&key) || self.open_modules.len() >= MAX_NESTING {
             return Err(ErrorKind::Name
                 .at(name.span, format!("module {key} depends on itself, or is nested too deeply")));
         }
-        let is_shared = around.is_empty() && self.parameters(name)?.is_empty();
+        let is_shared = may_share && around.is_empty() && self.parameters(name)?.is_empty();
         let depth = if is_shared { 0 } else { self.depth };
         let hidden =
             around.iter().map(|(name, entry)| (name.clone(), Entry { exported: false, ..entry.clone() }));
@@ -217,18 +235,17 @@ impl<'a> Resolver<'a> {
             replace(&mut self.names, hidden.collect()),
             take(&mut self.locals),
             replace(&mut self.depth, depth),
-            self.mixes_variables,
+            self.mixing,
         );
         // A module inside another one also has that one's variables.
-        self.mixes_variables =
-            !is_shared && (setting.mixes_variables || (self.mixes_variables && !around.is_empty()));
+        self.mixing = setting.mixing.or(self.mixing.filter(|_| !around.is_empty())).filter(|_| !is_shared);
         self.open_modules.push(key);
         deeper(|| self.contents(module, setting))?;
         self.open_modules.pop();
         let names = Rc::new(replace(&mut self.names, outer.0));
         self.locals = outer.1;
         self.depth = outer.2;
-        self.mixes_variables = outer.3;
+        self.mixing = outer.3;
         self.copies.push((key, Rc::clone(&names)));
         (if is_shared { &mut self.shared } else { &mut setting.resolved })
             .insert(key.to_owned(), Rc::clone(&names));
@@ -297,17 +314,24 @@ impl<'a> Resolver<'a> {
                 ErrorKind::Name.at(*span, format!("this instance needs `WITH {} <- ...`", name.text))
             })?,
             (None, Some(arity)) => self.constant(name, arity),
-            (None, None) if self.program.variables.len() == Variables::BITS as usize => {
-                return Err(ErrorKind::Limit
-                    .at(name.span, format!("misrule takes at most {} variables", Variables::BITS)));
-            }
             (None, None) => {
+                self.count_variables(1, name.span)?;
                 self.program.variables.push(name.text.clone());
                 Entity::Variable(self.program.variables.len() - 1)
             }
         };
         self.define(name, entity, Some(true))?;
         self.names.entry(name.text.clone()).and_modify(|entry| entry.parameter = true);
+        Ok(())
+    }
+
+    /// Checks that `more` variables fit beside the real ones and the mapped ones of any instance.
+    fn count_variables(&self, more: usize, at: Span) -> Fallible<()> {
+        if self.program.variables.len() + self.mapped_max + more > Variables::BITS as usize {
+            return Err(
+                ErrorKind::Limit.at(at, format!("misrule takes at most {} variables", Variables::BITS))
+            );
+        }
         Ok(())
     }
 

@@ -2,7 +2,7 @@
 
 use super::Resolver;
 use crate::error::Span;
-use crate::program::{Native, Node, Op, Variables};
+use crate::program::{Kept, Native, Node, Op, Variables};
 
 impl Resolver<'_> {
     pub(super) fn unsupported(what: &str, span: Span) -> Node {
@@ -11,6 +11,7 @@ impl Resolver<'_> {
             op,
             kids: Box::new([]),
             span,
+            id: 0,
             depth: 0,
             reach: u16::MAX,
             acts: false,
@@ -40,7 +41,9 @@ impl Resolver<'_> {
                 let definition = &self.program.definitions[*index];
                 (if definition.depth == 0 { u16::MAX } else { 0 }, definition.body.varies)
             }
+            Op::Native(native) if native.draws() || native.is_impure() => (u16::MAX, true),
             Op::Variable(_)
+            | Op::Mapped(..)
             | Op::Native(Native::Skip | Native::Repeat | Native::Each | Native::Deviation) => {
                 (u16::MAX, true)
             }
@@ -57,6 +60,7 @@ impl Resolver<'_> {
             op,
             kids: kids.into(),
             span,
+            id: self.nodes as u32,
             depth: self.depth,
             reach,
             acts,
@@ -67,7 +71,7 @@ impl Resolver<'_> {
         };
         match node.op {
             Op::Call(_) | Op::Native(_) if node.kids.is_empty() => node,
-            Op::Lambda | Op::Once(_) | Op::Strings | Op::Always | Op::Temporal => node,
+            Op::Lambda | Op::Once(_) | Op::Strings | Op::Temporal(_) => node,
             _ => self.kept(node),
         }
     }
@@ -80,11 +84,32 @@ impl Resolver<'_> {
         {
             return node;
         }
-        let Node { span, reach, acts, symbolic, .. } = node;
+        self.once(node, Kept::default())
+    }
+
+    /// Notes whether a definition draws at random, or runs a command. If it may be a constant, it does so once.
+    pub(super) fn drawn_once(&mut self, index: usize, body: Node) -> Node {
+        let mut draws = false;
+        body.walk(|node| match node.op {
+            Op::Native(native) => draws |= native.draws() || native == Native::Run,
+            Op::Call(called) => draws |= self.drawing.contains(&called),
+            _ => {}
+        });
+        self.drawing.extend(draws.then_some(index));
+        if draws && body.depth == 0 && !body.acts {
+            self.once(body, Kept { draws_once: true, ..Kept::default() })
+        } else {
+            body
+        }
+    }
+
+    fn once(&self, node: Node, kept: Kept) -> Node {
+        let Node { span, id, reach, acts, symbolic, .. } = node;
         Node {
-            op: Op::Once(Box::default()),
+            op: Op::Once(Box::new(kept)),
             kids: Box::new([node]),
             span,
+            id,
             depth: self.depth,
             reach,
             acts,

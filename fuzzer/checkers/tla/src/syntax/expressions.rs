@@ -156,6 +156,9 @@ impl Parser<'_> {
         }
         let span = self.take().span;
         let expr = self.operand(left)?;
+        if let Kind::Apply(path) = label {
+            self.labels.push(Name { text: path[0].name.text.clone(), span: expr.span });
+        }
         match (left, self.operator()) {
             (Some(left), Some(right)) if right.fix != Fix::Prefix && !(left == right && left.is_bullet()) => {
                 let message = format!(

@@ -16,7 +16,8 @@ impl Parser<'_> {
             Tok::Case => Self::case,
             Tok::Let => Self::let_in,
             Tok::Choose => Self::choose,
-            Tok::Fair => Self::fairness,
+            Tok::Fair if self.text() == "SF_" => |p| p.fairness().map(Kind::StrongFairness),
+            Tok::Fair => |p| p.fairness().map(Kind::WeakFairness),
             Tok::Forall => |p| Ok(Kind::Forall(p.bounds_or_names()?, p.body()?)),
             Tok::Exists => |p| Ok(Kind::Exists(p.bounds_or_names()?, p.body()?)),
             Tok::Hiding => |p| Ok(Kind::TemporalQuantifier(p.list(Self::name)?, p.body()?)),
@@ -80,12 +81,12 @@ impl Parser<'_> {
         Ok(Kind::Choose(Box::new(bound), self.body()?))
     }
 
-    fn fairness(&mut self) -> Fallible<Kind> {
+    fn fairness(&mut self) -> Fallible<Box<[Expr; 2]>> {
         let subscript = self.subscript(true)?;
         self.expect(Tok::Paren, "`(` and an action")?;
         let action = self.expression()?;
         self.expect(Tok::ParenEnd, "`)`")?;
-        Ok(Kind::Fairness(Box::new([subscript, action])))
+        Ok(Box::new([subscript, action]))
     }
 
     /// `x` or `<<x, y>>`, as yet without a set.

@@ -63,6 +63,7 @@ pub(crate) fn join(mut first: Parsed, further: impl Iterator<Item = Parsed>) -> 
         first.words.extend(parsed.words);
         first.identifiers.extend(parsed.identifiers);
         first.needs.extend(parsed.needs);
+        first.labels.extend(parsed.labels);
     }
     for words in [&mut first.words, &mut first.identifiers] {
         *words = distinct(words.iter().map(String::as_str));

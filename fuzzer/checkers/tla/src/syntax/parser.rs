@@ -1,7 +1,5 @@
 //! The parser's position among the tokens, its look ahead and its errors. It never goes back.
 
-#![expect(clippy::unnecessary_box_returns, reason = "`Fallible` holds its problem in a box")]
-
 use super::operators::{Fix, Operator};
 use super::token::{Flaw, Tok, Token};
 use super::tree::{Expr, Kind, Name, Parsed};
@@ -27,6 +25,8 @@ pub(crate) struct Parser<'a> {
     pub(super) copied: u64,
     /// The modules of other files that were named so far.
     pub(super) needs: Vec<Need>,
+    /// Those read so far, each with the span of its expression.
+    pub(super) labels: Vec<Name>,
     /// The inner modules that are in scope.
     pub(super) inner: Vec<&'a str>,
     depth: u32,
@@ -47,6 +47,7 @@ impl<'a> Parser<'a> {
             in_proof: false,
             copied: 0,
             needs: Vec::new(),
+            labels: Vec::new(),
             inner: Vec::new(),
             depth: 0,
             deepest: 0,
@@ -64,7 +65,8 @@ impl<'a> Parser<'a> {
         let words = distinct(words.collect::<Vec<_>>().iter().map(Cow::as_ref));
         let names = self.tokens.iter().filter(|token| token.kind == Tok::Name);
         let identifiers = distinct(names.map(|token| self.spelling(token)));
-        Ok(Parsed { modules, words, identifiers, needs: std::mem::take(&mut self.needs) })
+        let needs = std::mem::take(&mut self.needs);
+        Ok(Parsed { modules, words, identifiers, needs, labels: std::mem::take(&mut self.labels) })
     }
 
     /// What stands in the module's header.

@@ -33,6 +33,8 @@ pub struct Parsed {
     pub identifiers: Vec<String>,
     /// The modules in `EXTENDS` and `INSTANCE`, but for inner modules and those in proofs.
     pub needs: Vec<Need>,
+    /// For each `label:: e`, the label and where `e` stands.
+    pub labels: Vec<Name>,
 }
 
 /// A module that another one names.
@@ -208,8 +210,10 @@ pub enum Kind {
     MayStep(Box<[Expr; 2]>),
     /// `<<A>>_v`.
     MustStep(Box<[Expr; 2]>),
-    /// `WF_v(A)` or `SF_v(A)`, as `[v, A]`.
-    Fairness(Box<[Expr; 2]>),
+    /// `WF_v(A)`, as `[v, A]`.
+    WeakFairness(Box<[Expr; 2]>),
+    /// `SF_v(A)`, as `[v, A]`.
+    StrongFairness(Box<[Expr; 2]>),
     /// Valid TLA+ without a meaning here, such as `Op!<<`. The text completes "misrule cannot evaluate ...".
     Unsupported(&'static str),
 }

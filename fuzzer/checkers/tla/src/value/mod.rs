@@ -3,12 +3,15 @@
 //! A value is always finite, so it needs no closure, and it compares, hashes and shares simply. `x \in S`
 //! goes by the form of `S` instead, which lets `S` be infinite.
 
+mod encoding;
+pub(crate) mod json;
 mod order;
 mod print;
 mod sets;
 mod words;
 
-pub(crate) use order::{Digester, MAX_DEPTH, all_equal};
+pub(crate) use encoding::{Decoder, Digester};
+pub(crate) use order::{MAX_DEPTH, all_equal};
 pub(crate) use sets::{Merges, difference, intersection, merge, union};
 pub use words::Text;
 pub(crate) use words::Words;

@@ -1,18 +1,15 @@
-//! Equality, order and digests of values.
+//! Equality and order of values.
 
 use super::{Function, Value};
 use std::cmp::Ordering;
 use std::rc::Rc;
-use xxhash_rust::xxh3::xxh3_128;
 
 /// How deep the value of a variable may nest. Comparing and printing recurse.
 pub(crate) const MAX_DEPTH: usize = 200;
-/// How many bytes the encoding of one variable may take. Shared parts count each time.
-const MAX_BYTES: usize = 1 << 25;
 
 impl Value {
     /// Values of different kinds are sorted by this. TLC compares them only if one is a model value.
-    fn kind(&self) -> u8 {
+    pub(super) fn kind(&self) -> u8 {
         match self {
             Self::Model(_) => 0,
             Self::Bool(_) => 1,
@@ -62,6 +59,11 @@ impl Value {
             Self::Set(parts) | Self::Seq(parts) | Self::Fun(Function(parts)) => parts,
             _ => &[],
         }
+    }
+
+    /// Where its parts are. Clones have the same.
+    pub(crate) fn address(&self) -> usize {
+        self.parts().as_ptr().addr()
     }
 
     /// Whether its memory stays in use without it. A number has none of its own.
@@ -168,71 +170,5 @@ impl Ord for Value {
             (Self::Str(a), Self::Str(b)) | (Self::Model(a), Self::Model(b)) => a.cmp(b),
             _ => self.compare_parts(other),
         }
-    }
-}
-
-/// A value nests deeper than [`MAX_DEPTH`], or has millions of parts.
-#[derive(Debug)]
-pub(crate) struct TooLarge;
-
-/// Makes digests of values by content. It keeps its buffer.
-#[derive(Clone, Default)]
-pub(crate) struct Digester(Vec<u8>);
-
-impl Digester {
-    pub(crate) fn digest<'a>(
-        &mut self,
-        values: impl IntoIterator<Item = &'a Value>,
-    ) -> Result<u128, TooLarge> {
-        self.0.clear();
-        values.into_iter().try_for_each(|value| self.write(value, 0))?;
-        Ok(xxh3_128(&self.0))
-    }
-
-    /// How long the last encoding was.
-    pub(crate) fn bytes(&self) -> usize {
-        self.0.len()
-    }
-
-    /// A tag of three bits and a number. Most take one byte.
-    #[inline]
-    fn head(&mut self, tag: u8, number: u64) {
-        if number < 30 {
-            self.0.push(tag << 5 | number as u8);
-        } else if let Ok(number) = u16::try_from(number) {
-            let [low, high] = number.to_le_bytes();
-            self.0.extend_from_slice(&[tag << 5 | 0x1e, low, high]);
-        } else {
-            self.0.push(tag << 5 | 0x1f);
-            self.0.extend_from_slice(&number.to_le_bytes());
-        }
-    }
-
-    #[inline]
-    fn write(&mut self, value: &Value, depth: usize) -> Result<(), TooLarge> {
-        match value {
-            Value::Bool(truth) => self.head(1, u64::from(*truth)),
-            Value::Int(number) => self.head(2, number.cast_unsigned()),
-            Value::Model(text) | Value::Str(text) => {
-                if let Some(rank) = text.rank() {
-                    self.head(value.kind(), u64::from(rank));
-                } else {
-                    self.head(7, text.as_str().len() as u64);
-                    self.0.extend_from_slice(text.as_str().as_bytes());
-                }
-            }
-            Value::Set(parts) => return self.write_parts(4, parts, depth),
-            Value::Seq(parts) => return self.write_parts(5, parts, depth),
-            Value::Fun(function) => return self.write_parts(6, &function.0, depth),
-        }
-        Ok(())
-    }
-
-    fn write_parts(&mut self, tag: u8, parts: &[Value], depth: usize) -> Result<(), TooLarge> {
-        if depth >= MAX_DEPTH || self.0.len() > MAX_BYTES {
-            return Err(TooLarge);
-        }
-        self.head(tag, parts.len() as u64);
-        parts.iter().try_for_each(|part| self.write(part, depth + 1))
     }
 }

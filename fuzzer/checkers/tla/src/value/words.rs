@@ -66,17 +66,29 @@ impl Ord for Text {
 
 /// The identifiers and strings of a specification. It does not change after loading.
 #[derive(Default)]
-pub(crate) struct Words(FxHashMap<String, Text>);
+pub(crate) struct Words {
+    by_text: FxHashMap<String, Text>,
+    by_rank: Vec<Text>,
+}
 
 impl Words {
     pub(crate) fn add(&mut self, word: &str) {
-        if !self.0.contains_key(word) {
-            let text = Text { rank: self.0.len() as u32, text: Rc::new(word.to_owned()) };
-            self.0.insert(word.to_owned(), text);
+        if !self.by_text.contains_key(word) {
+            let text = Text { rank: self.by_rank.len() as u32, text: Rc::new(word.to_owned()) };
+            self.by_rank.push(text.clone());
+            self.by_text.insert(word.to_owned(), text);
         }
     }
 
     pub(crate) fn text(&self, word: &str) -> Text {
-        self.0.get(word).cloned().unwrap_or_else(|| Text { rank: FOREIGN, text: Rc::new(word.to_owned()) })
+        self.by_text
+            .get(word)
+            .cloned()
+            .unwrap_or_else(|| Text { rank: FOREIGN, text: Rc::new(word.to_owned()) })
+    }
+
+    #[inline]
+    pub(super) fn ranked(&self, rank: usize) -> Text {
+        self.by_rank[rank].clone()
     }
 }

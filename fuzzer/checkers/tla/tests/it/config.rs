@@ -12,14 +12,15 @@ fn texts<'a>(names: impl IntoIterator<Item = &'a Name>) -> Vec<&'a str> {
 fn reads_every_section() {
     let text = r"(* a (* nested *) comment *) SPECIFICATION Spec INIT I NEXT N \* INIT Other
         INVARIANT A B INVARIANTS INVARIANTS C PROPERTY P PROPERTIES Q CONSTRAINT K ACTION_CONSTRAINTS L
-        ALIAS Shown POSTCONDITION X Y SYMMETRY S VIEW V CHECK_DEADLOCK FALSE";
+        ALIAS Shown POSTCONDITION X Y _PERIODIC Z SYMMETRY S VIEW V CHECK_DEADLOCK FALSE";
     let config = Config::parse(text, 1).unwrap();
     let single = [&config.specification, &config.init, &config.next, &config.symmetry, &config.view];
     assert_eq!(texts(single.into_iter().flatten()), ["Spec", "I", "N", "S", "V"]);
     assert_eq!(texts(&config.invariants), ["A", "B", "C"]);
     assert_eq!(texts(&config.properties), ["P", "Q"]);
     assert_eq!((texts(&config.constraints), texts(&config.action_constraints)), (vec!["K"], vec!["L"]));
-    assert_eq!(texts(&config.ignored), ["ALIAS", "POSTCONDITION"]);
+    assert_eq!((texts(&config.alias), texts(&config.postconditions)), (vec!["Shown"], vec!["X", "Y"]));
+    assert_eq!(texts(&config.ignored), ["_PERIODIC"]);
     assert_eq!(config.check_deadlock, Some(false));
     assert_eq!(Config::parse(" \n", 1), Ok(Config::default()));
 }
@@ -60,7 +61,7 @@ fn an_error_has_its_position() {
         ("CONSTANT N = {1, 2", "1:19: expected `,` or `}`, found the end of the file"),
         ("CONSTANT N = 1..3", "1:15: expected a name, found `..`"),
         ("CONSTANT N = 2147483648", "1:14: a number here must be decimal and fit in 32 bits"),
-        ("CONSTANT F(1) = 2", "1:11: misrule cannot set an operator for single arguments"),
+        ("CONSTANT F(1) <- G", "1:15: expected `=`, found `<-`"),
         // TLC stops reading at these, and so never checks the invariant.
         ("INIT I; INVARIANT A", "1:7: expected a keyword"),
         ("INIT I (* INVARIANT A", "1:8: this comment is never closed"),

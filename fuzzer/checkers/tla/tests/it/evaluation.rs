@@ -228,8 +228,8 @@ fn enabled_in_an_instance_is_never_wrong() {
     let config = "INIT I NEXT N INVARIANT Can";
     assert_eq!(states(&[("M", &root("b")), pair], config), 1);
     for y in ["a", "0", "<<b>>"] {
-        let error = explore(&[("M", &root(y)), pair], config).unwrap_err();
-        assert_eq!((error.kind, error.place.to_string().as_str()), (ErrorKind::Unsupported, "Pair.tla:2:24"));
+        let found = explore(&[("M", &root(y)), pair], config).unwrap();
+        assert!(found.complete && found.counterexample.is_none(), "{y}");
     }
 }
 

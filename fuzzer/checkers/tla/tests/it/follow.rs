@@ -189,7 +189,7 @@ fn a_view_has_the_same_key_for_the_same_value() {
 #[test]
 fn the_table_and_snapshots_change_nothing() {
     let run = |table| {
-        let following = Following { views: vec!["All".into()], table, record: false };
+        let following = Following { views: vec!["All".into()], table, ..Following::default() };
         let mapping = "All == <<holder, uses, coin>>\nStep(s) == Repeat(Next)\nAgrees(s) == holder = s.n";
         let mut lock = Followed::try_with(mapping, "", &following).unwrap();
         let start = lock.1.clone();
@@ -276,4 +276,57 @@ fn a_misspelled_operator_of_a_mapping_gets_a_note() {
         Followed::new("Agree(s) == TRUE", "").0.notes(),
         ["Agree is no part of a mapping; that operator is called Agrees"]
     );
+}
+
+#[test]
+fn each_action_of_a_step_must_satisfy_a_property() {
+    let mapping = r"Step(s) == Acquire(1) \cdot Release(1) \cdot Acquire(2)
+        OneByOne == [][uses' = uses + 1]_uses
+        NoRelease == [][holder' # 0]_holder";
+    Followed::new(mapping, "PROPERTY OneByOne").step(&json!({})).unwrap();
+    let found = refusal(Followed::new(mapping, "PROPERTY OneByOne NoRelease").step(&json!({})));
+    assert!(found.to_string().starts_with("the property NoRelease is false\nMap.tla:5:25"), "{found}");
+}
+
+#[test]
+fn a_property_fails_only_if_no_candidate_satisfies_it() {
+    let mapping = "Step(s) == Toss\nAgrees(s) == coin \\in {s.a, s.b}\nStill == [][FALSE]_coin";
+    let mut lock = Followed::new(mapping, "PROPERTY Still");
+    lock.step(&json!({"a": 0, "b": 1})).unwrap();
+    assert_eq!(refusal(lock.step(&json!({"a": 1, "b": 1}))).invariant.unwrap(), "Still");
+    let impossible = Followed::new(mapping, "PROPERTY Still").step(&json!({"a": 2, "b": 2}));
+    assert_eq!(refusal(impossible).invariant, None);
+}
+
+#[test]
+fn properties_of_states_are_checked_and_the_others_named() {
+    let mapping = r"Used == uses = 1  Rare == []Few /\ <>Heads  Tossed == [][coin' = 1]_coin  Frozen == {S}"
+        .replace('S', "\"coin\"");
+    let start = refusal(Followed::new(&mapping, "PROPERTY Used").events(&[]));
+    assert_eq!(start.invariant.unwrap(), "Used");
+    let mut lock = Followed::new(&mapping, "PROPERTY Rare Tossed");
+    assert_eq!(lock.0.unfollowed_properties(), ["Rare", "Tossed"]);
+    lock.events(&[("Acquire", 1), ("Release", 1)]).unwrap();
+    assert_eq!(refusal(lock.events(&[("Acquire", 1)])).invariant.unwrap(), "Rare");
+}
+
+#[test]
+fn a_property_says_nothing_of_deviations_or_of_the_inside_of_an_action() {
+    let twice = r"EXTENDS Naturals
+        VARIABLE n
+        Up == n' = n + 1
+        Twice == Up \cdot Up
+        Init == n = 0
+        Next == Twice
+        ByTwo == [][n' = n + 2]_n";
+    let map = r#"EXTENDS Even, Misrule
+        Step(s) == CASE s = 1 -> Twice \cdot Twice [] s = 2 -> Deviation("jump", n' = 9) [] s = 3 -> Up \cdot Up
+                     [] OTHER -> Deviation("steps", Up \cdot Up)"#;
+    let sources = gather(&[("Map", map), ("Even", twice)], "INIT Init NEXT Next PROPERTY ByTwo").unwrap();
+    let spec = Rc::new(Spec::load(&sources).unwrap());
+    let mut even = Followed(Rc::clone(&spec), Follower::new(spec, &Following::default()).unwrap());
+    even.step(&json!(1)).unwrap();
+    even.step(&json!(2)).unwrap();
+    even.step(&json!(4)).unwrap();
+    assert_eq!(refusal(even.step(&json!(3))).invariant.unwrap(), "ByTwo");
 }

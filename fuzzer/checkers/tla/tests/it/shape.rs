@@ -83,7 +83,8 @@ pub(crate) fn children(expr: &Expr) -> Vec<&Expr> {
         | Kind::Index(pair)
         | Kind::MayStep(pair)
         | Kind::MustStep(pair)
-        | Kind::Fairness(pair) => pair.iter().collect(),
+        | Kind::WeakFairness(pair)
+        | Kind::StrongFairness(pair) => pair.iter().collect(),
     }
 }
 

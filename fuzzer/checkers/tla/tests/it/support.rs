@@ -1,8 +1,10 @@
 //! What several tests need.
 
-use misrule_tla::{Error, Sources, Spec, Value};
+use misrule_tla::{Broken, Error, Explored, Limits, Outside, Ran, Setup, Simulation, Sources, Spec, Value};
 use serde_json::Value as Json;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
 /// A directory of other people's specifications, in `shared/data/tla` beside the checkout.
 /// A test that calls this is marked `#[ignore = "needs ../shared"]`.
@@ -58,4 +60,64 @@ pub(crate) fn from_json(spec: &Spec, json: &Json) -> Value {
             spec.record(fields.iter().map(|(name, value)| (name.as_str(), from_json(spec, value))))
         }
     }
+}
+
+/// A machine whose files are in memory, and whose one program prints its arguments.
+#[derive(Default)]
+pub(crate) struct Memory(pub Mutex<BTreeMap<String, String>>);
+
+impl Outside for Memory {
+    fn variables(&self) -> Vec<(String, String)> {
+        vec![("SIZE".to_owned(), "5".to_owned())]
+    }
+
+    fn read(&self, path: &str) -> Result<Arc<str>, String> {
+        self.0.lock().unwrap().get(path).map(|text| text.as_str().into()).ok_or(format!("no {path}"))
+    }
+
+    fn write(&self, path: &str, text: &str, appends: bool) -> Result<(), String> {
+        let mut files = self.0.lock().unwrap();
+        let file = files.entry(path.to_owned()).or_default();
+        *file = format!("{}{text}", if appends { file.as_str() } else { "" });
+        Ok(())
+    }
+
+    fn run(&self, command: &[String], _: &[(String, String)]) -> Result<Ran, String> {
+        Ok(Ran { code: 0, out: command.join(" "), err: String::new() })
+    }
+
+    fn seconds(&self) -> u64 {
+        0
+    }
+}
+
+pub(crate) fn setup(simulation: Option<Simulation>) -> Setup {
+    Setup { outside: Arc::new(Memory::default()), seed: 1, simulation }
+}
+
+/// Checks all states, without looking for deadlocks.
+pub(crate) fn explore(modules: &[(&str, &str)], config: &str) -> Result<Explored, Error> {
+    Spec::load_with(&gather(modules, config)?, setup(None))?
+        .explore(&Limits { deadlock: false, ..Limits::default() })
+}
+
+/// The name of what is broken and the first variable in each state, as in `Small: 0 1 2`; or the number of states.
+pub(crate) fn told(found: &Explored) -> String {
+    let Some(found) = &found.counterexample else {
+        return found
+            .unchecked
+            .first()
+            .map_or(format!("{} states", found.states), |it| format!("unchecked: {}", it.why));
+    };
+    let name = match &found.broken {
+        Broken::Invariant(name) | Broken::Property(name) | Broken::Postcondition(name) => name,
+        Broken::Assertion(error) => &error.message,
+        Broken::Deadlock => "deadlock",
+    };
+    let states = found.behavior.iter().map(|stage| format!(" {}", stage.state[0]));
+    [format!("{name}:")]
+        .into_iter()
+        .chain(states)
+        .chain(found.cycle.map(|place| format!(" back to {place}")))
+        .collect()
 }

@@ -71,7 +71,10 @@ fn brackets_are_told_apart() {
         ("[S -> [a : T]]", "(Functions S (Records a T))"),
         ("[STATE |-> r.NEW]", r#"(Record STATE (Index r "NEW"))"#),
         ("[f EXCEPT ![1, 2].a = @, !.b = c = d]", r#"(Except f (Tuple 1 2) "a" @ "b" (= c d))"#),
-        (r"WF_v(A) /\ SF_I!v(1)(<<A>>_v)", "(And (Fairness v A) (Fairness I!(v 1) (MustStep A v)))"),
+        (
+            r"WF_v(A) /\ SF_I!v(1)(<<A>>_v)",
+            "(And (WeakFairness v A) (StrongFairness I!(v 1) (MustStep A v)))",
+        ),
     ]);
 }
 

@@ -86,6 +86,9 @@ pub(super) struct Arguments {
     /// Guide the search by this operator of --spec: the lens `NAME@spec`. `view` is the configuration's VIEW, and `action` a step's action; can be repeated
     #[arg(long, value_name = "NAME", help_heading = SPECIFICATION)]
     view: Vec<String>,
+    /// Pass though a PROPERTY of --spec has liveness, which no execution can break
+    #[arg(long, help_heading = SPECIFICATION)]
+    skip_liveness: bool,
     /// Keep failures as found
     #[arg(long, help_heading = SEARCH)]
     no_minimize: bool,
@@ -234,6 +237,7 @@ impl Arguments {
             steps: self.steps,
             time: self.time,
             strict: self.strict,
+            skip_liveness: self.skip_liveness,
             limits: self.workers.limits(),
             start: self.resume.clone().map_or_else(|| start(self.out.clone()), Start::Resume),
             corpus: self.corpus.clone(),

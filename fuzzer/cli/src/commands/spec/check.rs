@@ -35,6 +35,9 @@ pub(super) fn run(arguments: &Check, session: &mut Session<'_>) -> Result<u8, Er
     for note in spec.notes() {
         session.warn(&clean(note))?;
     }
+    for name in spec.unfollowed_properties() {
+        session.warn(&format!("the property {name} is not checked whole"))?;
+    }
     let executions = record(arguments, target, &spec, session)?;
     let (tested, error) = match falsify::test(&spec, &executions, arguments.seed, arguments.tries) {
         Ok(tested) => match tested.stopped.last() {

@@ -71,6 +71,15 @@ impl Given {
     }
 }
 
+/// What a specification has, and a campaign does not check.
+#[derive(Clone, Debug, Default)]
+pub struct Skipped {
+    /// Sentences about parts that no verdict depends on.
+    pub notes: Vec<String>,
+    /// The properties that have a conjunct that no execution can break, such as liveness.
+    pub properties: Vec<String>,
+}
+
 /// The paths of a module and of its configuration, unless that is the default.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Names {
@@ -167,8 +176,8 @@ impl Spec {
     }
 
     /// What the specification has and misrule skips.
-    pub fn notes(&self) -> Vec<String> {
-        self.text.notes()
+    pub fn skipped(&self) -> Skipped {
+        self.text.skipped()
     }
 
     /// An error that begins with `FILE:LINE:COLUMN`, with the user's path in place of the file's name.

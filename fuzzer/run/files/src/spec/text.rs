@@ -1,5 +1,6 @@
 //! The text of a specification, and all that needs the TLA+ crates.
 
+use super::Skipped;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_tla::Sources;
@@ -29,8 +30,12 @@ impl Text {
         misrule_spec::attach(target, &self.0, &options).map_err(|error| error.to_string())
     }
 
-    /// None if it cannot be loaded, which `attach` reports.
-    pub(super) fn notes(&self) -> Vec<String> {
-        misrule_tla::Spec::load(&self.0).map(|spec| spec.notes().to_vec()).unwrap_or_default()
+    /// Nothing if it cannot be loaded, which `attach` reports.
+    pub(super) fn skipped(&self) -> Skipped {
+        let skipped = |spec: misrule_tla::Spec| Skipped {
+            notes: spec.notes().to_vec(),
+            properties: spec.unfollowed_properties().into_iter().map(str::to_owned).collect(),
+        };
+        misrule_tla::Spec::load(&self.0).map(skipped).unwrap_or_default()
     }
 }

@@ -1,5 +1,6 @@
 //! Stands in for `text.rs` in a build without TLA+: no specification can be read.
 
+use super::Skipped;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::Target;
@@ -29,7 +30,7 @@ impl Text {
         match *self {}
     }
 
-    pub(super) fn notes(&self) -> Vec<String> {
+    pub(super) fn skipped(&self) -> Skipped {
         match *self {}
     }
 }

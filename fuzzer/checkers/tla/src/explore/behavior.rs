@@ -1,0 +1,246 @@
+//! Computes the states of a counterexample again, from the little that a search keeps of each.
+
+use super::expand::{Fault, Turn};
+use super::results::{Broken, Counterexample, Obstacle};
+use crate::error::{ErrorKind, Fallible};
+use crate::eval::{MUCH_WORK, Machine, Path, Probe};
+use crate::follow::Refusal;
+use crate::spec::{Spec, Stage};
+use crate::temporal::Lasso;
+use crate::value::{State, Value};
+use rustc_hash::FxHashMap;
+use std::cmp::Reverse;
+use std::rc::Rc;
+
+/// How a state was first reached: from which state, and as which of its successors, from 1.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Origin {
+    /// `u32::MAX` for an initial state.
+    parent: u32,
+    pub successor: u32,
+}
+
+impl Origin {
+    /// Before the first successor of a state, or the first initial state.
+    pub(super) fn before(parent: Option<u32>) -> Self {
+        Self { parent: parent.unwrap_or(u32::MAX), successor: 0 }
+    }
+
+    fn parent(self) -> Option<u32> {
+        (self.parent != u32::MAX).then_some(self.parent)
+    }
+}
+
+/// Those of all states of a search.
+#[derive(Default)]
+pub(super) struct Origins {
+    all: Vec<Origin>,
+    /// Those that cannot be computed again.
+    kept: FxHashMap<Origin, State>,
+    /// The states that were computed again, each with its level.
+    computed: FxHashMap<u32, (Stage, u32)>,
+}
+
+pub(super) fn unnamed(state: State) -> Stage {
+    Stage { labels: Vec::new(), calls: Vec::new(), state }
+}
+
+impl Origins {
+    pub(super) fn push(&mut self, origin: Origin) {
+        self.all.push(origin);
+    }
+
+    pub(super) fn of(&self, number: u32) -> Origin {
+        self.all[number as usize]
+    }
+
+    pub(super) fn keep(&mut self, origin: Origin, state: State) {
+        self.kept.insert(origin, state);
+    }
+
+    /// The numbers of the states up to this one, which it computes.
+    fn way_to(&mut self, spec: &Spec, last: Option<u32>) -> Fallible<Vec<u32>> {
+        let mut way: Vec<u32> = std::iter::successors(last, |number| self.of(*number).parent()).collect();
+        way.reverse();
+        for (&number, level) in way.iter().zip(1..) {
+            if !self.computed.contains_key(&number) {
+                self.computed.insert(number, (self.stage(spec, self.of(number), self.of(number))?, level));
+            }
+        }
+        Ok(way)
+    }
+
+    /// The parent must be computed. `first` is where the same state was first reached.
+    fn stage(&self, spec: &Spec, origin: Origin, first: Origin) -> Fallible<Stage> {
+        let from = origin.parent().map(|number| {
+            let (stage, level) = &self.computed[&number];
+            (&stage.state, Turn { level: *level, purpose: number.into() })
+        });
+        spec.step_again(from, origin.successor, self.kept.get(&first))
+    }
+
+    pub(super) fn leading_to(
+        mut self,
+        spec: &Spec,
+        broken: Broken,
+        last: Option<Origin>,
+    ) -> Fallible<Counterexample> {
+        spec.mute();
+        let Some(last) = last else { return Ok(spec.counterexample(broken, Vec::new(), None)) };
+        let way = self.way_to(spec, last.parent())?;
+        let mut behavior: Vec<_> = way.iter().map(|number| self.computed[number].0.clone()).collect();
+        behavior.push(self.stage(spec, last, last)?);
+        Ok(spec.counterexample(broken, behavior, None))
+    }
+
+    pub(super) fn around(mut self, spec: &Spec, broken: Broken, lasso: &Lasso) -> Fallible<Counterexample> {
+        spec.mute();
+        self.way_to(spec, Some(lasso.start))?;
+        let mut behavior = vec![self.computed[&lasso.start].0.clone()];
+        let mut parent = lasso.start;
+        for edge in &lasso.edges {
+            if !self.computed.contains_key(&edge.to) && self.of(edge.to).parent == parent {
+                let stage = self.stage(spec, self.of(edge.to), self.of(edge.to))?;
+                self.computed.insert(edge.to, (stage, self.computed[&parent].1 + 1));
+            } else {
+                self.way_to(spec, Some(edge.to))?;
+            }
+            // With a `VIEW`, the search goes on from the first state of its kind.
+            let state = Rc::clone(&self.computed[&edge.to].0.state);
+            let stage = self.stage(spec, Origin { parent, successor: edge.successor }, self.of(edge.to))?;
+            behavior.push(Stage { state, ..stage });
+            parent = edge.to;
+        }
+        Ok(spec.counterexample(broken, behavior, Some(lasso.prefix)))
+    }
+}
+
+impl Spec {
+    /// What a fault shows, unless it is one of the specification's text.
+    pub(super) fn broken(&self, fault: Fault) -> Fallible<Broken> {
+        match fault {
+            Fault::Broken(broken) => Ok(broken),
+            Fault::Problem(problem) if problem.kind == ErrorKind::Assertion => {
+                Ok(Broken::Assertion(self.locate(&problem)))
+            }
+            Fault::Problem(problem) => Err(problem),
+        }
+    }
+
+    pub(super) fn mute(&self) {
+        self.program.surroundings.iter().for_each(|surroundings| surroundings.is_muted.set(true));
+    }
+
+    pub(super) fn has_recordings(&self) -> bool {
+        self.program
+            .surroundings
+            .as_ref()
+            .is_some_and(|surroundings| !surroundings.recordings.borrow().is_empty())
+    }
+
+    /// A successor of a state, or an initial state, by its number. A step that reads a register may now lead elsewhere, so the
+    /// `known` state wins.
+    pub(super) fn step_again(
+        &self,
+        from: Option<(&State, Turn)>,
+        successor: u32,
+        known: Option<&State>,
+    ) -> Fallible<Stage> {
+        let mut left = successor;
+        let mut found = None;
+        let result = match from {
+            None => self.each_initial(|state| {
+                left -= 1;
+                found = (left == 0).then(|| unnamed(state));
+                Ok(left == 0)
+            }),
+            Some((from, turn)) => {
+                let from = Path::at(Rc::clone(from));
+                let next = &self.behavior()?.1;
+                let mut machine = turn.machine(self);
+                machine.records = true;
+                let result = machine.at(&from).act(next, None, &mut |step| {
+                    left -= 1;
+                    if left == 0 {
+                        let Path { state, labels, history, .. } = step.path(next)?;
+                        let only = history.filter(|only| only.before.is_none()).map(|only| self.stage(&only));
+                        found =
+                            Some(only.unwrap_or_else(|| Stage {
+                                labels: labels.iter().collect(),
+                                ..unnamed(state)
+                            }));
+                    }
+                    Ok(left == 0)
+                });
+                result.map(drop)
+            }
+        };
+        match (found, known) {
+            (Some(stage), _) if known.is_none_or(|known| *known == stage.state) => Ok(stage),
+            (_, Some(known)) => Ok(unnamed(Rc::clone(known))),
+            (_, None) => result.and(Err(ErrorKind::Evaluation.at(
+                self.title,
+                "a step of the counterexample cannot be computed again: it depends on TLCGet or on a command",
+            ))),
+        }
+    }
+
+    /// With a `cycle`, the last state of `behavior` is the one at that place.
+    pub(super) fn counterexample(
+        &self,
+        broken: Broken,
+        behavior: Vec<Stage>,
+        cycle: Option<usize>,
+    ) -> Counterexample {
+        let alias = |place: usize| {
+            let alias = self.named(self.config().alias.as_ref()?).ok()?;
+            let from = Path::at(Rc::clone(&behavior[place].state));
+            let to = Path::at(Rc::clone(&behavior[(place + 1).min(behavior.len() - 1)].state));
+            let machine = Turn { level: place as u32 + 1, purpose: 0 }.machine(self);
+            let record = machine.between(&from, &to).value(alias, None).ok()?;
+            let is_record = record.pairs()?.all(|(name, _)| name.as_str().is_some());
+            is_record.then_some(record)
+        };
+        let is_stuck = cycle.is_some() || matches!(broken, Broken::Deadlock | Broken::Postcondition(_));
+        let last = behavior.last().filter(|_| is_stuck && self.has_recordings());
+        let obstacle = last.and_then(|last| self.obstacle(&last.state, behavior.len() as u32));
+        Counterexample {
+            aliases: (0..behavior.len()).map(alias).collect(),
+            broken,
+            behavior,
+            cycle,
+            obstacle,
+        }
+    }
+
+    /// Why no step leaves a state. None if one does.
+    fn obstacle(&self, state: &State, level: u32) -> Option<Obstacle> {
+        let recordings = &self.program.surroundings.as_ref()?.recordings;
+        let next = &self.behavior().ok()?.1;
+        let probe = Probe::restarting();
+        for recording in recordings.borrow().iter() {
+            let records = recording.items.iter().filter(|item| !item.parts().is_empty());
+            probe.picks.borrow_mut().extend(records.map(|item| (item.address(), 0)));
+        }
+        let mut machine = Machine::new(&self.program, MUCH_WORK);
+        machine.level.set(level);
+        machine.probe = Some(&probe);
+        let from = Path::at(Rc::clone(state));
+        if machine.at(&from).act(next, None, &mut |step| Ok(step.next_state(next)? != *state)).ok()? {
+            return None;
+        }
+        let picks = probe.picks.take();
+        let count = |item: &Value| picks.get(&item.address()).copied().unwrap_or(0);
+        let recordings = recordings.borrow();
+        let lines = recordings
+            .iter()
+            .flat_map(|file| file.items.iter().zip(&file.lines).map(move |line| (file, line)));
+        let most =
+            lines.filter(|(_, (item, _))| count(item) > 0).min_by_key(|(_, (item, _))| Reverse(count(item)));
+        let line = most.map(|(file, (_, line))| (file.path.clone(), *line));
+        let miss = probe.furthest.take()?;
+        // The labeled action is often all of the trace's next-state relation. The one that has the guard says more.
+        let action = Some(self.refusal(miss.guard.as_deref().unwrap_or(&miss), None).definition);
+        Some(Obstacle { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })
+    }
+}

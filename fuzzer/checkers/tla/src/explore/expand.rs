@@ -1,0 +1,206 @@
+//! Computes the successors of one state, and checks them. What becomes of them is up to a [`Sink`].
+
+use super::digests::Digests;
+use super::results::Broken;
+use super::storage::Storage;
+use crate::dead::Cover;
+use crate::error::{Fallible, Problem};
+use crate::eval::{Context, MUCH_WORK, Machine, Path};
+use crate::labels::Labels;
+use crate::program::{Node, indexes};
+use crate::spec::{Invariant, Spec};
+use crate::syntax::Name;
+use crate::temporal::{Letter, Liveness};
+
+/// Why a search cannot go on.
+pub(super) enum Fault {
+    Broken(Broken),
+    Problem(Box<Problem>),
+}
+
+/// Where a state stands among those of a search.
+#[derive(Clone, Copy)]
+pub(super) enum Standing {
+    /// It breaks a constraint.
+    Outside,
+    /// It has this number.
+    Known(u32),
+    /// It has this digest. It was checked before, but may have no number yet.
+    Met(u128),
+    /// It has this digest, and may be new.
+    Fresh(u128),
+}
+
+pub(super) struct Successor<I> {
+    pub labels: Labels,
+    pub standing: Standing,
+    /// If it is fresh, or has a fault.
+    pub state: Option<I>,
+    /// What is wrong with the state. That counts only if it is new, or outside.
+    pub of_state: Option<Box<Fault>>,
+    /// What is wrong with the step, or with the state as an initial one.
+    pub of_step: Option<Box<Fault>>,
+}
+
+pub(super) trait Sink<I> {
+    fn standing(&mut self, digest: u128) -> Standing;
+    /// Returns true to stop.
+    fn take(&mut self, successor: Successor<I>) -> bool;
+}
+
+/// Which state is expanded.
+#[derive(Clone, Copy)]
+pub(super) struct Turn {
+    /// Its place in a behavior, from 1.
+    pub level: u32,
+    /// What its random choices depend on.
+    pub purpose: u64,
+}
+
+impl Turn {
+    pub(super) const INITIAL: Self = Self { level: 0, purpose: u64::MAX };
+
+    pub(super) fn machine(self, spec: &Spec) -> Machine<'_> {
+        let machine = Machine::new(&spec.program, MUCH_WORK);
+        machine.level.set(self.level);
+        machine.draw_for(self.purpose);
+        machine
+    }
+}
+
+pub(super) struct Expander<'a, S> {
+    spec: &'a Spec,
+    cover: &'a Cover,
+    pub liveness: Liveness,
+    constraints: Vec<&'a Node>,
+    action_constraints: Vec<&'a Node>,
+    digests: Digests<'a>,
+    pub storage: S,
+}
+
+fn all_hold(context: &Context<'_>, formulas: &[&Node]) -> Fallible<bool> {
+    let mut truths = formulas.iter().map(|formula| context.truth(formula, None));
+    truths.find(|holds| *holds != Ok(true)).unwrap_or(Ok(true))
+}
+
+fn fault(result: Fallible<Option<Broken>>) -> Option<Box<Fault>> {
+    result
+        .map_or_else(|problem| Some(Fault::Problem(problem)), |broken| broken.map(Fault::Broken))
+        .map(Box::new)
+}
+
+impl<'a, S: Storage> Expander<'a, S> {
+    pub(super) fn new(spec: &'a Spec, cover: &'a Cover, liveness: Liveness) -> Fallible<Self> {
+        let config = spec.config();
+        let all = |names: &[Name]| names.iter().map(|name| spec.named(name)).collect::<Fallible<Vec<_>>>();
+        Ok(Self {
+            spec,
+            cover,
+            liveness,
+            constraints: all(&config.constraints)?,
+            action_constraints: all(&config.action_constraints)?,
+            digests: Digests::new(spec)?,
+            storage: S::default(),
+        })
+    }
+
+    pub(super) fn initial(&mut self, sink: &mut impl Sink<S::Item>) -> Fallible<()> {
+        let spec = self.spec;
+        spec.each_initial(|state| {
+            let machine = Turn { level: 1, ..Turn::INITIAL }.machine(spec);
+            let successor = self.successor(&machine, None, &Path::at(state), true, sink)?;
+            Ok(sink.take(successor))
+        })
+    }
+
+    /// Returns the [letters](Liveness::letters) of its steps within the constraints, if liveness needs them.
+    pub(super) fn expand(
+        &mut self,
+        item: &S::Item,
+        turn: Turn,
+        sink: &mut impl Sink<S::Item>,
+    ) -> Fallible<Vec<Letter>> {
+        let spec = self.spec;
+        let next = &spec.behavior()?.1;
+        let from = Path::at(self.storage.load(spec, item));
+        self.digests.remember(&from.state)?;
+        let mut machine = turn.machine(spec);
+        machine.cover = Some(self.cover);
+        // A machine of their own, so that what the sink knows changes neither the fuel nor the draws of `Next`.
+        let checker = turn.machine(spec);
+        let mut inside = Vec::new();
+        let stopped = machine.at(&from).act(next, None, &mut |step| {
+            let to = step.path(next)?;
+            checker.fuel.set(MUCH_WORK);
+            checker.draw_for(turn.purpose);
+            checker.level.set(turn.level);
+            let allowed = all_hold(&checker.between(&from, &to), &self.action_constraints)?;
+            checker.level.set(turn.level + 1);
+            let successor = self.successor(&checker, Some(&from), &to, allowed, sink)?;
+            if self.liveness.needs_graph() && !matches!(successor.standing, Standing::Outside) {
+                inside.push(to);
+            }
+            Ok(sink.take(successor))
+        })?;
+        if stopped || !self.liveness.needs_graph() {
+            return Ok(Vec::new());
+        }
+        self.liveness.letters(&turn.machine(spec), &from, &inside)
+    }
+
+    /// As TLC does, it checks also a state that breaks a constraint, and the step to it.
+    fn successor(
+        &mut self,
+        machine: &Machine<'_>,
+        from: Option<&Path>,
+        to: &Path,
+        allowed: bool,
+        sink: &mut impl Sink<S::Item>,
+    ) -> Fallible<Successor<S::Item>> {
+        let is_inside = allowed && all_hold(&machine.at(to), &self.constraints)?;
+        let standing =
+            if is_inside { sink.standing(self.digests.of(machine, &to.state)?) } else { Standing::Outside };
+        let is_fresh = matches!(standing, Standing::Fresh(_));
+        let of_state =
+            if is_fresh || !is_inside { fault(self.broken_state(machine, from, to)) } else { None };
+        let of_step = fault(self.broken_step(machine, from, to));
+        let is_needed = is_fresh || of_state.is_some() || of_step.is_some();
+        let state = is_needed.then(|| self.storage.store(self.spec, &to.state)).transpose()?;
+        Ok(Successor { labels: to.labels, standing, state, of_state, of_step })
+    }
+
+    fn broken_state(
+        &self,
+        machine: &Machine<'_>,
+        from: Option<&Path>,
+        to: &Path,
+    ) -> Fallible<Option<Broken>> {
+        for Invariant { name, formula, variables, is_property } in &self.spec.checks {
+            let holds_still = from.zip(*variables).is_some_and(|(from, variables)| {
+                indexes(variables).all(|index| from.state[index].is(&to.state[index]))
+            });
+            if !holds_still && !machine.at(to).holds(formula)? {
+                let broken = if *is_property { Broken::Property } else { Broken::Invariant };
+                return Ok(Some(broken(name.clone())));
+            }
+        }
+        Ok(None)
+    }
+
+    fn broken_step(&self, machine: &Machine<'_>, from: Option<&Path>, to: &Path) -> Fallible<Option<Broken>> {
+        let properties = &self.spec.properties;
+        let level = machine.level.get();
+        for part in if from.is_some() { &properties.steps } else { &properties.initial } {
+            machine.level.set(level - u32::from(from.is_some()));
+            let holds = match from {
+                Some(from) => machine.between(from, to).allows(&part.formula),
+                None => machine.at(to).holds(&part.formula),
+            };
+            machine.level.set(level);
+            if !holds? {
+                return Ok(Some(Broken::Property(part.name.clone())));
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,122 @@
+//! What a specification may see and do beyond its states, while it is checked by itself.
+
+use crate::error::{ErrorKind, Fallible, Span};
+use crate::program::Program;
+use crate::value::Value;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+/// The machine, for the modules `Json`, `IOUtils` and `CSV`. An error is a sentence for the user.
+#[expect(clippy::missing_errors_doc, reason = "the trait's text says it")]
+pub trait Outside: Send + Sync {
+    /// The environment variables.
+    fn variables(&self) -> Vec<(String, String)>;
+    /// The text of a file.
+    fn read(&self, path: &str) -> Result<Arc<str>, String>;
+    /// Replaces a file, or adds to its end.
+    fn write(&self, path: &str, text: &str, appends: bool) -> Result<(), String>;
+    /// Runs a program with its arguments, and with more environment variables.
+    fn run(&self, command: &[String], variables: &[(String, String)]) -> Result<Ran, String>;
+    /// The seconds since the check began.
+    fn seconds(&self) -> u64;
+}
+
+/// What a program did.
+#[derive(Clone, Debug)]
+pub struct Ran {
+    /// Its exit code.
+    pub code: i32,
+    /// Its standard output.
+    pub out: String,
+    /// Its standard error.
+    pub err: String,
+}
+
+/// Random behaviors, in place of all states.
+#[derive(Clone, Copy, Debug)]
+pub struct Simulation {
+    /// How many.
+    pub behaviors: u64,
+    /// The most steps of each.
+    pub depth: u32,
+}
+
+/// How a specification is checked by itself.
+#[derive(Clone)]
+pub struct Setup {
+    /// Its files, environment and clock.
+    pub outside: Arc<dyn Outside>,
+    /// For simulation and the module `Randomization`.
+    pub seed: u64,
+    /// None for a search of all states.
+    pub simulation: Option<Simulation>,
+}
+
+/// The counts of a search so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Progress {
+    /// Distinct states, or in a simulation the states of all behaviors.
+    pub states: u64,
+    /// How many of them are initial; in a simulation, the behaviors.
+    pub initial: u64,
+    /// All states that were computed.
+    pub generated: u64,
+    /// The states on the longest of the shortest paths.
+    pub depth: u64,
+    /// The states whose successors are still to be computed.
+    pub queue: u64,
+}
+
+/// A file of JSON lines that the specification has read.
+pub(crate) struct Recording {
+    pub path: String,
+    pub items: Rc<[Value]>,
+    /// The line of each item.
+    pub lines: Vec<u32>,
+}
+
+pub(crate) struct Surroundings {
+    pub setup: Setup,
+    pub progress: Cell<Progress>,
+    /// Those of `TLCSet`.
+    pub registers: RefCell<BTreeMap<Value, Value>>,
+    /// Whether the specification has asked to end the search.
+    pub exits: Cell<bool>,
+    /// Set once the search is over. Steps are then computed a second time, which must have no effect.
+    pub is_muted: Cell<bool>,
+    pub recordings: RefCell<Vec<Recording>>,
+}
+
+impl Surroundings {
+    pub(crate) fn new(setup: Setup) -> Self {
+        Self {
+            setup,
+            progress: Cell::default(),
+            registers: RefCell::default(),
+            exits: Cell::new(false),
+            is_muted: Cell::new(false),
+            recordings: RefCell::default(),
+        }
+    }
+}
+
+/// Whether `TLCGet(key)` is the same in whichever order states are visited.
+pub(crate) fn is_orderless(key: &str) -> bool {
+    matches!(key, "config" | "level") || key.starts_with("-D")
+}
+
+impl Program {
+    /// `what` is the operator that needs them.
+    pub(crate) fn surroundings(&self, what: &str, span: Span) -> Fallible<&Surroundings> {
+        self.surroundings.as_ref().ok_or_else(|| {
+            ErrorKind::Unsupported
+                .at(span, format!("misrule cannot evaluate {what} while it follows an execution"))
+        })
+    }
+
+    pub(crate) fn seed(&self) -> u64 {
+        self.surroundings.as_ref().map_or(0, |surroundings| surroundings.setup.seed)
+    }
+}
