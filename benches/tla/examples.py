@@ -81,7 +81,7 @@ def run(command: list[str], directory: Path, timeout: float | None = None) -> Ra
 
 def run_misrule(misrule: Path, model: Model, timeout: float | None = None) -> Ran:
     config = model.config.name if model.config.parent == model.module.parent else str(model.config)
-    return run([str(misrule), "model", "check", model.module.name, "--config", config, "--json"], model.module.parent, timeout)
+    return run([str(misrule), "model", "check", model.module.name, "--config", config, "--workers", "1", "--json"], model.module.parent, timeout)
 
 
 def run_tlc(jar: Path, model: Model) -> Ran:

@@ -13,7 +13,7 @@
 use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 9] = [
+const PAGES: [&str; 10] = [
     "README.md",
     "docs/campaigns.md",
     "docs/corpus.md",
@@ -21,6 +21,7 @@ const PAGES: [&str; 9] = [
     "docs/maelstrom.md",
     "docs/models.md",
     "docs/targets.md",
+    "docs/tla-check.md",
     "docs/tla.md",
     "docs/tutorial.md",
 ];
