@@ -6,7 +6,6 @@
 #![expect(clippy::unnecessary_box_returns, reason = "problems are boxed so that results stay small")]
 
 pub mod config;
-mod dead;
 mod error;
 mod eval;
 mod explore;

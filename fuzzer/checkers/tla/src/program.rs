@@ -4,7 +4,7 @@ mod native;
 
 pub(crate) use native::Native;
 
-use crate::error::Span;
+use crate::error::{ErrorKind, Fallible, Span};
 use crate::surroundings::Surroundings;
 use crate::value::{Merges, Value, Words};
 use std::cell::{Cell, OnceCell, RefCell};
@@ -223,6 +223,18 @@ pub(crate) struct Program {
 }
 
 impl Program {
+    /// `what` is the operator that needs them.
+    pub(crate) fn surroundings(&self, what: &str, span: Span) -> Fallible<&Surroundings> {
+        self.surroundings.as_ref().ok_or_else(|| {
+            ErrorKind::Unsupported
+                .at(span, format!("misrule cannot evaluate {what} while it follows an execution"))
+        })
+    }
+
+    pub(crate) fn seed(&self) -> u64 {
+        self.surroundings.as_ref().map_or(0, |surroundings| surroundings.setup.seed)
+    }
+
     pub(crate) fn all_variables(&self) -> Variables {
         Variables::MAX.checked_shr(Variables::BITS - self.variables.len() as u32).unwrap_or(0)
     }

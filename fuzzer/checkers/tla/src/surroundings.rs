@@ -1,7 +1,5 @@
 //! What a specification may see and do beyond its states, while it is checked by itself.
 
-use crate::error::{ErrorKind, Fallible, Span};
-use crate::program::Program;
 use crate::value::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -105,18 +103,4 @@ impl Surroundings {
 /// Whether `TLCGet(key)` is the same in whichever order states are visited.
 pub(crate) fn is_orderless(key: &str) -> bool {
     matches!(key, "config" | "level") || key.starts_with("-D")
-}
-
-impl Program {
-    /// `what` is the operator that needs them.
-    pub(crate) fn surroundings(&self, what: &str, span: Span) -> Fallible<&Surroundings> {
-        self.surroundings.as_ref().ok_or_else(|| {
-            ErrorKind::Unsupported
-                .at(span, format!("misrule cannot evaluate {what} while it follows an execution"))
-        })
-    }
-
-    pub(crate) fn seed(&self) -> u64 {
-        self.surroundings.as_ref().map_or(0, |surroundings| surroundings.setup.seed)
-    }
 }

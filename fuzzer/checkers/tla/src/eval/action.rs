@@ -1,8 +1,7 @@
 //! The steps of an action, found as TLC finds them: the first `x' = e` or `x' \in S` gives `x'` its value.
 
 use super::scope::{Env, thunk, with_value};
-use super::{Assigned, Context, READS_NEXT, READS_STATE, Then, Trail, equal, expected};
-use crate::dead::Cover;
+use super::{Assigned, Context, Cover, READS_NEXT, READS_STATE, Then, Trail, equal, expected};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Native, Node, Op, Variables, indexes};
 use crate::value::{State, Value};

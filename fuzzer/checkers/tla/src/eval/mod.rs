@@ -6,6 +6,7 @@ mod action;
 mod blame;
 mod chance;
 mod compose;
+mod cover;
 mod enabled;
 mod expression;
 mod membership;
@@ -21,11 +22,11 @@ mod sets;
 
 pub(crate) use blame::Probe;
 pub(crate) use compose::{StepRules, Table};
+pub(crate) use cover::Cover;
 pub(crate) use path::{History, Miss, Path, Paths};
 pub(crate) use route::{Hop, Level, Route};
 pub(crate) use scope::with_values;
 
-use crate::dead::Cover;
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use crate::program::{Mixing, Node, Op, Program, Variables};
 use crate::value::Value;

@@ -3,9 +3,8 @@
 use super::digests::Digests;
 use super::results::Broken;
 use super::storage::Storage;
-use crate::dead::Cover;
 use crate::error::{Fallible, Problem};
-use crate::eval::{Context, MUCH_WORK, Machine, Path};
+use crate::eval::{Context, Cover, MUCH_WORK, Machine, Path};
 use crate::labels::Labels;
 use crate::program::{Node, indexes};
 use crate::spec::{Invariant, Spec};

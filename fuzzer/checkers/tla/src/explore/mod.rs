@@ -2,6 +2,7 @@
 
 mod behavior;
 mod checks;
+mod dead;
 mod digests;
 mod expand;
 mod parallel;
@@ -14,8 +15,8 @@ mod symmetry;
 
 pub use results::{Broken, Counterexample, Explored, Limits, Obstacle, Unchecked, Watch};
 
-use crate::dead::Cover;
 use crate::error::{Error, Fallible};
+use crate::eval::Cover;
 use crate::spec::Spec;
 
 impl Spec {

@@ -1,28 +1,10 @@
 //! The actions that no step of a search has taken.
 
 use crate::error::Span;
-use crate::program::{Definition, Node, Op, Program};
+use crate::eval::Cover;
+use crate::program::{Definition, Node, Op};
 use crate::spec::Spec;
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-/// The nodes through which some step has passed. All workers share it.
-pub(crate) struct Cover(Vec<AtomicBool>);
-
-impl Cover {
-    pub(crate) fn new(program: &Program) -> Self {
-        Self((0..program.nodes).map(|_| AtomicBool::new(false)).collect())
-    }
-
-    #[inline]
-    pub(crate) fn has(&self, node: &Node) -> bool {
-        self.0[node.id as usize].load(Ordering::Relaxed)
-    }
-
-    pub(crate) fn add(&self, node: &Node) {
-        self.0[node.id as usize].store(true, Ordering::Relaxed);
-    }
-}
 
 /// How a node stands in one that was taken.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -60,7 +42,7 @@ fn is_disjunct(definition: &Definition, place: u16) -> bool {
 
 impl Spec {
     /// Their names. An alternative without one is given by its place.
-    pub(crate) fn never_taken(&self, next: &Node, cover: &Cover) -> Vec<String> {
+    pub(super) fn never_taken(&self, next: &Node, cover: &Cover) -> Vec<String> {
         let mut finder =
             Finder { spec: self, cover, locals: Vec::new(), dead: Vec::new(), tested: BTreeSet::new() };
         finder.visit(next);
