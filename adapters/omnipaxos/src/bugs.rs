@@ -5,15 +5,22 @@
 pub(crate) enum Bug {
     None,
     TruncationSyncedFirst,
+    RoundSyncedBeforeLog,
 }
 
 /// Every bug with its name and one sentence.
-pub(crate) const BUGS: [(Bug, &str, &str); 1] = [
+pub(crate) const BUGS: [(Bug, &str, &str); 2] = [
     // https://github.com/zk1931/jzab/issues/156
     (
         Bug::TruncationSyncedFirst,
         "truncation-synced-first",
         "A server that takes over a leader's log syncs the truncation before it writes the entries that follow.",
+    ),
+    // https://github.com/apache/zookeeper/pull/2028
+    (
+        Bug::RoundSyncedBeforeLog,
+        "round-synced-before-log",
+        "A server that takes over a leader's log syncs the accepted round before it writes that log.",
     ),
 ];
 

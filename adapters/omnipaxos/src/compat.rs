@@ -13,7 +13,7 @@ use omnipaxos::storage::{StopSign, Storage, StorageResult};
 
 mod release {
     use super::{AcceptSync, Ballot, Message, OmniPaxos, PaxosMsg, Promise, ServerConfig};
-    use super::{Operation, Store, Value};
+    use super::{Bug, Operation, Store, Value};
     use omnipaxos::storage::{StorageOp, StorageResult};
 
     /// The model follows these releases: their protocol is the same.
@@ -80,6 +80,9 @@ mod release {
             StorageOp::AppendOnPrefix(from, entries) => return store.stage_write(from, &entries),
             StorageOp::SetPromise(ballot) => store.stage(Operation::Promise(ballot)),
             StorageOp::SetDecidedIndex(index) => store.stage(Operation::Decided(index)),
+            StorageOp::SetAcceptedRound(ballot) if store.bug == Bug::RoundSyncedBeforeLog => {
+                return store.write(Operation::AcceptedRound(ballot));
+            }
             StorageOp::SetAcceptedRound(ballot) => store.stage(Operation::AcceptedRound(ballot)),
             StorageOp::SetCompactedIdx(index) => store.stage(Operation::Compacted(index)),
             StorageOp::Trim(index) => store.stage(Operation::Trim(index)),

@@ -176,7 +176,9 @@ impl Image {
             *hash = machine.hash;
         }
         self.base.clone_from(snapshot);
-        self.hard.commit = self.hard.commit.max(index);
+        if self.bug != Some("snapshot-leaves-commit-behind") {
+            self.hard.commit = self.hard.commit.max(index);
+        }
         if self.hard.term < term {
             self.hard.term = term;
             self.hard.vote = 0;

@@ -59,7 +59,7 @@ use misrule_world::{Batches, Control, NodeId, Recovery, Setting, Settings, Syste
 
 /// The planted bugs: mistakes that a user of the crate can make in the code around it, each one switch at one
 /// place.
-pub const BUGS: [(&str, &str); 16] = [
+pub const BUGS: [(&str, &str); 19] = [
     (
         "vote-not-synced",
         "Term and vote are written before they are told, but synced only with the next entries.",
@@ -112,6 +112,21 @@ pub const BUGS: [(&str, &str); 16] = [
     (
         "read-before-reload",
         "A node that restarts from a snapshot answers reads before it has loaded the keys (apply=later).",
+    ),
+    // https://github.com/nexi-lab/nexus/pull/4215
+    (
+        "snapshot-leaves-commit-behind",
+        "A stored snapshot does not raise the commit index. After a crash before the next hard state, the node cannot start (an ordered disk).",
+    ),
+    // https://github.com/etcd-io/etcd/pull/8455, adapted
+    (
+        "commit-written-before-entries",
+        "The hard state is written before the entries. After a crash in between, its commit index covers those that were to be replaced (an ordered disk).",
+    ),
+    // https://github.com/eBay/NuRaft/pull/407, adapted
+    (
+        "apply-overtakes-snapshot",
+        "A follower takes a snapshot of committed entries that it has yet to apply, and may load it after it has applied later ones (apply=later).",
     ),
 ];
 

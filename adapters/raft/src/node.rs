@@ -95,6 +95,8 @@ pub(crate) struct Node {
     lease: lease::Lease,
     /// For a bug: whether the keys of the snapshot that the node started with are yet to be loaded.
     is_loading: bool,
+    /// For a bug: a leader's snapshot that the next [`REPORT`] loads.
+    to_load: Option<Machine>,
     /// What it has done since it started: the bits of [`State::done`].
     pub(crate) done: u8,
     /// Whether the node does nothing any more: its disk refused an operation.
@@ -124,6 +126,7 @@ impl Node {
             audit: audit::Audit::default(),
             lease,
             is_loading,
+            to_load: None,
             done: 0,
             halted: false,
         }
@@ -183,6 +186,10 @@ impl Node {
         if kind == MessageType::MsgRequestVote && self.may_owe_lease() {
             return;
         }
+        let is_current_snapshot = kind == MessageType::MsgSnapshot && message.term == term;
+        if is_current_snapshot && self.options.bug == Some("apply-overtakes-snapshot") {
+            self.take_shortcut(message.get_snapshot());
+        }
         self.audited_step(message);
         if kind == MessageType::MsgTimeoutNow && self.raft.raft.term > term {
             self.transfer_term = self.raft.raft.term;
@@ -205,7 +212,7 @@ impl Node {
                 break;
             }
         }
-        if self.raft.mut_store().has_work() {
+        if self.raft.mut_store().has_work() || self.to_load.is_some() {
             cx.enable_local(REPORT);
         }
         if self.is_loading {
@@ -251,10 +258,14 @@ impl Node {
         if has_snapshot {
             self.install(snapshot)?;
         }
+        let is_hard_first = self.options.bug == Some("commit-written-before-entries");
+        if let Some(hard) = hard.filter(|_| is_hard_first) {
+            self.raft.mut_store().write(Change::Hard(hard))?;
+        }
         if !entries.is_empty() {
             self.raft.mut_store().write(Change::Entries(entries))?;
         }
-        if let Some(hard) = hard {
+        if let Some(hard) = hard.filter(|_| !is_hard_first) {
             self.raft.mut_store().write(Change::Hard(hard))?;
         }
         Ok(has_snapshot || !entries.is_empty() || hard.is_some())
@@ -378,8 +389,25 @@ impl Node {
         Ok(())
     }
 
+    /// For a bug: the crate ignores a snapshot of committed entries, but it is ahead of what is applied.
+    fn take_shortcut(&mut self, snapshot: &Snapshot) {
+        let unapplied = self.machine.index + 1..=self.raft.raft.raft_log.committed;
+        if unapplied.contains(&snapshot.get_metadata().index) {
+            self.to_load = Machine::read(&snapshot.data);
+        }
+    }
+
+    /// For a bug: loads that snapshot. The crate hands out no entry twice, so the position in the log stays.
+    fn load(&mut self) {
+        let Some(mut machine) = self.to_load.take() else { return };
+        machine.index = self.machine.index;
+        machine.hash = self.machine.hash;
+        self.machine = machine;
+    }
+
     /// Tells the crate that snapshots are on their way; what becomes of them it finds out itself.
     pub(crate) fn report_snapshots(&mut self) {
+        self.load();
         if self.batch.is_none() && self.raft.mut_store().lacks_snapshot.as_ref().is_some_and(Cell::take) {
             self.halted |= self.compact().is_err();
         }

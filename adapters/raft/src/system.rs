@@ -126,6 +126,10 @@ impl System for Raft {
         let mut readable = Some(());
         cx.disk().read(|record| readable = readable.and_then(|()| image.replay(record)))?;
         readable.ok_or_else(|| BootError("a disk record cannot be read".to_owned()))?;
+        if self.options.bug == Some("commit-written-before-entries") {
+            // The crate would refuse to start with a commit index beyond the log.
+            image.hard.commit = image.hard.commit.min(image.last());
+        }
         image.synced();
         let mut machine = Machine::read(&image.base.data).unwrap_or_default();
         let mut applied = image.base();
