@@ -90,10 +90,14 @@ pub enum Bug {
     ParkedReadsUnconfirmed,
     /// `adjacent-reads-coalesced`
     AdjacentReadsCoalesced,
+    /// `compacted-prefix-rejected`
+    CompactedPrefixRejected,
+    /// `late-snapshot-resets-calls`
+    LateSnapshotResetsCalls,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 30] = [
+pub const BUGS: [(Bug, &str, &str); 32] = [
     (
         Bug::AckBeforeSync,
         "ack-before-sync",
@@ -242,6 +246,18 @@ pub const BUGS: [(Bug, &str, &str); 30] = [
         Bug::AdjacentReadsCoalesced,
         "adjacent-reads-coalesced",
         "A leader that applies a read also answers the reads directly behind it, which are not committed yet.",
+    ),
+    // https://github.com/scylladb/scylladb/issues/9552, adapted
+    (
+        Bug::CompactedPrefixRejected,
+        "compacted-prefix-rejected",
+        "A follower rejects a batch that begins inside its snapshot, and a leader that missed the acknowledgement sends no other.",
+    ),
+    // https://github.com/eBay/NuRaft/pull/407, adapted
+    (
+        Bug::LateSnapshotResetsCalls,
+        "late-snapshot-resets-calls",
+        "A follower loads the client sessions of a snapshot before it sees that it has applied more, and lets a later call take effect twice.",
     ),
 ];
 

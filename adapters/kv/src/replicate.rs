@@ -57,9 +57,10 @@ impl Node {
         // What the snapshot holds is committed: the leader has the same.
         let known = self.log.base().index.saturating_sub(prev).min(batch.entries().len() as u64);
         let (entries, first) = (&batch.entries()[known as usize..], prev + known + 1);
-        let fits = prev < self.log.base().index || self.log.term(prev) == Some(prev_term);
+        let is_covered = prev < self.log.base().index && self.bug != Bug::CompactedPrefixRejected;
+        let fits = is_covered || self.log.term(prev) == Some(prev_term);
         if !fits {
-            let hint = self.log.last().min(prev - 1);
+            let hint = self.log.last().min(prev.saturating_sub(1));
             cx.send(from, Message::Rejected { term: self.promise.term, hint });
             return Ok(());
         }
@@ -93,6 +94,9 @@ impl Node {
         }
         sometimes!("snapshot-already-committed", machine.at.index <= self.commit);
         sometimes!("snapshot-over-log", machine.at.index > self.commit && !self.log.entries().is_empty());
+        if self.bug == Bug::LateSnapshotResetsCalls {
+            self.machine.clients = machine.clients;
+        }
         if machine.at.index > self.commit {
             self.install(machine, cx)?;
         }

@@ -80,10 +80,16 @@ pub enum Bug {
     RemovedLeaderReadsAlone,
     /// `members-at-start-are-final`
     MembersAtStartAreFinal,
+    /// `reads-outlive-leadership`
+    ReadsOutliveLeadership,
+    /// `replay-revives-members`
+    ReplayRevivesMembers,
+    /// `removed-follower-confirms-reads`
+    RemovedFollowerConfirmsReads,
 }
 
 /// Every bug with its name and one sentence.
-pub const BUGS: [(Bug, &str, &str); 35] = [
+pub const BUGS: [(Bug, &str, &str); 38] = [
     (Bug::VoteBeforeSync, "vote-before-sync", "Votes leave before term and vote are synced."),
     (
         Bug::VoteNotDurable,
@@ -245,6 +251,24 @@ pub const BUGS: [(Bug, &str, &str); 35] = [
         "members-at-start-are-final",
         "A restarted server takes the last change of members in its log for committed, and cannot roll it back (membership=on).",
     ),
+    // https://github.com/tikv/tikv/pull/7101, adapted
+    (
+        Bug::ReadsOutliveLeadership,
+        "reads-outlive-leadership",
+        "A deposed leader keeps its waiting reads and their round, and answers them in a later term before it knows what is committed.",
+    ),
+    // https://github.com/andrewjstone/rafter/pull/34, its second case, adapted
+    (
+        Bug::ReplayRevivesMembers,
+        "replay-revives-members",
+        "Replay updates the members at each entry but not at a truncation, so a crash right after one revives the change that it cut (membership=on).",
+    ),
+    // https://github.com/etcd-io/etcd/pull/10864, a comment, adapted
+    (
+        Bug::RemovedFollowerConfirmsReads,
+        "removed-follower-confirms-reads",
+        "A leader counts the answer of a follower that it has removed among those that confirm a read (membership=on).",
+    ),
 ];
 
 impl Bug {
@@ -267,7 +291,9 @@ impl Bug {
             | Self::MembersForgottenAtRestart
             | Self::NewLeaderIgnoresMembers => &[("nodes", "7"), ("membership", "on")],
             Self::RemovedLeaderConfirmsReads => &[("nodes", "6"), ("membership", "on")],
-            Self::MembersAtStartAreFinal => &[("membership", "on")],
+            Self::MembersAtStartAreFinal
+            | Self::ReplayRevivesMembers
+            | Self::RemovedFollowerConfirmsReads => &[("membership", "on")],
             _ => &[],
         }
     }

@@ -70,7 +70,9 @@ impl Server {
         if self.reads.is_empty() {
             return;
         }
-        let (quorum, others) = (self.quorum(), self.others());
+        let counts_removed = self.bug == Bug::RemovedFollowerConfirmsReads;
+        let others = if counts_removed { self.members_first & !bit(self.me) } else { self.others() };
+        let quorum = self.quorum();
         let counts_always = self.bug == Bug::RemovedLeaderConfirmsReads;
         let own = u32::from(self.members & bit(self.me) != 0 || counts_always);
         let (peers, commit) = (&self.peers, self.commit);

@@ -104,7 +104,9 @@ impl Server {
             let matched = if keeps { old.matched } else { 0 };
             Peer { next, matched, confirmed: 0 }
         });
-        self.round = 0;
+        if self.bug != Bug::ReadsOutliveLeadership {
+            self.round = 0;
+        }
         cx.cancel_timer(ELECTION);
         cx.set_timer(HEARTBEAT);
         self.push(Entry { term: self.term, payload: Payload::Nothing }, cx)?;

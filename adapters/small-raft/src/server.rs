@@ -108,14 +108,19 @@ impl Server {
         let mut log = std::mem::take(&mut self.log);
         let (held, reads) = (std::mem::take(&mut self.held), std::mem::take(&mut self.reads));
         let (mut term, mut vote, mut readable) = (0, None, true);
+        let mut replayed = None;
         cx.disk().read(|bytes| {
+            let before = log.len();
             readable &= record::replay(bytes, (&mut term, &mut vote), &mut log).is_some();
+            if bug == Bug::ReplayRevivesMembers && log.len() > before {
+                replayed = log.last_members();
+            }
         })?;
         sometimes!("restart-with-vote", vote.is_some());
         let first = ((1_u16 << nodes) - 1) as u8;
         let durable = log.len();
         let known = if bug == Bug::MembersForgottenAtRestart { durable.saturating_sub(1) } else { durable };
-        let (members, members_at) = log.members_up_to(known).unwrap_or((first, 0));
+        let (members, members_at) = replayed.or(log.members_up_to(known)).unwrap_or((first, 0));
         *self = Self {
             me: cx.me(),
             bug,
@@ -207,7 +212,9 @@ impl Server {
             self.hard_changed = true;
         }
         if self.role == Role::Leader {
-            self.refuse_reads(cx);
+            if self.bug != Bug::ReadsOutliveLeadership {
+                self.refuse_reads(cx);
+            }
             cx.cancel_timer(HEARTBEAT);
             cx.set_timer(ELECTION);
         }
