@@ -2,6 +2,7 @@
 
     rates.py save DIR > results/NAME.csv    the rows of an experiment's directory, without their coverage curves
     rates.py results/NAME.csv ARM [odd|even|TARGET]    each arm against ARM, on all bugs of NAME.toml, every second one, or a target's
+    rates.py blind ARM    the same on the sixteen bugs of blind.toml and held-out.toml that nothing is tuned on
     rates.py pairs results/settings.csv    each bug with varied settings against the same with its setting given
 
 A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
@@ -37,6 +38,11 @@ COLUMNS = [
 
 # Whether a campaign found its bug, and its seconds.
 Campaign = tuple[bool, float]
+# By arm and bug.
+Cells = dict[str, dict[str, list[Campaign]]]
+
+# An even bug of held-out.toml whose code we had read before the search was final.
+NOT_BLIND = "lease-outlives-transfer"
 
 
 def save(directory: Path) -> None:
@@ -59,7 +65,7 @@ def ratio(strata: list[tuple[list[Campaign], list[Campaign]]]) -> float:
     return above / below if below else float("inf")
 
 
-def compare(rows: Path, against: str, part: str) -> None:
+def read(rows: Path, part: str) -> Cells:
     plan = tomllib.loads((rows.parent.parent / rows.with_suffix(".toml").name).read_text())
     bugs = [bug.get("name") or bug["set"]["bug"] for bug in plan["bug"]]
     parts = {"all": bugs, "odd": bugs[::2], "even": bugs[1::2]}
@@ -67,10 +73,22 @@ def compare(rows: Path, against: str, part: str) -> None:
         parts.setdefault(bug["target"], []).append(name)
     if part not in parts:
         sys.exit(f"`{part}` is none of: {', '.join(parts)}")
-    cells: dict[str, dict[str, list[Campaign]]] = defaultdict(lambda: defaultdict(list))
+    cells: Cells = defaultdict(lambda: defaultdict(list))
     for row in csv.DictReader(rows.read_text().splitlines()):
         if row["end"] != "lost" and row["bug"] in parts[part]:
             cells[row["arm"]][row["bug"]].append((row["end"] == "found", float(row["seconds"])))
+    return cells
+
+
+def blind() -> Cells:
+    results = Path(__file__).parent / "results"
+    cells = read(results / "blind.csv", "all")
+    for arm, bugs in read(results / "held-out.csv", "even").items():
+        cells[arm].update({bug: campaigns for bug, campaigns in bugs.items() if bug != NOT_BLIND})
+    return cells
+
+
+def compare(cells: Cells, against: str) -> None:
     if against not in cells:
         sys.exit(f"`{against}` is none of: {', '.join(cells)}")
     rng = random.Random(1)
@@ -102,10 +120,12 @@ def main() -> None:
             save(Path(directory))
         case ["pairs", rows]:
             pairs(Path(rows))
+        case ["blind", against]:
+            compare(blind(), against)
         case [rows, against]:
-            compare(Path(rows), against, "all")
+            compare(read(Path(rows), "all"), against)
         case [rows, against, part]:
-            compare(Path(rows), against, part)
+            compare(read(Path(rows), part), against)
         case _:
             sys.exit(__doc__)
 

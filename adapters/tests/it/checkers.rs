@@ -189,6 +189,7 @@ fn schedules_of_hard_bugs_fail_only_with_their_bug() {
         include_str!("../../../benches/experiments/hard.toml"),
         include_str!("../../../benches/experiments/unseen.toml"),
         include_str!("../../../benches/experiments/held-out.toml"),
+        include_str!("../../../benches/experiments/blind.toml"),
     ];
     for line in experiments.into_iter().flat_map(str::lines) {
         let Some((bug, _)) = line.strip_prefix("set = { bug = \"").and_then(|rest| rest.split_once('"'))

@@ -17,14 +17,18 @@ const FOUND: [(&str, &str, &str); 9] = [
     ("raft", "read-asked-again", "nodes=3"),
 ];
 
-/// A campaign of this size misses these, so only their schedules are tested. `benches/ladder.toml` searches for them.
-const REPLAYED_ONLY: [&str; 18] = [
+/// A campaign of this size may miss these, so only their schedules are tested. The benchmarks search for them.
+const REPLAYED_ONLY: [&str; 23] = [
     "acknowledgement-to-next-leader",
     "adjacent-reads-coalesced",
+    "apply-overtakes-snapshot",
     "calls-lost-in-interrupted-install",
     "candidate-keeps-acknowledgement",
     "commit-past-match",
+    "commit-written-before-entries",
+    "compacted-prefix-rejected",
     "cut-not-synced",
+    "late-snapshot-resets-calls",
     "lease-after-aborted-transfer",
     "lease-forgotten-at-restart",
     "lease-outlives-transfer",
@@ -35,6 +39,7 @@ const REPLAYED_ONLY: [&str; 18] = [
     "read-numbers-reused",
     "reads-share-an-index",
     "replay-skips-truncation",
+    "snapshot-leaves-commit-behind",
     "snapshot-releases-reads",
     "torn-older-segment-refused",
 ];
