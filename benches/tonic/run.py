@@ -3,7 +3,8 @@
 
     run.py prepare              copy the service into the packages of turmoil and madsim, and patch it
     run.py measure TOOL PROGRAM print a row of JSON for each campaign
-    run.py table                print the table for rows.jsonl
+    run.py design NAME TOOL PROGRAM [FLAG...]    the same for designs.jsonl, under another name
+    run.py table [designs]      print the table for rows.jsonl, or for designs.jsonl
 
 From this directory:
 
@@ -21,6 +22,9 @@ nothing in a crash, so its harness has a disk that we wrote.
 
 The rate of requests comes from five campaigns with faults and no bug. A request takes misrule about 25 steps.
 Before guidance begins, Linux takes about a third of its time, mainly to start and switch threads.
+
+designs.jsonl compares other ways to search with the default and with madsim, on a machine so slow that a campaign gets 20 s:
+`guided` is `--strategy frontier`, and `one key` is a build with `KEYS = 1` in fuzzer/tokio/src/clients.rs.
 
 Bugs, seeds and the time limit were committed before the first run. The other tools explain nothing, so misrule
 runs with `--no-explain`.
@@ -49,6 +53,7 @@ BUGS = ["skips-write-back", "skips-directory-sync", "retries-whole-put"]
 SEEDS = range(1, 21)
 # CPU seconds for a campaign with a bug.
 CAP = 5
+DESIGN_CAP = 20
 # Campaigns without a bug measure the rate. They have a fixed size: steps for misrule, simulations for the others.
 SOUND_SEEDS = range(1, 6)
 SOUND_SIZE = {"misrule": 30_000, "turmoil": 50, "madsim": 200}
@@ -66,6 +71,17 @@ class Row:
     cpu_seconds: float
     # Unknown if the campaign was killed.
     answered: int | None
+
+
+@dataclass
+class Arm:
+    """A tool with its options. Rows have its name as their tool."""
+
+    name: str
+    tool: str
+    program: Path
+    flags: list[str]
+    cap: float
 
 
 def prepare() -> None:
@@ -92,15 +108,16 @@ def watch(pid: int, cap: float) -> float:
     return seconds
 
 
-def campaign(tool: str, program: Path, bug: str, seed: int) -> Row:
+def campaign(arm: Arm, bug: str, seed: int) -> Row:
     """Runs one campaign in an empty directory, so that misrule has no corpus."""
-    size, cap = (SOUND_SIZE[tool], math.inf) if bug == "none" else (10**9, CAP)
+    size, cap = (SOUND_SIZE[arm.tool], math.inf) if bug == "none" else (10**9, arm.cap)
     arguments = f"{seed} {size}"
-    if tool == "misrule":
+    if arm.tool == "misrule":
         arguments = f"fuzz --json --quiet --workers 0 --no-explain --out run --seed {seed} --steps {size}"
     with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryFile("w+") as file:
         environment = {**os.environ, "BUG": bug}
-        child = subprocess.Popen([program, *arguments.split()], cwd=directory, env=environment, stdout=file)
+        command = [str(arm.program), *arguments.split(), *arm.flags]
+        child = subprocess.Popen(command, cwd=directory, env=environment, stdout=file)
         seen = watch(child.pid, cap)
         _, status, used = os.wait4(child.pid, 0)
         failures = [path.parent.name for path in Path(directory).glob(FAILURES)]
@@ -112,34 +129,34 @@ def campaign(tool: str, program: Path, bug: str, seed: int) -> Row:
     found = code == 1 or bool(failures)
     as_expected = code == 0 if bug == "none" else found or seconds >= cap
     if not as_expected or any("linearizable" not in name for name in failures):
-        sys.exit(f"{tool}, bug {bug}, seed {seed}: exit code {code}, failures {failures}")
+        sys.exit(f"{arm.name}, bug {bug}, seed {seed}: exit code {code}, failures {failures}")
     result = json.loads(output) if code >= 0 else {}
-    return Row(tool, bug, seed, found and seconds <= cap, seconds, result.get("calls", result).get("answered"))
+    return Row(arm.name, bug, seed, found and seconds <= cap, seconds, result.get("calls", result).get("answered"))
 
 
-def measure(tool: str, program: Path) -> None:
-    """Runs all campaigns of a tool."""
+def measure(arm: Arm) -> None:
+    """Runs all campaigns of an arm."""
     for bug in ["none", *BUGS]:
         for seed in SOUND_SEEDS if bug == "none" else SEEDS:
-            print(json.dumps(asdict(campaign(tool, program, bug, seed))), flush=True)
+            print(json.dumps(asdict(campaign(arm, bug, seed))), flush=True)
 
 
-def cell(rows: list[Row]) -> str:
+def cell(rows: list[Row], cap: float) -> str:
     """The median time to the bug, and how many campaigns found it."""
     median = statistics.median(row.cpu_seconds if row.found else math.inf for row in rows)
-    shown = f"{median:.2g}" if median <= CAP else f"> {CAP}"
+    shown = f"{median:.2g}" if median <= cap else f"> {cap}"
     return f"{shown} ({sum(row.found for row in rows)}/{len(rows)})"
 
 
-def table() -> None:
+def table(file: str, cap: float) -> None:
     """Prints a line for each tool."""
-    rows = [Row(**json.loads(line)) for line in (HERE / "rows.jsonl").read_text().splitlines()]
+    rows = [Row(**json.loads(line)) for line in (HERE / file).read_text().splitlines()]
     print(f"| tool | requests per CPU second | {' | '.join(f'`{bug}`' for bug in BUGS)} |")
     print("|" + " --- |" * (2 + len(BUGS)))
     for tool in dict.fromkeys(row.tool for row in rows):
         sound, *buggy = ([row for row in rows if (row.tool, row.bug) == (tool, bug)] for bug in ["none", *BUGS])
         rate = sum(row.answered or 0 for row in sound) / sum(row.cpu_seconds for row in sound)
-        print(f"| {tool} | {rate:,.0f} | {' | '.join(map(cell, buggy))} |")
+        print(f"| {tool} | {rate:,.0f} | {' | '.join(cell(own, cap) for own in buggy)} |")
 
 
 if __name__ == "__main__":
@@ -147,8 +164,12 @@ if __name__ == "__main__":
         case ["prepare"]:
             prepare()
         case ["measure", name, path] if name in TOOLS:
-            measure(name, Path(path).resolve())
+            measure(Arm(name, name, Path(path).resolve(), [], CAP))
+        case ["design", name, kind, path, *flags] if kind in TOOLS:
+            measure(Arm(name, kind, Path(path).resolve(), flags, DESIGN_CAP))
         case ["table"]:
-            table()
+            table("rows.jsonl", CAP)
+        case ["table", "designs"]:
+            table("designs.jsonl", DESIGN_CAP)
         case _:
             sys.exit(__doc__)
