@@ -86,9 +86,9 @@ impl Context<'_> {
         match &node.op {
             Op::Exists => {
                 let mut is_empty = true;
-                let stop = self.any(&kids[0], env, |value| {
+                let stop = self.for_some(&kids[0], env, |env| {
                     is_empty = false;
-                    with_value(value, env, |env| self.act(&kids[1], env, then))
+                    self.act(&kids[1], env, then)
                 })?;
                 if is_empty && self.machine.probe.is_some() {
                     self.missed(node, env, 0, None)
@@ -277,6 +277,7 @@ impl Context<'_> {
         if self.free.is_some() {
             return Err(super::enabled::below_free(action.span));
         }
+        self.machine.note_effect();
         let program = self.machine.program;
         let frozen = self.machine.frozen;
         if let Some(index) = indexes(program.all_variables() & !(self.changed | self.kept | frozen)).next() {

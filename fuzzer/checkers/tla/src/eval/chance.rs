@@ -39,6 +39,7 @@ impl Context<'_> {
     pub(super) fn drawn(&self, native: Native, node: &Node, env: Env<'_>) -> Fallible<Value> {
         let machine = self.machine;
         machine.program.surroundings(native.name(), node.span)?;
+        machine.note_effect();
         if !machine.draws_once.get() {
             machine.note(READS_STATE);
         }

@@ -1,7 +1,7 @@
 //! `ENABLED`, also of the actions that fairness names.
 
 use super::scope::{Env, thunk};
-use super::{Context, Path, READS_NEXT, READS_STATE, Then};
+use super::{Context, Path, READS_BOUND, READS_NEXT, READS_STATE, Then};
 use crate::error::{ErrorKind, Fallible, Problem, Span};
 use crate::program::{Mixing, Node, Op};
 
@@ -25,7 +25,8 @@ impl Context<'_> {
         let quiet = self.machine.probe.map(super::Probe::silence);
         let enabled = Context { free, ..self.machine.at(&here) }.act(action, env, accepts);
         drop(quiet);
-        self.machine.reads.set(before | if self.primed { READS_NEXT } else { READS_STATE });
+        let bound = self.machine.reads.get() & READS_BOUND;
+        self.machine.reads.set(before | bound | if self.primed { READS_NEXT } else { READS_STATE });
         enabled
     }
 

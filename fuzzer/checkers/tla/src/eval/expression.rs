@@ -38,7 +38,7 @@ impl Context<'_> {
     #[inline(always)]
     pub(super) fn eval<'v>(&'v self, node: &'v Node, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
         if node.picks
-            && let Some(value) = peek(node, env, Some(self))
+            && let Some(value) = peek(node, env, self.machine, Some(self))
         {
             return Ok(Cow::Borrowed(value));
         }
@@ -72,7 +72,10 @@ impl Context<'_> {
             Op::Mapped(..) => {
                 // Even one that stands for a constant may change below `ENABLED`.
                 self.machine.note(if self.primed { READS_NEXT } else { READS_STATE });
-                self.eval(&node.kids[0], env)
+                if node.kids[0].picks || !node.is_closed() {
+                    return self.eval(&node.kids[0], env);
+                }
+                self.mapped(node, env).map(Cow::Owned)
             }
             Op::Local(slot) => self.local(*slot, env),
             Op::Const(_) | Op::Variable(_) => self.eval(node, env),
@@ -267,6 +270,7 @@ impl Context<'_> {
         match &node.op {
             Op::Equal if matches!(kids[0].op, Op::Native(Native::SubSeq)) => self.equal_parts(node, env),
             Op::Equal => equal(&*self.eval(&kids[0], env)?, &*self.eval(&kids[1], env)?, node.span),
+            Op::And if self.any_order => self.all_in_any_order(kids, env),
             Op::And | Op::Or => {
                 let decisive = matches!(node.op, Op::Or);
                 for kid in kids {
@@ -309,11 +313,8 @@ impl Context<'_> {
         let kids = &*node.kids;
         match &node.op {
             Op::Case => self.truth(self.branch(node, env)?, env),
-            Op::Forall => Ok(!self
-                .any(&kids[0], env, |value| with_value(value, env, |env| Ok(!self.truth(&kids[1], env)?)))?),
-            Op::Exists => {
-                self.any(&kids[0], env, |value| with_value(value, env, |env| self.truth(&kids[1], env)))
-            }
+            Op::Forall => Ok(!self.for_some(&kids[0], env, |env| Ok(!self.truth(&kids[1], env)?))?),
+            Op::Exists => self.for_some(&kids[0], env, |env| self.truth(&kids[1], env)),
             Op::Equivalent => Ok(self.truth(&kids[0], env)? == self.truth(&kids[1], env)?),
             Op::Subseteq => Ok(!self.any(&kids[0], env, |value| Ok(!self.member(value, &kids[1], env)?))?),
             Op::Unchanged(_) => self.stays(&kids[0], env),
@@ -333,7 +334,7 @@ impl Context<'_> {
     #[inline]
     pub(super) fn number(&self, node: &Node, env: Env<'_>) -> Fallible<i64> {
         if node.picks
-            && let Some(Value::Int(number)) = peek(node, env, Some(self))
+            && let Some(Value::Int(number)) = peek(node, env, self.machine, Some(self))
         {
             return Ok(*number);
         }
@@ -344,7 +345,7 @@ impl Context<'_> {
     fn computed_number(&self, node: &Node, env: Env<'_>) -> Fallible<i64> {
         match (&node.op, &*node.kids) {
             (Op::Native(Native::Len), [kid]) if kid.picks => {
-                if let Some(Value::Seq(items)) = peek(kid, env, Some(self)) {
+                if let Some(Value::Seq(items)) = peek(kid, env, self.machine, Some(self)) {
                     return Ok(items.len().cast_signed() as i64);
                 }
             }

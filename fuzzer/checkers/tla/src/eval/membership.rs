@@ -113,7 +113,7 @@ impl Context<'_> {
                     }
                     result => result,
                 },
-                Bound::Value(_) => self.listed(element, set, env),
+                Bound::Value(..) => self.listed(element, set, env),
             },
             Op::Set => {
                 for kid in kids {

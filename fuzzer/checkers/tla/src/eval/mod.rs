@@ -15,10 +15,12 @@ mod natives;
 mod once;
 mod outside;
 mod path;
+mod quantifiers;
 mod registers;
 mod route;
 mod scope;
 mod sets;
+mod step;
 
 pub(crate) use blame::Probe;
 pub(crate) use compose::{StepRules, Table};
@@ -45,8 +47,14 @@ pub(crate) const MUCH_WORK: i64 = 200_000_000;
 pub(crate) const SHOWN: usize = 400;
 
 /// What an evaluation has read, as bits.
-const READS_STATE: u8 = 1;
-const READS_NEXT: u8 = 2;
+type Reads = u32;
+const READS_STATE: Reads = 1;
+const READS_NEXT: Reads = 2;
+/// A bit for the name of each [quantifier](quantifiers) that is being evaluated.
+const READS_BOUND: Reads = !(READS_STATE | READS_NEXT);
+
+/// Turns the stamp of a context into that of the same context below a prime.
+const PRIMED: u64 = 1 << 63;
 
 /// What comes after an action: it is called for each way to satisfy it, and returns true to stop.
 pub(crate) type Then<'k> = &'k mut dyn FnMut(&Context<'_>) -> Fallible<bool>;
@@ -80,7 +88,10 @@ pub(crate) struct Machine<'a> {
     count_below: Cell<i64>,
     held: RefCell<memory::Held>,
     prefix: Cell<Option<Box<once::Prefix>>>,
-    reads: Cell<u8>,
+    mapped: RefCell<Vec<step::Mapped>>,
+    reads: Cell<Reads>,
+    /// The bit for the next quantifier. 0 if none is left.
+    next_bound: Cell<Reads>,
     stamps: Cell<u64>,
     calls: Cell<u32>,
     /// The address below which the stack must be extended.
@@ -117,7 +128,9 @@ impl<'a> Machine<'a> {
             count_below: Cell::new(fuel - memory::UNCOUNTED),
             held: RefCell::default(),
             prefix: Cell::new(None),
+            mapped: RefCell::default(),
             reads: Cell::new(0),
+            next_bound: Cell::new(READS_NEXT << 1),
             stamps: Cell::new(0),
             calls: Cell::new(0),
             floor: Cell::new(stack_floor()),
@@ -131,13 +144,13 @@ impl<'a> Machine<'a> {
     }
 
     #[inline]
-    fn note(&self, reads: u8) {
+    fn note(&self, reads: Reads) {
         self.reads.set(self.reads.get() | reads);
     }
 
     /// Runs `work`, and tells what it read.
     #[inline]
-    fn watching<T>(&self, work: impl FnOnce() -> T) -> (T, u8) {
+    fn watching<T>(&self, work: impl FnOnce() -> T) -> (T, Reads) {
         let before = self.reads.replace(0);
         let result = work();
         let reads = self.reads.get();
@@ -200,6 +213,7 @@ impl<'a> Machine<'a> {
             primed: false,
             composed: false,
             staged: false,
+            any_order: false,
             free: None,
             state_stamp: self.stamp(),
             stamp: self.stamp(),
@@ -252,6 +266,8 @@ pub(crate) struct Context<'a> {
     composed: bool,
     /// Whether the way to `base` had stages that are actions of their own.
     staged: bool,
+    /// Whether one false conjunct decides, though TLC might meet an error in an earlier one. See [`step`].
+    any_order: bool,
     /// Below `ENABLED`, the instance whose variables are free in the next state.
     free: Option<Mixing>,
     /// Contexts with the same `state_stamp` give variables the same values; with the same `stamp`, primed ones too.
@@ -298,7 +314,7 @@ impl Context<'_> {
                 ErrorKind::Evaluation.at(span, "a prime below a prime, or where there is no next state")
             );
         }
-        let stamp = self.machine.stamp();
+        let stamp = self.stamp | PRIMED;
         Ok(Self { primed: true, state_stamp: stamp, stamp, ..*self })
     }
 }

@@ -3,7 +3,7 @@
 
 use super::memory::bound_constant;
 use super::scope::{Env, peek, with_value};
-use super::{Context, MUCH_WORK, equal};
+use super::{Context, MUCH_WORK, READS_BOUND, equal};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Kept, Memo, Native, Node, Op};
 use crate::value::Value;
@@ -50,7 +50,7 @@ impl Context<'_> {
         if let Op::Call(index) = node.op
             && let definition = &self.machine.program.definitions[index]
             && let Some(memo) = definition.memo.as_ref().filter(|_| node.kids[0].picks)
-            && let Some(argument) = peek(&node.kids[0], env, Some(self))
+            && let Some(argument) = peek(&node.kids[0], env, self.machine, Some(self))
             && argument.values().is_some_and(|items| items.len() >= Memo::MIN_ITEMS)
         {
             if let Some((_, result, work)) = memo.borrow().0.iter().find(|(known, ..)| known.is(argument)) {
@@ -92,6 +92,7 @@ impl Context<'_> {
                 let value = || self.value(&node.kids[0], env);
                 if kept.draws_once { self.machine.drawing_once(node, value) } else { value() }
             });
+            let reads = reads & !READS_BOUND;
             let checked = value
                 .as_ref()
                 .map_or(Ok(()), |value| if reads == 0 { bound_constant(value, node.span) } else { Ok(()) });

@@ -86,6 +86,7 @@ impl Context<'_> {
             }
             Native::Write => {
                 self.machine.note(READS_STATE);
+                self.machine.note_effect();
                 let path = self.text(&kids[0], env)?;
                 let text = self.text(&kids[1], env)?;
                 if !surroundings.is_muted.get() {
@@ -99,6 +100,7 @@ impl Context<'_> {
             _ if surroundings.is_muted.get() => Err(failed("a command runs only once".to_owned())),
             _ => {
                 debug_assert_eq!(native, Native::Run);
+                self.machine.note_effect();
                 let given = self.value(&kids[0], env)?;
                 let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
                 let pairs = given.pairs().ok_or_else(|| expected("a record", &given, kids[0].span))?;

@@ -33,6 +33,7 @@ impl Context<'_> {
             ErrorKind::Unsupported.at(node.span, message)
         };
         if native == Native::Put {
+            self.machine.note_effect();
             let value = self.value(&node.kids[1], env)?;
             match key.as_str() {
                 Some("exit") => {

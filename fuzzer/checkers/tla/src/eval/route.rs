@@ -3,8 +3,9 @@
 use super::scope::{Bound, Env, lookup, outer, thunk, with_value};
 use super::{Context, Machine, Miss};
 use crate::error::Fallible;
-use crate::program::{Node, Op, Slot, Temporal};
+use crate::program::{Native, Node, Op, Program, Slot, Temporal};
 use crate::value::Value;
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -21,13 +22,19 @@ pub(crate) enum Hop {
 /// An expression, with the values of its bound names.
 #[derive(Clone, Debug)]
 pub(crate) struct Route {
-    root: Rc<Node>,
+    root: Rc<Root>,
     hops: Vec<Hop>,
+}
+
+#[derive(Debug)]
+struct Root {
+    node: Node,
+    is_pure: OnceCell<bool>,
 }
 
 impl Route {
     pub(crate) fn to(root: &Node) -> Self {
-        Self { root: Rc::new(root.clone()), hops: Vec::new() }
+        Self { root: Rc::new(Root { node: root.clone(), is_pure: OnceCell::new() }), hops: Vec::new() }
     }
 
     pub(crate) fn then(&self, hop: Hop) -> Self {
@@ -35,7 +42,19 @@ impl Route {
     }
 
     pub(crate) fn root(&self) -> &Node {
-        &self.root
+        &self.root.node
+    }
+
+    /// Whether nothing below the root asserts, draws, or has an effect.
+    fn is_pure(&self, program: &Program) -> bool {
+        *self.root.is_pure.get_or_init(|| {
+            let mut is_pure = true;
+            program.walk_calls([self.root()], |node| {
+                let Op::Native(native) = node.op else { return };
+                is_pure &= native != Native::Assert && !native.draws() && !native.is_impure();
+            });
+            is_pure
+        })
     }
 
     /// Whether it leads below a quantifier.
@@ -78,7 +97,7 @@ impl Machine<'_> {
     }
 
     fn follow<T>(&self, route: &Route, work: Work<'_, T>) -> Fallible<T> {
-        self.along(&route.root, None, &route.hops, work)
+        self.along(route.root(), None, &route.hops, work)
     }
 
     /// Calls `work` with the node at the end of a route, and its level. A parameter has that of its argument.
@@ -155,8 +174,9 @@ impl Context<'_> {
 
     /// `[A]_v`. Most steps of a refinement stutter, and that is the cheaper test.
     pub(crate) fn allows(&self, step: &Route) -> Fallible<bool> {
+        let here = Context { any_order: step.is_pure(self.machine.program), ..*self };
         self.machine.follow(step, &mut |node, env| {
-            Ok(self.is_same_next(&node.kids[1], env)? || self.truth(&node.kids[0], env)?)
+            Ok(here.is_same_next(&node.kids[1], env)? || here.truth(&node.kids[0], env)?)
         })
     }
 
@@ -172,8 +192,9 @@ impl Context<'_> {
 
     /// `<<A>>_v`, likewise.
     pub(crate) fn takes(&self, fairness: &Route) -> Fallible<bool> {
+        let here = Context { any_order: fairness.is_pure(self.machine.program), ..*self };
         self.machine.follow(fairness, &mut |node, env| {
-            Ok(!self.is_same_next(&node.kids[0], env)? && self.truth(&node.kids[1], env)?)
+            Ok(!here.is_same_next(&node.kids[0], env)? && here.truth(&node.kids[1], env)?)
         })
     }
 }

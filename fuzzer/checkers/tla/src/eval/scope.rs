@@ -1,6 +1,6 @@
 //! Bound names and calls.
 
-use super::{Context, MAX_CALLS, Machine, READS_NEXT, READS_STATE};
+use super::{Context, MAX_CALLS, Machine, READS_BOUND, READS_NEXT, READS_STATE, Reads};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Node, Op, Slot};
 use crate::value::Value;
@@ -19,7 +19,8 @@ pub(crate) struct Scope<'a> {
 }
 
 enum Binding<'a> {
-    Value(&'a Value),
+    /// With the bits of the quantifiers that it stands for.
+    Value(&'a Value, Reads),
     Lazy(Thunk<'a>),
     /// A lazy value that was passed on.
     Shared(&'a Thunk<'a>),
@@ -28,7 +29,7 @@ enum Binding<'a> {
 /// What a name is bound to.
 #[derive(Clone, Copy)]
 pub(super) enum Bound<'a> {
-    Value(&'a Value),
+    Value(&'a Value, Reads),
     Lazy(&'a Thunk<'a>),
 }
 
@@ -36,16 +37,27 @@ pub(super) enum Bound<'a> {
 pub(super) struct Thunk<'a> {
     pub node: &'a Node,
     pub env: Env<'a>,
-    first: OnceCell<(Value, u64)>,
+    first: OnceCell<Forced>,
     /// The last value, if it was needed in other states than the first.
-    later: Cell<Option<Box<(Value, u64)>>>,
+    later: Cell<Option<Box<Forced>>>,
+}
+
+struct Forced {
+    value: Value,
+    stamp: u64,
+    /// The quantifiers whose names went into it.
+    bound: Reads,
 }
 
 impl Thunk<'_> {
     #[inline(never)]
-    fn known(&self, context: Option<&Context<'_>>) -> Option<&Value> {
-        let (value, stamp) = self.first.get()?;
-        (*stamp == CONSTANT || context?.reuses(*stamp)).then_some(value)
+    fn known(&self, machine: &Machine<'_>, context: Option<&Context<'_>>) -> Option<&Value> {
+        let first = self.first.get()?;
+        if first.stamp == CONSTANT {
+            machine.note(first.bound);
+            return Some(&first.value);
+        }
+        context?.reuses(first).then_some(&first.value)
     }
 
     pub(super) fn is_evaluated(&self) -> bool {
@@ -64,7 +76,7 @@ pub(super) fn outer(mut env: Env<'_>, up: u16) -> Env<'_> {
 #[inline]
 pub(super) fn lookup(env: Env<'_>, slot: Slot) -> Bound<'_> {
     match &outer(env, slot.up).expect("names are resolved").bindings[usize::from(slot.index)] {
-        Binding::Value(value) => Bound::Value(value),
+        Binding::Value(value, bound) => Bound::Value(value, *bound),
         Binding::Lazy(thunk) => Bound::Lazy(thunk),
         Binding::Shared(thunk) => Bound::Lazy(thunk),
     }
@@ -81,30 +93,46 @@ pub(super) fn thunk<'a>(node: &Node, env: Env<'a>) -> Option<&'a Thunk<'a>> {
 /// The value of a node that [picks](Node::picks), if it needs no evaluation. `context` is for variables.
 #[expect(clippy::inline_always, reason = "most operands end here")]
 #[inline(always)]
-pub(super) fn peek<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
+pub(super) fn peek<'v>(
+    node: &'v Node,
+    env: Env<'v>,
+    machine: &Machine<'_>,
+    context: Option<&'v Context<'v>>,
+) -> Option<&'v Value> {
     match &node.op {
         Op::Local(slot) => match lookup(env, *slot) {
-            Bound::Value(value) => Some(value),
-            Bound::Lazy(thunk) => thunk.known(context),
+            Bound::Value(value, bound) => {
+                machine.note(bound);
+                Some(value)
+            }
+            Bound::Lazy(thunk) => thunk.known(machine, context),
         },
         Op::Const(value) => Some(value),
         Op::Variable(index) => {
             let context = context.filter(|context| !context.primed)?;
-            context.machine.note(READS_STATE);
+            machine.note(READS_STATE);
             context.state.get(*index)
         }
-        _ => peek_inside(node, env, context),
+        _ => peek_inside(node, env, machine, context),
     }
 }
 
 #[inline(never)]
-fn peek_inside<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>>) -> Option<&'v Value> {
+fn peek_inside<'v>(
+    node: &'v Node,
+    env: Env<'v>,
+    machine: &Machine<'_>,
+    context: Option<&'v Context<'v>>,
+) -> Option<&'v Value> {
     match (&node.op, &*node.kids) {
         (Op::Index(hint), [function, key]) => {
-            peek(function, env, context)?.get_near(peek(key, env, context)?, hint)
+            peek(function, env, machine, context)?.get_near(peek(key, env, machine, context)?, hint)
         }
         (Op::Part(slot, item, of), _) => match lookup(env, *slot) {
-            Bound::Value(Value::Seq(items)) if items.len() == *of => items.get(*item),
+            Bound::Value(Value::Seq(items), bound) if items.len() == *of => {
+                machine.note(bound);
+                items.get(*item)
+            }
             _ => None,
         },
         _ => None,
@@ -112,20 +140,38 @@ fn peek_inside<'v>(node: &'v Node, env: Env<'v>, context: Option<&'v Context<'v>
 }
 
 #[inline]
-fn binding<'a>(node: &'a Node, env: Env<'a>) -> Binding<'a> {
-    match (node.picks && !node.varies).then(|| peek(node, env, None)).flatten() {
-        Some(value) => Binding::Value(value),
-        None => thunk(node, env).map_or_else(
-            || Binding::Lazy(Thunk { node, env, first: OnceCell::new(), later: Cell::new(None) }),
-            Binding::Shared,
-        ),
+fn binding<'a>(node: &'a Node, env: Env<'a>, machine: &Machine<'_>) -> Binding<'a> {
+    // To pass a name on is not to read it.
+    if let Op::Local(slot) = node.op {
+        return match lookup(env, slot) {
+            Bound::Value(value, bound) => Binding::Value(value, bound),
+            Bound::Lazy(thunk) => match thunk.first.get() {
+                Some(Forced { value, stamp: CONSTANT, bound }) => Binding::Value(value, *bound),
+                _ => Binding::Shared(thunk),
+            },
+        };
+    }
+    match (node.picks && !node.varies).then(|| peek(node, env, machine, None)).flatten() {
+        Some(value) => Binding::Value(value, 0),
+        None => Binding::Lazy(Thunk { node, env, first: OnceCell::new(), later: Cell::new(None) }),
     }
 }
 
-/// Runs `work` with one more name bound.
+/// Runs `work` with one more name bound. What went into the value must have been noted as read.
 #[inline]
 pub(super) fn with_value<T>(value: &Value, outer: Env<'_>, work: impl FnOnce(Env<'_>) -> T) -> T {
-    work(Some(&Scope { bindings: &[Binding::Value(value)], outer }))
+    with_watched(value, 0, outer, work)
+}
+
+/// The same, and `bit` is noted whenever the name is read.
+#[inline]
+pub(super) fn with_watched<T>(
+    value: &Value,
+    bit: Reads,
+    outer: Env<'_>,
+    work: impl FnOnce(Env<'_>) -> T,
+) -> T {
+    work(Some(&Scope { bindings: &[Binding::Value(value, bit)], outer }))
 }
 
 /// Runs `work` with the arguments of an [`Operator`](crate::resolve::Operator).
@@ -133,7 +179,7 @@ pub(crate) fn with_values<'v, T>(
     values: impl IntoIterator<Item = &'v Value>,
     work: impl FnOnce(Env<'_>) -> T,
 ) -> T {
-    let bindings: SmallVec<[_; 2]> = values.into_iter().map(Binding::Value).collect();
+    let bindings: SmallVec<[_; 2]> = values.into_iter().map(|value| Binding::Value(value, 0)).collect();
     work(Some(&Scope { bindings: &bindings, outer: None }))
 }
 
@@ -143,7 +189,7 @@ fn lambda<'a>(node: &'a Node, env: Env<'a>) -> (&'a Node, Env<'a>) {
     match node.op {
         Op::Local(slot) | Op::CallLocal(slot) => match lookup(env, slot) {
             Bound::Lazy(thunk) => (&thunk.node.kids[0], thunk.env),
-            Bound::Value(_) => unreachable!("arities are checked"),
+            Bound::Value(..) => unreachable!("arities are checked"),
         },
         _ => (&node.kids[0], env),
     }
@@ -158,7 +204,7 @@ pub(super) fn with_applied<const N: usize, T>(
     work: impl FnOnce(&Node, Env<'_>) -> T,
 ) -> T {
     let (body, outer) = lambda(operator, env);
-    work(body, Some(&Scope { bindings: &values.map(Binding::Value), outer }))
+    work(body, Some(&Scope { bindings: &values.map(|value| Binding::Value(value, 0)), outer }))
 }
 
 impl Machine<'_> {
@@ -190,19 +236,19 @@ impl Machine<'_> {
         let bindings: &[Binding<'_>] = match arguments {
             [] => &[],
             [a] => {
-                one = [binding(a, env)];
+                one = [binding(a, env, self)];
                 &one
             }
             [a, b] => {
-                two = [binding(a, env), binding(b, env)];
+                two = [binding(a, env, self), binding(b, env, self)];
                 &two
             }
             [a, b, c] => {
-                three = [binding(a, env), binding(b, env), binding(c, env)];
+                three = [binding(a, env, self), binding(b, env, self), binding(c, env, self)];
                 &three
             }
             _ => {
-                many = arguments.iter().map(|argument| binding(argument, env)).collect();
+                many = arguments.iter().map(|argument| binding(argument, env, self)).collect();
                 &many
             }
         };
@@ -215,25 +261,28 @@ impl Machine<'_> {
 }
 
 impl Context<'_> {
-    /// Whether a value with this stamp holds here.
+    /// Whether the value holds here.
     #[inline]
-    fn reuses(&self, stamp: u64) -> bool {
-        let reads = match stamp {
+    fn reuses(&self, forced: &Forced) -> bool {
+        let reads = match forced.stamp {
             CONSTANT => 0,
-            _ if stamp == self.stamp => READS_NEXT,
-            _ if stamp == self.state_stamp => READS_STATE,
+            stamp if stamp == self.stamp => READS_NEXT,
+            stamp if stamp == self.state_stamp => READS_STATE,
             _ => return false,
         };
-        self.machine.note(reads);
+        self.machine.note(reads | forced.bound);
         true
     }
 
     #[inline]
     pub(super) fn local<'v>(&'v self, slot: Slot, env: Env<'v>) -> Fallible<Cow<'v, Value>> {
         match lookup(env, slot) {
-            Bound::Value(value) => Ok(Cow::Borrowed(value)),
+            Bound::Value(value, bound) => {
+                self.machine.note(bound);
+                Ok(Cow::Borrowed(value))
+            }
             Bound::Lazy(thunk) => match thunk.first.get() {
-                Some((value, stamp)) if self.reuses(*stamp) => Ok(Cow::Borrowed(value)),
+                Some(first) if self.reuses(first) => Ok(Cow::Borrowed(&first.value)),
                 _ => self.force(thunk),
             },
         }
@@ -241,13 +290,14 @@ impl Context<'_> {
 
     #[inline(never)]
     fn force<'v>(&'v self, thunk: &'v Thunk<'v>) -> Fallible<Cow<'v, Value>> {
-        if let Some(later) = thunk.later.take().filter(|later| self.reuses(later.1)) {
-            let value = later.0.clone();
+        if let Some(later) = thunk.later.take().filter(|later| self.reuses(later)) {
+            let value = later.value.clone();
             thunk.later.set(Some(later));
             return Ok(Cow::Owned(value));
         }
         let (value, reads) = self.machine.watching(|| self.compound(thunk.node, thunk.env));
-        let stamp = match reads {
+        let bound = reads & READS_BOUND;
+        let stamp = match reads & !READS_BOUND {
             0 => CONSTANT,
             READS_STATE => self.state_stamp,
             _ => self.stamp,
@@ -261,9 +311,9 @@ impl Context<'_> {
             self.machine.bound(&value, thunk.node.span)?;
         }
         if thunk.is_evaluated() {
-            thunk.later.set(Some(Box::new((value.clone(), stamp))));
+            thunk.later.set(Some(Box::new(Forced { value: value.clone(), stamp, bound })));
             return Ok(Cow::Owned(value));
         }
-        Ok(Cow::Borrowed(&thunk.first.get_or_init(|| (value, stamp)).0))
+        Ok(Cow::Borrowed(&thunk.first.get_or_init(|| Forced { value, stamp, bound }).value))
     }
 }

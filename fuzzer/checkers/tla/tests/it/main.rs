@@ -15,6 +15,7 @@ mod mutations;
 mod outside;
 mod overrides;
 mod properties;
+mod quantifiers;
 mod recorded;
 mod shape;
 mod sources;

@@ -1,0 +1,87 @@
+//! An action as a test of two known states, as in a refinement or a condition of fairness.
+//!
+//! Most of its disjuncts are false, and mostly because of their `UNCHANGED`, which stands last. So that is tested first. And only
+//! the false conjunct counts as read, so a [quantifier](super::quantifiers) stops if that one ignores its name. The value is
+//! TLC's. But TLC may meet an error in a conjunct that is not evaluated here.
+
+use super::scope::{Env, thunk};
+use super::{Context, READS_BOUND, READS_NEXT, READS_STATE};
+use crate::error::Fallible;
+use crate::program::{Node, Op, indexes};
+use crate::value::Value;
+
+/// The last value of an [`Op::Mapped`], primed or not.
+pub(super) struct Mapped {
+    node: u32,
+    primed: bool,
+    state_stamp: u64,
+    value: Value,
+}
+
+impl Context<'_> {
+    #[inline(never)]
+    pub(super) fn all_in_any_order(&self, conjuncts: &[Node], env: Env<'_>) -> Fallible<bool> {
+        let reads = &self.machine.reads;
+        let before = reads.get() & READS_BOUND;
+        let mut bound = before;
+        let frames = conjuncts.iter().filter(|conjunct| matches!(conjunct.op, Op::Unchanged(_)));
+        for frame in frames {
+            // An earlier conjunct may be there to prevent the error.
+            if self.changes(frame, env) == Ok(true) {
+                return Ok(false);
+            }
+        }
+        for conjunct in conjuncts {
+            reads.set(reads.get() & !READS_BOUND | before);
+            if !self.truth(conjunct, env)? {
+                return Ok(false);
+            }
+            bound |= reads.get();
+        }
+        self.machine.note(bound);
+        Ok(true)
+    }
+
+    /// Whether an `UNCHANGED`, or a part of its tuple, is false.
+    fn changes(&self, node: &Node, env: Env<'_>) -> Fallible<bool> {
+        if self.machine.stack_is_low() {
+            return self.machine.on_more_stack(node.span, || self.changes(node, env));
+        }
+        match &node.op {
+            Op::Unchanged(Some(variables)) if !self.primed => {
+                self.machine.note(READS_STATE | READS_NEXT);
+                Ok(indexes(**variables)
+                    .any(|index| self.next(index).is_some_and(|next| *next != self.state[index])))
+            }
+            Op::Unchanged(None) | Op::Tuple => {
+                let mut changes = node.kids.iter().map(|kid| self.changes(kid, env));
+                changes.find(|changes| *changes != Ok(false)).unwrap_or(Ok(false))
+            }
+            Op::Call(_) => self.machine.enter(node, env, |body, env| self.changes(body, env)),
+            Op::Variable(_) | Op::Mapped(..) => self.is_same_next(node, env).map(|is_same| !is_same),
+            _ => thunk(node, env).map_or(Ok(false), |thunk| self.changes(thunk.node, thunk.env)),
+        }
+    }
+
+    /// A variable of an instance that stands for a closed expression. An action mentions it many times.
+    #[inline(never)]
+    pub(super) fn mapped(&self, node: &Node, env: Env<'_>) -> Fallible<Value> {
+        let all = &self.machine.mapped;
+        let is_own = |known: &Mapped| known.node == node.id && known.primed == self.primed;
+        if let Some(known) =
+            all.borrow().iter().find(|known| is_own(known) && known.state_stamp == self.state_stamp)
+        {
+            return Ok(known.value.clone());
+        }
+        let value = self.value(&node.kids[0], env)?;
+        let mut all = all.borrow_mut();
+        all.retain(|known| !is_own(known));
+        all.push(Mapped {
+            node: node.id,
+            primed: self.primed,
+            state_stamp: self.state_stamp,
+            value: value.clone(),
+        });
+        Ok(value)
+    }
+}
