@@ -38,7 +38,7 @@ pub enum Conformance {
     /// In every execution.
     Always,
     /// In half of the executions, and in every failing one. A specification follows
-    /// [a smaller share](crate::FOLLOWED_ONE_IN).
+    /// those with new coverage, and [a small share](crate::FOLLOWED_ONE_IN) of the others.
     #[default]
     Sampled,
     /// Never.

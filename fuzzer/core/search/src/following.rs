@@ -1,14 +1,20 @@
 //! Which executions a specification follows.
 //!
 //! A followed step costs as much as twenty to a thousand plain ones. So the search runs without the
-//! specification, and a second world runs a sample of its executions again, each from the start. Steps of the
-//! search earn credit, and followed steps spend it. All of this is counted, never timed, so a task stays a
+//! specification, and a second world runs executions again: each one that reaches new coverage, and a sample of the
+//! others. Steps of the search earn credit for that sample. All of this is counted, never timed, so a task stays a
 //! pure function.
+//!
+//! On the way to a branch's origin, the specification resumes from a [mark](marks). What it does before the origin is not
+//! counted, so it makes no difference which marks a worker has.
+
+mod marks;
 
 use crate::campaign::{Campaign, Conformance};
 use crate::observed::Observed;
 use crate::summary::Summary;
 use crate::varying::Worlds;
+use marks::{Marks, SPACING, Trail};
 use misrule_engine::{
     Chooser, Combination, Execution, Misfit, Mode, SPEC, Unwatched, apart, execute, recover,
 };
@@ -16,18 +22,19 @@ use misrule_world::observe::{SpecCounts, has_spec_lens};
 use misrule_world::{Choice, Report, Rng, Run, Setup, SetupError, Tally, Violation, mix};
 use serde::{Deserialize, Serialize};
 
-/// A specification follows at most one step in this many of a campaign, and as many again in kept executions.
+/// Of the executions without new coverage, a specification follows at most one step in this many.
 pub const FOLLOWED_ONE_IN: u64 = 32;
 
 /// The [work](SpecCounts::work) that a specification may do for each step of a campaign. It takes about as
 /// long as a step of a fast target. A specification that needs more follows fewer executions.
 pub const WORK_PER_STEP: u64 = 3;
 
-/// Following one execution stops after this much work, or after a quarter of all that the campaign has earned
+/// An execution with new coverage is followed for so many steps after its last new point.
+const STEPS_AFTER_NEW: usize = 256;
+
+/// Following an execution of the sample stops after this much work, or after a quarter of all that the campaign has earned
 /// if that is more. Without a bound, the supervisor would take the worker for hung.
 const WORK_ALWAYS_ALLOWED: u64 = 100_000;
-/// Steps between two checks of that bound.
-const LOOK_EVERY: usize = 64;
 
 /// Tells the generator of this sample from others with the same seed.
 const SALT: u64 = 31;
@@ -89,11 +96,10 @@ impl Ledger {
         self.searched * WORK_PER_STEP
     }
 
-    /// Steps of the search that pay for one followed step, in each of the two credits. It rises further while
-    /// the campaign is in debt, since long executions cost more than the mean.
+    /// Steps of the search that pay for one followed step. It rises further while the campaign is in debt,
+    /// after new coverage or a long execution.
     fn price(self) -> u64 {
-        // Two credits spend the same steps, so each pays double.
-        let fair = 2 * self.work / self.followed.max(1) / WORK_PER_STEP;
+        let fair = self.work / self.followed.max(1) / WORK_PER_STEP;
         let debt = self.work.div_ceil(self.earned().max(WORK_ALWAYS_ALLOWED));
         fair.saturating_mul(debt * debt).max(FOLLOWED_ONE_IN)
     }
@@ -117,17 +123,38 @@ fn counts(run: &dyn Run) -> SpecCounts {
     run.about().tally.of_spec().unwrap_or_default()
 }
 
-/// Gives choices until the world's specification has done so much work.
+/// Gives choices until the world's specification has done so much work after the origin. Leaves marks on its way.
 struct Rationed<'a> {
     choices: &'a [Choice],
     given: usize,
+    origin: usize,
+    /// What the specification had counted before the execution, and when that got to the origin.
+    before: SpecCounts,
+    at_origin: Option<SpecCounts>,
     work_max: u64,
+    trail: Trail<'a>,
+}
+
+impl Rationed<'_> {
+    /// Whether the specification has used up its work, or has given up.
+    fn is_over(&self, run: &dyn Run) -> bool {
+        let now = counts(run);
+        let is_spent = self.at_origin.as_ref().is_some_and(|origin| now.work - origin.work > self.work_max);
+        is_spent || !now.since(&self.before).out_of_bounds.is_empty()
+    }
 }
 
 impl Chooser for Rationed<'_> {
     fn next(&mut self, run: &dyn Run) -> Option<Choice> {
-        if self.given.is_multiple_of(LOOK_EVERY) && counts(run).work > self.work_max {
-            return None;
+        if self.given == self.origin && self.at_origin.is_none() {
+            self.at_origin = Some(counts(run));
+        }
+        if self.given.is_multiple_of(SPACING) {
+            // No mark may hide that it has given up.
+            if self.is_over(run) {
+                return None;
+            }
+            self.trail.mark(self.given, run);
         }
         let choice = *self.choices.get(self.given)?;
         self.given += 1;
@@ -135,50 +162,62 @@ impl Chooser for Rationed<'_> {
     }
 }
 
+/// What a worker keeps from task to task, because loading a specification takes longer than a short task.
+#[derive(Default)]
+pub(crate) struct Followed {
+    worlds: Worlds,
+    marks: Marks,
+}
+
+/// How far an execution is followed.
+#[derive(Clone, Copy)]
+struct Extent {
+    steps: usize,
+    work: u64,
+}
+
 /// Picks executions of one task, and follows them.
 pub(crate) struct Sample {
-    worlds: Worlds,
+    followed: Followed,
     /// What the specification has counted in this task.
     tally: Tally,
     ledger: Ledger,
     rng: Rng,
     /// Whether the next execution is followed whatever its price.
     is_due: bool,
-    /// Pays for any execution.
-    for_any: Credit,
-    /// Pays only for executions that the archive keeps.
-    for_kept: Credit,
+    credit: Credit,
 }
 
 impl Sample {
-    /// Reuses the `worlds` of earlier tasks, because loading a specification takes longer
-    /// than a short task.
     pub(crate) fn new(
         campaign: &Campaign<'_>,
-        worlds: Worlds,
+        followed: Followed,
         seed: u64,
         ledger: Ledger,
     ) -> Result<Self, SetupError> {
         let mut sample = Self {
-            worlds,
+            followed,
             tally: Tally::default(),
             ledger,
             rng: Rng::new(mix(seed ^ SALT)),
             // Even the shortest campaign must meet the specification once.
             is_due: ledger.followed == 0,
-            for_any: Credit::default(),
-            for_kept: Credit::default(),
+            credit: Credit::default(),
         };
         // A task that follows nothing still names the actions.
         sample.enter(campaign, Combination::default())?;
-        let earlier = counts(sample.worlds.current());
+        let earlier = counts(sample.followed.worlds.current());
         sample.tally.add_spec(&earlier.since(&earlier));
         Ok(sample)
     }
 
     fn enter(&mut self, campaign: &Campaign<'_>, combination: Combination) -> Result<(), SetupError> {
         let open = || campaign.target.open(&Setup { lenses: Vec::new(), ..campaign.setup_of(combination)? });
-        self.worlds.enter(combination, open).map(drop)
+        // A mark would keep the specification of a closed world in memory.
+        if self.followed.worlds.enter(combination, open)?.is_some() {
+            self.followed.marks = Marks::default();
+        }
+        Ok(())
     }
 
     /// Follows the execution if it is picked. Returns the specification's violation, with the choices that
@@ -188,66 +227,85 @@ impl Sample {
         campaign: &Campaign<'_>,
         observed: &Observed,
     ) -> Result<Option<(Violation, Vec<Choice>)>, SetupError> {
-        if !self.picks(observed) {
-            return Ok(None);
-        }
+        let Some(extent) = self.picks(observed) else { return Ok(None) };
         self.enter(campaign, observed.combination)?;
-        let followed = self.execute(observed.draws, &observed.choices());
+        let followed = self.execute(observed, extent);
         Ok(followed.violation.map(|violation| (violation, followed.choices)))
     }
 
-    fn picks(&mut self, observed: &Observed) -> bool {
+    fn picks(&mut self, observed: &Observed) -> Option<Extent> {
         let execution = &observed.execution;
         let recovery_steps = execution.recovery.map_or(0, |recovered| recovered.steps);
         let steps = u64::from(execution.steps() + recovery_steps);
         self.ledger.searched += steps;
-        self.for_any.0 += steps;
-        self.for_kept.0 += steps;
+        self.credit.0 += steps;
         // The specification follows a failing execution later, when its cause is classified.
         if execution.violation.is_some() {
-            return false;
+            return None;
         }
-        // The second world has no snapshots, so it also pays for the steps before this one's.
+        let is_due = std::mem::take(&mut self.is_due);
+        if let Some(last) = observed.new_points.iter().map(|(number, _)| *number).max() {
+            // The observer bounds the work of an execution itself.
+            return Some(Extent { steps: last as usize + STEPS_AFTER_NEW, work: u64::MAX });
+        }
+        // There may be no mark on the way to its origin.
         let steps_from_start = u64::from(execution.resumed) + steps;
         let price = steps_from_start.saturating_mul(self.ledger.price());
-        let is_kept = !observed.exemplars.is_empty();
-        std::mem::take(&mut self.is_due)
-            || (is_kept && self.for_kept.buys(price, &mut self.rng))
-            || self.for_any.buys(price, &mut self.rng)
+        let work = WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
+        (is_due || self.credit.buys(price, &mut self.rng)).then_some(Extent { steps: usize::MAX, work })
     }
 
-    fn execute(&mut self, seed: u64, choices: &[Choice]) -> Execution {
-        let (choices, core) = match choices.split_last() {
+    fn execute(&mut self, observed: &Observed, extent: Extent) -> Execution {
+        let all = observed.choices();
+        let (choices, core) = match all.split_last() {
+            Some(_) if extent.steps < all.len() => (&all[..extent.steps], None),
             Some((Choice::Recover { core }, before)) => (before, Some(*core)),
-            _ => (choices, None),
+            _ => (&all[..], None),
         };
-        let before = counts(self.worlds.current());
-        let mode = Mode { seed, watch: SPEC, misfit: Misfit::Skip };
-        let work_max = before.work + WORK_ALWAYS_ALLOWED.max(self.ledger.earned() / 4);
+        let origin = choices.len().min((observed.execution.resumed + observed.returned) as usize);
+        let Followed { worlds, marks } = &mut self.followed;
+        let before = counts(worlds.current());
+        let mode = Mode { seed: observed.draws, watch: SPEC, misfit: Misfit::Skip };
+        let mut rationed = Rationed {
+            choices,
+            given: 0,
+            origin,
+            // A root also counts the start.
+            at_origin: (origin == 0).then(|| before.clone()),
+            before,
+            work_max: extent.work,
+            trail: marks.along((observed.combination, observed.draws), choices, origin),
+        };
         let mut execution = Execution::default();
         let mut report = Report::default();
-        apart(self.worlds.current_mut(), |run| {
-            let mut rationed = Rationed { choices, given: 0, work_max };
+        apart(worlds.current_mut(), |run| {
+            rationed.trail.resume(run);
             execute(run, mode, &[], Some(&mut rationed), &mut Unwatched, &mut report, &mut execution);
             let has_run_all = rationed.given == choices.len();
             let has_passed = execution.violation.is_none() && !execution.disk_full;
             if let Some(core) = core
                 && has_run_all
                 && has_passed
-                && counts(run).work <= work_max
+                && !rationed.is_over(run)
             {
                 recover(run, core, &mut Unwatched, &mut report, &mut execution);
             }
         });
-        let counted = counts(self.worlds.current()).since(&before);
+        let after = counts(worlds.current());
+        let mut counted = after.since(rationed.at_origin.as_ref().unwrap_or(&after));
+        // No mark lies beyond a verdict, so one before the origin counts too.
+        let whole = after.since(&rationed.before);
+        counted.executions = whole.executions;
+        counted.refused = whole.refused;
+        counted.out_of_bounds = whole.out_of_bounds;
         self.ledger.charge(&counted);
         self.tally.add_spec(&counted);
         execution
     }
 
-    /// What was counted in this task, and the worlds for the next one.
-    pub(crate) fn close(self) -> (Tally, Worlds) {
-        (self.tally, self.worlds)
+    /// What was counted in this task, and what the next one can use.
+    pub(crate) fn close(self) -> (Tally, Followed) {
+        (self.tally, self.followed)
     }
 }
 
@@ -273,7 +331,7 @@ mod tests {
     fn the_price_follows_the_work_and_the_debt() {
         let price = |searched, followed, each| Ledger { searched, followed, work: followed * each }.price();
         assert_eq!([price(0, 0, 0), price(1 << 20, 100, WORK_PER_STEP)], [FOLLOWED_ONE_IN; 2]);
-        assert_eq!(price(1 << 20, 100, 500 * WORK_PER_STEP), 1_000);
-        assert!(price(1 << 20, 5_000, 500 * WORK_PER_STEP) > 2_000);
+        assert_eq!(price(1 << 20, 100, 500 * WORK_PER_STEP), 500);
+        assert!(price(1 << 20, 5_000, 500 * WORK_PER_STEP) > 1_000);
     }
 }

@@ -4,7 +4,7 @@
 use crate::afl::{Focus, Loop, Settings, Start};
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError, Entry, Observer, Progress};
-use crate::following::{Following, Sample};
+use crate::following::{Followed, Following, Sample};
 use crate::found::Found;
 use crate::recovery::RecoveryWhen;
 use crate::seeds::Find;
@@ -148,16 +148,16 @@ impl Running<'_> {
 
     /// Returns the result, and the worlds of the specification for the next task. `before` is the archive that
     /// the task started from.
-    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<Worlds>), CampaignError> {
+    fn finish(self, before: &Archive) -> Result<(TaskResult, Option<Followed>), CampaignError> {
         let Self { fuzz, sample, mut result, .. } = self;
         fuzz.close(&mut result.summary);
         result.summary.mutators = fuzz.yields();
         result.learned = fuzz.archive()?.learned_since(before);
         drop(fuzz);
         let Some(sample) = sample else { return Ok((result, None)) };
-        let (tally, worlds) = sample.close();
+        let (tally, followed) = sample.close();
         result.summary.tally.add(&tally);
-        Ok((result, Some(worlds)))
+        Ok((result, Some(followed)))
     }
 
     /// Replays an entry of the regression corpus, and feeds the archive with it.

@@ -44,6 +44,15 @@ pub trait Run {
     /// the snapshot lacks.
     fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool;
 
+    /// Copies the state of the [observer](crate::observe::Observer), if one follows the execution. Any target can.
+    fn save_observer(&self) -> Option<Rc<dyn Any>> {
+        None
+    }
+
+    /// In the next execution the observer starts from a state that it had after step `number`, and sees only later steps.
+    /// Up to there, the seed and the choices must be those of the execution that it was saved in.
+    fn resume_observer(&mut self, _saved: Rc<dyn Any>, _number: u32) {}
+
     /// The disk states that the contract lets a crash of the node leave now. For a node that is down, the
     /// states that its last crash could have left. Tries at most `limit` sets of units.
     fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates;
@@ -129,6 +138,14 @@ macro_rules! forward_run {
 
         fn end(&mut self) {
             self.$field.end();
+        }
+
+        fn save_observer(&self) -> Option<::std::rc::Rc<dyn ::std::any::Any>> {
+            self.$field.save_observer()
+        }
+
+        fn resume_observer(&mut self, saved: ::std::rc::Rc<dyn ::std::any::Any>, number: u32) {
+            self.$field.resume_observer(saved, number);
         }
 
         fn crash_states(&self, node: $crate::NodeId, limit: usize) -> $crate::CrashStates {

@@ -24,7 +24,7 @@ fn a_sample_is_followed_and_the_search_goes_as_without_it() {
     assert_eq!((plain.tally.of_spec(), plain.corpus_digest), (None, sampled.corpus_digest));
     let counts = sampled.tally.of_spec().unwrap();
     let share = sampled.steps / FOLLOWED_ONE_IN;
-    assert!((share / 2..share * 3).contains(&counts.steps), "{counts:?} of {} steps", sampled.steps);
+    assert!((share / 2..share * 8).contains(&counts.steps), "{counts:?} of {} steps", sampled.steps);
     let never: Vec<_> = counts.actions.iter().filter(|(_, count)| *count == 0).collect();
     assert_eq!((counts.actions.len(), never), (3, vec![&("Forget", 0)]));
 }
@@ -33,7 +33,7 @@ fn a_sample_is_followed_and_the_search_goes_as_without_it() {
 fn a_costly_specification_follows_less() {
     let target = followed(r"Agrees(s) == \A i \in 1..2000 : i + s.node > 0", "", false);
     let setup = setup(&target, "none", &[]);
-    let options = Options { guidance: "random".to_owned(), ..options(500, Conformance::Sampled) };
+    let options = Options { guidance: "random".to_owned(), ..options(2_000, Conformance::Sampled) };
     let summary = campaign(&target, &setup, &options, 1).unwrap().summary;
     let counts = summary.tally.of_spec().unwrap();
     assert!(counts.work > 2_000 * counts.steps, "{counts:?}");
@@ -42,6 +42,42 @@ fn a_costly_specification_follows_less() {
         "{counts:?} of {}",
         summary.steps
     );
+}
+
+/// The sample alone would follow few of these executions, since the specification is costly.
+#[test]
+fn every_execution_with_new_coverage_is_followed() {
+    let target = followed(r"Agrees(s) == \A i \in 1..500 : i + s.node > 0", "", false);
+    let options = Options { guidance: "random".to_owned(), ..options(200, Conformance::Sampled) };
+    let followed = |lenses: &[&str]| {
+        let summary = campaign(&target, &setup(&target, "none", lenses), &options, 1).unwrap().summary;
+        summary.tally.of_spec().unwrap().executions
+    };
+    let counts = [followed(&[]), followed(&["happens-before"])];
+    assert!(counts[0] < 5 && counts[1] > 40, "{counts:?}");
+}
+
+/// Without workers no mark outlives a task.
+#[test]
+fn marks_change_no_count_and_no_verdict() {
+    let options = Options {
+        guidance: "frontier".to_owned(),
+        stop_after_failures: 0,
+        steps_max: 120,
+        minimize: Budget { stop_after_executions: 10, ..Budget::default() },
+        ..options(400, Conformance::Sampled)
+    };
+    for bug in ["none", "overwrites"] {
+        let run = |workers| {
+            let target = followed(BY_EVENTS, "", true);
+            let Outcome { summary, failures, .. } =
+                campaign(&target, &setup(&target, bug, &["happens-before"]), &options, workers).unwrap();
+            (summary.tally.of_spec().unwrap(), failures)
+        };
+        let (counts, failures) = run(1);
+        assert_eq!((counts.refused == 0, failures.is_empty()), (bug == "none", bug == "none"), "{counts:?}");
+        assert_eq!(run(0), (counts, failures));
+    }
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod server;
 pub(crate) use branch::Branch;
 
 use crate::counts::Counts;
+use crate::following::Followed;
 use crate::observed::Observed;
 use crate::recovery::Sampler as Recoveries;
 use crate::snapshot_use::{SnapshotCounts, SnapshotUse};
@@ -44,7 +45,7 @@ pub struct Snapshots {
     /// Replays run in worlds of their own, so that a task's counts do not depend on them.
     worlds: Worlds,
     /// The worlds in which a specification follows a sample, between two tasks.
-    pub(crate) followed: Worlds,
+    pub(crate) followed: Followed,
     /// The replay of the last branch that was compared.
     replay: Observed,
     /// Steps of branches that have not paid for a comparison yet.
@@ -63,7 +64,7 @@ impl Default for Snapshots {
             way: Way::Forks(Box::default()),
             lenses: Vec::new(),
             worlds: Worlds::default(),
-            followed: Worlds::default(),
+            followed: Followed::default(),
             replay: Observed::default(),
             credit: 0,
             restarts: 0,

@@ -13,6 +13,7 @@ use misrule_interpose::CHECKER;
 use misrule_models::NodeId;
 use std::any::Any;
 use std::ops::Range;
+use std::rc::Rc;
 
 /// The state of a world that has an observer, or that ignores the target's checkers.
 pub(crate) struct Observing {
@@ -24,6 +25,10 @@ pub(crate) struct Observing {
     positions: Option<Vec<u8>>,
     /// Whether the observer follows this execution.
     follows: bool,
+    /// The state that the observer starts the next execution in, and the last step that this covers.
+    resumes: Option<(Rc<dyn Any>, u32)>,
+    /// The first step of this execution that the observer sees.
+    first_shown: u32,
     events: Vec<Event>,
     /// Step 0 starts all nodes, but the observer sees a step for each. These marks divide it.
     starts: Vec<Mark>,
@@ -42,7 +47,7 @@ impl Observing {
         is_alone: bool,
         positions: Option<Vec<u8>>,
     ) -> Self {
-        Self { observer, is_alone, positions, follows: false, events: Vec::new(), starts: Vec::new() }
+        Self { observer, is_alone, positions, follows: false, resumes: None, first_shown: 0, events: Vec::new(), starts: Vec::new() }
     }
 
     pub(super) fn follows_under(&self, watch: Watch) -> bool {
@@ -56,6 +61,7 @@ impl Observing {
     }
 
     pub(super) fn load(&mut self, saved: &dyn Any) {
+        self.first_shown = 0;
         if let Some(observer) = self.following() {
             observer.load(saved);
         }
@@ -89,7 +95,22 @@ impl Environment {
         if let Some(observing) = &mut self.observing {
             observing.follows = observing.follows_under(self.watch);
             observing.starts.clear();
+            observing.first_shown = 0;
+            if let Some((saved, number)) = observing.resumes.take() {
+                observing.load(&*saved);
+                observing.first_shown = number + 1;
+            }
             self.keeps_messages |= observing.follows;
+        }
+    }
+
+    pub(crate) fn save_observer(&self) -> Option<Rc<dyn Any>> {
+        self.observing.as_ref()?.save().map(Rc::from)
+    }
+
+    pub(crate) fn resume_observer(&mut self, saved: Rc<dyn Any>, number: u32) {
+        if let Some(observing) = &mut self.observing {
+            observing.resumes = Some((saved, number));
         }
     }
 
@@ -135,13 +156,14 @@ impl Environment {
             let lost = events::take_lost();
             if let Some(text) = events::take_malformed() {
                 report.violation = Some(error(text));
-            } else if !node_failed {
+            } else if !node_failed && self.enabled.last().number >= observing.first_shown {
                 let shown = guard(CHECKER, || self.show(&mut observing, data, node, is_first, lost, report));
                 if let Err(unwound) = shown {
                     checker_failed(*unwound, report);
                 }
             }
             observing.events.clear();
+            observing.starts.clear();
         }
         self.observing = Some(observing);
     }

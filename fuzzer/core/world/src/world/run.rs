@@ -14,6 +14,8 @@ use crate::run::{About, Run, Snapshot};
 use crate::system::System;
 use misrule_models::NodeId;
 use misrule_models::predicates::Tracker;
+use std::any::Any;
+use std::rc::Rc;
 
 impl<S: System, J: Checker<S>> World<S, J> {
     /// `None` outside a recovery, or if the checker promises none.
@@ -93,6 +95,14 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
 
     fn restore(&mut self, snapshot: &Snapshot, watch: Watch) -> bool {
         self.restore_state(snapshot, watch)
+    }
+
+    fn save_observer(&self) -> Option<Rc<dyn Any>> {
+        self.env.save_observer()
+    }
+
+    fn resume_observer(&mut self, saved: Rc<dyn Any>, number: u32) {
+        self.env.resume_observer(saved, number);
     }
 
     fn crash_states(&self, node: NodeId, limit: usize) -> CrashStates {
