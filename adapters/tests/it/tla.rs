@@ -99,7 +99,12 @@ fn survives_cut_steps(folder: &Folder, target: &Target, module: &str, settings: 
     let [module, config] = ["tla", "cfg"].map(|ending| format!("{module}.{ending}"));
     let (root, config) = ((&*module, &*read(&module).unwrap()), (&*config, &*read(&config).unwrap()));
     let sources = Sources::gather(root, config, |name| Ok(read(name))).unwrap();
-    let target = attach(target, &sources, &Options { alone: true, ..Options::default() }).unwrap();
+    let target = attach(
+        target,
+        misrule_tla::Spec::load(&sources).unwrap(),
+        &Options { alone: true, ..Options::default() },
+    )
+    .unwrap();
     let mut run = open(&target, settings, "fsync-keeps", &[]);
     let cut: Also = |node, rng| match rng.below(8) {
         0 => Choice::Disk { node, outcome: DiskOutcome::SyncFails, at: 1 },

@@ -35,14 +35,14 @@ impl Default for Options {
 /// properties.
 ///
 /// # Errors
-/// The specification does not load, or has no operator for one of the views.
-pub fn attach(target: &Target, sources: &Sources, options: &Options) -> Result<Target, Error> {
-    let spec = Rc::new(Spec::load(sources)?);
+/// The mapping has an error, or no operator for one of the views.
+pub fn attach(target: &Target, spec: Spec, options: &Options) -> Result<Target, Error> {
+    let spec = Rc::new(spec);
     let views = spec.has_view().then_some(VIEW).into_iter().chain(options.views.iter().map(String::as_str));
     let views: Vec<&str> = views.collect();
     follower(&spec, views.iter().copied().filter(|name| !is_action(name, &spec)), false)?;
 
-    let sources = sources.clone();
+    let sources = spec.sources().clone();
     let table = options.table;
     let mut target = target.observed(move |setup| match open(&sources, setup, table) {
         Ok(observer) => Ok(Box::new(observer)),

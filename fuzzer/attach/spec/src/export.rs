@@ -4,11 +4,9 @@
 //! A step is checked with `ENABLED`, which lets the action assign the `Frozen` variables freely.
 
 mod constants;
-mod formula;
 
 use crate::Recorded;
-use formula::Formula;
-use misrule_tla::{Error, Follower, Following, Refusal, Sources, Spec, Stage, Stop};
+use misrule_tla::{Error, Follower, Following, Refusal, Sources, Span, Spec, Stage, Stop};
 use std::fmt::Write;
 use std::rc::Rc;
 
@@ -50,14 +48,12 @@ pub fn export(spec: &Rc<Spec>, records: &[Recorded]) -> Result<Option<Export>, E
     };
     let behavior = follower.behavior();
     let sources = spec.sources();
-    let (parsed, config) = sources.parse().map_err(|problem| sources.locate(&problem))?;
-    let formula = Formula::of(sources, &parsed, &config);
+    let (parsed, _) = sources.parse().map_err(|problem| sources.locate(&problem))?;
     let writer = Writer {
         spec,
         words: sources.words(&parsed),
-        mapping: formula::of_mapping(&parsed),
+        follower: &follower,
         behavior: &behavior,
-        formula,
         stop: stop.as_ref(),
     };
     Ok((!behavior.is_empty()).then(|| writer.export()))
@@ -67,10 +63,8 @@ struct Writer<'a> {
     spec: &'a Spec,
     /// The identifiers and strings of all modules, in TLC's order.
     words: Vec<String>,
-    /// The names that the mapping itself defines.
-    mapping: Vec<&'a str>,
+    follower: &'a Follower,
     behavior: &'a [Stage],
-    formula: Formula,
     stop: Option<&'a Stop>,
 }
 
@@ -123,6 +117,13 @@ impl Writer<'_> {
         Export { module, files, states: self.behavior.len(), claims, assumptions }
     }
 
+    /// A formula of the specification. It must start a line, since its lists are aligned for that.
+    fn quoted(&self, span: Span) -> String {
+        let sources = self.spec.sources();
+        let indent = if span.file == Sources::CONFIG { 2 } else { sources.place(span).column as usize - 1 };
+        " ".repeat(indent) + sources.text(span)
+    }
+
     /// The states, the rule that leads to each, and the specification that walks through them.
     fn steps(&self) -> String {
         let variables = self.spec.variables();
@@ -139,7 +140,8 @@ impl Writer<'_> {
             let _ = writeln!(text, "  \\* {}\n  {record}{}", at + 1, if at + 1 < last { "," } else { "" });
         }
         text += ">>\n\n\\* The action that leads to each state.\nMisruleDeviation(MisruleName) == TRUE\n";
-        let _ = writeln!(text, "MisruleAnyAction ==\n{}", self.formula.next.as_deref().unwrap_or("FALSE"));
+        let next = self.spec.written().next.map(|span| self.quoted(span));
+        let _ = writeln!(text, "MisruleAnyAction ==\n{}", next.as_deref().unwrap_or("FALSE"));
         text += "MisruleRule(MisruleK) ==\n  CASE MisruleK = 1 -> FALSE\n";
         for at in 1..last {
             let _ = writeln!(text, "    [] MisruleK = {} -> {}", at + 1, self.rule(at));
@@ -186,7 +188,15 @@ impl Writer<'_> {
     fn claims(&self) -> (Vec<Claim>, Vec<String>) {
         let mut claims = Vec::new();
         let mut assumptions = Vec::new();
-        match &self.formula.init {
+        let conjunction = |spans: &[Span]| match spans {
+            [name] if name.file == Sources::CONFIG => self.quoted(*name),
+            _ => spans
+                .iter()
+                .map(|span| format!("(\n{})", self.quoted(*span)))
+                .collect::<Vec<_>>()
+                .join(" /\\ "),
+        };
+        match self.spec.written().init.as_deref().map(conjunction) {
             Some(init) => claims.push(Claim {
                 name: "MisruleStarts",
                 sentence: "The first state is an initial state.".to_owned(),
@@ -201,7 +211,7 @@ impl Writer<'_> {
         if deviations > 0 {
             assumptions.push(format!("Deviations are taken as given: {deviations} of the steps."));
         }
-        if self.mapping.contains(&"Copies") {
+        if self.follower.has_copies() {
             assumptions.push("The behavior is that of one copy of the specification.".to_owned());
         }
         match self.stop {
@@ -229,7 +239,7 @@ impl Writer<'_> {
         let mut definition = format!("MisruleFollows == MisruleAt < {last} => ENABLED (\n");
         for name in self.spec.variables() {
             let assignment = format!("{name}' = MisruleValue(\"{name}\", {name})");
-            let _ = if self.mapping.contains(&"Frozen") {
+            let _ = if self.follower.has_frozen() {
                 writeln!(definition, "  /\\ IF \"{name}\" \\in Frozen THEN TRUE ELSE {assignment}")
             } else {
                 writeln!(definition, "  /\\ {assignment}")

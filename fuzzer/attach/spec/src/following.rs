@@ -27,8 +27,8 @@ pub(crate) struct SpecObserver {
     lenses: Vec<u8>,
     /// The position of the lens of actions, if the campaign has it.
     actions: Option<u8>,
-    /// By label, the steps that took it.
-    taken: Vec<u64>,
+    /// Each label's name, and the steps that took it.
+    taken: Vec<(&'static str, u64)>,
     counts: SpecCounts,
 }
 
@@ -39,7 +39,7 @@ impl SpecObserver {
             position: Position { follower, has_stopped: false },
             lenses,
             actions,
-            taken: vec![0; spec.labels().len()],
+            taken: spec.labels().iter().map(|label| (kept(&label.name), 0)).collect(),
             counts: SpecCounts::default(),
             spec,
         }
@@ -49,7 +49,7 @@ impl SpecObserver {
     fn allowed(&mut self, keys: Option<&mut Vec<Key>>) -> Result<(), Stop> {
         self.counts.steps += 1;
         for label in self.position.follower.taken() {
-            self.taken[*label] += 1;
+            self.taken[*label].1 += 1;
         }
         let Some(keys) = keys else { return Ok(()) };
         for (view, lens) in self.lenses.iter().enumerate() {
@@ -142,7 +142,7 @@ impl Observer for SpecObserver {
         let mut counts = self.counts.clone();
         for (label, taken) in self.spec.labels().iter().zip(&self.taken) {
             let list = if label.deviation { &mut counts.deviations } else { &mut counts.actions };
-            list.push((kept(&label.name), *taken));
+            list.push(*taken);
         }
         counts
     }

@@ -61,16 +61,22 @@ pub(crate) struct Survey(Vec<Mentions>);
 
 impl Survey {
     pub(crate) fn new(program: &Program) -> Self {
-        let mut survey = Self(vec![Mentions::default(); program.definitions.len()]);
+        Self(Vec::new()).completed(program)
+    }
+
+    /// With the definitions that were added since. No older one may call them.
+    pub(crate) fn completed(mut self, program: &Program) -> Self {
+        let known = self.0.len();
+        self.0.resize(program.definitions.len(), Mentions::default());
         // Definitions mostly call earlier ones, so few rounds are needed.
         let mut changed = true;
         while std::mem::take(&mut changed) {
-            for (index, definition) in program.definitions.iter().enumerate() {
-                let mentions = survey.of(&definition.body);
-                changed |= std::mem::replace(&mut survey.0[index], mentions) != mentions;
+            for (index, definition) in program.definitions.iter().enumerate().skip(known) {
+                let mentions = self.of(&definition.body);
+                changed |= std::mem::replace(&mut self.0[index], mentions) != mentions;
             }
         }
-        survey
+        self
     }
 
     /// A `Once` finds out that it varies by evaluating its expression in vain. That must not draw, or have an effect.

@@ -25,6 +25,7 @@ pub use error::{Error, ErrorKind, Fallible, Place, Problem, Span};
 pub use explore::{Broken, Counterexample, Explored, Limits, Obstacle, Unchecked, Watch};
 pub use follow::{Follower, Following, Refusal, Stop};
 pub use labels::Label;
+pub use resolve::Written;
 pub use sources::{File, Sources};
 pub use spec::{Spec, Stage};
 pub use surroundings::{Outside, Progress, Ran, Setup, Simulation};

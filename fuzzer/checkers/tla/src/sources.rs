@@ -1,6 +1,5 @@
 //! The texts of a specification: what the supervisor reads once, and workers and run directories get.
 
-mod decode;
 mod gather;
 mod order;
 

@@ -5,7 +5,7 @@ use crate::error::{Error, ErrorKind, Fallible, Problem, Span};
 use crate::eval::{History, MUCH_WORK, Machine, Path, Route};
 use crate::labels::{self, Label, Mentions, Survey};
 use crate::program::{Definition, Node, Op, Program, Variables};
-use crate::resolve::{Operator, Resolved, decompose, resolve};
+use crate::resolve::{Behavior, Operator, Resolved, Written, decompose, resolve};
 use crate::sources::Sources;
 use crate::surroundings::{Setup, Surroundings};
 use crate::syntax::Name;
@@ -27,6 +27,7 @@ pub struct Spec {
     /// The name of the root module.
     pub(crate) title: Span,
     behavior: Option<(Node, Node)>,
+    written: Written,
     pub(crate) survey: Survey,
     pub(crate) checks: Vec<Invariant>,
     pub(crate) properties: Properties,
@@ -65,20 +66,23 @@ fn named<'a>(operators: &'a BTreeMap<String, Operator>, name: &Name) -> Fallible
     }
 }
 
-fn behavior(resolved: &mut Resolved, config: &Config, survey: &Survey) -> Fallible<Option<(Node, Node)>> {
-    let Resolved { program, operators, .. } = resolved;
+fn behavior(resolved: &mut Resolved, config: &Config, survey: &Survey) -> Fallible<Option<Behavior>> {
+    let Resolved { program, operators, extended, .. } = resolved;
     let named = |name| named(operators, name);
     match (&config.specification, &config.init, &config.next) {
         (None, None, None) => Ok(None),
         (Some(name), None, None) => {
             let formula = named(name)?;
-            match decompose(program, survey, formula, name.span) {
+            match decompose(program, survey, extended, formula, name.span) {
                 // Such a model only evaluates its assumptions.
                 Err(_) if program.variables.is_empty() => Ok(None),
                 parts => parts.map(Some),
             }
         }
-        (None, Some(init), Some(next)) => Ok(Some((named(init)?.clone(), named(next)?.clone()))),
+        (None, Some(init), Some(next)) => {
+            let written = Written { init: Some(vec![init.span]), next: Some(next.span) };
+            Ok(Some(Behavior { init: named(init)?.clone(), next: named(next)?.clone(), written }))
+        }
         (Some(name), ..) | (None, Some(name), None) | (None, None, Some(name)) => {
             Err(ErrorKind::Config.at(name.span, "give either SPECIFICATION, or both INIT and NEXT"))
         }
@@ -170,8 +174,9 @@ impl Spec {
         let bodies = resolved.program.definitions.iter().map(|definition| &definition.body);
         bodies.chain(&resolved.assumptions).for_each(|root| survey.forbid_trials(root));
         let behavior = behavior(&mut resolved, &config, &survey)?;
+        let (behavior, written) = behavior.map(|it| ((it.init, it.next), it.written)).unzip();
         // That may have added definitions.
-        let survey = Survey::new(&resolved.program);
+        let survey = survey.completed(&resolved.program);
         for definition in &mut resolved.program.definitions {
             // A memo evaluates the argument first, and a prime on the parameter would then mean nothing.
             definition.memo.take_if(|_| survey.of(&definition.body).primes);
@@ -222,6 +227,7 @@ impl Spec {
             extended: resolved.extended,
             config,
             behavior,
+            written: written.unwrap_or_default(),
             survey,
             checks,
             properties,
@@ -238,6 +244,11 @@ impl Spec {
     /// The configuration as written.
     pub fn config(&self) -> &Config {
         &self.config
+    }
+
+    /// Where the texts have the initial predicate and the next-state relation.
+    pub fn written(&self) -> &Written {
+        &self.written
     }
 
     /// The names of the variables, in the order of a [`State`].

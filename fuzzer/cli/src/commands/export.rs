@@ -93,7 +93,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     for note in &checked.notes {
         session.warn(note)?;
     }
-    let vocabulary = loaded.run.about().vocabulary;
+    let vocabulary = loaded.run.vocabulary();
     let steps = shown::steps(&checked.replay.trace, vocabulary);
     let violation = checked.replay.violation.as_ref();
     let violation =

@@ -117,9 +117,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         write_json(session, &told.as_json())?;
     } else {
         loaded.path = out.display().to_string();
-        let captured = failure
-            .capture()
-            .map(|it| it.as_replay(run.about().vocabulary, &schedule.choices, &failure.violation));
+        let captured =
+            failure.capture().map(|it| it.as_replay(run.vocabulary(), &schedule.choices, &failure.violation));
         let replay = captured.as_ref().unwrap_or(&replay);
         let verdict = (failure.class, failure.evidence.clone());
         brake.arm(is_timed.then_some(EXPLAIN_FOR));
@@ -197,7 +196,7 @@ fn shorten(
         can_write && in_time && !interrupt::requested()
     };
     // Only the steps of processes were kept.
-    let captured = (!trace.steps.is_empty()).then(|| Capture::new(trace, opened.run.about().vocabulary));
+    let captured = (!trace.steps.is_empty()).then(|| Capture::new(trace, opened.run.vocabulary()));
     let failure = Failure::examine_captured(
         opened,
         seed,

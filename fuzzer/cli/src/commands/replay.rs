@@ -207,7 +207,7 @@ fn trace(
         writeln!(session.out)?;
         return Ok(());
     }
-    let all = shown::steps(&replay.trace, loaded.run.about().vocabulary);
+    let all = shown::steps(&replay.trace, loaded.run.vocabulary());
     let until = arguments.until.map_or(all.len(), |step| step as usize + 1);
     let steps = &all[..all.len().min(until)];
     let violates = replay.violation.as_ref().and(all.last()).map(|step| step.number);
@@ -281,7 +281,7 @@ fn recovery_json(recovered: Recovered, numbering: Numbering) -> Value {
 fn as_json(loaded: &mut Loaded<'_>, checked: &Checked, goals: &[&str]) -> Value {
     let replay = &checked.replay;
     let failure = shown::failure(loaded, replay, "");
-    let vocabulary = loaded.run.about().vocabulary;
+    let vocabulary = loaded.run.vocabulary();
     let drift: Vec<Value> = replay
         .drift
         .iter()

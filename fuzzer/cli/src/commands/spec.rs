@@ -94,7 +94,5 @@ pub(super) fn run(_: &Arguments, _: &mut Session<'_>) -> Result<u8, Error> {
 /// What a command says that needs the feature.
 #[cfg(not(feature = "tla"))]
 pub(super) fn missing() -> Error {
-    Error::Usage(
-        "this program cannot read TLA+: enable the feature `tla` of its dependency `misrule`".to_owned(),
-    )
+    Error::Usage(misrule_files::spec::NEEDS_FEATURE.to_owned())
 }

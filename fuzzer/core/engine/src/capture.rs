@@ -70,7 +70,7 @@ pub struct Capturing {
 impl Capturing {
     /// The execution so far; none if it is not traced.
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
-        (!self.trace.steps.is_empty()).then(|| Capture::new(self.trace.clone(), run.about().vocabulary))
+        (!self.trace.steps.is_empty()).then(|| Capture::new(self.trace.clone(), run.vocabulary()))
     }
 
     /// Records a step. Number 0 begins another execution.

@@ -117,7 +117,7 @@ impl Schedules {
 
 fn lines(run: &mut dyn Run, seed: u64, schedule: &Schedule) -> (Vec<Choice>, Vec<Vec<String>>) {
     let replay = replay(run, seed, schedule, WATCH, true, &mut |_, _| {});
-    let vocabulary = run.about().vocabulary;
+    let vocabulary = run.vocabulary();
     let lines = replay.trace.steps.iter().map(|step| step_lines(step, vocabulary)).collect();
     (replay.choices, lines)
 }

@@ -155,7 +155,7 @@ pub fn replay(
     each: &mut dyn FnMut(u32, &Step),
 ) -> Replay {
     let mut execution = Execution::default();
-    let vocabulary = run.about().vocabulary.clone();
+    let vocabulary = run.vocabulary().clone();
     let mut recording = Recording {
         vocabulary,
         hash: TraceHash::default(),

@@ -4,7 +4,7 @@ use misrule_world::{Run, SettingError, Settings, Target};
 
 /// Whether the nodes are processes. Only processes send kinds of messages that the vocabulary does not list.
 pub(crate) fn has_processes(run: &dyn Run) -> bool {
-    run.about().vocabulary.open_kinds
+    run.vocabulary().open_kinds
 }
 
 /// Whether a TLA+ specification is attached.

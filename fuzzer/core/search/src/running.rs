@@ -58,7 +58,7 @@ pub(crate) struct Running<'a> {
     fuzz: Loop<'a>,
     /// Picks the executions that a specification follows.
     sample: Option<Sample>,
-    /// A copy, because `Run::about` also gathers all counts.
+    /// That of the usual settings.
     vocabulary: Vocabulary,
     /// New failures so far that count toward the end of the task.
     counted: usize,
@@ -104,7 +104,7 @@ impl Running<'_> {
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;
         }
-        let vocabulary = run.about().vocabulary.clone();
+        let vocabulary = run.vocabulary().clone();
         let start = Start {
             worlds,
             strategy,

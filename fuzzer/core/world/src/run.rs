@@ -116,6 +116,11 @@ pub trait Run {
     /// The target's names and counts.
     fn about(&self) -> About<'_>;
 
+    /// The target's names. Unlike [`about`](Self::about), it gathers no counts.
+    fn vocabulary(&self) -> &Vocabulary {
+        self.about().vocabulary
+    }
+
     /// The [tracker](crate::Checker::tracker) of the model or the checker.
     fn tracker(&self) -> Option<&Tracker> {
         None
@@ -190,6 +195,10 @@ macro_rules! forward_run {
 
         fn take_armed(&mut self) -> u32 {
             self.$field.take_armed()
+        }
+
+        fn vocabulary(&self) -> &$crate::Vocabulary {
+            self.$field.vocabulary()
         }
 
         fn about(&self) -> $crate::About<'_> {

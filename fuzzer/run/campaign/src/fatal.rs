@@ -24,7 +24,7 @@ pub fn minimize(
     let Some(pool) = Pool::new(session, 1, Limits::default(), None) else { return Ok(None) };
     interrupt::install();
     let directory = tempfile::tempdir()?;
-    let vocabulary = loaded.run.about().vocabulary.clone();
+    let vocabulary = loaded.run.vocabulary().clone();
     let goes_on = || in_time() && !interrupt::requested();
     let wanted = loaded.wanted().unwrap_or_default().to_owned();
     let lines = loaded.spec.as_ref().map(Spec::lines);

@@ -2,7 +2,6 @@
 
 use crate::plan::Plan;
 use crate::watch::count;
-use misrule_files::spec::Skipped;
 use misrule_report::Exercised;
 use misrule_report::terminal::{clean, grouped};
 use misrule_search::Summary;
@@ -29,9 +28,8 @@ impl Followed {
         plan.spec()?;
         let counts = summary.tally.of_spec().unwrap_or_default();
         summary.tally = summary.tally.without_spec();
-        let Skipped { mut notes, properties } = plan.skipped.clone();
-        notes.extend(properties.iter().map(|name| format!("the property {name} is not checked whole")));
-        let unchecked = if plan.options.skip_liveness { Vec::new() } else { properties };
+        let notes = plan.skipped.sentences();
+        let unchecked = if plan.options.skip_liveness { Vec::new() } else { plan.skipped.properties.clone() };
         Some(Self { counts, executions: summary.executions, notes, unchecked })
     }
 

@@ -209,7 +209,7 @@ impl<'a> Plan<'a> {
     /// The names of the target with these settings.
     pub(crate) fn vocabulary(&self, combination: Combination) -> Result<Vocabulary, Error> {
         let run = self.target.open(&Setup { lenses: Vec::new(), ..self.setup_of(combination)? });
-        Ok(run.map_err(|error| Error::Usage(error.to_string()))?.about().vocabulary.clone())
+        Ok(run.map_err(|error| Error::Usage(error.to_string()))?.vocabulary().clone())
     }
 
     /// The settings as a JSON object.

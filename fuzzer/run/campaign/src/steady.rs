@@ -78,8 +78,8 @@ impl Steady {
         let settings = resolve::settings(plan.target, &set)?;
         let setup = Setup { settings, contract: plan.usual_contract(), lenses: Vec::new() };
         let mut run = plan.attached.open(&setup).map_err(|error| Error::Usage(error.to_string()))?;
-        let nodes = run.about().vocabulary.nodes;
-        let numbering = run.about().vocabulary.numbering();
+        let nodes = run.vocabulary().nodes;
+        let numbering = run.vocabulary().numbering();
         let choices = vec![Choice::Recover { core: whole_core(nodes) }];
         let watch = Watch { trace: true, ..Watch::default() };
         let mode = Mode { seed: mix(plan.search.seed), watch, misfit: Misfit::Skip };

@@ -66,7 +66,7 @@ pub fn load_with<'a>(
 /// names that only the returned vocabulary has.
 pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a>, Vocabulary), Error> {
     if let Ok(loaded) = load(session, path, None) {
-        let vocabulary = loaded.run.about().vocabulary.clone();
+        let vocabulary = loaded.run.vocabulary().clone();
         return Ok((loaded, vocabulary));
     }
     let shown = path.display().to_string();
@@ -79,7 +79,7 @@ pub fn load_foreign<'a>(session: &Session<'a>, path: &Path) -> Result<(Loaded<'a
     let bare = text::print_with_spec(&bare, body.spec().map(|(lines, _)| lines), &Vocabulary::default());
     let mut loaded = parse_of(shown.clone(), bare.as_bytes(), target, spec_of(session, path, &bytes)?)?;
     let (file, written) =
-        text::parse_foreign(loaded.file.header, body, loaded.run.about().vocabulary).map_err(bad)?;
+        text::parse_foreign(loaded.file.header, body, loaded.run.vocabulary()).map_err(bad)?;
     loaded.file = file;
     Ok((loaded, written))
 }
@@ -147,7 +147,7 @@ pub fn parse<'a>(
     let setup = setup_of(target, &header, &lines).map_err(|(line, column, text)| at(line, column, &text))?;
     let recorded = body.spec().map(|(lines, _)| lines.clone());
     let run = target.open(&setup).map_err(|error| at(lines.target, 8, &error.to_string()))?;
-    let written = text::parse_written(header, body, run.about().vocabulary).map_err(|error| bad(&error))?;
+    let written = text::parse_written(header, body, run.vocabulary()).map_err(|error| bad(&error))?;
     // An old schedule is converted by what the target alone does.
     let Upgraded { setup, mut run, mut file, origin } = upgrade(target, setup, run, &written);
     let attached = spec::attached(target, spec.as_ref(), &[])?;
@@ -366,7 +366,7 @@ impl Loaded<'_> {
             "{}:{}: drift: `{}`: {why}; from step {} on, {} of {} choices did not fit",
             self.path,
             self.line(at),
-            text::choice_line(self.run.about().vocabulary, choice),
+            text::choice_line(self.run.vocabulary(), choice),
             at + 1,
             replay.drift.len(),
             self.file.schedule.choices.len()
@@ -381,7 +381,7 @@ pub fn print(run: &dyn Run, header: Header, spec: Option<&Spec>, schedule: Sched
 
 /// The text of a file, whose header names `spec`.
 pub fn print_file(run: &dyn Run, file: &ScheduleFile, spec: Option<&Spec>) -> String {
-    text::print_with_spec(file, spec.map(Spec::lines).as_ref(), run.about().vocabulary)
+    text::print_with_spec(file, spec.map(Spec::lines).as_ref(), run.vocabulary())
 }
 
 /// The header of a schedule that was made here.

@@ -114,7 +114,7 @@ pub fn replayed(
     seed: u64,
     replay: &Replay,
 ) -> report::Failure {
-    let steps = steps(&replay.trace, run.about().vocabulary);
+    let steps = steps(&replay.trace, run.vocabulary());
     let violation = replay.violation.as_ref();
     let text = |of: fn(&Violation) -> &str| violation.map_or_else(String::new, |found| of(found).to_owned());
     report::Failure {
@@ -179,7 +179,7 @@ pub fn explanation(run: &mut dyn Run, seed: u64, replay: &Replay, shown: &[Step]
         newer_taken: late.newer_taken,
         differs: late.differs,
     });
-    let vocabulary = run.about().vocabulary;
+    let vocabulary = run.vocabulary();
     let passing = found.passing.map(|passing| report::Passing {
         change: differs(passing.change, shown),
         steps: steps(&passing.trace, vocabulary).split_off(passing.change.first()),

@@ -59,7 +59,12 @@ async fn count(node: Node, bug: Bug) -> io::Result<()> {
 fn follow(target: &Target, map: &[u8], steps: u64) -> (Option<Violation>, Vec<(&'static str, u64)>) {
     let read = |name: &str| Ok((name == "Counter.tla").then(|| COUNTER.to_vec()));
     let sources = Sources::gather(("Map.tla", map), ("Map.cfg", CONFIG), read).unwrap();
-    let target = attach(target, &sources, &Options { alone: true, ..Options::default() }).unwrap();
+    let target = attach(
+        target,
+        misrule_tla::Spec::load(&sources).unwrap(),
+        &Options { alone: true, ..Options::default() },
+    )
+    .unwrap();
     let mut run = open(&target, &[], "no-crash", &[]);
     let drive = Drive { steps, length: 200, ..Drive::default() };
     let violation = Driver::new(FaultProfile::None).drive(&mut *run, drive).violation;

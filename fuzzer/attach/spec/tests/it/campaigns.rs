@@ -131,9 +131,12 @@ fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
     };
     for lenses in [&["view@spec", "shape"][..], &["shape"]] {
         let run = |workers, table| {
-            let target =
-                attach(&gossip(), &sources, &misrule_spec::Options { table, alone: true, views: Vec::new() })
-                    .unwrap();
+            let target = attach(
+                &gossip(),
+                misrule_tla::Spec::load(&sources).unwrap(),
+                &misrule_spec::Options { table, alone: true, views: Vec::new() },
+            )
+            .unwrap();
             let Outcome { summary, failures, .. } =
                 campaign(&target, &setup(&target, "overwrites", lenses), &options, workers).unwrap();
             assert!(summary.kept > 0 && summary.steps_returning == 0, "it returns by snapshots");

@@ -175,7 +175,7 @@ pub(crate) fn gossip() -> Target {
 /// The toy with a mapping, and without its own checker if `alone`.
 pub(crate) fn followed(mapping: &str, config: &str, alone: bool) -> Target {
     let options = misrule_spec::Options { alone, ..Default::default() };
-    attach(&gossip(), &sources(mapping, config), &options).unwrap()
+    attach(&gossip(), misrule_tla::Spec::load(&sources(mapping, config)).unwrap(), &options).unwrap()
 }
 
 pub(crate) fn setup(target: &Target, bug: &str, lenses: &[&str]) -> Setup {

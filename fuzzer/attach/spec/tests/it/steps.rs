@@ -129,14 +129,19 @@ fn errors_of_the_mapping_and_of_what_a_node_says_are_no_findings() {
     assert_eq!(replay.violation.as_ref().and_then(error_of), Some("n1 mumbles"));
     for view in ["Missing", "view"] {
         let options = Options { views: vec![view.to_owned()], ..Options::default() };
-        assert!(attach(&gossip(), &sources(BY_EVENTS, ""), &options).is_err(), "{view}");
+        assert!(
+            attach(&gossip(), misrule_tla::Spec::load(&sources(BY_EVENTS, "")).unwrap(), &options).is_err(),
+            "{view}"
+        );
     }
 }
 
 #[test]
 fn a_snapshot_holds_the_follower_also_for_another_world() {
     let options = Options { views: vec!["Parity".to_owned()], ..Options::default() };
-    let target = attach(&gossip(), &sources(BY_EVENTS, "VIEW Order"), &options).unwrap();
+    let target =
+        attach(&gossip(), misrule_tla::Spec::load(&sources(BY_EVENTS, "VIEW Order")).unwrap(), &options)
+            .unwrap();
     assert_eq!(target.lenses, ["view@spec", "Parity@spec"]);
     let (keyed, setup) = (Watch { keys: true, ..Watch::default() }, setup(&target, "none", &target.lenses));
     let walk = |run: &mut dyn Run, choices: &str| {

@@ -31,7 +31,7 @@ pub(super) struct Mapping {
     pub handles_died: bool,
     pub rules: Rules,
     pub is_thorough: bool,
-    frozen: Variables,
+    pub frozen: Variables,
     table: Option<RefCell<Table>>,
     records: bool,
 }

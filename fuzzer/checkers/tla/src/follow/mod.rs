@@ -119,6 +119,16 @@ impl Follower {
         self.mapping.agrees.is_some()
     }
 
+    /// Whether the mapping has `Copies`.
+    pub fn has_copies(&self) -> bool {
+        self.mapping.copies.is_some()
+    }
+
+    /// Whether the mapping's `Frozen` names a variable.
+    pub fn has_frozen(&self) -> bool {
+        self.mapping.frozen != 0
+    }
+
     /// Back to the initial states.
     pub fn reset(&mut self) {
         *self = Self::starting(Rc::clone(&self.mapping));

@@ -15,26 +15,52 @@ struct Parts {
     next: Vec<Node>,
 }
 
+/// Where the initial predicate and the next-state relation are written. One is missing if its text would mean something else in
+/// the root module, as below an instance or a `LET`.
+#[derive(Clone, Debug, Default)]
+pub struct Written {
+    /// The conjuncts.
+    pub init: Option<Vec<Span>>,
+    /// The action.
+    pub next: Option<Span>,
+}
+
+pub(crate) struct Behavior {
+    pub init: Node,
+    pub next: Node,
+    pub written: Written,
+}
+
 struct Splitter<'a> {
     program: &'a mut Program,
     survey: &'a Survey,
     /// The definitions without parameters that were taken apart.
     seen: BTreeSet<usize>,
     formulas: usize,
+    /// The files of the root module and of those that it extends.
+    extended: &'a [u32],
+    /// Whether the formula at hand sees other names than the root module.
+    is_nested: bool,
+    written: Written,
 }
 
 /// Takes `Init /\ [][Next]_vars /\ Fairness` apart. It may add definitions, which `survey` then lacks.
 pub(crate) fn decompose(
     program: &mut Program,
     survey: &Survey,
+    extended: &[u32],
     formula: &Node,
     at: Span,
-) -> Fallible<(Node, Node)> {
+) -> Fallible<Behavior> {
     let mut parts = Parts::default();
-    Splitter { program, survey, seen: BTreeSet::new(), formulas: 0 }.split(formula, &mut parts)?;
+    let written = Written { init: Some(Vec::new()), next: None };
+    let mut splitter =
+        Splitter { program, survey, seen: BTreeSet::new(), formulas: 0, extended, is_nested: false, written };
+    splitter.split(formula, &mut parts)?;
     match (parts.init.as_slice(), parts.next.as_slice()) {
         ([first, ..], [next]) => {
-            Ok((Node { op: Op::And, acts: true, kids: parts.init.as_slice().into(), ..*first }, next.clone()))
+            let init = Node { op: Op::And, acts: true, kids: parts.init.as_slice().into(), ..*first };
+            Ok(Behavior { init, next: next.clone(), written: splitter.written })
         }
         _ => Err(ErrorKind::Unsupported.at(
             at,
@@ -44,8 +70,23 @@ pub(crate) fn decompose(
 }
 
 impl Splitter<'_> {
+    fn visible(&self, node: &Node) -> Option<Span> {
+        (!self.is_nested && self.extended.contains(&node.span.file)).then_some(node.span)
+    }
+
+    fn split_nested(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
+        let was_nested = std::mem::replace(&mut self.is_nested, true);
+        self.split(node, parts)?;
+        self.is_nested = was_nested;
+        Ok(())
+    }
+
     fn split(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
         if !self.survey.of(node).temporal {
+            match (self.visible(node), &mut self.written.init) {
+                (Some(span), Some(spans)) => spans.push(span),
+                _ => self.written.init = None,
+            }
             parts.init.push(node.clone());
             return Ok(());
         }
@@ -57,10 +98,11 @@ impl Splitter<'_> {
         super::deeper(|| match node.op {
             Op::And | Op::Once(_) => node.kids.iter().try_for_each(|kid| self.split(kid, parts)),
             Op::Call(index) => {
-                let Definition { body, depth, .. } = &self.program.definitions[index];
+                let Definition { body, depth, prefix, .. } = &self.program.definitions[index];
                 match (body.clone(), node.kids.is_empty() && *depth == 0) {
                     (_, true) if !self.seen.insert(index) => Ok(()),
-                    (body, true) => self.split(&body, parts),
+                    (body, true) if prefix.is_empty() => self.split(&body, parts),
+                    (body, true) => self.split_nested(&body, parts),
                     (body, false) => self.split_inside(node, &body, parts),
                 }
             }
@@ -77,7 +119,10 @@ impl Splitter<'_> {
             _ => operand,
         };
         match inner.op {
-            Op::MayStep if matches!(operand.op, Op::MayStep) => parts.next.push(inner.kids[0].clone()),
+            Op::MayStep if matches!(operand.op, Op::MayStep) => {
+                self.written.next = self.visible(&inner.kids[0]);
+                parts.next.push(inner.kids[0].clone());
+            }
             Op::MayStep => {
                 let action = inner.kids[0].clone();
                 parts.next.push(self.in_scope_of(operand, action));
@@ -94,7 +139,7 @@ impl Splitter<'_> {
     /// Splits the body of a call or a `LET`.
     fn split_inside(&mut self, outer: &Node, body: &Node, parts: &mut Parts) -> Fallible<()> {
         let mut inner = Parts::default();
-        self.split(body, &mut inner)?;
+        self.split_nested(body, &mut inner)?;
         if !inner.init.is_empty() {
             let init = Node { op: Op::And, kids: inner.init.into(), acts: true, picks: false, ..*body };
             parts.init.push(self.in_scope_of(outer, init));

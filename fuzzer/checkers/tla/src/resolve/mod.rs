@@ -9,7 +9,8 @@ mod definition;
 mod expression;
 mod node;
 
-pub(crate) use behavior::decompose;
+pub use behavior::Written;
+pub(crate) use behavior::{Behavior, decompose};
 
 use crate::config::Config;
 use crate::error::{ErrorKind, Fallible, Span};

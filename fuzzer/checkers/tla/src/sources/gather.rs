@@ -1,6 +1,5 @@
 //! Finds the modules that a root module needs.
 
-use super::decode::decode;
 use super::{File, Sources};
 use crate::config::Config;
 use crate::error::{Error, ErrorKind, Fallible, Span};
@@ -147,7 +146,7 @@ impl Gathering {
         let fits = self.bytes <= MAX_BYTES;
         self.files.push(File {
             name,
-            text: if fits { decode(bytes) } else { String::new() },
+            text: if fits { with_plain_line_ends(bytes) } else { String::new() },
             built_in: false,
         });
         if fits {
@@ -211,4 +210,9 @@ impl Gathering {
         done[module] = true;
         Ok(())
     }
+}
+
+/// Whoever reads a file turns its encoding into UTF-8. The digest must not depend on its line ends either.
+fn with_plain_line_ends(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).replace("\r\n", "\n").replace('\r', "\n")
 }

@@ -88,20 +88,10 @@ fn size_is_bounded() {
 }
 
 #[test]
-fn the_way_of_saving_does_not_count() {
-    let ways: [fn(&str) -> Vec<u8>; 7] = [
+fn line_ends_do_not_count() {
+    let ways: [fn(&str) -> Vec<u8>; 3] = [
         |text| text.replace('\n', "\r\n").into_bytes(),
         |text| text.replace('\n', "\r").into_bytes(),
-        |text| format!("\u{feff}{text}").into_bytes(),
-        |text| {
-            format!("\u{feff}{text}")
-                .replace('\n', "\r\n")
-                .encode_utf16()
-                .flat_map(u16::to_le_bytes)
-                .collect()
-        },
-        |text| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        |text| text.chars().map(|latin| latin as u8).collect(),
         |text| text.trim_end().into(),
     ];
     let (root, config) = (module("M", "\\* Gödel\nx == /\\ \"é\"\n     /\\ 2"), "\\* ü\nINIT x\n");

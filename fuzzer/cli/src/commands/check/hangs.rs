@@ -78,7 +78,7 @@ impl Hangs {
     pub(super) fn watched(&self, target: &Target) -> Target {
         let running = self.running.clone();
         target.wrapped(move |run| {
-            running.lock().vocabulary.clone_from(run.about().vocabulary);
+            running.lock().vocabulary.clone_from(run.vocabulary());
             let shared = running.clone();
             let pulse = Rc::new(move || {
                 shared.lock().looks = Some(0);

@@ -71,7 +71,7 @@ impl Exploration {
             let mut waiting = enabled.links.waiting(message.from, message.to);
             waiting.find(|(other, _)| *other == message).map(|(_, step)| step)
         };
-        let vocabulary = self.run.about().vocabulary;
+        let vocabulary = self.run.vocabulary();
         // Connections lose nothing, so the effects of a step list the same packets as its messages.
         let sending = |choice: &Choice| {
             let sender = self.replay.trace.steps.get(sent_at(choice)? as usize)?;

@@ -32,11 +32,8 @@ pub(super) fn run(arguments: &Check, session: &mut Session<'_>) -> Result<u8, Er
     let target = session.target_or_only(arguments.target.as_deref())?;
     let read = misrule_files::spec::read(session, &arguments.spec, arguments.spec_config.as_deref())?;
     let spec = Rc::new(Spec::load(&read.sources).map_err(|error| read.error(&error))?);
-    for note in spec.notes() {
-        session.warn(&clean(note))?;
-    }
-    for name in spec.unfollowed_properties() {
-        session.warn(&format!("the property {name} is not checked whole"))?;
+    for sentence in misrule_files::spec::Skipped::of(&spec).sentences() {
+        session.warn(&clean(&sentence))?;
     }
     let executions = record(arguments, target, &spec, session)?;
     let (tested, error) = match falsify::test(&spec, &executions, arguments.seed, arguments.tries) {

@@ -48,7 +48,7 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let Some(violation) = &replay.violation else { return Explanation::default() };
     let trace = &replay.trace;
     let Some(last) = trace.steps.len().checked_sub(1) else { return Explanation::default() };
-    let fields = fields::named(trace, violation, run.about().vocabulary.numbering());
+    let fields = fields::named(trace, violation, run.vocabulary().numbering());
     let of_violator = (0..=last).rev().filter(|at| trace.steps[*at].told.node == trace.steps[last].told.node);
     let late = of_violator.take(RECENT).find_map(|at| late::overtaken(trace, at));
     let passing = passing::nearest(run, seed, replay, late.as_ref());

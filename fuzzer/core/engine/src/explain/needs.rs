@@ -14,7 +14,7 @@ type Link = (NodeId, NodeId);
 /// The faults, the nodes that a recovery leaves out, and the links out of order that the failure needs, a
 /// phrase each.
 pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String> {
-    let numbering = run.about().vocabulary.numbering();
+    let numbering = run.vocabulary().numbering();
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for choice in replay.choices.iter().filter(|choice| choice.kind().row().role == Role::Fault) {
         places.entry(phrase(choice.kind())).or_default().insert(place(*choice, numbering));

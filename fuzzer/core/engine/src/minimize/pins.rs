@@ -47,7 +47,7 @@ impl Search<'_> {
         if self.exhausted() {
             return Vec::new();
         }
-        let vocabulary = self.run.about().vocabulary.clone();
+        let vocabulary = self.run.vocabulary().clone();
         let schedule = Schedule { choices: choices.to_vec(), tail: None };
         let mut pinned = Vec::new();
         replay(self.run, wanted.seed, &schedule, wanted.watch, false, &mut |_, step| {

@@ -302,7 +302,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// not notice belongs to a checker, and says nothing about the bug.
     fn is_gain(&mut self, setting: &Setting, value: &str, variant: &mut Variant, shown: &Replay) -> bool {
         // Fewer clients, keys or operations are a gain in themselves.
-        if variant.run.about().vocabulary != self.now.run.about().vocabulary {
+        if variant.run.vocabulary() != self.now.run.vocabulary() {
             return true;
         }
         let is_default = value == setting.default_value();
@@ -335,7 +335,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// Whether the default of a setting changes more than a checker or the number of nodes, clients or keys.
     fn changes_behavior(&mut self, setting: &Setting) -> bool {
         let Some(mut usual) = self.with(&[(setting.name, setting.default_value())]) else { return true };
-        if usual.run.about().vocabulary != self.now.run.about().vocabulary {
+        if usual.run.vocabulary() != self.now.run.vocabulary() {
             return self.integer(setting).is_none();
         }
         differ(&show(self.search, &mut usual, self.wanted, &self.items), &self.shown)
@@ -357,8 +357,8 @@ impl<'s, 'a> Shrinker<'s, 'a> {
     /// Whether the numbers in choices name the same things in `variant`, and its clients can still make the
     /// requests in `items`.
     fn means_the_same(&self, variant: &Variant, items: &[Item]) -> bool {
-        let one = self.now.run.about().vocabulary;
-        let other = variant.run.about().vocabulary;
+        let one = self.now.run.vocabulary();
+        let other = variant.run.vocabulary();
         let is_asked = |item: &Item| {
             let Choice::Request { operation, .. } = item.choice else { return true };
             let name = |of: &Vocabulary| {
@@ -394,7 +394,7 @@ impl<'s, 'a> Shrinker<'s, 'a> {
         let mut items: Vec<Item> =
             self.items.iter().filter_map(|item| renumbered(item, &numbers, enabled)).collect();
         if trust == Trust::Drawn {
-            drawn::rename(&mut items, self.now.run.about().vocabulary, variant.run.about().vocabulary);
+            drawn::rename(&mut items, self.now.run.vocabulary(), variant.run.vocabulary());
         } else if variant.run.enabled().nodes > enabled.nodes || !self.means_the_same(&variant, &items) {
             return false;
         }

@@ -110,7 +110,7 @@ impl Driver<'_> {
                 _ => {}
             }
         }
-        let name = self.run.about().vocabulary.numbering().name(node);
+        let name = self.run.vocabulary().numbering().name(node);
         Err(self.unfinished(operation, &format!("{name} does not answer"), began))
     }
 
@@ -238,7 +238,7 @@ impl Driver<'_> {
     }
 
     fn unfinished(&self, operation: u8, who: &str, began: u32) -> Over {
-        let name = self.run.about().vocabulary.operations[usize::from(operation)].name;
+        let name = self.run.vocabulary().operations[usize::from(operation)].name;
         let rounds = self.rounds - began;
         let text =
             format!("{who} `{name}` in {rounds} rounds of fair delivery, although the cluster has recovered");

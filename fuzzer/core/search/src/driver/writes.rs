@@ -106,7 +106,7 @@ mod tests {
                     let Choice::Request { node, operation, argument, .. } = choice else {
                         panic!("{choice:?}")
                     };
-                    assert_eq!(run.about().vocabulary.operations[usize::from(operation)].name, "get");
+                    assert_eq!(run.vocabulary().operations[usize::from(operation)].name, "get");
                     assert_eq!(Some(Keyed::of(argument).key), writes.acknowledged);
                     assert_eq!((suspects >> node & 1, report.effect), (1, Effect::Applied));
                     reads += 1;

@@ -102,7 +102,7 @@ pub fn open(target: &Target, setup: &Setup) -> Result<Box<dyn Run>, SetupError> 
     if let Some(name) = setup.lenses.iter().find(reads_predicates).filter(|_| run.tracker().is_none()) {
         return Err(SetupError(format!("the lens `{name}` needs the lens `predicates` beside it")));
     }
-    let vocabulary = run.about().vocabulary;
+    let vocabulary = run.vocabulary();
     let signal = |(at, name): (u8, &String)| Some((at, named(name, setup, vocabulary)?));
     let signals = (0..).zip(&setup.lenses).filter_map(signal).collect();
     Ok(Box::new(Signalled { run, positions, signals, on: false }))

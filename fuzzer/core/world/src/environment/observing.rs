@@ -47,7 +47,16 @@ impl Observing {
         is_alone: bool,
         positions: Option<Vec<u8>>,
     ) -> Self {
-        Self { observer, is_alone, positions, follows: false, resumes: None, first_shown: 0, events: Vec::new(), starts: Vec::new() }
+        Self {
+            observer,
+            is_alone,
+            positions,
+            follows: false,
+            resumes: None,
+            first_shown: 0,
+            events: Vec::new(),
+            starts: Vec::new(),
+        }
     }
 
     pub(super) fn follows_under(&self, watch: Watch) -> bool {

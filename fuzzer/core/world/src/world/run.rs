@@ -12,6 +12,7 @@ use crate::recovery::{Direction, Duty, Recovering, Recovery, Standing};
 use crate::report::{Effect, Report, Violation, Watch};
 use crate::run::{About, Run, Snapshot};
 use crate::system::System;
+use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 use misrule_models::predicates::Tracker;
 use std::any::Any;
@@ -165,6 +166,10 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
 
     fn take_armed(&mut self) -> u32 {
         std::mem::take(&mut self.cx.turn.armed)
+    }
+
+    fn vocabulary(&self) -> &Vocabulary {
+        &self.env.vocabulary
     }
 
     fn about(&self) -> About<'_> {

@@ -134,7 +134,7 @@ impl Measure {
         let setup = Setup { settings, contract, lenses: self.lenses.clone() };
         let run = misrule_search::open(&self.attached(target)?, &setup)
             .map_err(|error| Error::Input(error.to_string()))?;
-        Ok(Opened { group, vocabulary: run.about().vocabulary.clone(), setup, run })
+        Ok(Opened { group, vocabulary: run.vocabulary().clone(), setup, run })
     }
 
     /// Executes a file, and makes its text for `keep`. `opened` only saves time.

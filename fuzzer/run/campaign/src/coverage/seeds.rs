@@ -61,7 +61,7 @@ fn drawn_by(session: &Session<'_>, plan: &Plan<'_>, path: &Path) -> Option<(Comb
     let contract = Contract::default().overridden(&header.contract).ok()?;
     let combination =
         plan.search.varied.nearest(&plan.setup, &file::settings(plan.target, &header), contract);
-    Some((combination, plan.open(combination).ok()?.about().vocabulary.clone()))
+    Some((combination, plan.open(combination).ok()?.vocabulary().clone()))
 }
 
 /// Reads one file as a seed that draws only these faults.

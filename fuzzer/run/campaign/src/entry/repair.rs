@@ -117,7 +117,7 @@ impl Subject<'_, '_> {
     fn script(&mut self) -> (Script, Option<Choice>) {
         let choices = self.choices();
         let recovery = choices.last().copied().filter(|last| matches!(last, Choice::Recover { .. }));
-        let own = self.loaded.run.about().vocabulary;
+        let own = self.loaded.run.vocabulary();
         let mut script = Script::new(choices, own, &self.written);
         let mut used = BTreeSet::new();
         // A request that a person wrote may break these rules on purpose, but not one that stands in for another.
@@ -146,7 +146,7 @@ impl Subject<'_, '_> {
         };
         let Loaded { file, run, target, setup, .. } = &mut self.loaded;
         let old = lines(&self.written, &file.schedule.choices);
-        let new = lines(run.about().vocabulary, &repair.choices);
+        let new = lines(run.vocabulary(), &repair.choices);
         move_comments(&mut file.comments, &old, &new);
         file.header = schedules::header(target, setup, repair.seed, expect);
         file.schedule = Schedule { choices: repair.choices.clone(), tail: None };

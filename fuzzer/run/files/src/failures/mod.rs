@@ -282,9 +282,8 @@ impl Saver<'_> {
         let fingerprint = failure.fingerprint.to_string();
         let wanted = self.recorded(&failure.violation).is_none().then_some(fingerprint.as_str());
         let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
-        let captured = failure
-            .capture()
-            .map(|it| it.as_replay(run.about().vocabulary, &schedule.choices, &failure.violation));
+        let captured =
+            failure.capture().map(|it| it.as_replay(run.vocabulary(), &schedule.choices, &failure.violation));
         let mut replay = |keep| {
             let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
             (!brake.has_cut()).then_some(replay)
@@ -396,7 +395,7 @@ impl Saver<'_> {
 
 /// What the clients of a replay saw; none where the target has no clients.
 fn history(replay: &Replay, run: &dyn Run) -> Result<Option<History>, Error> {
-    let vocabulary = run.about().vocabulary;
+    let vocabulary = run.vocabulary();
     if vocabulary.clients == 0 {
         return Ok(None);
     }

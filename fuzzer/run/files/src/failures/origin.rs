@@ -48,7 +48,7 @@ impl<'a> Origin<'a> {
         choices: &[Choice],
         captured: Option<&Capture>,
     ) -> Vec<(&'static str, String)> {
-        let vocabulary = run.about().vocabulary;
+        let vocabulary = run.vocabulary();
         // The capture has the names of messages, so it is read first.
         let log = captured.map(|captured| log_lines(&shown::steps(captured.trace(vocabulary), vocabulary)));
         [(AS_FOUND, self.text(run, choices))].into_iter().chain(log.map(|log| (LOG_AS_FOUND, log))).collect()

@@ -1,5 +1,6 @@
 //! Reads a module, its configuration and the modules beside it.
 
+use super::path_of;
 use crate::folder;
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
@@ -58,11 +59,8 @@ impl Paths {
     /// `is_beside` tells the user's modules from misrule's own, which have no path.
     fn error(&self, error: &misrule_tla::Error, is_beside: impl Fn(&str) -> bool) -> Error {
         let misrule_tla::Place { file, line, column } = &error.place;
-        let path = match file {
-            file if *file == name(&self.config) => self.config.clone(),
-            file if is_beside(file) => self.module.with_file_name(file),
-            file => PathBuf::from(file),
-        };
+        let is_users = self.config.ends_with(file) || is_beside(file);
+        let path = if is_users { path_of(file, &self.module, &self.config) } else { PathBuf::from(file) };
         Error::Input(format!("{}:{line}:{column}: {}", path.display(), error.message))
     }
 }

@@ -22,6 +22,9 @@ use text::Text;
 /// The directory of a run that has a copy of the specification.
 pub const COPY: &str = "spec-copy";
 
+/// What a build without TLA+ says when it is given a specification.
+pub const NEEDS_FEATURE: &str = "this build reads no TLA+; enable the cargo feature `tla` of misrule";
+
 /// What `--spec` and the flags beside it say.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Given {
@@ -78,6 +81,15 @@ pub struct Skipped {
     pub notes: Vec<String>,
     /// The properties that have a conjunct that no execution can break, such as liveness.
     pub properties: Vec<String>,
+}
+
+impl Skipped {
+    /// A sentence for each note and each property.
+    pub fn sentences(&self) -> Vec<String> {
+        let properties =
+            self.properties.iter().map(|name| format!("the property {name} is not checked whole"));
+        self.notes.iter().cloned().chain(properties).collect()
+    }
 }
 
 /// The paths of a module and of its configuration, unless that is the default.
@@ -180,15 +192,15 @@ impl Spec {
         self.text.skipped()
     }
 
-    /// An error that begins with `FILE:LINE:COLUMN`, with the user's path in place of the file's name.
+    /// An error that begins with `FILE:LINE:COLUMN`, with the user's path in place of the file's name. It is text, since it
+    /// may come from a worker as the message of a violation.
     pub(crate) fn located(&self, text: &str) -> Error {
         let Names { module, config } = self.found();
         let module = Path::new(module);
         let config = config.as_ref().map_or_else(|| module.with_extension("cfg"), PathBuf::from);
         let with_path = self.text.files().find_map(|(name, _)| {
             let rest = text.strip_prefix(name).filter(|rest| rest.starts_with(':'))?;
-            let path = if config.ends_with(name) { config.clone() } else { module.with_file_name(name) };
-            Some(format!("{}{rest}", path.display()))
+            Some(format!("{}{rest}", path_of(name, module, &config).display()))
         });
         Error::Input(with_path.unwrap_or_else(|| text.to_owned()))
     }
@@ -204,7 +216,7 @@ impl Spec {
     /// The text of its files.
     #[cfg(feature = "tla")]
     pub fn sources(&self) -> &misrule_tla::Sources {
-        &self.text.0
+        &self.text.sources
     }
 
     /// An error in one of its files, with the user's path to it.
@@ -224,6 +236,11 @@ impl Names {
     fn all_in(&self, directory: &Path) -> Self {
         self.map(|path| directory.join(path.file_name().unwrap_or_default()).display().to_string())
     }
+}
+
+/// The user's path to one of the files of a specification.
+fn path_of(name: &str, module: &Path, config: &Path) -> PathBuf {
+    if config.ends_with(name) { config.to_owned() } else { module.with_file_name(name) }
 }
 
 /// Refuses a violation that is no failure of the target: `spec` cannot be evaluated, a node made a call that is not simulated,

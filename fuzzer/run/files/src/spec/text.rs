@@ -7,35 +7,54 @@ use misrule_tla::Sources;
 use misrule_world::Target;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
+use std::sync::OnceLock;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Text(pub(super) Sources);
+pub(super) struct Text {
+    pub(super) sources: Sources,
+    /// Known once it has been loaded.
+    #[serde(skip)]
+    skipped: OnceLock<Skipped>,
+}
 
 impl Text {
     pub(super) fn read(session: &Session<'_>, module: &Path, config: Option<&Path>) -> Result<Self, Error> {
-        super::read(session, module, config).map(|read| Self(read.sources))
+        super::read(session, module, config)
+            .map(|read| Self { sources: read.sources, skipped: OnceLock::new() })
     }
 
     pub(super) fn hash(&self) -> u64 {
-        self.0.digest()
+        self.sources.digest()
     }
 
     /// Name and text of the user's files.
     pub(super) fn files(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.files().iter().filter(|file| !file.built_in).map(|file| (&*file.name, &*file.text))
+        self.sources.files().iter().filter(|file| !file.built_in).map(|file| (&*file.name, &*file.text))
     }
 
     pub(super) fn attach(&self, target: &Target, views: &[String], alone: bool) -> Result<Target, String> {
         let options = misrule_spec::Options { views: views.to_vec(), alone, ..Default::default() };
-        misrule_spec::attach(target, &self.0, &options).map_err(|error| error.to_string())
+        let attached = self.load().and_then(|spec| misrule_spec::attach(target, spec, &options));
+        attached.map_err(|error| error.to_string())
+    }
+
+    fn load(&self) -> Result<misrule_tla::Spec, misrule_tla::Error> {
+        let spec = misrule_tla::Spec::load(&self.sources)?;
+        self.skipped.get_or_init(|| Skipped::of(&spec));
+        Ok(spec)
     }
 
     /// Nothing if it cannot be loaded, which `attach` reports.
     pub(super) fn skipped(&self) -> Skipped {
-        let skipped = |spec: misrule_tla::Spec| Skipped {
-            notes: spec.notes().to_vec(),
-            properties: spec.unfollowed_properties().into_iter().map(str::to_owned).collect(),
-        };
-        misrule_tla::Spec::load(&self.0).map(skipped).unwrap_or_default()
+        let known = self.skipped.get().cloned();
+        known.or_else(|| self.load().ok().as_ref().map(Skipped::of)).unwrap_or_default()
+    }
+}
+
+impl Skipped {
+    /// What a campaign skips of this specification.
+    pub fn of(spec: &misrule_tla::Spec) -> Self {
+        let properties = spec.unfollowed_properties().into_iter().map(str::to_owned).collect();
+        Self { notes: spec.notes().to_vec(), properties }
     }
 }

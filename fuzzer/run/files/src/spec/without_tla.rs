@@ -1,6 +1,6 @@
 //! Stands in for `text.rs` in a build without TLA+: no specification can be read.
 
-use super::Skipped;
+use super::{NEEDS_FEATURE, Skipped};
 use misrule_host::exit::Error;
 use misrule_host::session::Session;
 use misrule_world::Target;
@@ -12,10 +12,7 @@ pub(super) enum Text {}
 
 impl Text {
     pub(super) fn read(_: &Session<'_>, module: &Path, _: Option<&Path>) -> Result<Self, Error> {
-        Err(Error::Usage(format!(
-            "{}: this build reads no TLA+; enable the cargo feature `tla` of misrule",
-            module.display()
-        )))
+        Err(Error::Usage(format!("{}: {NEEDS_FEATURE}", module.display())))
     }
 
     pub(super) fn hash(&self) -> u64 {

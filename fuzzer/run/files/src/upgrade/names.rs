@@ -36,7 +36,7 @@ pub(super) fn name_messages(run: &mut dyn Run, written: &Written) -> Named {
 
     let mut comments = file.comments.clone();
     for (at, position) in &open {
-        let text = format!("# format 1: {}", text(run.about().vocabulary, *position));
+        let text = format!("# format 1: {}", text(run.vocabulary(), *position));
         comments.push(Comment { after: at + 1, place: CommentPlace::SameLine, text });
     }
     let removed: Vec<usize> = (0..choices.len()).filter(|at| choices[*at].is_none()).collect();

@@ -32,7 +32,7 @@ fn other_timers_fire_until_the_wanted_one_is_due() {
 fn a_timer_fires_until_it_has_sent_the_wanted_message() {
     let target = misrule_omnipaxos::omnipaxos();
     let run = target.open(&target.setup(&[], "", &[]).unwrap()).unwrap();
-    let heartbeat = MessageId::new(0, 1, run.about().vocabulary.kind("HeartbeatRequest").unwrap(), 1);
+    let heartbeat = MessageId::new(0, 1, run.vocabulary().kind("HeartbeatRequest").unwrap(), 1);
     let [plain, pulled] =
         executed("", &[Item { cause: Some(TICK), ..Item::new(Choice::Deliver(heartbeat)) }; 5]);
     assert!(plain < 2 && pulled == 5, "{plain} {pulled}");

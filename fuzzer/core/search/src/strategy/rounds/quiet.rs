@@ -326,7 +326,7 @@ mod tests {
         while it.rounds.ended < end {
             it.answer(1);
         }
-        let operations = &it.run.about().vocabulary.operations;
+        let operations = &it.run.vocabulary().operations;
         let asked = it.choices.iter().filter_map(|choice| match choice {
             Choice::Request { operation, .. } => Some(operations[usize::from(*operation)].name),
             _ => None,
