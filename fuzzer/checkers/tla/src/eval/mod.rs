@@ -251,6 +251,7 @@ struct Trail<'a> {
 
 /// A state, and as much of the next one as is known.
 #[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(crate) struct Context<'a> {
     machine: &'a Machine<'a>,
     state: &'a [Value],
