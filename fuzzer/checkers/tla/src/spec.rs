@@ -67,13 +67,13 @@ fn named<'a>(operators: &'a BTreeMap<String, Operator>, name: &Name) -> Fallible
 }
 
 fn behavior(resolved: &mut Resolved, config: &Config, survey: &Survey) -> Fallible<Option<Behavior>> {
-    let Resolved { program, operators, extended, .. } = resolved;
+    let Resolved { program, operators, enclosures, .. } = resolved;
     let named = |name| named(operators, name);
     match (&config.specification, &config.init, &config.next) {
         (None, None, None) => Ok(None),
         (Some(name), None, None) => {
             let formula = named(name)?;
-            match decompose(program, survey, extended, formula, name.span) {
+            match decompose(program, survey, enclosures, formula, name.span) {
                 // Such a model only evaluates its assumptions.
                 Err(_) if program.variables.is_empty() => Ok(None),
                 parts => parts.map(Some),

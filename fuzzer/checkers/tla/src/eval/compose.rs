@@ -156,6 +156,8 @@ impl Machine<'_> {
     /// Adds the states that any number of steps leads to.
     #[inline(never)]
     pub(crate) fn repeat(&self, paths: &mut Paths, action: &Node, env: Env<'_>) -> Fallible<()> {
+        // A hit in the table makes no state, and must cost the same as a miss.
+        self.note_effect();
         let is_start = || paths.all.iter().all(|path| path.labels == Labels::default());
         let table = self.table.filter(|table| {
             table.borrow().pays() && self.probe.is_none() && !self.records && action.is_closed() && is_start()

@@ -8,7 +8,7 @@ use crate::error::Fallible;
 use crate::program::Node;
 
 impl Machine<'_> {
-    /// What happens now must happen for each element, whether it was read or not: a next state, a draw or a write.
+    /// What happens now must happen for each element, whether it was read or not: a next state, a draw, a register, a file.
     #[inline]
     pub(super) fn note_effect(&self) {
         self.note(READS_BOUND);

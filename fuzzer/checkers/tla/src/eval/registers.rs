@@ -25,7 +25,10 @@ impl Context<'_> {
             // As in TLC, a Java property that is not set is its own name.
             Some(name) if name.starts_with("-D") && native == Native::Get => return Ok(key),
             Some("config") => {}
-            _ => self.machine.note(if self.primed { READS_NEXT } else { READS_STATE }),
+            _ => {
+                self.machine.note(if self.primed { READS_NEXT } else { READS_STATE });
+                self.machine.note_effect();
+            }
         }
         let surroundings = program.surroundings(native.name(), node.span)?;
         let unknown = || {
@@ -33,7 +36,6 @@ impl Context<'_> {
             ErrorKind::Unsupported.at(node.span, message)
         };
         if native == Native::Put {
-            self.machine.note_effect();
             let value = self.value(&node.kids[1], env)?;
             match key.as_str() {
                 Some("exit") => {

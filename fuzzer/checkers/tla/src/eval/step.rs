@@ -73,7 +73,12 @@ impl Context<'_> {
         {
             return Ok(known.value.clone());
         }
-        let value = self.value(&node.kids[0], env)?;
+        let (value, reads) = self.machine.watching(|| self.value(&node.kids[0], env));
+        let value = value?;
+        // It is closed, so only an effect sets these bits.
+        if reads & READS_BOUND != 0 {
+            return Ok(value);
+        }
         let mut all = all.borrow_mut();
         all.retain(|known| !is_own(known));
         all.push(Mapped {

@@ -37,8 +37,8 @@ struct Splitter<'a> {
     /// The definitions without parameters that were taken apart.
     seen: BTreeSet<usize>,
     formulas: usize,
-    /// The files of the root module and of those that it extends.
-    extended: &'a [u32],
+    /// See [`Resolved::enclosures`](super::Resolved::enclosures).
+    enclosures: &'a [Span],
     /// Whether the formula at hand sees other names than the root module.
     is_nested: bool,
     written: Written,
@@ -48,14 +48,21 @@ struct Splitter<'a> {
 pub(crate) fn decompose(
     program: &mut Program,
     survey: &Survey,
-    extended: &[u32],
+    enclosures: &[Span],
     formula: &Node,
     at: Span,
 ) -> Fallible<Behavior> {
     let mut parts = Parts::default();
     let written = Written { init: Some(Vec::new()), next: None };
-    let mut splitter =
-        Splitter { program, survey, seen: BTreeSet::new(), formulas: 0, extended, is_nested: false, written };
+    let mut splitter = Splitter {
+        program,
+        survey,
+        seen: BTreeSet::new(),
+        formulas: 0,
+        enclosures,
+        is_nested: false,
+        written,
+    };
     splitter.split(formula, &mut parts)?;
     match (parts.init.as_slice(), parts.next.as_slice()) {
         ([first, ..], [next]) => {
@@ -71,7 +78,9 @@ pub(crate) fn decompose(
 
 impl Splitter<'_> {
     fn visible(&self, node: &Node) -> Option<Span> {
-        (!self.is_nested && self.extended.contains(&node.span.file)).then_some(node.span)
+        let Span { file, start, end } = node.span;
+        let encloses = |outer: &Span| outer.file == file && outer.start < start && end <= outer.end;
+        (!self.is_nested && !self.enclosures.iter().any(encloses)).then_some(node.span)
     }
 
     fn split_nested(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {

@@ -143,6 +143,7 @@ impl<'a> Resolver<'a> {
     }
 
     fn instance(&mut self, instance: &'a Instance, exported: Option<bool>) -> Fallible<()> {
+        let earlier = self.program.definitions.len();
         let names = self.with_parameters(&instance.parameters, |this| {
             let mut setting = this.setting(instance)?;
             let outer = Rc::clone(&this.prefix);
@@ -158,6 +159,7 @@ impl<'a> Resolver<'a> {
                 Instantiated { parameters: arities(&instance.parameters), depth: self.depth, names };
             return self.define(name, Entity::Instance(Rc::new(instantiated)), exported);
         }
+        self.enclosures.extend(self.program.definitions[earlier..].iter().map(|definition| definition.span));
         let mut names = Names::clone(&names);
         names.retain(|_, entry| entry.exported && !entry.parameter);
         // As in TLC, `name <- other` replaces what a module with parameters gives this one, and not that module's own uses.

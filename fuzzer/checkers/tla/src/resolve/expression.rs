@@ -64,6 +64,7 @@ impl<'a> Resolver<'a> {
             }
             Kind::TemporalQuantifier(..) => self.all(Op::Temporal(Temporal::Other), [], span),
             Kind::Let(units, body) => {
+                self.enclosures.push(span);
                 let locals = self.locals.len();
                 let promised = self.promised.len();
                 let node = self.definitions(units, body, promised, span);

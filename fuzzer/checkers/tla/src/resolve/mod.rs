@@ -92,6 +92,8 @@ pub(crate) struct Resolved {
     pub constants: Vec<usize>,
     /// The files of these modules.
     pub extended: Vec<u32>,
+    /// Each `LET`, and each definition of an unnamed instance. Their parts use names that the root module may lack.
+    pub enclosures: Vec<Span>,
 }
 
 struct Resolver<'a> {
@@ -129,6 +131,7 @@ struct Resolver<'a> {
     open_constants: Vec<usize>,
     assumptions: Vec<Node>,
     extended: Vec<u32>,
+    enclosures: Vec<Span>,
 }
 
 pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> Fallible<Resolved> {
@@ -159,6 +162,7 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
         open_constants: Vec::new(),
         assumptions: Vec::new(),
         extended: Vec::new(),
+        enclosures: Vec::new(),
     };
     let root = &files[Sources::ROOT as usize].modules[0].name;
     resolver.names = Names::clone(&*resolver.module(root, &mut Setting::default())?);
@@ -167,8 +171,8 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
     resolver.replace_definitions()?;
     let operators = resolver.operators()?;
     resolver.program.nodes = resolver.nodes + 1;
-    let Resolver { program, assumptions, extended, .. } = resolver;
-    Ok(Resolved { program, operators, assumptions, constants, extended })
+    let Resolver { program, assumptions, extended, enclosures, .. } = resolver;
+    Ok(Resolved { program, operators, assumptions, constants, extended, enclosures })
 }
 
 /// Runs `work` with enough stack for one level of a tree.

@@ -22,3 +22,4 @@ mod sources;
 mod support;
 mod syntax;
 mod workers;
+mod written;

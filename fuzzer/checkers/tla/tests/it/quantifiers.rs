@@ -88,3 +88,18 @@ fn no_assertion_is_skipped() {
     let failed = generated(step, r#"(\E a \in 1..3 : Assert(a < 3, "big") /\ UNCHANGED y) \/ x' = 1"#);
     assert!(failed.as_ref().is_err_and(|why| why.contains("big")), "{failed:?}");
 }
+
+#[test]
+fn a_mapped_variable_that_reads_a_register_is_computed_each_time() {
+    let root = r"EXTENDS Naturals, TLC
+VARIABLE x
+Init == x = 0
+Next == x' = x
+I == INSTANCE Inner WITH v <- TLCGet(1) + x
+Fresh == TLCSet(1, 0) /\ I!Is(0) /\ TLCSet(1, 5) /\ I!Is(5)";
+    let found = explore(
+        &[("M", root), ("Inner", "VARIABLE v\nIs(k) == v = k")],
+        "INIT Init NEXT Next INVARIANT Fresh",
+    );
+    assert_eq!(told(&found.unwrap()), "1 states");
+}

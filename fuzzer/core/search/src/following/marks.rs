@@ -73,7 +73,9 @@ impl Trail<'_> {
     /// Call this after a step that the specification has allowed.
     pub(super) fn mark(&mut self, number: usize, run: &dyn Run) {
         assert!(number.is_multiple_of(SPACING), "marks are evenly spaced");
+        // A target that does not repeat itself may have skipped a choice.
         if number > self.resumed
+            && run.enabled().last().number as usize == number
             && let Some(mark) = run.save_observer()
         {
             self.marks.insert(self.keys[number / SPACING - 1], mark);
