@@ -3,6 +3,7 @@
     rates.py save DIR > results/NAME.csv    the rows of an experiment's directory, without their coverage curves
     rates.py results/NAME.csv ARM [odd|even|TARGET]    each arm against ARM, on all bugs of NAME.toml, every second one, or a target's
     rates.py blind ARM    the same on the sixteen bugs of blind.toml and held-out.toml that nothing is tuned on
+    rates.py costs ARM    the arms of costs.toml beside those of blind.toml, on the bugs of both
     rates.py pairs results/settings.csv    each bug with varied settings against the same with its setting given
 
 A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
@@ -88,6 +89,15 @@ def blind() -> Cells:
     return cells
 
 
+def costs() -> Cells:
+    results = Path(__file__).parent / "results"
+    cells = read(results / "costs.csv", "all")
+    shared = set(cells["shape"])
+    for arm, bugs in read(results / "blind.csv", "all").items():
+        cells[arm] = {bug: campaigns for bug, campaigns in bugs.items() if bug in shared}
+    return cells
+
+
 def compare(cells: Cells, against: str) -> None:
     if against not in cells:
         sys.exit(f"`{against}` is none of: {', '.join(cells)}")
@@ -122,6 +132,8 @@ def main() -> None:
             pairs(Path(rows))
         case ["blind", against]:
             compare(blind(), against)
+        case ["costs", against]:
+            compare(costs(), against)
         case [rows, against]:
             compare(read(Path(rows), "all"), against)
         case [rows, against, part]:
