@@ -99,6 +99,11 @@ impl<'a> Resolver<'a> {
 
     /// Applies `I!J!Op` to the arguments of all three.
     fn call(&mut self, path: &[Entity], arguments: Vec<Node>, span: Span) -> Fallible<Node> {
+        if let Entity::Definition(index) = path[0]
+            && self.promised.contains(&index)
+        {
+            self.called_ahead.insert(index);
+        }
         let slot = |depth: u16, index| Slot { up: self.depth - depth, index };
         let op = match &path[0] {
             Entity::Const(value) => Op::Const(value.clone()),

@@ -31,6 +31,13 @@ pub(crate) struct Behavior {
     pub written: Written,
 }
 
+/// A `LET` that names a temporal formula.
+#[derive(Clone, Copy)]
+struct Named {
+    scope: u16,
+    is_conjunct: bool,
+}
+
 struct Splitter<'a> {
     program: &'a mut Program,
     survey: &'a Survey,
@@ -41,6 +48,8 @@ struct Splitter<'a> {
     enclosures: &'a [Span],
     /// Whether the formula at hand sees other names than the root module.
     is_nested: bool,
+    /// The `LET`s whose scope the formula at hand is in, the outermost first.
+    named: Vec<Named>,
     written: Written,
 }
 
@@ -61,6 +70,7 @@ pub(crate) fn decompose(
         formulas: 0,
         enclosures,
         is_nested: false,
+        named: Vec::new(),
         written,
     };
     splitter.split(formula, &mut parts)?;
@@ -90,8 +100,20 @@ impl Splitter<'_> {
         Ok(())
     }
 
+    /// The place in `named` of the formula that the node names.
+    fn place_of(&self, node: &Node) -> Option<usize> {
+        let Op::Local(slot) = node.op else { return None };
+        self.named.iter().position(|named| named.scope == node.depth - slot.up)
+    }
+
+    fn is_temporal(&self, node: &Node) -> bool {
+        let mut is_temporal = self.survey.of(node).temporal;
+        node.walk(|part| is_temporal |= self.place_of(part).is_some());
+        is_temporal
+    }
+
     fn split(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
-        if !self.survey.of(node).temporal {
+        if !self.is_temporal(node) {
             match (self.visible(node), &mut self.written.init) {
                 (Some(span), Some(spans)) => spans.push(span),
                 _ => self.written.init = None,
@@ -106,19 +128,45 @@ impl Splitter<'_> {
         }
         super::deeper(|| match node.op {
             Op::And | Op::Once(_) => node.kids.iter().try_for_each(|kid| self.split(kid, parts)),
-            Op::Call(index) => {
-                let Definition { body, depth, prefix, .. } = &self.program.definitions[index];
-                match (body.clone(), node.kids.is_empty() && *depth == 0) {
-                    (_, true) if !self.seen.insert(index) => Ok(()),
-                    (body, true) if prefix.is_empty() => self.split(&body, parts),
-                    (body, true) => self.split_nested(&body, parts),
-                    (body, false) => self.split_inside(node, &body, parts),
-                }
-            }
+            Op::Call(index) => self.split_call(node, index, parts),
+            Op::Let if self.is_temporal(&node.kids[0]) => self.split_naming(node, parts),
             Op::Let => self.split_inside(node, &node.kids[1], parts),
             Op::Temporal(Temporal::Always) => self.always(node, parts),
-            _ => Ok(()),
+            _ => {
+                if let Some(place) = self.place_of(node) {
+                    self.named[place].is_conjunct = true;
+                }
+                Ok(())
+            }
         })
+    }
+
+    fn split_call(&mut self, call: &Node, index: usize, parts: &mut Parts) -> Fallible<()> {
+        let Definition { body, depth, prefix, .. } = &self.program.definitions[index];
+        // The body has scopes of its own in place of these.
+        let hidden = self.named.split_off(self.named.partition_point(|named| named.scope <= *depth));
+        match (body.clone(), call.kids.is_empty() && *depth == 0) {
+            (_, true) if !self.seen.insert(index) => {}
+            (body, true) if prefix.is_empty() => self.split(&body, parts)?,
+            (body, true) => self.split_nested(&body, parts)?,
+            (body, false) => self.split_inside(call, &body, parts)?,
+        }
+        self.named.extend(hidden);
+        Ok(())
+    }
+
+    /// Splits a `LET`, and the formula that it names if that is a conjunct of its body. The body may read the variables of
+    /// that formula, so it comes last.
+    fn split_naming(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
+        self.named.push(Named { scope: node.depth + 1, is_conjunct: false });
+        let mut of_body = Parts::default();
+        self.split_inside(node, &node.kids[1], &mut of_body)?;
+        if self.named.pop().is_some_and(|named| named.is_conjunct) {
+            self.split_nested(&node.kids[0], parts)?;
+        }
+        parts.init.extend(of_body.init);
+        parts.next.extend(of_body.next);
+        Ok(())
     }
 
     fn always(&mut self, node: &Node, parts: &mut Parts) -> Fallible<()> {
@@ -136,7 +184,7 @@ impl Splitter<'_> {
                 let action = inner.kids[0].clone();
                 parts.next.push(self.in_scope_of(operand, action));
             }
-            _ if self.survey.of(operand).temporal => {}
+            _ if self.is_temporal(operand) => {}
             _ => {
                 let message = "misrule, like TLC, cannot take this conjunct of a specification";
                 return Err(ErrorKind::Unsupported.at(node.span, message));

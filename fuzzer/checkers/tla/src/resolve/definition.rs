@@ -100,7 +100,11 @@ impl<'a> Resolver<'a> {
         }
         let promise = self.promise_of(name).map(|position| self.promised.remove(position));
         let index = promise.unwrap_or_else(|| self.declare(&name.text, name.span, arities(parameters)));
-        let declared = &self.program.definitions[index];
+        let declared = &mut self.program.definitions[index];
+        // RECURSIVE cannot say that a parameter is an operator. An earlier call has passed a value for it.
+        if declared.parameters.len() == parameters.len() && !self.called_ahead.contains(&index) {
+            declared.parameters = arities(parameters);
+        }
         if declared.parameters != arities(parameters) {
             return Err(ErrorKind::Name
                 .at(name.span, format!("{} has other parameters than RECURSIVE says", name.text)));

@@ -127,6 +127,8 @@ struct Resolver<'a> {
     nodes: usize,
     /// Declared `RECURSIVE`, and not defined yet.
     promised: Vec<usize>,
+    /// Those that were called before their definition.
+    called_ahead: BTreeSet<usize>,
     /// Constants that `<-` must define.
     open_constants: Vec<usize>,
     assumptions: Vec<Node>,
@@ -159,6 +161,7 @@ pub(crate) fn resolve(sources: &Sources, files: &[Parsed], config: &Config) -> F
         depth: 0,
         nodes: 0,
         promised: Vec::new(),
+        called_ahead: BTreeSet::new(),
         open_constants: Vec::new(),
         assumptions: Vec::new(),
         extended: Vec::new(),

@@ -188,10 +188,10 @@ fn a_view_has_the_same_key_for_the_same_value() {
 
 #[test]
 fn the_table_and_snapshots_change_nothing() {
-    let run = |table| {
+    let run = |step, table| {
         let following = Following { views: vec!["All".into()], table, ..Following::default() };
-        let mapping = "All == <<holder, uses, coin>>\nStep(s) == Repeat(Next)\nAgrees(s) == holder = s.n";
-        let mut lock = Followed::try_with(mapping, "", &following).unwrap();
+        let mapping = format!("All == <<holder, uses, coin>>\nStep(s) == {step}\nAgrees(s) == holder = s.n");
+        let mut lock = Followed::try_with(&mapping, "", &following).unwrap();
         let start = lock.1.clone();
         [1, 0, 2, 2, 1, 0]
             .repeat(3)
@@ -206,9 +206,12 @@ fn the_table_and_snapshots_change_nothing() {
             })
             .collect::<Vec<_>>()
     };
-    let with = run(true);
-    assert_eq!(with, run(false));
-    assert_eq!(with[..6], with[12..]);
+    // A quantifier must skip the same elements after a hit as after a miss.
+    for step in ["Repeat(Next)", r"Repeat(Next) \/ \E k \in 1..3 : Repeat(Toss) /\ coin' = 2"] {
+        let with = run(step, true);
+        assert_eq!(with, run(step, false), "{step}");
+        assert_eq!(with[..6], with[12..], "{step}");
+    }
 }
 
 #[test]

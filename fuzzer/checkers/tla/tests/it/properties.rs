@@ -53,6 +53,34 @@ fn each_form_has_its_verdict_and_a_shortest_behavior() {
 }
 
 #[test]
+fn a_let_may_name_parts_of_the_specification() {
+    for (specification, expected) in [
+        (r"LET F == WF_n(Next) IN Plain /\ F", "4 states"),
+        (r"LET F == WF_n(Next) IN Plain", "P: 0 back to 0"),
+        (r"LET k == 0  S == n = k /\ [][Next]_n  F == WF_n(Next)  B == F /\ S IN B /\ n < 1", "4 states"),
+        (r"LET F == WF_n(Next) IN From(n = 0) /\ F", "4 states"),
+        (r"LET F == <><<Next>>_n IN Plain /\ []F", "4 states"),
+    ] {
+        let more = format!(r"From(I) == I /\ [][Next]_n  P == <>(n = 3)  Spec == {specification}");
+        assert_eq!(checked(&more, "SPECIFICATION Spec PROPERTY P"), expected, "{specification}");
+    }
+}
+
+#[test]
+fn a_recursive_operator_may_take_an_operator() {
+    let twice = "Iterated(F(_), k) == IF k = 0 THEN n ELSE F(Iterated(F, k - 1))";
+    let holds = "Inv == Iterated(LAMBDA x : x + 2, 3) = n + 6";
+    let told = |ahead| {
+        checked(
+            &format!("RECURSIVE Iterated(_, _) {ahead} {twice} {holds}"),
+            "SPECIFICATION Plain INVARIANT Inv",
+        )
+    };
+    assert_eq!(told(""), "4 states");
+    assert!(told("Early == Iterated(1, 1)").contains("other parameters than RECURSIVE says"));
+}
+
+#[test]
 fn what_is_not_checked_is_named_with_its_reason() {
     for (property, config, expected) in [
         (r"\EE y : [](y = n)", "", "cannot check a temporal formula of this form"),
