@@ -22,13 +22,18 @@ impl Driver<'_> {
         errand(self).map_err(|over| self.retry(over, |driver| errand(driver).map(drop)))
     }
 
-    /// Returns `over`, unless it is a lack of progress and `attempt` casts doubt on it.
+    /// Returns `over`, unless it is a lack of progress and a specification objects or `attempt` casts doubt on it.
     pub(super) fn retry(&mut self, over: Over, attempt: impl FnOnce(&mut Self) -> Result<(), Over>) -> Over {
         let is_stall = matches!(&over, Over::Stalled(violation) if violation.checker == PROGRESS);
         if !is_stall || !self.promised || !self.timers.have_grown() || self.run.keeps_pace() {
             return over;
         }
         let Some(policy) = self.run.recovery() else { return over };
+        // The checks that a specification has put off must not be lost with a stall that is withdrawn.
+        self.run.conclude(self.report);
+        if let Some(violation) = self.report.violation.take() {
+            return Over::Failed(violation);
+        }
         // The requests of the first trial have lengthened the logs too.
         self.policy = with_time_to_catch_up(policy, self.run.enabled().totals.requests);
         self.policy.steps_max = Overtime::steps_max(&self.policy).saturating_add(self.steps);

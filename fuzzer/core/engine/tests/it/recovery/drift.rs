@@ -1,11 +1,14 @@
 //! Timeouts grow in a long recovery, and a heartbeat's fastest. That must not cause a stall.
 
 use super::replayed;
-use misrule_engine::RecoveryEnd;
+use misrule_engine::{RecoveryEnd, SPEC, replay};
+use misrule_world::observe::{Observer, SpecCounts, Step};
 use misrule_world::{
-    Argument, BootError, Checker, Choice, Context, Contract, Fields, Input, NodeId, Operation, Recovering,
-    Recovers, Recovery, Report, Seen, System, Vocabulary, World,
+    Argument, BootError, Checker, Choice, Context, Contract, Fields, Input, Key, NodeId, Operation,
+    Recovering, Recovers, Recovery, Report, Schedule, Seen, Setup, System, Violation, Vocabulary, World,
+    target,
 };
+use std::any::Any;
 use std::fmt::Display;
 
 const BEAT: u8 = 0;
@@ -140,5 +143,53 @@ fn a_stall_needs_to_show_with_the_timeouts_of_the_policy_too() {
             // A retrial is in no trace and no count.
             assert_eq!(shown.trace.steps.len(), recovered.steps as usize + 2, "{case}");
         }
+    }
+}
+
+/// Objects to any step, but only when it is asked to conclude.
+struct Late {
+    has_seen: bool,
+}
+
+impl Observer for Late {
+    fn reset(&mut self) {
+        self.has_seen = false;
+    }
+
+    fn step(&mut self, _: &Step<'_>, _: Option<&mut Vec<Key>>) -> Result<(), Violation> {
+        self.has_seen = true;
+        Ok(())
+    }
+
+    fn lose_track(&mut self, _: &'static str) {}
+
+    fn conclude(&mut self) -> Result<(), Violation> {
+        if self.has_seen { Err(Violation::new("late", "put-off", String::new())) } else { Ok(()) }
+    }
+
+    fn save(&self) -> Box<dyn Any> {
+        Box::new(())
+    }
+
+    fn load(&mut self, _: &dyn Any) {}
+
+    fn counts(&self) -> SpecCounts {
+        SpecCounts::default()
+    }
+}
+
+#[test]
+fn a_withdrawn_stall_hides_no_check_that_was_put_off() {
+    for progress in [20, 300] {
+        let make = move |_: &Setup| {
+            let vocabulary =
+                Vocabulary { nodes: 1, kinds: vec!["None"], timers: vec!["beat"], ..Vocabulary::default() };
+            Ok((Heart(vocabulary), Needs { progress, ..Needs::default() }))
+        };
+        let heart = target("heart", make).observed(|_| Ok(Box::new(Late { has_seen: false })));
+        let mut run = heart.open(&crate::common::setup(&heart, &[], &[])).unwrap();
+        let schedule = Schedule { choices: vec![Choice::Recover { core: 1 }], tail: None };
+        let shown = replay(&mut *run, 0, &schedule, SPEC, false, &mut |_, _| {});
+        assert_eq!(shown.violation.map(|it| it.property).as_deref(), Some("put-off"), "{progress}");
     }
 }
