@@ -23,6 +23,8 @@ pub(crate) struct SpecObserver {
     spec: Rc<Spec>,
     records: Records,
     position: Position,
+    /// Whether the execution is still to be counted. One from a snapshot counts at its first step.
+    is_uncounted: bool,
     /// For each view of the follower, its position among the campaign's lenses.
     lenses: Vec<u8>,
     /// The position of the lens of actions, if the campaign has it.
@@ -37,6 +39,7 @@ impl SpecObserver {
         Self {
             records: Records::new(Rc::clone(&spec), false),
             position: Position { follower, has_stopped: false },
+            is_uncounted: false,
             lenses,
             actions,
             taken: spec.labels().iter().map(|label| (kept(&label.name), 0)).collect(),
@@ -66,6 +69,10 @@ impl SpecObserver {
         Ok(())
     }
 
+    fn count_execution(&mut self) {
+        self.counts.executions += u64::from(std::mem::take(&mut self.is_uncounted));
+    }
+
     fn count(&mut self, stop: &Stop) {
         match stop {
             Stop::Refused(_) | Stop::Invariant(_) => self.counts.refused += 1,
@@ -85,6 +92,7 @@ impl SpecObserver {
 impl Observer for SpecObserver {
     fn reset(&mut self) {
         self.counts.executions += 1;
+        self.is_uncounted = false;
         self.records.jump();
         self.position.follower.reset();
         self.position.has_stopped = false;
@@ -94,6 +102,7 @@ impl Observer for SpecObserver {
         if self.position.has_stopped {
             return Ok(());
         }
+        self.count_execution();
         let record = self.records.of(Head::of(step), step.events, step.values);
         let before = self.position.follower.work();
         let result = if before > WORK_MAX {
@@ -110,6 +119,7 @@ impl Observer for SpecObserver {
 
     fn lose_track(&mut self, reason: &'static str) {
         if !std::mem::replace(&mut self.position.has_stopped, true) {
+            self.count_execution();
             self.count_out_of_bounds(reason);
         }
     }
@@ -123,6 +133,7 @@ impl Observer for SpecObserver {
         let result = copy.finish();
         self.counts.work += copy.work() - self.position.follower.work();
         let Err(stop) = result else { return Ok(()) };
+        self.count_execution();
         self.count(&stop);
         verdict::violation(&stop).map_or(Ok(()), Err)
     }
@@ -135,7 +146,7 @@ impl Observer for SpecObserver {
         let position: &Position = saved.downcast_ref().expect("a snapshot of the same target");
         self.position.clone_from(position);
         self.records.jump();
-        self.counts.executions += u64::from(!position.has_stopped);
+        self.is_uncounted = true;
     }
 
     fn counts(&self) -> SpecCounts {

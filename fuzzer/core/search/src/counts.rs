@@ -1,5 +1,6 @@
 //! What a world counts over all its executions.
 
+use misrule_world::observe::SpecCounts;
 use misrule_world::{CallCounts, ChoiceKind, FaultCount, Run, Tally};
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +24,20 @@ impl Counts {
         add_faults(&mut self.faults, &other.faults);
         self.overflow += other.overflow;
         self.calls.add(other.calls);
+    }
+
+    /// What a world has counted in a branch that went on from its origin without a restore. A specification cannot see such a
+    /// branch begin, so it is counted here.
+    pub(crate) fn of_branch(run: &dyn Run, at_origin: &Self) -> Self {
+        let now = Self::of(run);
+        let of_spec = now.tally.of_spec().zip(at_origin.tally.of_spec()).map(|(now, then)| now.since(&then));
+        let mut counts = now.since(at_origin);
+        if of_spec.is_some_and(|spec| spec.steps + spec.refused > 0 || !spec.out_of_bounds.is_empty()) {
+            let mut branch = SpecCounts::default();
+            branch.executions = 1;
+            counts.tally.add_spec(&branch);
+        }
+        counts
     }
 
     /// What the same world has counted since it had the `earlier` counts.

@@ -295,7 +295,7 @@ impl Sample {
         let mut counted = after.since(rationed.at_origin.as_ref().unwrap_or(&after));
         // No mark lies beyond a verdict, so one before the origin counts too.
         let whole = after.since(&rationed.before);
-        counted.executions = whole.executions;
+        counted.executions = 1;
         counted.refused = whole.refused;
         counted.out_of_bounds = whole.out_of_bounds;
         self.ledger.charge(&counted);

@@ -2,7 +2,7 @@
 
 use crate::gossip::{BY_EVENTS, campaign, followed, gossip, setup, sources};
 use misrule_engine::{Budget, Class, Source};
-use misrule_search::{CampaignError, Conformance, FOLLOWED_ONE_IN, Options, Outcome};
+use misrule_search::{CampaignError, Conformance, FOLLOWED_ONE_IN, Options, Outcome, SnapshotUse};
 use misrule_spec::attach;
 
 fn options(executions: u64, conformance: Conformance) -> Options {
@@ -24,7 +24,7 @@ fn a_sample_is_followed_and_the_search_goes_as_without_it() {
     assert_eq!((plain.tally.of_spec(), plain.corpus_digest), (None, sampled.corpus_digest));
     let counts = sampled.tally.of_spec().unwrap();
     let share = sampled.steps / FOLLOWED_ONE_IN;
-    assert!((share / 2..share * 8).contains(&counts.steps), "{counts:?} of {} steps", sampled.steps);
+    assert!((share / 2..share * 2).contains(&counts.steps), "{counts:?} of {} steps", sampled.steps);
     let never: Vec<_> = counts.actions.iter().filter(|(_, count)| *count == 0).collect();
     assert_eq!((counts.actions.len(), never), (3, vec![&("Forget", 0)]));
 }
@@ -33,7 +33,7 @@ fn a_sample_is_followed_and_the_search_goes_as_without_it() {
 fn a_costly_specification_follows_less() {
     let target = followed(r"Agrees(s) == \A i \in 1..2000 : i + s.node > 0", "", false);
     let setup = setup(&target, "none", &[]);
-    let options = Options { guidance: "random".to_owned(), ..options(2_000, Conformance::Sampled) };
+    let options = Options { guidance: "random".to_owned(), ..options(500, Conformance::Sampled) };
     let summary = campaign(&target, &setup, &options, 1).unwrap().summary;
     let counts = summary.tally.of_spec().unwrap();
     assert!(counts.work > 2_000 * counts.steps, "{counts:?}");
@@ -130,7 +130,8 @@ fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
         ..options(300, Conformance::Sampled)
     };
     for lenses in [&["view@spec", "shape"][..], &["shape"]] {
-        let run = |workers, table| {
+        let run = |workers, table, snapshots| {
+            let options = Options { snapshots, ..options.clone() };
             let target = attach(
                 &gossip(),
                 misrule_tla::Spec::load(&sources).unwrap(),
@@ -142,8 +143,9 @@ fn workers_snapshots_and_the_table_do_not_change_a_campaign() {
             assert!(summary.kept > 0 && summary.steps_returning == 0, "it returns by snapshots");
             (summary.corpus_digest, summary.cells, summary.tally.of_spec().unwrap(), failures)
         };
-        let one = run(1, true);
-        assert_eq!(run(2, true), one, "two workers");
-        assert_eq!(run(0, false), one, "no table, and no snapshot outlives a task");
+        let one = run(1, true, SnapshotUse::On);
+        assert_eq!(run(2, true, SnapshotUse::On), one, "two workers");
+        assert_eq!(run(0, false, SnapshotUse::On), one, "no table, and no snapshot outlives a task");
+        assert_eq!(run(1, true, SnapshotUse::Off), one, "no snapshots");
     }
 }

@@ -55,7 +55,7 @@ impl<'a> Branch<'a> {
             observed.before = Path::default().then(&observed.execution.choices);
             let earlier = Counts::of(run);
             go_on(run, &mut self.route(route.driver), recoveries, &mut report, observed);
-            Counts::of(run).since(&earlier)
+            Counts::of_branch(run, &earlier)
         }))
     }
 }

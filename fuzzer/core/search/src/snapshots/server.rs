@@ -96,6 +96,6 @@ impl<'a> Server<'a> {
         let mut observed = Observed::default();
         go_on(run, &mut route, &mut recoveries, &mut self.report, &mut observed);
         let Observed { execution, keys, steps, .. } = observed;
-        Ran { execution, keys, steps, recoveries, counts: Counts::of(run).since(&self.counts) }
+        Ran { execution, keys, steps, recoveries, counts: Counts::of_branch(run, &self.counts) }
     }
 }
