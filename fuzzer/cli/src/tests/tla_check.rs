@@ -1,6 +1,7 @@
 //! `model check` of a TLA+ module, and `spec check`.
 
 use super::Sandbox;
+use super::config::saved_in_many_ways;
 use serde_json::{Value, json};
 
 /// What the nodes of the toy do, up to a count of `Max`.
@@ -54,6 +55,22 @@ fn a_check_counts_states_and_says_what_it_left_out() {
         json!([cut.code, object["states"], object["bound"], object["properties"][0]["verdict"]]),
         json!([2, 5, "states", "undecided"])
     );
+}
+
+#[test]
+fn a_module_and_its_configuration_may_be_saved_in_any_way() {
+    let sandbox = Sandbox::new();
+    let module = "---- MODULE Word ----\nCONSTANT Given\nVARIABLE w\nInit == w = \"café\"\nNext == w' = w\nOther == w # Given\n====\n";
+    let config = "CONSTANT Given = \"café\"\nINIT Init NEXT Next INVARIANT Other\n";
+    for (name, text) in [("Word.tla", module), ("Word.cfg", config)] {
+        for (how, file) in saved_in_many_ways(text) {
+            sandbox.write("Word.tla", module);
+            sandbox.write("Word.cfg", config);
+            std::fs::write(sandbox.0.join(name), file).unwrap();
+            let ran = sandbox.run("model check Word.tla");
+            assert!(ran.code == 1 && ran.out.contains("w = \"café\""), "{name}, {how}: {ran:?}");
+        }
+    }
 }
 
 #[test]
@@ -175,6 +192,30 @@ fn a_check_of_nothing_is_no_pass() {
         sandbox.write("run.ndjson", &format!("{}\n{line}", r#"{"event":"Take","args":[1,1]}"#));
         let ran = sandbox.run("model check Count.tla --trace run.ndjson");
         assert!(ran.code == 65 && ran.err.contains("run.ndjson:2:1: "), "{ran:?}");
+    }
+}
+
+#[test]
+fn a_pass_that_says_little_has_a_warning() {
+    let sandbox = Sandbox::new();
+    sandbox.write("run.ndjson", "1\n2\n");
+    let body = r#"EXTENDS Naturals, Sequences, TLC, Json
+VARIABLE n
+Init == n = 0
+Next == n < 2 /\ n' = ndJsonDeserialize("run.ndjson")[n + 1]
+Start == n = 0
+Small == n < 3
+Ends == TLCGet("diameter") = 3"#;
+    for (config, warnings) in [
+        ("", &["nothing to check", "gets stuck"][..]),
+        ("INVARIANT Small", &["gets stuck"]),
+        ("PROPERTY Start POSTCONDITION Ends", &["Start is only about the initial states"]),
+        ("POSTCONDITION Ends", &[]),
+    ] {
+        write_module(&sandbox, "Read", body, &format!("INIT Init NEXT Next {config}"));
+        let ran = sandbox.run("model check Read.tla --no-deadlock");
+        assert_eq!((ran.code, ran.err.lines().count()), (0, warnings.len()), "{ran:?}");
+        assert!(warnings.iter().all(|warning| ran.err.contains(warning)), "{ran:?}");
     }
 }
 

@@ -3,9 +3,10 @@
 use super::expand::{Fault, Turn};
 use super::results::{Broken, Counterexample, Obstacle};
 use crate::error::{ErrorKind, Fallible};
-use crate::eval::{MUCH_WORK, Machine, Path, Probe};
+use crate::eval::{Context, MUCH_WORK, Machine, Miss, Path, Probe};
 use crate::follow::Refusal;
 use crate::spec::{Spec, Stage};
+use crate::syntax::Name;
 use crate::temporal::Lasso;
 use crate::value::{State, Value};
 use rustc_hash::FxHashMap;
@@ -213,6 +214,26 @@ impl Spec {
         }
     }
 
+    /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line there.
+    fn false_constraint(&self, machine: &Machine<'_>, from: &Path, to: &Path) -> Fallible<Option<Miss>> {
+        let first_false = |names: &[Name], context: Context<'_>| {
+            for name in names {
+                let constraint = self.named(name)?;
+                if !context.truth(constraint, None)? {
+                    return Ok(Some(context.blame(constraint, None)));
+                }
+            }
+            Ok(None)
+        };
+        if let Some(miss) = first_false(&self.config().action_constraints, machine.between(from, to))? {
+            return Ok(Some(miss));
+        }
+        let level = machine.level.replace(machine.level.get() + 1);
+        let miss = first_false(&self.config().constraints, machine.at(to));
+        machine.level.set(level);
+        miss
+    }
+
     /// Why no step leaves a state. None if one does.
     fn obstacle(&self, state: &State, level: u32) -> Option<Obstacle> {
         let recordings = &self.program.surroundings.as_ref()?.recordings;
@@ -226,7 +247,19 @@ impl Spec {
         machine.level.set(level);
         machine.probe = Some(&probe);
         let from = Path::at(Rc::clone(state));
-        if machine.at(&from).act(next, None, &mut |step| Ok(step.next_state(next)? != *state)).ok()? {
+        let mut forbidden = Vec::new();
+        let leaves = machine.at(&from).act(next, None, &mut |step| {
+            let to = Path::at(step.next_state(next)?);
+            if to.state == *state {
+                return Ok(false);
+            }
+            let picked = || probe.picks.borrow().values().sum::<u32>();
+            let before = picked();
+            let Some(miss) = self.false_constraint(&machine, &from, &to)? else { return Ok(true) };
+            forbidden.push((picked() > before, Rc::new(miss)));
+            Ok(false)
+        });
+        if leaves.ok()? {
             return None;
         }
         let picks = probe.picks.take();
@@ -238,7 +271,12 @@ impl Spec {
         let most =
             lines.filter(|(_, (item, _))| count(item) > 0).min_by_key(|(_, (item, _))| Reverse(count(item)));
         let line = most.map(|(file, (_, line))| (file.path.clone(), *line));
-        let miss = probe.furthest.take()?;
+        // A constraint that reads the trace says more than a guard. One that only bounds the model says less.
+        let miss =
+            match forbidden.into_iter().min_by_key(|(reads, miss)| Reverse((*reads, miss.path.progress))) {
+                Some((true, miss)) => miss,
+                other => probe.furthest.take().or(other.map(|(_, miss)| miss))?,
+            };
         // The labeled action is often all of the trace's next-state relation. The one that has the guard says more.
         let action = Some(self.refusal(miss.guard.as_deref().unwrap_or(&miss), None).definition);
         Some(Obstacle { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })

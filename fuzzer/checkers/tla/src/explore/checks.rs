@@ -9,6 +9,32 @@ use crate::temporal::Liveness;
 use std::rc::Rc;
 
 impl Spec {
+    /// Why a pass may mean less than its user thinks. Ask after the search, which may read a file.
+    pub fn cautions(&self, limits: &Limits) -> Vec<String> {
+        let config = self.config();
+        let judges_ends = limits.deadlock || !config.postconditions.is_empty();
+        let mut cautions = Vec::new();
+        let has_formulas = !config.invariants.is_empty() || !config.properties.is_empty();
+        if !judges_ends && !has_formulas && !self.variables().is_empty() {
+            cautions.push("the configuration names nothing to check".to_owned());
+        }
+        let mut names = config.invariants.iter().chain(&config.properties);
+        let asks_search = names.any(|name| self.named(name).is_ok_and(|node| self.survey.of(node).order));
+        let has_liveness = limits.liveness && !self.properties.beyond_safety().is_empty();
+        if self.has_recordings() && !judges_ends && !asks_search && !has_liveness {
+            cautions.push(
+                "a trace that gets stuck may pass too: no POSTCONDITION or PROPERTY needs its end".to_owned(),
+            );
+        }
+        for name in config.properties.iter().filter(|name| self.properties.is_only_initial(&name.text)) {
+            let name = &name.text;
+            cautions.push(format!(
+                "the property {name} is only about the initial states; an INVARIANT is about all"
+            ));
+        }
+        cautions
+    }
+
     pub(super) fn liveness(&self, limits: &Limits) -> Fallible<Liveness> {
         if !limits.liveness {
             return Ok(Liveness::default());

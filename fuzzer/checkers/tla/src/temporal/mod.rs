@@ -69,6 +69,11 @@ impl Properties {
         }
     }
 
+    pub(crate) fn is_only_initial(&self, name: &str) -> bool {
+        let has = |parts: &[Part<Route>]| parts.iter().any(|part| part.name == name);
+        has(&self.initial) && !has(&self.always) && !has(&self.steps) && !self.beyond_safety().contains(&name)
+    }
+
     /// The properties that have a conjunct of another form than those three, each once.
     pub(crate) fn beyond_safety(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.rest.iter().map(|part| part.name.as_str()).collect();

@@ -78,6 +78,30 @@ fn a_trace_is_refused_at_its_line() {
 }
 
 #[test]
+fn a_constraint_that_reads_the_trace_is_blamed_at_its_line() {
+    let body = r#"VARIABLE n
+        Lines == ndJsonDeserialize("in")
+        Spec == n = 0 /\ [][n' \in {n + 1, n + 2}]_n
+        OfStep == TLCGet("level") <= Len(Lines) /\ n' = Lines[TLCGet("level")].n
+        OfState == n > 0 => TLCGet("level") <= Len(Lines) + 1 /\ n = Lines[TLCGet("level") - 1].n
+        Deep == TLCGet("stats").diameter = Len(Lines) + 1"#;
+    for constraint in ["ACTION_CONSTRAINT OfStep", "CONSTRAINT OfState"] {
+        let config = format!("SPECIFICATION Spec POSTCONDITION Deep {constraint}");
+        let found = |last| with_file(body, &config, &format!("{{\"n\":2}}\n{{\"n\":{last}}}")).0.unwrap();
+        assert_eq!(told(&found(3)), "3 states");
+        let obstacle = found(7).counterexample.unwrap().obstacle.unwrap();
+        assert_eq!(obstacle.line, Some(("in".to_owned(), 2)), "{constraint}");
+        assert!(obstacle.refusal.to_string().contains(".n is 7"), "{}", obstacle.refusal);
+    }
+    let bounded = format!(
+        r"{TRACED} Init == stock = 0 /\ at = 1  Next == Take \/ (stock' = -1 /\ at' = at)  Bound == stock >= 0"
+    );
+    let config = "INIT Init NEXT Next CONSTRAINT Bound POSTCONDITION Deep";
+    let found = with_file(&bounded, config, r#"{"op":"take","by":1}"#).0.unwrap();
+    assert_eq!(found.counterexample.unwrap().obstacle.unwrap().refusal.definition, "Take");
+}
+
+#[test]
 fn an_empty_or_damaged_trace_is_an_error() {
     for (text, error) in [
         (" \n", "has no line"),

@@ -36,5 +36,6 @@ ASSUME U!SimplePath(Pair) = {<<1>>, <<2>>, <<3>>, <<1, 2>>, <<2, 1>>} /\ <<3, 3>
 ASSUME Cardinality(U!UndirectedGraphs(1..2)) = 8 /\ Cardinality(U!UndirectedSubgraph(Pair)) = 15
 
 ASSUME QuorumSystem(1..2) = {{1..2}, {{1}, 1..2}, {{2}, 1..2}}
+ASSUME CausalOrder(<< <<2, 2>>, 2 :> 1, <<2, 1>>, 1 :> 1>>, LAMBDA c : c, LAMBDA c : 1, LAMBDA c : DOMAIN c) = <<2 :> 1, 1 :> 1, <<2, 1>>, <<2, 2>> >>
 ASSUME IsCausalOrder(<<1 :> 1, 2 :> 1, <<2, 1>> >>, LAMBDA c : c) /\ ~IsCausalOrder(<< <<1, 1>>, 1 :> 1>>, LAMBDA c : c)
 ====

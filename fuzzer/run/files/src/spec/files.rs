@@ -3,6 +3,7 @@
 use super::path_of;
 use crate::folder;
 use misrule_host::exit::Error;
+use misrule_host::files::read_text;
 use misrule_host::session::Session;
 use misrule_tla::Sources;
 use std::path::{Path, PathBuf};
@@ -33,11 +34,11 @@ pub fn read(session: &Session<'_>, module: &Path, config: Option<&Path>) -> Resu
     let optional = |path: &Path| session.at(path).exists().then(|| folder::read(session, path)).transpose();
     let root = folder::read(session, module)?;
     let settings = match config {
-        Some(config) => folder::read(session, config)?,
-        None => optional(&paths.config)?.unwrap_or_default(),
+        None if !session.at(&paths.config).exists() => String::new(),
+        _ => read_text(session, &paths.config)?,
     };
     let other = |name: &str| optional(&module.with_file_name(name)).map_err(|error| error.to_string());
-    match Sources::gather((&name(module), &root), (&name(&paths.config), &settings), other) {
+    match Sources::gather((&name(module), &root), (&name(&paths.config), settings.as_bytes()), other) {
         Ok(sources) => Ok(Read { sources, paths }),
         Err(error) => Err(paths.error(&error, |file| session.at(&module.with_file_name(file)).exists())),
     }

@@ -108,7 +108,9 @@ impl Checked<'_> {
             .found
             .is_vacuous
             .then_some("liveness holds only because no fair behavior stays within the constraints");
-        stop.into_iter().chain(unchecked).chain(empty.into_iter().chain(vacuous).map(str::to_owned)).collect()
+        let hollow = empty.into_iter().chain(vacuous).map(str::to_owned);
+        let cautions = self.spec.cautions(&self.limits).into_iter().filter(|_| self.outcome().1 == OK);
+        stop.into_iter().chain(unchecked).chain(hollow).chain(cautions).collect()
     }
 
     fn demands(&self) -> Vec<Demand<'_>> {
