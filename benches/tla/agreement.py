@@ -21,7 +21,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from measured import TIME_IS_UP, TLC_FAILURES, Job, counts_of_tlc, run_misrule, run_tlc
@@ -157,8 +157,10 @@ def job(suite: str, root: Path, case: Case, directory: Path) -> Job:
 
 
 def of_tlc(classpath: str, job: Job) -> Row:
-    # Most models are small, so the optimizing compiler would cost more than it saves.
-    ran = run_tlc(classpath, job, ("-XX:+UseSerialGC", *(["-XX:TieredStopAtLevel=1"] if job.cpu_seconds == CPU_SECONDS else [])))
+    # Most models are small, so the optimizing compiler would cost more than it saves. The others get a second try with it.
+    ran = run_tlc(classpath, replace(job, cpu_seconds=CPU_SECONDS), ("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"))
+    if ran.code == TIME_IS_UP:
+        ran = run_tlc(classpath, job, ("-XX:+UseSerialGC",))
     if ran.code == 0:
         return {"tlc": "pass", "tlc_states": str(counts_of_tlc(ran)[0])}
     if ran.code in TLC_FAILURES:
