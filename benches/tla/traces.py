@@ -7,7 +7,8 @@ DIRECTORY is tla/ of github.com/etcd-io/raft, at cdfbeed. CLASSPATH has TLC and 
 
 There are two copies for each of ten corruptions. Each has it in one receipt of a message, and ends 20 lines later. That line is
 drawn from the first 400, since TLC needs ever longer for a line.
-The long trace is the whole one, followed by its last round of heartbeats until it has ten times the lines. TLC does not run on that.
+TLC would need hours for the whole trace: it took 9 CPU minutes for 1,550 lines. So there it checks only that the trace is accepted,
+without the invariants and the refinement. The long trace repeats the last round of heartbeats until it has ten times the lines.
 Times include the start of the process.
 """
 
@@ -21,7 +22,15 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from measured import TIME_IS_UP, TLC_FAILURES, Job, Ran, counts_of_tlc, run_misrule, run_tlc
+from measured import (
+    TIME_IS_UP,
+    TLC_FAILURES,
+    Job,
+    Ran,
+    counts_of_tlc,
+    run_misrule,
+    run_tlc,
+)
 
 ROWS = Path(__file__).resolve().parent / "results/traces.csv"
 FIELDS = ["verdict", "line", "states", "cpu_seconds", "peak_mib"]
@@ -29,6 +38,7 @@ COLUMNS = ["trace", "lines", *(f"{tool}_{field}" for tool in ("tlc", "misrule") 
 CPU_SECONDS = 7200
 START = "the first 400 lines"
 WHOLE = "whole"
+ACCEPTED = "whole, only accepted"
 LONG = "ten times as long"
 # The lines before these only set up the nodes.
 CORRUPTED = range(60, 400)
@@ -78,16 +88,20 @@ def traces(directory: Path) -> Iterator[tuple[str, list[Event]]]:
         for at in sorted(rng.sample([at for at in CORRUPTED if events[at]["name"].startswith("Receive")], 2)):
             yield f"{how} at {at + 1}", corrupted(events, how, at)
     yield START, events[:400]
+    yield ACCEPTED, events
     yield WHOLE, events
     yield LONG, (events + heartbeats(events) * 2 * len(events))[: 10 * len(events)]
 
 
-def validated(directory: Path, events: list[Event], tool: Callable[[Job], Ran]) -> Ran:
+def validated(directory: Path, name: str, events: list[Event], tool: Callable[[Job], Ran]) -> Ran:
     with tempfile.TemporaryDirectory() as scratch:
         trace = Path(scratch, "trace.ndjson")
         trace.write_text("".join(json.dumps({"tag": "trace", "event": event}) + "\n" for event in events))
         module = directory / "Traceetcdraft.tla"
-        return tool(Job(module, module.with_suffix(".cfg"), CPU_SECONDS, variables={"JSON": str(trace)}))
+        config = Path(scratch, "Trace.cfg")
+        text = module.with_suffix(".cfg").read_text()
+        config.write_text(re.sub(r"(?ms)^PROPERTIES\s+etcdSpec|^INVARIANTS.*", "", text) if name == ACCEPTED else text)
+        return tool(Job(module, config, CPU_SECONDS, variables={"JSON": str(trace)}))
 
 
 def row_of(tool: str, ran: Ran) -> Row:
@@ -97,8 +111,9 @@ def row_of(tool: str, ran: Ran) -> Row:
         states = counts_of_tlc(ran)[0]
     else:
         verdict = "fail" if ran.code == 1 else ""
-        lines = re.findall(r"trace\.ndjson:(\d+)", ran.out)
-        states = json.loads(ran.out)["states"] if ran.out else 0
+        result = json.loads(ran.out or '{"states": 0, "properties": []}')
+        lines = [str(it["line"]) for it in result["properties"] if it.get("line")]
+        states = result["states"]
     verdict = verdict or ("pass" if ran.code == 0 else "timeout" if ran.code == TIME_IS_UP else "error")
     values = [verdict, "".join(lines[-1:]), str(states), f"{ran.cpu_seconds:.2f}", str(ran.peak_mib)]
     return {f"{tool}_{field}": value for field, value in zip(FIELDS, values, strict=True)}
@@ -108,8 +123,8 @@ def record(directory: Path, tool: str, run: Callable[[Job], Ran]) -> list[Row]:
     rows = {row["trace"]: row for row in csv.DictReader(ROWS.read_text().splitlines())} if ROWS.exists() else {}
     for name, events in traces(directory):
         row = rows.setdefault(name, {"trace": name, "lines": str(len(events))})
-        if tool == "misrule" or name != LONG and not row.get("tlc_verdict"):
-            row |= row_of(tool, validated(directory, events, run))
+        if tool == "misrule" or name not in (WHOLE, LONG) and not row.get("tlc_verdict"):
+            row |= row_of(tool, validated(directory, name, events, run))
             with ROWS.open("w") as file:
                 out = csv.DictWriter(file, COLUMNS, lineterminator="\n")
                 out.writeheader()
@@ -120,7 +135,7 @@ def record(directory: Path, tool: str, run: Callable[[Job], Ran]) -> list[Row]:
 def compare(rows: list[Row]) -> int:
     compared = [row for row in rows if row.get("tlc_verdict") in ("pass", "fail")]
     wrong = [row["trace"] for row in compared if any(row[f"tlc_{it}"] != row[f"misrule_{it}"] for it in ("verdict", "line"))]
-    wrong += [row["trace"] for row in rows if row["trace"] in (START, WHOLE, LONG) and row["misrule_verdict"] != "pass"]
+    wrong += [row["trace"] for row in rows if row["trace"] in (START, ACCEPTED, WHOLE, LONG) and row["misrule_verdict"] != "pass"]
     refused = sum(row["tlc_verdict"] == "fail" for row in compared)
     print(f"{len(rows)} traces; TLC decides {len(compared)} and refuses {refused}; {len(wrong)} are wrong", *wrong, sep="\n")
     return int(bool(wrong) or not compared)
