@@ -118,7 +118,7 @@ fn the_workflow_of_a_new_project_works() {
     let cargo = folder.path().join("cargo");
     let program = env!("CARGO_BIN_EXE_misrule");
     let shim = format!(
-        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\nexec {program} $(echo \"$@\" | sed 's/0s /0ms /; s/--time 5h/--steps 500/')\n"
+        "#!/bin/sh\n[ \"$1\" = build ] && exit\nshift 3\nexec {program} $(echo \"$@\" | sed 's/--time 60s/--steps 500/; s/--time 5h/--steps 500/')\n"
     );
     std::fs::write(&cargo, shim).unwrap();
     std::fs::set_permissions(&cargo, std::fs::Permissions::from_mode(0o755)).unwrap();
