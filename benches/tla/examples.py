@@ -7,7 +7,7 @@
 `speed` alternates between misrule and TLC, each with two workers. Both read the same files, and times include the start of the process.
 Rows go to standard output, and a summary to standard error.
 
-results/ comes from commit 32a32c7 of Examples, and from `speed --rounds 1`. SPEED below lists the models and
+results/ comes from commit 32a32c7 of Examples, and from `speed --rounds 1` on its first two models. SPEED below lists the models and
 what we change in them. TLC has the JVM's default heap, a quarter of the machine's memory.
 """
 
@@ -26,11 +26,11 @@ from measured import TIME_IS_UP, Job, Ran, counts_of_tlc, run_misrule, run_tlc
 
 STATES_BELOW = 100_000
 
-# Five protocols of one to two million states, with an edit of the configuration that gives them that size: a pattern and its replacement.
+# Five protocols of over a million states, with an edit of the configuration that gives them that size: a pattern and its replacement.
 SPEED: dict[str, tuple[str, str] | None] = {
     "transaction_commit/PaxosCommit.cfg": None,
     "transaction_commit/TwoPhase.cfg": (r"r1, r2, r3", "r1, r2, r3, r4, r5, r6, r7, r8"),
-    "Disruptor/Disruptor_MPMC.cfg": (r"MaxPublished = 10", "MaxPublished = 70"),
+    "Disruptor/Disruptor_MPMC.cfg": (r"MaxPublished = 10", "MaxPublished = 35"),
     "lamport_mutex/MCLamportMutex.cfg": (r"MaxNat = 7\s+maxClock = 6", "MaxNat = 8 maxClock = 7"),
     "TeachingConcurrency/SimpleRegular.cfg": (r"N = 8", "N = 9"),
 }
