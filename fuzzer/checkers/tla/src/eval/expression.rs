@@ -80,7 +80,10 @@ impl Context<'_> {
             Op::Local(slot) => self.local(*slot, env),
             Op::Const(_) | Op::Variable(_) => self.eval(node, env),
             Op::Case => self.eval(self.branch(node, env)?, env),
-            Op::Call(_) | Op::CallLocal(_) | Op::Let => self.called(node, env).map(Cow::Owned),
+            Op::Call(_) | Op::CallLocal(_) | Op::Let => match self.machine.named_constant(node) {
+                Some(value) => self.machine.spend(1, node.span).map(|()| Cow::Borrowed(value)),
+                None => self.called(node, env).map(Cow::Owned),
+            },
             _ if self.machine.counts_values() => self.counted(node, env).map(Cow::Owned),
             Op::Native(native) => self.native(*native, node, env).map(Cow::Owned),
             _ => self.built(node, env).map(Cow::Owned),
@@ -178,13 +181,18 @@ impl Context<'_> {
 
     /// Follows the keys of an `EXCEPT` from kid `next` on. As in TLC, a key outside the domain changes nothing.
     fn update(&self, slot: &mut Value, node: &Node, next: usize, env: Env<'_>) -> Fallible<()> {
-        let Some(key) = node.kids.get(next) else {
-            *slot = with_value(slot, env, |env| self.value(&node.kids[1], env))?;
-            return Ok(());
-        };
         let size = slot.values().ok_or_else(|| expected("a function", slot, node.span))?.len();
         self.machine.spend(size / 16, node.span)?;
-        match slot.place_of(&*self.eval(key, env)?) {
+        match slot.place_of(&*self.eval(&node.kids[next], env)?) {
+            // An update that changes nothing keeps the function shared, so its digest and its checks are known.
+            Some(place) if next + 1 == node.kids.len() => {
+                let old = &slot.values().unwrap_or_default()[place];
+                let new = with_value(old, env, |env| self.value(&node.kids[1], env))?;
+                if !new.is(old) {
+                    slot.values_mut()[place] = new;
+                }
+                Ok(())
+            }
             Some(place) => self.update(&mut slot.values_mut()[place], node, next + 1, env),
             None => Ok(()),
         }

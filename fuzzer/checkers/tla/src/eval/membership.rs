@@ -4,7 +4,8 @@ use super::scope::{Bound, Env, lookup, with_value};
 use super::{Context, comparable, equal, expected};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Kept, Native, Node, Op};
-use crate::value::Value;
+use crate::value::{Value, search};
+use std::rc::Rc;
 
 impl Context<'_> {
     #[inline]
@@ -31,7 +32,7 @@ impl Context<'_> {
             value => value?,
         };
         let elements = value.as_set().ok_or_else(|| expected("a set", &value, set.span))?;
-        let Err(place) = elements.binary_search(element) else { return Ok(true) };
+        let Err(place) = search(elements, element) else { return Ok(true) };
         elements
             .get(place)
             .or(elements.last())
@@ -170,9 +171,9 @@ impl Context<'_> {
             (Op::Product, Value::Seq(items)) => {
                 Ok(items.len() == kids.len() && self.each_in_its_set(items, kids, env)?)
             }
-            (Op::Records(fields), Value::Fun(record)) => {
-                Ok(record.domain() == fields && self.each_in_its_set(record.values(), kids, env)?)
-            }
+            (Op::Records(fields), Value::Fun(record)) => Ok((Rc::ptr_eq(record.domain(), fields)
+                || record.domain() == fields)
+                && self.each_in_its_set(record.values(), kids, env)?),
             (Op::Functions, Value::Seq(items)) => {
                 let domain = self.set(&kids[0], env)?;
                 let counts = domain.len() == items.len()

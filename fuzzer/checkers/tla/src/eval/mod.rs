@@ -21,6 +21,7 @@ mod route;
 mod scope;
 mod sets;
 mod step;
+mod types;
 
 pub(crate) use blame::Probe;
 pub(crate) use compose::{StepRules, Table};

@@ -3,7 +3,7 @@
 
 use super::memory::bound_constant;
 use super::scope::{Env, peek, with_value};
-use super::{Context, MUCH_WORK, READS_BOUND, equal};
+use super::{Context, MAX_CALLS, MUCH_WORK, Machine, READS_BOUND, equal};
 use crate::error::{ErrorKind, Fallible};
 use crate::program::{Kept, Memo, Native, Node, Op};
 use crate::value::Value;
@@ -12,6 +12,20 @@ use std::rc::Rc;
 /// The two sequences whose starts were last compared, and how many items were found equal.
 #[derive(Default)]
 pub(super) struct Prefix([Rc<[Value]>; 2], usize);
+
+impl<'a> Machine<'a> {
+    /// The value of a call such as `Server`, if it is a constant that is known. Using it must cost the fuel of a call.
+    #[inline]
+    pub(super) fn named_constant(&self, call: &Node) -> Option<&'a Value> {
+        let Op::Call(index) = call.op else { return None };
+        match &self.program.definitions[index].body.op {
+            _ if !call.kids.is_empty() || call.grows || self.calls.get() == MAX_CALLS => None,
+            Op::Const(value) => Some(value),
+            Op::Once(kept) => kept.value.get(),
+            _ => None,
+        }
+    }
+}
 
 impl Context<'_> {
     /// `SubSeq(a, ...) = e`. Invariants of logs compare all prefixes of two logs, which this makes linear.

@@ -1,15 +1,17 @@
 //! Computes the successors of one state, and checks them. What becomes of them is up to a [`Sink`].
 
+use super::conjuncts::Conjunct;
 use super::digests::Digests;
 use super::results::Broken;
 use super::storage::Storage;
 use crate::error::{Fallible, Problem};
 use crate::eval::{Context, Cover, MUCH_WORK, Machine, Path};
 use crate::labels::Labels;
-use crate::program::{Node, indexes};
+use crate::program::Node;
 use crate::spec::{Invariant, Spec};
 use crate::syntax::Name;
 use crate::temporal::{Letter, Liveness};
+use std::marker::PhantomData;
 
 /// Why a search cannot go on.
 pub(super) enum Fault {
@@ -74,7 +76,8 @@ pub(super) struct Expander<'a, S> {
     constraints: Vec<&'a Node>,
     action_constraints: Vec<&'a Node>,
     digests: Digests<'a>,
-    pub storage: S,
+    invariants: Vec<Conjunct<'a>>,
+    storage: PhantomData<S>,
 }
 
 fn all_hold(context: &Context<'_>, formulas: &[&Node]) -> Fallible<bool> {
@@ -99,7 +102,8 @@ impl<'a, S: Storage> Expander<'a, S> {
             constraints: all(&config.constraints)?,
             action_constraints: all(&config.action_constraints)?,
             digests: Digests::new(spec)?,
-            storage: S::default(),
+            invariants: Conjunct::all(spec),
+            storage: PhantomData,
         })
     }
 
@@ -121,8 +125,7 @@ impl<'a, S: Storage> Expander<'a, S> {
     ) -> Fallible<Vec<Letter>> {
         let spec = self.spec;
         let next = &spec.behavior()?.1;
-        let from = Path::at(self.storage.load(spec, item));
-        self.digests.remember(&from.state)?;
+        let from = Path::at(S::load(&mut self.digests.encodings, item)?);
         let mut machine = turn.machine(spec);
         machine.cover = Some(self.cover);
         // A machine of their own, so that what the sink knows changes neither the fuel nor the draws of `Next`.
@@ -164,7 +167,7 @@ impl<'a, S: Storage> Expander<'a, S> {
             if is_fresh || !is_inside { fault(self.broken_state(machine, from, to)) } else { None };
         let of_step = fault(self.broken_step(machine, from, to));
         let is_needed = is_fresh || of_state.is_some() || of_step.is_some();
-        let state = is_needed.then(|| self.storage.store(self.spec, &to.state)).transpose()?;
+        let state = is_needed.then(|| S::store(&mut self.digests.encodings, &to.state)).transpose()?;
         Ok(Successor { labels: to.labels, standing, state, of_state, of_step })
     }
 
@@ -174,11 +177,14 @@ impl<'a, S: Storage> Expander<'a, S> {
         from: Option<&Path>,
         to: &Path,
     ) -> Fallible<Option<Broken>> {
-        for Invariant { name, formula, variables, is_property } in &self.spec.checks {
-            let holds_still = from.zip(*variables).is_some_and(|(from, variables)| {
-                indexes(variables).all(|index| from.state[index].is(&to.state[index]))
-            });
-            if !holds_still && !machine.at(to).holds(formula)? {
+        let parent = from.map(|from| &from.state);
+        let pairs = parent.into_iter().flat_map(|parent| parent.iter().zip(to.state.iter())).enumerate();
+        let changed =
+            pairs.fold(0, |changed, (index, (old, new))| changed | u128::from(!old.is(new)) << index);
+        let here = machine.at(to);
+        for conjunct in &self.invariants {
+            if !conjunct.holds(&here, parent, changed)? {
+                let Invariant { name, is_property, .. } = conjunct.invariant;
                 let broken = if *is_property { Broken::Property } else { Broken::Invariant };
                 return Ok(Some(broken(name.clone())));
             }

@@ -2,8 +2,10 @@
 
 mod behavior;
 mod checks;
+mod conjuncts;
 mod dead;
 mod digests;
+mod encodings;
 mod expand;
 mod parallel;
 mod pool;

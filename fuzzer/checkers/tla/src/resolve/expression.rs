@@ -214,7 +214,7 @@ impl<'a> Resolver<'a> {
         if let Some([_, (_, name, _)]) = sorted.windows(2).find(|pair| pair[0].0 == pair[1].0) {
             return Err(ErrorKind::Name.at(name.span, format!("the field {} is given twice", name.text)));
         }
-        let names = sorted.iter().map(|field| field.0.clone()).collect();
+        let names = self.program.words.fields(sorted.iter().map(|field| field.0.clone()).collect());
         self.all(op(names), sorted.iter().map(|field| field.2), span)
     }
 

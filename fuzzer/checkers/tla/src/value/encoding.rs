@@ -16,66 +16,95 @@ pub(crate) struct TooLarge;
 
 /// Makes digests of values by content. It keeps its buffer.
 #[derive(Clone, Default)]
-pub(crate) struct Digester(Vec<u8>);
+pub(crate) struct Digester {
+    /// Longer than the encoding, so that writing a number needs no call and no branch.
+    buffer: Vec<u8>,
+    length: usize,
+}
 
 impl Digester {
     pub(crate) fn digest<'a>(
         &mut self,
         values: impl IntoIterator<Item = &'a Value>,
     ) -> Result<u128, TooLarge> {
-        self.0.clear();
-        values.into_iter().try_for_each(|value| self.write(value, 0))?;
-        Ok(xxh3_128(&self.0))
+        self.length = 0;
+        for value in values {
+            self.length = self.write(self.length, std::slice::from_ref(value), 0)?;
+        }
+        Ok(xxh3_128(self.bytes()))
+    }
+
+    /// The digest of values that are encoded already.
+    pub(crate) fn digest_encoded(&mut self, bytes: &[u8]) -> u128 {
+        self.length = self.put(0, bytes);
+        xxh3_128(bytes)
     }
 
     /// The encoding of the last values.
     pub(crate) fn bytes(&self) -> &[u8] {
-        &self.0
+        &self.buffer[..self.length]
     }
 
-    /// A tag of three bits and a number. Most take one byte.
-    #[inline]
-    fn head(&mut self, tag: u8, number: u64) {
-        if number < 30 {
-            self.0.push(tag << 5 | number as u8);
-        } else if let Ok(number) = u16::try_from(number) {
-            let [low, high] = number.to_le_bytes();
-            self.0.extend_from_slice(&[tag << 5 | 0x1e, low, high]);
-        } else {
-            self.0.push(tag << 5 | 0x1f);
-            self.0.extend_from_slice(&number.to_le_bytes());
+    /// Like the next two, it writes at a place and returns the place after.
+    #[inline(never)]
+    fn put(&mut self, at: usize, bytes: &[u8]) -> usize {
+        let end = at + bytes.len();
+        if self.buffer.len() < end {
+            self.buffer.resize(end + end / 2 + 32, 0);
         }
+        self.buffer[at..end].copy_from_slice(bytes);
+        end
     }
 
+    /// A tag of three bits and a number, in one, three or nine bytes.
     #[inline]
-    fn write(&mut self, value: &Value, depth: usize) -> Result<(), TooLarge> {
-        match value {
-            Value::Bool(truth) => self.head(1, u64::from(*truth)),
-            Value::Int(number) => self.head(2, number.cast_unsigned()),
-            Value::Model(text) | Value::Str(text) => {
-                if let Some(rank) = text.rank() {
-                    self.head(value.kind(), u64::from(rank));
-                } else {
-                    if matches!(value, Value::Model(_)) {
-                        self.head(1, FOREIGN_MODEL);
-                    }
-                    self.head(7, text.as_str().len() as u64);
-                    self.0.extend_from_slice(text.as_str().as_bytes());
+    fn head(&mut self, at: usize, tag: u8, number: u64) -> usize {
+        let Ok(short) = u16::try_from(number) else {
+            let at = self.put(at, &[tag << 5 | 0x1f]);
+            return self.put(at, &number.to_le_bytes());
+        };
+        let bytes = (u32::from(short) << 8 | u32::from(tag) << 5 | u32::from(short.min(0x1e))).to_le_bytes();
+        match self.buffer.get_mut(at..).and_then(<[u8]>::first_chunk_mut) {
+            Some(room) => *room = bytes,
+            None => _ = self.put(at, &bytes),
+        }
+        at + if short < 0x1e { 1 } else { 3 }
+    }
+
+    fn write(&mut self, mut at: usize, values: &[Value], depth: usize) -> Result<usize, TooLarge> {
+        for value in values {
+            let (tag, number, parts) = match value {
+                Value::Bool(truth) => (1, u64::from(*truth), None),
+                Value::Int(number) => (2, number.cast_unsigned(), None),
+                Value::Model(text) | Value::Str(text) => {
+                    let Some(rank) = text.rank() else {
+                        at = self.write_foreign(at, value, text.as_str());
+                        continue;
+                    };
+                    (value.kind(), u64::from(rank), None)
                 }
+                Value::Set(parts) => (4, parts.len() as u64, Some(parts)),
+                Value::Seq(parts) => (5, parts.len() as u64, Some(parts)),
+                Value::Fun(Function(parts)) => (6, parts.len() as u64, Some(parts)),
+            };
+            at = self.head(at, tag, number);
+            if let Some(parts) = parts {
+                if depth >= MAX_DEPTH || at > MAX_BYTES {
+                    return Err(TooLarge);
+                }
+                at = self.write(at, parts, depth + 1)?;
             }
-            Value::Set(parts) => return self.write_parts(4, parts, depth),
-            Value::Seq(parts) => return self.write_parts(5, parts, depth),
-            Value::Fun(function) => return self.write_parts(6, &function.0, depth),
         }
-        Ok(())
+        Ok(at)
     }
 
-    fn write_parts(&mut self, tag: u8, parts: &[Value], depth: usize) -> Result<(), TooLarge> {
-        if depth >= MAX_DEPTH || self.0.len() > MAX_BYTES {
-            return Err(TooLarge);
+    #[inline(never)]
+    fn write_foreign(&mut self, mut at: usize, value: &Value, text: &str) -> usize {
+        if matches!(value, Value::Model(_)) {
+            at = self.head(at, 1, FOREIGN_MODEL);
         }
-        self.head(tag, parts.len() as u64);
-        parts.iter().try_for_each(|part| self.write(part, depth + 1))
+        at = self.head(at, 7, text.len() as u64);
+        self.put(at, text.as_bytes())
     }
 }
 
@@ -153,7 +182,7 @@ impl Decoder {
         if self.domains.len() == Self::MAX_DOMAINS {
             self.domains.clear();
         }
-        let domain = self.value(&mut &*encoded, words);
+        let domain = words.shared(self.value(&mut &*encoded, words));
         self.domains.insert(encoded.into(), domain.clone());
         domain
     }

@@ -11,7 +11,7 @@ mod sets;
 mod words;
 
 pub(crate) use encoding::{Decoder, Digester};
-pub(crate) use order::{MAX_DEPTH, all_equal};
+pub(crate) use order::{MAX_DEPTH, all_equal, search};
 pub(crate) use sets::{Merges, difference, intersection, merge, union};
 pub use words::Text;
 pub(crate) use words::Words;
@@ -219,12 +219,28 @@ impl Value {
             (Self::Fun(function), Self::Str(name)) if function.0.len() <= 16 => {
                 function.domain().iter().position(|other| matches!(other, Self::Str(other) if other == name))
             }
-            (Self::Fun(function), Self::Model(name)) if function.0.len() <= 16 => function
-                .domain()
-                .iter()
-                .position(|other| matches!(other, Self::Model(other) if other == name)),
-            (Self::Fun(function), _) => function.domain().binary_search(key).ok(),
+            (Self::Fun(function), _) => {
+                let keys = function.domain();
+                let guess = key.distance_from(&keys[0]);
+                if keys.get(guess).is_some_and(|near| near.is(key)) {
+                    Some(guess)
+                } else {
+                    search(keys, key).ok()
+                }
+            }
             _ => None,
+        }
+    }
+
+    /// Its place in a set that starts with `first`, if that has no gaps: a range, or the model values of one constant.
+    #[inline]
+    fn distance_from(&self, first: &Self) -> usize {
+        match (self, first) {
+            (Self::Int(own), Self::Int(first)) => own.wrapping_sub(*first).cast_unsigned() as usize,
+            (Self::Model(own), Self::Model(first)) => {
+                own.rank().unwrap_or(0).wrapping_sub(first.rank().unwrap_or(0)) as usize
+            }
+            _ => 0,
         }
     }
 

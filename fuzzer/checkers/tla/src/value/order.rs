@@ -39,6 +39,15 @@ impl Value {
         }
     }
 
+    /// Whether both are functions, over the same keys.
+    pub(crate) fn has_domain_of(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Seq(a), Self::Seq(b)) => a.len() == b.len(),
+            (Self::Fun(a), Self::Fun(b)) => a.0[0] == b.0[0],
+            _ => false,
+        }
+    }
+
     /// Of two values that differ, the first parts that differ, if TLC refuses to compare those.
     pub(crate) fn clash(&self, other: &Self) -> Option<(Self, Self)> {
         let first = |a: &[Self], b: &[Self]| {
@@ -107,19 +116,13 @@ impl Value {
 
     fn compare_parts(&self, other: &Self) -> Ordering {
         let lists = |a: &Rc<[Self]>, b: &Rc<[Self]>| {
-            if Rc::ptr_eq(a, b) {
-                Ordering::Equal
-            } else {
-                a.len().cmp(&b.len()).then_with(|| a.iter().cmp(b.iter()))
-            }
+            if Rc::ptr_eq(a, b) { Ordering::Equal } else { compare_lists(a, b) }
         };
         match (self, other) {
             (Self::Bool(a), Self::Bool(b)) => a.cmp(b),
             (Self::Set(a), Self::Set(b)) | (Self::Seq(a), Self::Seq(b)) => lists(a, b),
-            (Self::Fun(a), Self::Fun(b)) if Rc::ptr_eq(&a.0, &b.0) => Ordering::Equal,
-            (Self::Fun(a), Self::Fun(b)) => {
-                lists(a.domain(), b.domain()).then_with(|| a.values().cmp(b.values()))
-            }
+            // The domain is the first part.
+            (Self::Fun(a), Self::Fun(b)) => lists(&a.0, &b.0),
             // Their domains differ.
             _ => match (self.values(), other.values()) {
                 (Some(a), Some(b)) => a.len().cmp(&b.len()).then_with(|| {
@@ -137,6 +140,37 @@ impl Value {
             _ => false,
         }
     }
+}
+
+/// The shorter list comes first.
+#[inline]
+fn compare_lists(a: &[Value], b: &[Value]) -> Ordering {
+    if a.len() != b.len() {
+        return a.len().cmp(&b.len());
+    }
+    for (a, b) in a.iter().zip(b) {
+        if !a.is(b)
+            && let order @ (Ordering::Less | Ordering::Greater) = a.cmp(b)
+        {
+            return order;
+        }
+    }
+    Ordering::Equal
+}
+
+/// Where an element is in a set, or where it would be. Unlike the standard search, it stops at a hit.
+pub(crate) fn search(set: &[Value], element: &Value) -> Result<usize, usize> {
+    let mut low = 0;
+    let mut high = set.len();
+    while low < high {
+        let middle = low.midpoint(high);
+        match set[middle].cmp(element) {
+            Ordering::Less => low = middle + 1,
+            Ordering::Equal => return Ok(middle),
+            Ordering::Greater => high = middle,
+        }
+    }
+    Err(low)
 }
 
 /// `a == b`, without a call for each pair of scalars.

@@ -1,6 +1,6 @@
 //! Operations on sorted sets and on the domains of functions.
 
-use super::{Function, Value};
+use super::{Function, Value, search};
 use smallvec::SmallVec;
 use std::cmp::Ordering;
 use std::rc::Rc;
@@ -37,7 +37,7 @@ fn shared(whole: &Set, elements: &[&Value]) -> Set {
 pub(crate) fn union(a: &Set, b: &Set) -> Set {
     let (large, small) = if a.len() >= b.len() { (a, b) } else { (b, a) };
     if let [element] = &**small {
-        let Err(place) = large.binary_search(element) else { return Rc::clone(large) };
+        let Err(place) = search(large, element) else { return Rc::clone(large) };
         return large[..place].iter().chain(small.iter()).chain(&large[place..]).cloned().collect();
     }
     let mut elements = SmallVec::<[&Value; 16]>::new();

@@ -1,7 +1,9 @@
 //! Strings, in TLC's order.
 
+use super::Value;
 use rustc_hash::FxHashMap;
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The rank of a string that the specification does not contain.
@@ -69,6 +71,8 @@ impl Ord for Text {
 pub(crate) struct Words {
     by_text: FxHashMap<String, Text>,
     by_rank: Vec<Text>,
+    /// The fields of each kind of record. Records that share them compare without reading them.
+    fields: BTreeSet<Rc<[Value]>>,
 }
 
 impl Words {
@@ -85,6 +89,17 @@ impl Words {
             .get(word)
             .cloned()
             .unwrap_or_else(|| Text { rank: FOREIGN, text: Rc::new(word.to_owned()) })
+    }
+
+    pub(crate) fn fields(&mut self, names: Rc<[Value]>) -> Rc<[Value]> {
+        let names = self.fields.get(&names).cloned().unwrap_or(names);
+        self.fields.insert(Rc::clone(&names));
+        names
+    }
+
+    /// The same domain, shared with the records that the specification makes.
+    pub(super) fn shared(&self, domain: Value) -> Value {
+        domain.as_set().and_then(|names| self.fields.get(names)).cloned().map_or(domain, Value::Set)
     }
 
     #[inline]
