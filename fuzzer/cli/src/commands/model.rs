@@ -184,7 +184,14 @@ fn run_check(check: &Check, session: &mut Session<'_>) -> Result<u8, Error> {
         }
         _ => {}
     }
-    let model = Chosen::find(session, check.name.as_deref(), &check.instance)?;
+    let module = check.name.as_ref().map(|name| format!("{name}.tla"));
+    let module = module.filter(|file| session.folder.join(file).is_file());
+    let model = match (Chosen::find(session, check.name.as_deref(), &check.instance), module) {
+        (Err(Error::Usage(text)), Some(file)) => {
+            return Err(Error::Usage(format!("{text}; the TLA+ module is `{file}`")));
+        }
+        (model, _) => model?,
+    };
     let found = model.check(Limits { stop_after_states: check.states_max, ..Limits::default() })?;
     if check.json {
         write_json(session, &model.json(as_json(&found)))?;

@@ -225,6 +225,8 @@ fn bad_files_and_flags_are_refused() {
     write_module(&sandbox, "Bad", "VARIABLE x\nInit == x = <<>>\nNext == x' = x[1]", "INIT Init NEXT Next");
     let ran = sandbox.run("model check Bad.tla");
     assert!(ran.code == 65 && ran.err.starts_with("error: Bad.tla:4:"), "{ran:?}");
+    let ran = sandbox.run("model check Count");
+    assert!(ran.code == 64 && ran.err.contains("the TLA+ module is `Count.tla`"), "{ran:?}");
     for (line, code) in [
         ("check Missing.tla", 65),
         ("check Count.tla --config Missing.cfg", 65),

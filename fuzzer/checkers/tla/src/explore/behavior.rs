@@ -1,16 +1,13 @@
 //! Computes the states of a counterexample again, from the little that a search keeps of each.
 
 use super::expand::{Fault, Turn};
-use super::results::{Broken, Counterexample, Obstacle};
-use crate::error::{ErrorKind, Fallible};
-use crate::eval::{Context, MUCH_WORK, Machine, Miss, Path, Probe};
-use crate::follow::Refusal;
+use super::results::{Broken, Counterexample};
+use crate::error::{ErrorKind, Fallible, Problem};
+use crate::eval::Path;
 use crate::spec::{Spec, Stage};
-use crate::syntax::Name;
 use crate::temporal::Lasso;
-use crate::value::{State, Value};
+use crate::value::State;
 use rustc_hash::FxHashMap;
-use std::cmp::Reverse;
 use std::rc::Rc;
 
 /// How a state was first reached: from which state, and as which of its successors, from 1.
@@ -92,6 +89,18 @@ impl Origins {
         let mut behavior: Vec<_> = way.iter().map(|number| self.computed[number].0.clone()).collect();
         behavior.push(self.stage(spec, last, last)?);
         Ok(spec.counterexample(broken, behavior, None))
+    }
+
+    /// Adds to an error of a trace specification which line it was reading.
+    pub(super) fn at_line(mut self, spec: &Spec, mut problem: Box<Problem>, last: Origin) -> Box<Problem> {
+        spec.mute();
+        let way = self.way_to(spec, last.parent());
+        let line =
+            way.and_then(|way| Ok(spec.line_at(&self.stage(spec, last, last)?.state, way.len() as u32 + 1)));
+        if let Ok(Some((path, line))) = line {
+            problem.message = format!("at {path}:{line}: {}", problem.message);
+        }
+        problem
     }
 
     pub(super) fn around(mut self, spec: &Spec, broken: Broken, lasso: &Lasso) -> Fallible<Counterexample> {
@@ -212,73 +221,5 @@ impl Spec {
             cycle,
             obstacle,
         }
-    }
-
-    /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line there.
-    fn false_constraint(&self, machine: &Machine<'_>, from: &Path, to: &Path) -> Fallible<Option<Miss>> {
-        let first_false = |names: &[Name], context: Context<'_>| {
-            for name in names {
-                let constraint = self.named(name)?;
-                if !context.truth(constraint, None)? {
-                    return Ok(Some(context.blame(constraint, None)));
-                }
-            }
-            Ok(None)
-        };
-        if let Some(miss) = first_false(&self.config().action_constraints, machine.between(from, to))? {
-            return Ok(Some(miss));
-        }
-        let level = machine.level.replace(machine.level.get() + 1);
-        let miss = first_false(&self.config().constraints, machine.at(to));
-        machine.level.set(level);
-        miss
-    }
-
-    /// Why no step leaves a state. None if one does.
-    fn obstacle(&self, state: &State, level: u32) -> Option<Obstacle> {
-        let recordings = &self.program.surroundings.as_ref()?.recordings;
-        let next = &self.behavior().ok()?.1;
-        let probe = Probe::restarting();
-        for recording in recordings.borrow().iter() {
-            let records = recording.items.iter().filter(|item| !item.parts().is_empty());
-            probe.picks.borrow_mut().extend(records.map(|item| (item.address(), 0)));
-        }
-        let mut machine = Machine::new(&self.program, MUCH_WORK);
-        machine.level.set(level);
-        machine.probe = Some(&probe);
-        let from = Path::at(Rc::clone(state));
-        let mut forbidden = Vec::new();
-        let leaves = machine.at(&from).act(next, None, &mut |step| {
-            let to = Path::at(step.next_state(next)?);
-            if to.state == *state {
-                return Ok(false);
-            }
-            let picked = || probe.picks.borrow().values().sum::<u32>();
-            let before = picked();
-            let Some(miss) = self.false_constraint(&machine, &from, &to)? else { return Ok(true) };
-            forbidden.push((picked() > before, Rc::new(miss)));
-            Ok(false)
-        });
-        if leaves.ok()? {
-            return None;
-        }
-        let picks = probe.picks.take();
-        let count = |item: &Value| picks.get(&item.address()).copied().unwrap_or(0);
-        let recordings = recordings.borrow();
-        let lines = recordings
-            .iter()
-            .flat_map(|file| file.items.iter().zip(&file.lines).map(move |line| (file, line)));
-        let most =
-            lines.filter(|(_, (item, _))| count(item) > 0).min_by_key(|(_, (item, _))| Reverse(count(item)));
-        let line = most.map(|(file, (_, line))| (file.path.clone(), *line));
-        // A constraint that reads the trace says more than a guard. One that only bounds the model says less.
-        let miss =
-            match forbidden.into_iter().min_by_key(|(reads, miss)| Reverse((*reads, miss.path.progress))) {
-                Some((true, miss)) => miss,
-                other => probe.furthest.take().or(other.map(|(_, miss)| miss))?,
-            };
-        // The labeled action is often all of the trace's next-state relation. The one that has the guard says more.
-        let action = Some(self.refusal(miss.guard.as_deref().unwrap_or(&miss), None).definition);
-        Some(Obstacle { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })
     }
 }

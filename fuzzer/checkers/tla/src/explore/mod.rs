@@ -7,6 +7,7 @@ mod dead;
 mod digests;
 mod encodings;
 mod expand;
+mod obstacle;
 mod parallel;
 mod pool;
 mod results;

@@ -229,7 +229,13 @@ impl<'a, I> Search<'a, I> {
         };
         self.queue = VecDeque::new();
         if let Some(End::Fault(fault, origin)) = self.end {
-            found.counterexample = Some(self.origins.leading_to(spec, spec.broken(fault)?, origin)?);
+            let broken = match (spec.broken(fault), origin) {
+                (Err(problem), Some(origin)) if spec.has_recordings() => {
+                    return Err(self.origins.at_line(spec, problem, origin));
+                }
+                (broken, _) => broken?,
+            };
+            found.counterexample = Some(self.origins.leading_to(spec, broken, origin)?);
             return Ok(found);
         }
         // A cycle among some of the states is one among all.

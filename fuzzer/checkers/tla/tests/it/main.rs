@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a helper of tests that panics fails the test")]
 
+mod changes;
 mod config;
 mod corpus;
 mod counters;

@@ -107,6 +107,8 @@ fn an_empty_or_damaged_trace_is_an_error() {
         (" \n", "has no line"),
         ("{}\n{\"op\":", "in:2:6: the JSON is cut off"),
         ("{}\n\n{} {}", "in:3:4: this is not"),
+        ("{\"op\":\"add\",\"by\":1}\n\n{\"by\":1}", "at in:3: \"op\" is not in the domain"),
+        ("{}\n{\"op\":\"add\",\"by\":true}", "at in:2: a number is needed"),
     ] {
         let found = with_file(TRACED, "SPECIFICATION Spec POSTCONDITION Deep", text).0.unwrap_err();
         assert!(found.message.contains(error), "{found}");

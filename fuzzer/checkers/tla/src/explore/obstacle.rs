@@ -1,0 +1,106 @@
+//! Where a trace specification is in its trace, and why it gets no further. The line is the one that its next step reads most.
+
+use super::results::Obstacle;
+use crate::error::Fallible;
+use crate::eval::{Context, MUCH_WORK, Machine, Miss, Path, Probe};
+use crate::follow::Refusal;
+use crate::spec::Spec;
+use crate::syntax::Name;
+use crate::value::{State, Value};
+use std::cmp::Reverse;
+use std::rc::Rc;
+
+impl Spec {
+    fn probe_of_lines(&self) -> Option<Probe> {
+        let probe = Probe::restarting();
+        for recording in self.program.surroundings.as_ref()?.recordings.borrow().iter() {
+            let records = recording.items.iter().filter(|item| !item.parts().is_empty());
+            probe.picks.borrow_mut().extend(records.map(|item| (item.address(), 0)));
+        }
+        Some(probe)
+    }
+
+    fn probing<'a>(&'a self, probe: &'a Probe, level: u32) -> Machine<'a> {
+        let mut machine = Machine::new(&self.program, MUCH_WORK);
+        machine.level.set(level);
+        machine.probe = Some(probe);
+        machine
+    }
+
+    fn most_read(&self, probe: &Probe) -> Option<(String, u32)> {
+        let picks = probe.picks.take();
+        let count = |item: &Value| picks.get(&item.address()).copied().unwrap_or(0);
+        let recordings = self.program.surroundings.as_ref()?.recordings.borrow();
+        let lines = recordings
+            .iter()
+            .flat_map(|file| file.items.iter().zip(&file.lines).map(move |line| (file, line)));
+        let most =
+            lines.filter(|(_, (item, _))| count(item) > 0).min_by_key(|(_, (item, _))| Reverse(count(item)));
+        most.map(|(file, (_, line))| (file.path.clone(), *line))
+    }
+
+    /// The file and the line that the steps from a state read, up to an error.
+    pub(super) fn line_at(&self, state: &State, level: u32) -> Option<(String, u32)> {
+        let next = &self.behavior().ok()?.1;
+        let probe = self.probe_of_lines()?;
+        let machine = self.probing(&probe, level);
+        let from = Path::at(Rc::clone(state));
+        _ = machine.at(&from).act(next, None, &mut |step| {
+            self.false_constraint(&machine, &from, &Path::at(step.next_state(next)?)).map(|_| false)
+        });
+        self.most_read(&probe)
+    }
+
+    /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line there.
+    fn false_constraint(&self, machine: &Machine<'_>, from: &Path, to: &Path) -> Fallible<Option<Miss>> {
+        let first_false = |names: &[Name], context: Context<'_>| {
+            for name in names {
+                let constraint = self.named(name)?;
+                if !context.truth(constraint, None)? {
+                    return Ok(Some(context.blame(constraint, None)));
+                }
+            }
+            Ok(None)
+        };
+        if let Some(miss) = first_false(&self.config().action_constraints, machine.between(from, to))? {
+            return Ok(Some(miss));
+        }
+        let level = machine.level.replace(machine.level.get() + 1);
+        let miss = first_false(&self.config().constraints, machine.at(to));
+        machine.level.set(level);
+        miss
+    }
+
+    /// Why no step leaves a state. None if one does.
+    pub(super) fn obstacle(&self, state: &State, level: u32) -> Option<Obstacle> {
+        let next = &self.behavior().ok()?.1;
+        let probe = self.probe_of_lines()?;
+        let machine = self.probing(&probe, level);
+        let from = Path::at(Rc::clone(state));
+        let mut forbidden = Vec::new();
+        let leaves = machine.at(&from).act(next, None, &mut |step| {
+            let to = Path::at(step.next_state(next)?);
+            if to.state == *state {
+                return Ok(false);
+            }
+            let picked = || probe.picks.borrow().values().sum::<u32>();
+            let before = picked();
+            let Some(miss) = self.false_constraint(&machine, &from, &to)? else { return Ok(true) };
+            forbidden.push((picked() > before, Rc::new(miss)));
+            Ok(false)
+        });
+        if leaves.ok()? {
+            return None;
+        }
+        let line = self.most_read(&probe);
+        // A constraint that reads the trace says more than a guard. One that only bounds the model says less.
+        let miss =
+            match forbidden.into_iter().min_by_key(|(reads, miss)| Reverse((*reads, miss.path.progress))) {
+                Some((true, miss)) => miss,
+                other => probe.furthest.take().or(other.map(|(_, miss)| miss))?,
+            };
+        // The labeled action is often all of the trace's next-state relation. The one that has the guard says more.
+        let action = Some(self.refusal(miss.guard.as_deref().unwrap_or(&miss), None).definition);
+        Some(Obstacle { line, refusal: Refusal { action, ..self.refusal(&miss, None) } })
+    }
+}
