@@ -205,6 +205,13 @@ impl Campaign<'_> {
         Ok(run)
     }
 
+    /// Whether failures count as they arrive, and not in task order. Tasks of processes take long, so only a campaign with a
+    /// budget waits for earlier ones: it must be the same with any number of workers.
+    pub fn counts_on_arrival(&self) -> bool {
+        let budget = self.options.stop_after_executions.or(self.options.stop_after_steps);
+        self.target.processes && budget.is_none()
+    }
+
     /// Whether the regression corpus records a failure with this fingerprint.
     pub fn knows(&self, fingerprint: Fingerprint) -> bool {
         self.corpus.iter().any(|entry| entry.records(fingerprint))

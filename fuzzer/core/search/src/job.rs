@@ -7,9 +7,12 @@ use crate::running::Running;
 use crate::signal::open;
 use crate::snapshots::Snapshots;
 use crate::task::{Place, Task, TaskResult};
-use misrule_engine::{Attempts, Drawn, Failure, Opened};
+use misrule_engine::{Attempts, Budget, Drawn, Failure, Opened};
 use misrule_world::mix;
 use serde::{Deserialize, Serialize};
+
+/// The most that a campaign spends on a failure of processes: about a minute.
+const BUDGET_OF_PROCESSES: Budget = Budget { stop_after_steps: 300_000, stop_after_executions: 1_000 };
 
 /// Names a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -78,7 +81,12 @@ fn minimize(
     let drawn = (!varied.is_empty()).then_some(Drawn { varied, base: campaign.setup, combination });
     let opened = Opened { target: campaign.target, setup: &setup, run: &mut *run, drawn };
     let seed = own_seed.unwrap_or(mix(campaign.options.seed));
-    let budget = campaign.options.minimize;
+    let mut budget = campaign.options.minimize;
+    if campaign.target.processes {
+        budget.stop_after_steps = budget.stop_after_steps.min(BUDGET_OF_PROCESSES.stop_after_steps);
+        budget.stop_after_executions =
+            budget.stop_after_executions.min(BUDGET_OF_PROCESSES.stop_after_executions);
+    }
     let mut goes_on = |attempts: &Attempts<'_>| !observer.minimizing(attempts);
     let failure = Failure::examine_captured(opened, seed, violation, choices, captured, budget, &mut goes_on);
     Ok(Failure { seed: own_seed, combination, ..failure })

@@ -20,7 +20,7 @@ pub(crate) struct Recipe {
     pub(crate) origin: Origin,
     /// The execution from the start that it descends from: the low bits of that recipe's id.
     pub(crate) root: u32,
-    /// The seed of the target's own draws, if it descends from a stored schedule.
+    /// The seed of the target's own draws, if it descends from a stored schedule or nodes are processes.
     pub(crate) draws: Option<u64>,
     /// The settings that its root has drawn.
     pub(crate) combination: Combination,

@@ -7,6 +7,7 @@ use crate::disk::{self, DiskHandle};
 use crate::panics;
 use crate::rng::mix;
 use crate::slab::Slab;
+use crate::timing::Timing;
 use crate::vocabulary::Vocabulary;
 use misrule_models::NodeId;
 
@@ -46,6 +47,8 @@ pub(crate) struct Turn {
     pub(crate) restarts: bool,
     /// Bit set of the nodes to or from which a link is cut. Kept only at timers, for systems with long calls.
     pub(crate) cut_off: u64,
+    /// What this call has told of the system's own clock.
+    pub(crate) timing: Option<Timing>,
 }
 
 impl<M> Context<M> {
@@ -72,6 +75,27 @@ impl<M> Context<M> {
     #[doc(hidden)]
     pub fn is_cut_off(&self, node: NodeId) -> bool {
         self.turn.cut_off >> node & 1 == 1
+    }
+
+    /// The seed of the execution. Like the next two, it is for misrule's other crates, and may change in any release.
+    #[doc(hidden)]
+    pub fn seed(&self) -> u64 {
+        self.turn.draws.seed
+    }
+
+    /// Tells the search of a clock that the system has of its own.
+    #[doc(hidden)]
+    pub fn tell_timing(&mut self, timing: Timing) {
+        self.turn.timing = Some(timing);
+    }
+
+    /// Like [`draw`](Self::draw), if a choice has fixed the number. Otherwise nothing is drawn.
+    #[doc(hidden)]
+    pub fn fixed_draw(&mut self, name: u8) -> Option<u32> {
+        let draws = &self.turn.draws;
+        let is_fixed = usize::from(name) < draws.bounds.len()
+            && draws.fixed[draws.sequence(self.turn.me, name)].is_some();
+        is_fixed.then(|| self.draw(name))
     }
 
     /// The node's disk.
@@ -161,6 +185,7 @@ impl Turn {
             has_crash_point: false,
             restarts: false,
             cut_off: 0,
+            timing: None,
         }
     }
 

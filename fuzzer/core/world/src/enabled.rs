@@ -7,6 +7,7 @@ use crate::contract::Contract;
 use crate::last_step::LastStep;
 use crate::links::Links;
 use crate::outcome::DiskOutcome;
+use crate::timing::Timing;
 use crate::vocabulary::{Argument, Keyed, Vocabulary};
 use misrule_models::NodeId;
 
@@ -175,6 +176,12 @@ impl Enabled {
     #[doc(hidden)]
     pub fn has_long_calls(&self) -> bool {
         self.links.has_long_calls
+    }
+
+    /// What the system has [told](crate::Context::tell_timing) of its own clock, if it has one.
+    #[doc(hidden)]
+    pub fn timing(&self) -> Option<&Timing> {
+        self.links.timing.as_ref()
     }
 
     /// Whether `node` runs.

@@ -58,6 +58,7 @@ mod system;
 mod tally;
 mod target;
 pub mod text;
+mod timing;
 mod trace;
 mod traffic;
 mod vocabulary;
@@ -112,6 +113,8 @@ pub use storage::{
 pub use system::{BootError, Input, System};
 pub use tally::{Repeats, Tally};
 pub use target::{Control, MakeModel, Target, target};
+#[doc(hidden)]
+pub use timing::Timing;
 pub use trace::TraceHash;
 #[doc(hidden)]
 pub use traffic::{Requests, Traffic};

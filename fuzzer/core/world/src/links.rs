@@ -3,6 +3,7 @@
 use crate::choice::MessageId;
 use crate::last_step::LastStep;
 use crate::slab::Slab;
+use crate::timing::Timing;
 use misrule_models::NodeId;
 use std::collections::VecDeque;
 
@@ -84,8 +85,10 @@ pub struct Links {
     pub(crate) last: LastStep,
     /// For `Enabled::has_long_calls`, likewise.
     pub(crate) has_long_calls: bool,
+    /// For `Enabled::timing`, likewise.
+    pub(crate) timing: Option<Timing>,
 }
-crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last, has_long_calls });
+crate::clone_in_place!(Links { nodes, all, step, changed, receivers, last, has_long_calls, timing });
 
 impl Links {
     pub(crate) fn new(nodes: NodeId, kinds: usize) -> Self {
@@ -99,12 +102,14 @@ impl Links {
             receivers: 0,
             last: LastStep::default(),
             has_long_calls: false,
+            timing: None,
         }
     }
 
     pub(crate) fn clear(&mut self) {
         self.step = 0;
         self.last = LastStep::default();
+        self.timing = None;
         for link in &mut self.all {
             link.waiting.clear();
             link.counts.fill([0; 2]);
@@ -274,5 +279,12 @@ impl<'a, M> Messages<'a, M> {
     /// stands for all kinds from 63 on.
     pub fn changed_kinds(&self, to: NodeId) -> u64 {
         self.links.changed[usize::from(to)]
+    }
+
+    /// Whether a link is neither cut nor clogged. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn is_open(&self, from: NodeId, to: NodeId) -> bool {
+        let link = self.links.get(from, to);
+        !link.cut.on && !link.clog.on
     }
 }

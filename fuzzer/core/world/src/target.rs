@@ -366,6 +366,13 @@ impl Target {
         (!self.processes).then(|| trace_hash.to_owned())
     }
 
+    /// The same for the execution that `run` has just made. Processes have one if they ran under the tracer's full control.
+    #[doc(hidden)]
+    pub fn recorded_of(&self, run: &dyn Run, trace_hash: &str) -> Option<String> {
+        let is_exact = run.enabled().timing().is_some_and(|timing| timing.inexact.is_none());
+        (is_exact || !self.processes).then(|| trace_hash.to_owned())
+    }
+
     /// Makes a setup. `settings` are names with values, `contract` overrides the target's default, and
     /// `lenses` are full names.
     ///

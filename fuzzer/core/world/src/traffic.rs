@@ -18,6 +18,12 @@ pub struct Traffic {
     pub between_nodes: u64,
     /// Whether nodes ran in real time because simulated time was not available.
     pub real_time: bool,
+    /// Simulated milliseconds, and those of them after an execution's first fault.
+    pub simulated: (u64, u64),
+    /// Requests that succeeded after an execution's first fault.
+    pub after_fault: u64,
+    /// Why replays may differ, each with its number of executions.
+    pub inexact: Vec<(&'static str, u64)>,
     /// Milliseconds until every read showed a value, each with the number of values that took that long.
     pub stable_after: Vec<(u64, u64)>,
 }
@@ -40,7 +46,11 @@ impl Traffic {
             ("messages".to_owned(), self.messages),
             ("between-nodes".to_owned(), self.between_nodes),
             ("real-time".to_owned(), self.real_time.into()),
+            ("simulated".to_owned(), self.simulated.0),
+            ("simulated-after-fault".to_owned(), self.simulated.1),
+            ("after-fault".to_owned(), self.after_fault),
         ];
+        counts.extend(self.inexact.iter().map(|(why, executions)| (format!("inexact {why}"), *executions)));
         for Requests { name, asked, succeeded } in &self.requests {
             counts.extend([(format!("asked {name}"), *asked), (format!("succeeded {name}"), *succeeded)]);
         }
@@ -78,6 +88,9 @@ impl Traffic {
             messages: count("messages"),
             between_nodes: count("between-nodes"),
             real_time: count("real-time") > 0,
+            simulated: (count("simulated"), count("simulated-after-fault")),
+            after_fault: count("after-fault"),
+            inexact: all("inexact ").collect(),
             stable_after,
         }
     }
@@ -94,6 +107,9 @@ mod tests {
             messages: 9 * times,
             between_nodes: 5 * times,
             real_time: true,
+            simulated: (7 * times, 4 * times),
+            after_fault: times,
+            inexact: vec![("a thread spun", times)],
             stable_after: vec![(0, times), (120, 2 * times)],
         };
         let plain = Tally { transitions: vec![("Vote", 2)], ..Tally::default() };

@@ -186,7 +186,7 @@ impl<'a> Loop<'a> {
             })
         });
         let fresh = |recipe, sampler| Candidate {
-            recipe: Recipe { combination: drawn.unwrap_or_default(), ..recipe },
+            recipe: Recipe { combination: drawn.unwrap_or_default(), ..executor.settings.seeded(recipe) },
             steps: plan.tail,
             sampler,
             is_keyed: plan.keys,

@@ -75,6 +75,11 @@ impl Settings {
         }
     }
 
+    /// Gives an execution from the start a seed of its own, if nodes are processes. No choice can change their random bytes.
+    pub(crate) fn seeded(&self, recipe: Recipe) -> Recipe {
+        Recipe { draws: self.is_traced.then(|| mix(recipe.id)), ..recipe }
+    }
+
     /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.
     pub(crate) fn mode(&self, recipe: &Recipe, is_keyed: bool) -> Mode {
         let watch = self.watch(recipe.root, is_keyed);

@@ -20,8 +20,7 @@ impl Tasks<'_> {
     pub fn found(&self) -> impl Iterator<Item = &Found> + Clone {
         let merged = self.front.found.iter();
         let early = self.early.iter();
-        // Failures of processes count in the order in which they arrive, all others in task order.
-        if self.campaign.target.processes { early.chain(merged) } else { merged.chain(early) }
+        if self.campaign.counts_on_arrival() { early.chain(merged) } else { merged.chain(early) }
     }
 
     /// Lets a failure be minimized before its task merges, if it is the first with its fingerprint.
@@ -35,11 +34,10 @@ impl Tasks<'_> {
         self.early.push(Found { execution, steps, ..found });
     }
 
-    /// Whether a target of processes has shown enough failures to end the campaign. Its tasks take too long
-    /// to wait for earlier ones, so its failures count as they arrive.
+    /// Whether enough failures have arrived to end a campaign that counts them on arrival.
     pub fn has_enough(&self) -> bool {
         let wanted = self.campaign.options.stop_after_failures;
-        if !self.campaign.target.processes || wanted == 0 {
+        if !self.campaign.counts_on_arrival() || wanted == 0 {
             return false;
         }
         let ending = self.found().filter(|found| self.campaign.ends_with(found));
@@ -101,9 +99,9 @@ impl Tasks<'_> {
         self.failures_of(&self.front, settled)
     }
 
-    /// The failing executions that count. Those of processes count before their task has merged.
+    /// The failing executions that count, maybe before their task has merged.
     pub(super) fn counted<'f>(&'f self, fold: &'f Fold) -> Vec<&'f Found> {
-        let early = if self.campaign.target.processes { &self.early[..] } else { &[] };
+        let early = if self.campaign.counts_on_arrival() { &self.early[..] } else { &[] };
         early.iter().chain(&fold.found).collect()
     }
 

@@ -151,8 +151,7 @@ impl<'a> Tasks<'a> {
     pub fn put(&mut self, work: Work, done: Done, elapsed: Duration) -> Option<u32> {
         self.elapsed = elapsed;
         self.running.remove(&work);
-        // Tasks of processes take too long for a failure to wait until its result merges.
-        if self.campaign.target.processes
+        if self.campaign.counts_on_arrival()
             && let Done::Task(result) = &done
         {
             for found in &result.found {

@@ -91,6 +91,9 @@ impl Environment {
         }
         self.enabled.set_timers(node, turn.timers, turn.locals);
         self.touched |= 1 << node;
+        if turn.timing.is_some() {
+            self.enabled.links.timing = turn.timing.take();
+        }
         if !turn.draws.made.is_empty() {
             self.count_draws(turn);
         }

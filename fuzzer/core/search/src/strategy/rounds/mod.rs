@@ -14,6 +14,7 @@ mod patience;
 mod quiet;
 mod requests;
 mod steering;
+mod timed;
 
 use super::{Plan, Strategy, is_allowed};
 use crate::archive::Archive;
@@ -29,6 +30,7 @@ use patience::Patience;
 use quiet::Quiet;
 use std::ops::ControlFlow;
 use steering::Calm;
+use timed::Timed;
 
 /// A round gives up on a timer that has fired this often without effect.
 const FIRES_MAX: u32 = 24;
@@ -109,6 +111,8 @@ pub(crate) struct Rounds {
     fragile: Option<NodeId>,
     /// A timer that a branch fires until its node reacts, with the fires that are left.
     firing: Option<(Choice, Activity, u32)>,
+    /// Takes the place of rounds in most executions of a system with its own clock, until a branch steers.
+    timed: Option<Box<Timed>>,
 }
 
 impl Rounds {
@@ -138,6 +142,7 @@ impl Rounds {
             idle: 0,
             fragile: None,
             firing: None,
+            timed: None,
         }
     }
 
@@ -158,6 +163,9 @@ impl Rounds {
         self.disks.observe(enabled);
         if let Some(request) = self.granted.take() {
             return Some(self.interrupt(request, enabled, rng));
+        }
+        if let Some(timed) = &mut self.timed {
+            return timed.next(&mut self.drawer, enabled, rng);
         }
         loop {
             // The drawer expands some faults into several choices, and those come first.
@@ -186,6 +194,8 @@ impl Rounds {
         self.drawer.reset(enabled, rng);
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
         self.patience = enabled.has_long_calls().then(|| Patience::draw(rng));
+        self.timed =
+            (enabled.timing().is_some() && rng.chance(7, 8)).then(|| Box::new(Timed::draw(enabled, rng)));
         self.connections.open(false, enabled);
         self.messages.begin(enabled);
         self.disks.begin();

@@ -111,6 +111,7 @@ impl Rounds {
     pub(crate) fn hush(&mut self, rng: &mut Rng) {
         let usual = std::mem::replace(&mut self.parameters, Parameters::quiet(rng));
         self.idle = 0;
+        self.timed = None;
         self.quiet.get_or_insert(Quiet {
             usual,
             reads: false,

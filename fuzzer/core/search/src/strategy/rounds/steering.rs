@@ -154,6 +154,7 @@ impl Rounds {
             self.begin(enabled, rng);
         }
         self.more = 1_000;
+        self.timed.iter_mut().for_each(|timed| timed.prolong());
     }
 
     /// Draws other parameters. The links, the late messages and what clients know stay.
@@ -174,6 +175,7 @@ impl Rounds {
 
     fn turn_to(&mut self, actor: NodeId, intent: Intent) {
         self.actor = actor;
+        self.timed = None;
         self.quiet.iter_mut().for_each(|quiet| quiet.turn_to(intent));
     }
 

@@ -1,0 +1,310 @@
+//! Draws an execution phase by phase, for a system with [a clock of its own](Timing).
+//!
+//! There a message that waits holds time back, so in rounds a partition hardly ever outlasts a timeout. A phase sets who can talk
+//! to whom, and lasts a multiple of the nodes' longest timeout. Messages arrive promptly, time passes when none is left, and
+//! clients ask on all sides.
+
+use super::connections::Connections;
+use super::few;
+use super::parameters::{Chance, one_of};
+use misrule_engine::Drawer;
+use misrule_world::{CLIENTS_MAX, Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Timing, bits};
+
+/// No phase has more steps: some protocols never fall quiet.
+const PHASE_STEPS: u32 = 400;
+/// Before nodes have shown a timeout, clients wait this many microseconds.
+const PATIENCE: u64 = 1_000_000;
+
+/// The parameters of one execution.
+#[derive(Clone, Copy, Debug)]
+struct Knobs {
+    /// A phase breaks links, or crashes a node.
+    partition: Chance,
+    crash: Chance,
+    /// Clients make at most this many requests in a row.
+    burst: u32,
+    /// A request comes although messages wait.
+    overlap: Chance,
+    /// Time passes although messages wait.
+    late: Chance,
+    /// A message is lost or duplicated.
+    disturb: Chance,
+    /// Threads race for an input.
+    race: Chance,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Phase {
+    /// No earlier than this, it has its last bursts of requests.
+    until: u64,
+    bursts: u32,
+    steps: u32,
+    /// Whether it ends in the middle of an exchange.
+    is_cut_short: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Timed {
+    knobs: Knobs,
+    /// How many follow this one.
+    phases: u32,
+    phase: Phase,
+    connections: Connections,
+    /// Requests that are still to come in this burst, and when the next burst is due.
+    requests: u32,
+    next_burst: u64,
+    /// When each client has asked.
+    asked: [u64; CLIENTS_MAX as usize],
+    /// The node that has last sent something by itself. Mostly that is the leader.
+    talker: NodeId,
+    is_served: bool,
+    /// The time before the last step, if that was to let time pass.
+    waited_at: Option<u64>,
+    /// The choices that come next, the last one first.
+    script: Vec<Choice>,
+    /// A node whose thread was just held.
+    held: Option<NodeId>,
+}
+
+/// Whether a fault happens that has this chance in the default profile.
+fn happens(chance: Chance, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) -> bool {
+    let usual = FaultWeights::default().of_choice(fault);
+    rng.chance(chance.0 * drawer.faults().of_choice(fault), Chance::WHOLE * usual)
+}
+
+impl Timed {
+    pub(super) fn draw(enabled: &Enabled, rng: &mut Rng) -> Self {
+        let mut connections = Connections::default();
+        connections.open(false, enabled);
+        Self {
+            knobs: Knobs {
+                partition: Chance(one_of([32, 48, 48, 60], rng)),
+                crash: Chance(one_of([0, 8, 24], rng)),
+                burst: one_of([2, 4, 8], rng),
+                overlap: Chance(one_of([0, 8, 32, 64], rng)),
+                late: Chance(one_of([0, 0, 1, 4], rng)),
+                disturb: Chance(one_of([0, 0, 1, 5], rng)),
+                race: Chance(one_of([0, 0, 8, 32], rng)),
+            },
+            phases: one_of([4, 8, 16, 32], rng),
+            // It ends early, when a request has been answered.
+            phase: Phase { until: u64::MAX, bursts: 1, steps: PHASE_STEPS, is_cut_short: false },
+            connections,
+            requests: 0,
+            next_burst: 0,
+            asked: [0; CLIENTS_MAX as usize],
+            talker: 0,
+            is_served: false,
+            waited_at: None,
+            script: Vec::new(),
+            held: None,
+        }
+    }
+
+    /// So many more phases that the branch's length ends the execution.
+    pub(super) fn prolong(&mut self) {
+        self.phases = 1_000;
+        self.script.clear();
+    }
+
+    /// The next choice; `None` after the last phase.
+    pub(super) fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let timing = enabled.timing()?;
+        self.observe(timing, enabled);
+        if let Some(choice) = self.script.pop() {
+            return Some(choice);
+        }
+        loop {
+            let fault = drawer.rest(enabled).or_else(|| self.connections.next(&[], enabled));
+            if let Some(fault) = fault {
+                if drawer.faults().draws(fault.kind()) {
+                    return Some(fault);
+                }
+            } else if let Some(choice) = self.choose(timing, drawer, enabled, rng) {
+                return Some(self.raced(choice, timing, enabled, rng));
+            } else {
+                self.phases = self.phases.checked_sub(1)?;
+                if let Some(choice) = self.begin_phase(timing, drawer, enabled, rng) {
+                    return Some(choice);
+                }
+            }
+        }
+    }
+
+    fn observe(&mut self, timing: &Timing, enabled: &Enabled) {
+        let last = enabled.last();
+        match last.choice {
+            Some(Choice::Timer { node, .. }) if last.sent != 0 => self.talker = node,
+            Some(Choice::Request { client, .. }) if client < CLIENTS_MAX => {
+                self.asked[usize::from(client)] = timing.now;
+            }
+            _ => {}
+        }
+        let is_stuck = self.waited_at.take() == Some(timing.now);
+        if is_stuck || last.answered && !std::mem::replace(&mut self.is_served, true) {
+            self.phase.until = self.phase.until.min(timing.now);
+        }
+    }
+
+    /// Returns its crash or restart, if it has one.
+    fn begin_phase(
+        &mut self,
+        timing: &Timing,
+        drawer: &mut Drawer,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        // In quarters of a timeout. The longest is for timeouts that have not shown yet.
+        let length = timing.timeout * u64::from(one_of([0, 0, 2, 6, 8, 8, 12, 12, 16, 48], rng)) / 4;
+        self.phase = Phase {
+            until: timing.now + length,
+            bursts: 1 + rng.below(3),
+            steps: PHASE_STEPS,
+            is_cut_short: rng.chance(1, 3),
+        };
+        self.requests = 0;
+        self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
+        self.connections.open(false, enabled);
+        if happens(self.knobs.partition, ChoiceKind::Cut, drawer, rng) {
+            match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
+                Some(other) if rng.chance(5, 8) => {
+                    self.connections.majority(other, self.talker, enabled, rng);
+                }
+                _ => self.connections.break_any(enabled, rng),
+            }
+        }
+        if enabled.up != enabled.all_nodes() && drawer.faults().draws(ChoiceKind::Restart) && rng.chance(3, 4)
+        {
+            return drawer.of_kind(ChoiceKind::Restart, enabled, rng);
+        }
+        let victim = if rng.chance(1, 2) { self.talker } else { rng.bit_of(enabled.up)? };
+        let crashes = enabled.may_crash(victim)
+            && enabled.contract.allows(ChoiceKind::Crash)
+            && happens(self.knobs.crash, ChoiceKind::Crash, drawer, rng);
+        crashes.then(|| drawer.crash(victim, enabled, rng))
+    }
+
+    /// `None` when the phase is over.
+    fn choose(
+        &mut self,
+        timing: &Timing,
+        drawer: &mut Drawer,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        self.phase.steps = self.phase.steps.checked_sub(1)?;
+        let timer = |node: NodeId| {
+            (enabled.timers[usize::from(node)] != 0).then_some(Choice::Timer { node, timer: 0 })
+        };
+        let held = self.held.take().filter(|node| enabled.is_up(*node));
+        if let Some(second) = held.and_then(|node| Self::second_input(node, drawer, enabled, rng)) {
+            return Some(second);
+        }
+        if let Some(choice) = rng.bit_of(timing.acted).and_then(timer) {
+            return Some(choice);
+        }
+        let wait = timing.next.and_then(timer).or_else(|| drawer.of_kind(ChoiceKind::Timer, enabled, rng));
+        loop {
+            let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
+            if self.requests > 0
+                && (is_quiet || self.knobs.overlap.hits(rng) || rng.chance(1, 64))
+                && let Some(request) = self.request(timing, drawer, enabled, rng)
+            {
+                return Some(request);
+            }
+            if !is_quiet {
+                self.requests += u32::from(rng.chance(1, 128));
+                return wait
+                    .filter(|_| self.knobs.late.hits(rng))
+                    .or_else(|| self.deliver(drawer, enabled, rng));
+            }
+            let is_over = wait.is_none() || timing.now >= self.phase.until;
+            if is_over && self.requests == 0 {
+                self.phase.bursts = self.phase.bursts.checked_sub(1)?;
+                if self.phase.bursts == 0 && self.phase.is_cut_short {
+                    self.phase.steps = self.phase.steps.min(2 + few(rng));
+                }
+            } else if self.requests > 0 || timing.now < self.next_burst {
+                self.waited_at = Some(timing.now);
+                return wait;
+            }
+            self.requests = 1 + rng.below(if self.is_served { self.knobs.burst } else { 1 });
+            self.next_burst = timing.now + 1 + timing.timeout * u64::from(rng.below(8)) / 8;
+            // Nodes that have shown no timeout may still have timers.
+            if is_over && wait.is_some() && rng.chance(1, 3) {
+                return wait;
+            }
+        }
+    }
+
+    /// If all clients wait, one gives up or time must pass.
+    fn request(
+        &mut self,
+        timing: &Timing,
+        drawer: &Drawer,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        let oldest = bits(enabled.clients_waiting).min_by_key(|client| self.asked[usize::from(*client)]);
+        if let Some(client) = oldest.filter(|_| enabled.clients_free() == 0) {
+            let patience = if timing.timeout == 0 { PATIENCE } else { timing.timeout / 2 };
+            let is_late = timing.now >= self.phase.until.min(self.asked[usize::from(client)] + patience);
+            let gives_up =
+                (is_late || enabled.timers_set == 0) && enabled.waiting + enabled.locals_enabled == 0;
+            if gives_up && drawer.faults().draws(ChoiceKind::Abandon) {
+                return Some(Choice::Abandon { client });
+            }
+            self.requests *= u32::from(!gives_up);
+            return None;
+        }
+        self.requests -= 1;
+        let node = if enabled.is_up(self.talker) && rng.chance(1, 4) {
+            Some(self.talker)
+        } else {
+            rng.bit_of(enabled.up)
+        };
+        let request = node.and_then(|node| drawer.ask(ChoiceKind::Request, node, enabled, rng));
+        self.requests *= u32::from(request.is_some());
+        request
+    }
+
+    fn deliver(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let fault = if rng.chance(1, 2) { ChoiceKind::Drop } else { ChoiceKind::Duplicate };
+        let disturbs = happens(self.knobs.disturb, fault, drawer, rng);
+        if let Some(choice) = disturbs.then(|| drawer.of_kind(fault, enabled, rng)).flatten() {
+            return Some(choice);
+        }
+        let is_local = rng.below(enabled.waiting + enabled.locals_enabled) < enabled.locals_enabled;
+        let kind = if is_local { ChoiceKind::Local } else { ChoiceKind::Deliver };
+        // A message on a slow link is often passed over.
+        std::iter::repeat_with(|| drawer.of_kind(kind, enabled, rng)).take(1_000).flatten().next()
+    }
+
+    /// A message or a request for a node whose thread is held.
+    fn second_input(node: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let senders = (0..enabled.nodes).map(|from| u64::from(enabled.reach(from, node) > 0) << from).sum();
+        let message =
+            rng.bit_of(senders).and_then(|from| enabled.links.message(from, node, 0)).map(Choice::Deliver);
+        let request = drawer.ask(ChoiceKind::Request, node, enabled, rng);
+        if rng.chance(1, 2) { message.or(request) } else { request.or(message) }
+    }
+
+    /// Returns the choice, or the draws that make threads race in it. After those, the choice comes next.
+    fn raced(&mut self, choice: Choice, timing: &Timing, enabled: &Enabled, rng: &mut Rng) -> Choice {
+        let is_input = matches!(choice, Choice::Deliver(_) | Choice::Request { .. } | Choice::Local { .. });
+        let Some(node) = choice.caller().filter(|_| is_input && timing.has_threads) else { return choice };
+        let bound = |name: u8| enabled.draws[usize::from(name)];
+        let is_held = enabled.locals[usize::from(node)] >> Timing::RESUME != 0;
+        let draw = if is_held && rng.chance(2, 3) {
+            Choice::Draw { node, name: Timing::ORDER, value: rng.below(bound(Timing::ORDER)) }
+        } else if self.knobs.race.hits(rng) {
+            self.held = Some(node);
+            let calls = bound(Timing::HOLD) >> rng.below(4);
+            Choice::Draw { node, name: Timing::HOLD, value: rng.below(calls) }
+        } else {
+            return choice;
+        };
+        self.script.push(choice);
+        draw
+    }
+}

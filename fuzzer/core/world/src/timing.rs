@@ -1,0 +1,32 @@
+//! What a system with a clock of its own tells the search. The world has no time for it: its nodes share one, and any timer lets
+//! that pass.
+
+use misrule_models::NodeId;
+
+/// The state of that clock after a step. Times are in microseconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Timing {
+    /// Since the start of the execution.
+    pub now: u64,
+    /// The longest timeout that nodes have shown in this execution; 0 before the first.
+    pub timeout: u64,
+    /// Bit set of the nodes that have acted while time passed. What they have sent leaves at their next timer.
+    pub acted: u64,
+    /// The node whose timer expires next.
+    pub next: Option<NodeId>,
+    /// Whether the draws [`HOLD`](Self::HOLD) and [`ORDER`](Self::ORDER) can make threads race.
+    pub has_threads: bool,
+    /// Why a replay of the execution may differ.
+    pub inexact: Option<&'static str>,
+}
+
+impl Timing {
+    /// The draw that holds a thread of a node at a system call, in its next input.
+    pub const HOLD: u8 = 1;
+    /// The draw that decides in which order its threads run there.
+    pub const ORDER: u8 = 2;
+    /// With the setting `calls=log`, the lines of a log that list system calls start with this.
+    pub const CALL: &str = "system call: ";
+    /// The local step that lets a held thread go on.
+    pub const RESUME: u8 = 8;
+}
