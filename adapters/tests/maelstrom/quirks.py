@@ -66,13 +66,13 @@ for line in sys.stdin:
         reply(message, id=[me, started, total])
     elif body["type"] == "echo":
         # The peer takes 20 ms, and this node gives it 1 s.
-        timers[body["msg_id"]] = threading.Timer(1, os._exit, [1])
-        timers[body["msg_id"]].start()
+        timers[message["src"], body["msg_id"]] = threading.Timer(1, os._exit, [1])
+        timers[message["src"], body["msg_id"]].start()
         send(me, "n2" if me == "n1" else "n1", {"type": "ask", "request": message})
     elif body["type"] == "ask":
         threading.Timer(0.02, send, [me, message["src"], {**body, "type": "told"}]).start()
     elif body["type"] == "told":
-        timers.pop(body["request"]["body"]["msg_id"]).cancel()
+        timers.pop((body["request"]["src"], body["request"]["body"]["msg_id"])).cancel()
         reply(body["request"], echo=body["request"]["body"]["echo"])
     elif me != "n1" and quirk != "forgets":
         send(message["src"], "n1", body)

@@ -89,7 +89,7 @@ impl Promises {
         }
         let mut play = self.play.borrow_mut();
         if play.recovery.is_none() {
-            play.oldest = oldest_in_flight(seen);
+            play.oldest = oldest_in_flight(seen, play.has_third_rules);
             play.is_congested = self.limits_backlog
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }
@@ -104,7 +104,7 @@ impl Promises {
                 report.keys.push(Key { lens, facet: 0, code });
             }
             // What nodes have under way to and from services, whichever nodes these are.
-            let mut services: Vec<u8> = seen.views.iter().map(|view| view.services).collect();
+            let mut services: Vec<u16> = seen.views.iter().map(|view| view.services).collect();
             services.sort_unstable();
             report.keys.push(Key { lens, facet: 1, code: stable_hash(&services) });
         }
@@ -139,7 +139,7 @@ impl Promises {
         let open = play.open.values().next();
         if open.is_none() && starting.is_none()
             || !seen.views.iter().all(View::is_idle)
-            || oldest_in_flight(seen).is_some()
+            || oldest_in_flight(seen, false).is_some()
         {
             return None;
         }
@@ -164,10 +164,11 @@ fn links(seen: &Seen<'_, Nodes>) -> impl Iterator<Item = (NodeId, NodeId)> {
     (0..nodes).flat_map(move |from| (0..nodes).map(move |to| (from, to)))
 }
 
-/// When the oldest message was sent that is in flight.
-fn oldest_in_flight(seen: &Seen<'_, Nodes>) -> Option<Duration> {
-    let on_links =
-        links(seen).filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
+/// When the oldest message was sent that is in flight. One that cannot arrive need not hold time back.
+fn oldest_in_flight(seen: &Seen<'_, Nodes>, must_arrive: bool) -> Option<Duration> {
+    let can_arrive = |&(from, to): &(NodeId, NodeId)| seen.links.is_open(from, to) && seen.up >> to & 1 == 1;
+    let links = links(seen).filter(|link| !must_arrive || can_arrive(link));
+    let on_links = links.filter_map(|(from, to)| Some(seen.links.waiting(from, to).next()?.0.stamp.sent));
     on_links.chain(bits(seen.up).filter_map(|node| seen.views[usize::from(node)].oldest)).min()
 }
 

@@ -15,8 +15,8 @@ pub(crate) enum Clock {
 }
 
 impl Clock {
-    pub(crate) fn new(is_simulated: bool) -> io::Result<Self> {
-        if is_simulated { misrule_warp::Clock::new().map(Self::Simulated) } else { Ok(Self::default()) }
+    pub(crate) fn new(is_simulated: bool, seed: u64) -> io::Result<Self> {
+        if is_simulated { misrule_warp::Clock::new(seed).map(Self::Simulated) } else { Ok(Self::default()) }
     }
 
     pub(crate) fn is_simulated(&self) -> bool {

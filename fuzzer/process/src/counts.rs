@@ -17,12 +17,29 @@ pub(crate) struct Counts {
     between_nodes: u64,
     real_time: bool,
     stable: Stable,
+    /// Simulated time, and the part of it after a fault.
+    simulated: (Duration, Duration),
+    after_fault: u64,
+    inexact: BTreeMap<&'static str, u64>,
+    /// What is counted of this execution: its time, and whether it is inexact.
+    counted: (Duration, bool),
 }
 
 impl Counts {
     /// A new execution begins.
     pub(crate) fn reset(&mut self) {
         self.stable = Stable::default();
+        self.counted = (Duration::ZERO, false);
+    }
+
+    /// A step has ended at this simulated time.
+    pub(crate) fn passed(&mut self, now: Duration, is_after_fault: bool, inexact: Option<&'static str>) {
+        let (before, was_inexact) = std::mem::replace(&mut self.counted, (now, inexact.is_some()));
+        self.simulated.0 += now.saturating_sub(before);
+        self.simulated.1 += now.saturating_sub(before) * u32::from(is_after_fault);
+        if let Some(why) = inexact.filter(|_| !was_inexact) {
+            *self.inexact.entry(why).or_default() += 1;
+        }
     }
 
     /// A client has sent a request.
@@ -31,8 +48,9 @@ impl Counts {
     }
 
     /// A request got a reply that is no error.
-    pub(crate) fn succeeded(&mut self, operation: u8) {
+    pub(crate) fn succeeded(&mut self, operation: u8, is_after_fault: bool) {
         self.requests.entry(operation).or_default().1 += 1;
+        self.after_fault += u64::from(is_after_fault);
     }
 
     /// A request of the steady load, sent at `asked`, got this reply at `now`.
@@ -60,6 +78,9 @@ impl Counts {
             messages: self.messages,
             between_nodes: self.between_nodes,
             real_time: self.real_time,
+            simulated: (self.simulated.0.as_millis() as u64, self.simulated.1.as_millis() as u64),
+            after_fault: self.after_fault,
+            inexact: self.inexact.iter().map(|(why, executions)| (*why, *executions)).collect(),
             stable_after: self.stable.latencies(),
         };
         traffic.add_to(tally);

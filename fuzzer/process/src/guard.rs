@@ -27,7 +27,9 @@ impl Guard {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let folder = loop {
             let count = COUNT.fetch_add(1, Ordering::Relaxed);
-            let folder = std::env::temp_dir().join(format!("misrule-nodes-{}-{count}", std::process::id()));
+            // Nodes have the path in their memory, so its length must not change from run to run.
+            let folder =
+                std::env::temp_dir().join(format!("misrule-nodes-{:07}-{count:06}", std::process::id()));
             match fs::create_dir(&folder) {
                 Ok(()) => break folder,
                 // Of a process that had the same number, such as in a container that was killed.
@@ -53,17 +55,9 @@ impl Guard {
         Ok(Self { process, folder })
     }
 
-    /// The folder of a node, and its log.
-    pub(crate) fn places(&self, name: &str) -> (PathBuf, PathBuf) {
-        (self.folder.join(name), self.folder.join(format!("{name}.log")))
-    }
-
-    /// Removes both.
-    pub(crate) fn remove(&self, name: &str) {
-        let (folder, log) = self.places(name);
-        // What is left goes with the guard.
-        let _ = fs::remove_dir_all(folder);
-        let _ = fs::remove_file(log);
+    /// The folder of a node.
+    pub(crate) fn folder(&self, name: &str) -> PathBuf {
+        self.folder.join(name)
     }
 
     /// Checks that the folder still takes data.

@@ -8,8 +8,8 @@
 //!
 //! This needs Linux. On other systems the targets exist, and opening one is an error.
 //!
-//! Nodes run on a simulated clock where the system allows it, and else in real time. The step `wait` lets
-//! time pass for a node.
+//! Where the system allows it, nodes run under a tracer, one thread at a time and on a simulated clock. They
+//! then repeat themselves. Otherwise they run in real time. The step `wait` lets time pass for a node.
 
 mod checker;
 mod clock;
@@ -64,6 +64,7 @@ fn target_of(entry: &'static Entry) -> Target {
         .description(entry.promise)
         // The search then traces every execution: a replay takes long, and may not fail again.
         .processes()
+        .formerly("rules", "2")
         // Maelstrom's network loses and repeats nothing by itself, and its nodes keep running.
         .contract("reorder,no-crash,capacity=1000")
         .lenses(&[LENS])
@@ -81,14 +82,17 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), Setup
     platform::check()?;
     let number = |name| setup.settings.integer(name);
     let directory = Directory { names: settings::numbering(&setup.settings), nodes: number("nodes") as u8 };
-    let vocabulary = node::vocabulary(entry, directory, number("clients") as u8);
+    let vocabulary = node::vocabulary(entry, directory, &setup.settings);
     let history = entry.linearizable.then(|| Linearizable::new(&vocabulary, Cell::key_value()));
     let lens = setup.lenses.iter().zip(0..).find(|(lens, _)| *lens == LENS).map(|(_, at)| at);
     let play = Rc::new(RefCell::new(Play::new(entry, &setup.settings)));
     let checker = Promises::new(Rc::clone(&play), entry, &setup.settings, history, lens);
     let nodes = Nodes {
         vocabulary,
-        starter: Starter::new(Program::parse(setup.settings.word("node"))?),
+        starter: Starter::new(
+            Program::parse(setup.settings.word("node"))?,
+            setup.settings.word("calls") == "log",
+        ),
         entry,
         settings: setup.settings.clone(),
         directory,

@@ -6,6 +6,7 @@ use crate::pace::{CLIENT_TIMEOUT, Pace};
 use crate::protocol::shown;
 use crate::repeats::Repeated;
 use crate::services::Services;
+use crate::settings::has_third_rules;
 use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
 use misrule_world::{Answer, Settings, Violation};
 use serde_json::Value;
@@ -24,10 +25,17 @@ pub(crate) struct Play {
     pub(crate) pace: Pace,
     /// Whether every request must succeed.
     pub(crate) is_total: bool,
+    pub(crate) has_third_rules: bool,
+    /// The longest timeout that a node has shown.
+    pub(crate) timeout: Duration,
+    /// Why a replay may differ.
+    pub(crate) inexact: Option<&'static str>,
     /// Requests without a reply, by the number of the call.
     pub(crate) open: BTreeMap<u32, Open>,
-    /// The number of each client's last call.
-    last: BTreeMap<u8, u32>,
+    /// The number of each client's last call, and its `msg_id`.
+    last: BTreeMap<u8, (u32, u32)>,
+    /// The number of each open call, by client and `msg_id`.
+    calls: BTreeMap<(u8, u32), u32>,
     /// Bit set of the nodes whose last reply was an error.
     pub(crate) refusing: u32,
     /// The first promise that was broken.
@@ -82,6 +90,10 @@ impl Play {
             is_total: settings.word("availability") == "total",
             open: BTreeMap::new(),
             last: BTreeMap::new(),
+            calls: BTreeMap::new(),
+            has_third_rules: has_third_rules(settings),
+            timeout: Duration::ZERO,
+            inexact: None,
             refusing: 0,
             violation: None,
             is_unwatched: false,
@@ -114,6 +126,16 @@ impl Play {
         Stamp { id: self.messages, sent, due: sent + self.pace.latency(self.messages) }
     }
 
+    /// For a thread that is held from now on.
+    pub(crate) fn stamp_of_thread(&self) -> Stamp {
+        let now = self.clock.now();
+        Stamp { id: 0, sent: now, due: now }
+    }
+
+    pub(crate) fn simulated_time(&self) -> Option<Duration> {
+        self.clock.is_simulated().then(|| self.clock.now())
+    }
+
     /// The body of a client's request, unless it holds back, the workload cannot say it, or the node has not answered `init` yet.
     pub(crate) fn ask(&mut self, asked: Asked, is_ready: bool) -> Option<String> {
         if !is_ready {
@@ -127,10 +149,13 @@ impl Play {
             return None;
         }
         let mut request = self.workload.ask(asked)?;
-        request["msg_id"] = asked.call.into();
+        let own = self.last.get(&asked.client).map_or(1, |(_, id)| id + 1);
+        let id = if self.has_third_rules { own } else { asked.call };
+        request["msg_id"] = id.into();
         let text = request.to_string();
         self.counts.asked(asked.operation);
-        self.last.insert(asked.client, asked.call);
+        self.last.insert(asked.client, (asked.call, id));
+        self.calls.insert((asked.client, id), asked.call);
         self.open
             .insert(asked.call, Open { asked, request, since: self.clock.now(), waited: Duration::ZERO });
         Some(text)
@@ -138,14 +163,13 @@ impl Play {
 
     /// The client's last request, if it has no reply.
     pub(crate) fn last_call(&self, client: u8) -> Option<&Open> {
-        self.open.get(self.last.get(&client)?)
+        self.open.get(&self.last.get(&client)?.0)
     }
 
     /// The call that a message to a client answers. Nobody waits for a second reply.
     pub(crate) fn take_call(&mut self, client: u8, reply: &Value) -> Option<Open> {
-        let number = u32::try_from(reply["in_reply_to"].as_u64()?).ok()?;
-        self.open.get(&number).filter(|open| open.asked.client == client)?;
-        self.open.remove(&number)
+        let id = u32::try_from(reply["in_reply_to"].as_u64()?).ok()?;
+        self.open.remove(&self.calls.remove(&(client, id))?)
     }
 
     /// What the client learns from a reply. After an error that leaves the outcome open, that is nothing.
@@ -162,7 +186,7 @@ impl Play {
         }
         let heard = match class {
             Reply::Ok => {
-                self.counts.succeeded(asked.operation);
+                self.counts.succeeded(asked.operation, self.disturbed.is_some());
                 if self.recovery.is_some() && !self.pace.load.is_zero() {
                     self.counts.timed(&open.request, reply, open.since, self.clock.now());
                 }

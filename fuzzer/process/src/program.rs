@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Variables that make nodes behave alike on all machines, unless they are set already.
-const FIXED: [(&str, &str); 6] = [
+const FIXED: [(&str, &str); 7] = [
     // These languages seed the order of their hash maps for each process.
     ("PYTHONHASHSEED", "0"),
     ("PERL_HASH_SEED", "0"),
@@ -18,8 +18,10 @@ const FIXED: [(&str, &str); 6] = [
     // A thread for each core makes steps slow. With one alone, Go's handlers wait for a timer while it reads its input.
     ("GOMAXPROCS", "2"),
     ("TOKIO_WORKER_THREADS", "2"),
-    // The timers of io_uring are not simulated.
+    // In real time, nothing shows what io_uring waits for.
     ("UV_USE_IO_URING", "0"),
+    // Java names a file in /tmp after its process ID, which nodes of other executions have too.
+    ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"),
 ];
 
 /// How the names of scripts end.
@@ -28,9 +30,9 @@ const SCRIPTS: [&str; 9] = [".py", ".js", ".mjs", ".ts", ".rb", ".pl", ".lua", "
 /// A program with its arguments. Files are named by their whole path, since each node runs in a folder of its own.
 pub(crate) struct Program {
     words: Vec<String>,
-    /// Whether the program is a shim: a script that finds the version to start, as pyenv, rbenv and asdf have them. That can take
-    /// ten times as long as the program itself.
-    is_shim: bool,
+    /// Set if the program or its interpreter is a shim: a script that finds the version to start, as pyenv, rbenv and asdf have them.
+    /// That can take ten times as long as the program itself. The words from this one on are the arguments of what it starts.
+    shim: Option<usize>,
     /// What is behind the shim, once it has started something.
     behind: OnceCell<PathBuf>,
 }
@@ -58,7 +60,9 @@ impl Program {
         if let Some(script) = script.filter(is_script).filter(|word| !Path::new(word).exists()) {
             return Err(wrong(&format!("there is no file `{script}`")));
         }
-        let is_shim = place.parent().is_some_and(|folder| folder.ends_with("shims"));
+        let is_shim = |place: &PathBuf| place.parent().is_some_and(|folder| folder.ends_with("shims"));
+        let of_script = interpreter(&place).and_then(|interpreter| executable(&interpreter));
+        let shim = if is_shim(&place) { Some(1) } else { of_script.filter(is_shim).map(|_| 0) };
         let whole = |(at, word): (usize, String)| {
             let path = Path::new(&word);
             // A folder that is named without a slash is no file that the program reads, but perhaps a subcommand.
@@ -69,25 +73,28 @@ impl Program {
             }
         };
         let words = words.into_iter().enumerate().map(whole).collect();
-        Ok(Self { words, is_shim, behind: OnceCell::new() })
+        Ok(Self { words, shim, behind: OnceCell::new() })
     }
 
     pub(crate) fn command(&self, is_traced: bool) -> Command {
-        let program = self.behind.get().map_or(Path::new(&self.words[0]), PathBuf::as_path);
+        let behind = self.behind.get().map(PathBuf::as_path).zip(self.shim);
+        let (program, first) = behind.unwrap_or((Path::new(&self.words[0]), 1));
         let mut command = if is_traced { misrule_warp::command(program) } else { Command::new(program) };
-        command.args(&self.words[1..]);
+        command.args(&self.words[first..]);
         command.envs(FIXED.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()));
         command
     }
 
+    pub(crate) fn is_shim(&self) -> bool {
+        self.shim.is_some()
+    }
+
     /// Looks at a process that the command has started, to leave out the shim from now on.
     pub(crate) fn look_behind(&self, process: u32) {
-        if !self.is_shim || self.behind.get().is_some() {
-            return;
-        }
+        let Some(first) = self.shim else { return };
         let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
         let arguments = line.split(|byte| *byte == 0).skip(1).filter(|word| !word.is_empty());
-        if arguments.eq(self.words[1..].iter().map(String::as_bytes))
+        if arguments.eq(self.words[first..].iter().map(String::as_bytes))
             && let Ok(program) = fs::read_link(format!("/proc/{process}/exe"))
         {
             let _ = self.behind.set(program);

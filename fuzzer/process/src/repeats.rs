@@ -1,8 +1,7 @@
 //! Counts how often a node does the same again.
 //!
-//! A node is a process of its own, so all that it does depends on the lines that it was given, unless it is random, threads of it
-//! race, or it looks at the clock. Executions begin alike, and replays are alike to the end: so the same situations come again
-//! and again, and each time the node should say the same.
+//! A branch begins like its parent, and a replay is alike to the end. So the same situations come again and again, and each time
+//! the node should say the same.
 
 use misrule_world::{NodeId, Repeats, mix};
 use rustc_hash::{FxHashMap, FxHasher};
@@ -15,8 +14,9 @@ const SITUATIONS_MAX: usize = 1 << 18;
 pub(crate) struct Situation(u64);
 
 impl Situation {
-    pub(crate) fn new(node: NodeId) -> Self {
-        Self(node.into())
+    /// `seed` is the execution's, if that decides the node's random bytes.
+    pub(crate) fn new(node: NodeId, seed: Option<u64>) -> Self {
+        Self(hash((node, seed)))
     }
 }
 
@@ -56,7 +56,7 @@ mod tests {
     fn only_what_differs_in_the_same_situation_counts_as_different() {
         let mut repeated = Repeated::default();
         let mut run = |lines: &[(&str, &str)]| {
-            let mut situation = Situation::new(0);
+            let mut situation = Situation::new(0, None);
             for (given, said) in lines {
                 repeated.note(&mut situation, given, said.as_bytes());
             }

@@ -2,10 +2,12 @@
 
 use misrule_world::{Numbering, Setting, Settings};
 
+pub(crate) const NODES_MAX: u32 = 32;
+
 pub(crate) fn common() -> Vec<Setting> {
     vec![
         Setting::text("node", "command that starts a node, e.g. \"python3 node.py\""),
-        Setting::integer("nodes", 1, 32, 3, "how many nodes"),
+        Setting::integer("nodes", 1, NODES_MAX.into(), 3, "how many nodes"),
         Setting::integer("clients", 1, 64, 3, "how many clients"),
         Setting::words("names", vec!["n1", "n0"], "n1", "name of the first node; Maelstrom's is n0"),
         Setting::words(
@@ -38,13 +40,13 @@ pub(crate) fn common() -> Vec<Setting> {
             "constant",
             "distribution of that delay",
         ),
-        Setting::integer(
-            "rules",
-            1,
-            2,
-            2,
-            "1 gives requests and draws the meaning that they have in old schedules",
+        Setting::words(
+            "calls",
+            vec!["quiet", "log"],
+            "quiet",
+            "with log, a node's log lists its system calls",
         ),
+        Setting::integer("rules", 1, 3, 3, "1 and 2 give steps the meaning that they have in old schedules"),
     ]
 }
 
@@ -56,4 +58,9 @@ pub(crate) fn numbering(settings: &Settings) -> Numbering {
 /// Whether requests and draws mean what they meant in schedules of version 0.1.0 of the targets.
 pub(crate) fn has_former_rules(settings: &Settings) -> bool {
     settings.integer("rules") == 1
+}
+
+/// Whether each client numbers its own requests, threads can race, and time passes in a partition.
+pub(crate) fn has_third_rules(settings: &Settings) -> bool {
+    settings.integer("rules") >= 3
 }

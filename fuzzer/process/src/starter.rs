@@ -1,91 +1,93 @@
-//! Starts nodes. Many programs take longer to start than to run, so the nodes of the next execution start while this one runs.
+//! Starts nodes, each in a folder of its own.
 
 use crate::clock::Clock;
-use crate::guard::Guard;
-use crate::process::{Process, Slice};
+use crate::guard::{Guard, unwritable};
+use crate::process::{Process, Race, Slice};
 use crate::program::Program;
-use misrule_world::NodeId;
-use std::cell::{Cell, OnceCell, RefCell};
+use crate::settings::NODES_MAX;
+use misrule_warp::Identity;
+use misrule_world::{NodeId, mix};
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
+use std::fs;
 use std::io;
+use std::os::unix::process::CommandExt;
 
 /// Starts the nodes of a run.
 pub(crate) struct Starter {
-    /// The nodes of the next execution, each with the name of its folder.
-    next: RefCell<BTreeMap<NodeId, (String, Process)>>,
-    /// The clock of this execution, and that of the next once there is one.
-    clocks: RefCell<(Clock, Option<Clock>)>,
-    /// The folders of this execution.
-    names: RefCell<BTreeMap<NodeId, String>>,
-    executions: Cell<u32>,
+    /// How often each node has started again in this execution.
+    restarts: RefCell<BTreeMap<NodeId, u32>>,
     slice: Slice,
     program: Program,
+    lists_calls: bool,
     /// Dropped last, when no process is left.
     guard: OnceCell<Guard>,
 }
 
 impl Starter {
-    pub(crate) fn new(program: Program) -> Self {
+    pub(crate) fn new(program: Program, lists_calls: bool) -> Self {
         Self {
-            next: RefCell::default(),
-            clocks: RefCell::default(),
-            names: RefCell::default(),
-            executions: Cell::new(0),
+            restarts: RefCell::default(),
             slice: Slice::default(),
             program,
+            lists_calls,
             guard: OnceCell::new(),
         }
     }
 
-    /// Begins an execution, and returns its clock.
-    pub(crate) fn begin(&self, is_simulated: bool) -> io::Result<Clock> {
-        self.executions.set(self.executions.get() + 1);
-        let mut clocks = self.clocks.borrow_mut();
-        let clock = clocks.1.take().map_or_else(|| Clock::new(is_simulated), Ok)?;
-        // A run that only replays needs no second set of nodes.
-        let next = (self.executions.get() > 1).then(|| Clock::new(is_simulated)).transpose()?;
-        *clocks = (clock.clone(), next);
-        Ok(clock)
+    /// A process for the node: in the folder that it had if it starts again, else in an empty one. `seed` is the execution's.
+    pub(crate) fn start(&self, node: NodeId, again: bool, clock: &Clock, seed: u64) -> io::Result<Process> {
+        if self.guard.get().is_none() {
+            _ = self.guard.set(Guard::start()?);
+            self.look_behind_shim(clock)?;
+        }
+        let mut restarts = self.restarts.borrow_mut();
+        let restarts = restarts.entry(node).or_default();
+        *restarts = if again { *restarts + 1 } else { 0 };
+        let number = u32::from(mix(seed) as u16) + *restarts * NODES_MAX + u32::from(node);
+        self.spawn(
+            node,
+            again,
+            clock,
+            Identity { seed: mix(seed ^ mix(number.into())), number, lists_calls: self.lists_calls },
+        )
     }
 
-    /// A process for the node: in the folder that it had if it starts again, else in an empty one.
-    pub(crate) fn start(&self, node: NodeId, again: bool) -> io::Result<Process> {
-        if self.guard.get().is_none() {
-            let _ = self.guard.set(Guard::start()?);
-        }
+    fn spawn(&self, node: NodeId, again: bool, clock: &Clock, identity: Identity) -> io::Result<Process> {
         let guard = self.guard.get().ok_or_else(|| io::Error::other("no folder for nodes"))?;
-        let mut names = self.names.borrow_mut();
-        let mut next = self.next.borrow_mut();
-        let clocks = self.clocks.borrow();
-        let start = |name: &str, clock| Process::start(&self.program, guard, name, clock, &self.slice);
-        if let Some(name) = names.get(&node).filter(|_| again) {
-            return start(name, &clocks.0);
+        // Programs name temporary files after their process ID, and a replay has the same.
+        let [folder, temporary] = ["", ".tmp"].map(|end| guard.folder(&format!("{node}{end}")));
+        for folder in [&folder, &temporary] {
+            if !again {
+                // What is left goes with the guard.
+                _ = fs::remove_dir_all(folder);
+            }
+            fs::create_dir_all(folder).map_err(|error| unwritable(folder, &error))?;
         }
-        let name_in = |execution: u32| format!("{node}-{execution}");
-        let name = name_in(self.executions.get());
-        // One that an execution has left behind, because an earlier node did not start, has another clock.
-        let process = match next.remove(&node).filter(|(prepared, _)| *prepared == name) {
-            Some((_, process)) => process,
-            None => start(&name, &clocks.0)?,
-        };
-        if let Some(clock) = &clocks.1 {
-            let name = name_in(self.executions.get() + 1);
-            let process = start(&name, clock)?;
-            next.insert(node, (name, process));
+        let mut command = self.program.command(clock.is_simulated());
+        command
+            .current_dir(folder)
+            .env("TMPDIR", temporary)
+            .process_group(guard.group().as_raw_nonzero().get());
+        Process::start(command, clock, identity, &self.slice).map_err(|error| {
+            io::Error::new(error.kind(), format!("`{}` cannot be started: {error}", self.program))
+        })
+    }
+
+    /// Starts a shim once before all executions, or the first would have other random bytes and IDs than its replay.
+    fn look_behind_shim(&self, clock: &Clock) -> io::Result<()> {
+        if self.program.is_shim() {
+            let mut process =
+                self.spawn(0, false, &Clock::new(clock.is_simulated(), 0)?, Identity::default())?;
+            if process.give("", Race::default()).is_ok() {
+                self.program.look_behind(process.id());
+            }
         }
-        if let Some(old) = names.insert(node, name) {
-            guard.remove(&old);
-        }
-        Ok(process)
+        Ok(())
     }
 
     /// Checks that nodes can still write to their folders.
     pub(crate) fn probe(&self) -> io::Result<()> {
         self.guard.get().map_or(Ok(()), Guard::probe)
-    }
-
-    /// Learns from a running node how to start others faster.
-    pub(crate) fn learn(&self, process: &Process) {
-        self.program.look_behind(process.id());
     }
 }

@@ -1,7 +1,8 @@
-//! Other systems have no simulated clock: no value of these types exists there.
+//! Other systems have no tracer: no value of these types exists there.
 
+use crate::step::{Identity, Step, Stepped};
 use std::io;
-use std::process::{Child, ExitStatus};
+use std::process::Command;
 use std::time::Duration;
 
 /// Cannot be made on this system.
@@ -14,7 +15,7 @@ pub enum Traced {}
 
 #[expect(missing_docs, clippy::missing_errors_doc, reason = "documented on Linux")]
 impl Clock {
-    pub fn new() -> io::Result<Self> {
+    pub fn new(_seed: u64) -> io::Result<Self> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
@@ -27,53 +28,15 @@ impl Clock {
 
 #[expect(missing_docs, clippy::missing_errors_doc, reason = "documented on Linux")]
 impl Traced {
-    pub fn attach(_child: &mut Child, clock: &Clock) -> io::Result<Self> {
+    pub fn start(_command: Command, clock: &Clock, _identity: Identity) -> io::Result<Self> {
         match *clock {}
     }
 
-    pub fn due(&self) -> Option<Duration> {
+    pub fn id(&self) -> u32 {
         match *self {}
     }
 
-    pub fn wake(&self) -> bool {
-        match *self {}
-    }
-
-    pub fn end_naps(&self, _has_input: bool) -> bool {
-        match *self {}
-    }
-
-    pub fn park(&self, _thread: u32) {}
-
-    pub fn unpark(&self) {}
-
-    pub fn needs_real_time(&self) -> bool {
-        match *self {}
-    }
-
-    pub fn shortage(&self) -> Option<io::Error> {
-        match *self {}
-    }
-
-    pub fn has(&self, _thread: u32) -> bool {
-        match *self {}
-    }
-
-    pub fn threads(&self) -> Vec<u32> {
-        match *self {}
-    }
-
-    pub fn ends(&self) -> u64 {
-        match *self {}
-    }
-
-    pub fn status(&self) -> Option<ExitStatus> {
-        match *self {}
-    }
-
-    pub fn kill(&mut self) {}
-
-    pub(crate) fn join(&mut self) {
+    pub fn step(&mut self, _step: Step, _is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
         match *self {}
     }
 }

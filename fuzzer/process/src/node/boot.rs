@@ -1,8 +1,9 @@
 //! Starts a node, and takes it through `init`.
 
 use super::{Message, Node, Nodes};
+use crate::clock::Clock;
 use crate::log::Reader;
-use crate::process::Fault;
+use crate::process::{Fault, Race};
 use crate::protocol::{Address, shown};
 use crate::repeats::Situation;
 use crate::settings::has_former_rules;
@@ -54,7 +55,7 @@ impl Nodes {
         if cx.me() == 0 && !cx.restarts() {
             let is_wanted = self.settings.word("time") == "simulated";
             let is_simulated = if is_wanted { misrule_warp::is_available() } else { Ok(false) };
-            let clock = is_simulated.and_then(|is_simulated| self.starter.begin(is_simulated));
+            let clock = is_simulated.and_then(|is_simulated| Clock::new(is_simulated, cx.seed()));
             let clock =
                 clock.unwrap_or_else(|error| machine::fails(format_args!("no clock for the nodes: {error}")));
             let mut play = self.play.borrow_mut();
@@ -66,8 +67,10 @@ impl Nodes {
         let clock = self.play.borrow().clock.clone();
         clock.advance_to(clock.now() + if cx.restarts() { RESTART } else { STAGGER });
         // None of the node's code has run yet, so an error here is not its fault.
-        let process =
-            self.starter.start(cx.me(), cx.restarts()).unwrap_or_else(|error| machine::fails(error));
+        let process = self
+            .starter
+            .start(cx.me(), cx.restarts(), &clock, cx.seed())
+            .unwrap_or_else(|error| machine::fails(error));
         let process = Rc::new(RefCell::new(process));
         self.running.borrow_mut().insert(cx.me(), Rc::downgrade(&process));
         let mut node = Node {
@@ -77,7 +80,7 @@ impl Nodes {
             greetings: self.greetings(cx),
             has_spoken: false,
             exchanges: super::Exchanges::default(),
-            situation: Situation::new(cx.me()),
+            situation: Situation::new(cx.me(), clock.is_simulated().then(|| cx.seed())),
             replied: String::new(),
             served: String::new(),
             due: None,
@@ -100,7 +103,6 @@ impl Nodes {
             return Err(BootError(format!("it {text}")));
         }
         node.process.borrow_mut().limit_memory();
-        self.starter.learn(&node.process.borrow());
         Ok(node)
     }
 
@@ -155,7 +157,9 @@ impl Node {
     fn greet(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
         let Some(body) = self.greetings.front().map(Value::to_string) else { return Ok(()) };
         let id = nodes.play.borrow_mut().stamp(false).id;
-        self.process.borrow_mut().give(&nodes.directory.line(id, Address::Starter, cx.me(), &body))
+        self.process
+            .borrow_mut()
+            .give(&nodes.directory.line(id, Address::Starter, cx.me(), &body), Race::default())
     }
 
     /// The node writes to the client that has started it.

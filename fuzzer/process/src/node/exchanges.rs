@@ -1,12 +1,13 @@
-//! What is in flight between one node and the services.
+//! What is in flight between one node and the services, and its thread that is held.
 
 use crate::play::Stamp;
 use crate::protocol::Address;
+use misrule_world::Timing;
 use serde_json::Value;
 use std::collections::VecDeque;
 
-/// The local steps of a node. For each service, a request arrives there, and its reply arrives here.
-pub(super) const STEPS: [&str; 8] = [
+/// The local steps of a node. For each service, a request arrives there, and its reply arrives here. The last lets a thread go on.
+pub(super) const STEPS: [&str; 9] = [
     "lin-kv",
     "lin-kv-reply",
     "seq-kv",
@@ -15,7 +16,10 @@ pub(super) const STEPS: [&str; 8] = [
     "lww-kv-reply",
     "lin-tso",
     "lin-tso-reply",
+    "resume",
 ];
+const QUEUES: usize = Timing::RESUME as usize;
+const _: () = assert!(STEPS.len() == QUEUES + 1);
 
 /// A request to a service, or its reply.
 pub(super) struct Exchange {
@@ -25,29 +29,37 @@ pub(super) struct Exchange {
     pub(super) stamp: Stamp,
 }
 
-/// A queue for each of [`STEPS`].
+/// What each of [`STEPS`] would do.
 #[derive(Default)]
-pub(super) struct Exchanges([VecDeque<Exchange>; STEPS.len()]);
+pub(super) struct Exchanges {
+    queues: [VecDeque<Exchange>; QUEUES],
+    /// A thread is held no longer than a message may be in flight.
+    pub(super) held: Option<Stamp>,
+}
 
 /// What a local step delivers.
 pub(super) enum Arrival {
     Request { service: usize, request: Exchange },
     Reply { service: usize, reply: Exchange },
+    Resume,
 }
 
 impl Exchanges {
     pub(super) fn request(&mut self, service: usize, request: Exchange) {
-        self.0[2 * service].push_back(request);
+        self.queues[2 * service].push_back(request);
     }
 
     pub(super) fn reply(&mut self, service: usize, reply: Exchange) {
-        self.0[2 * service + 1].push_back(reply);
+        self.queues[2 * service + 1].push_back(reply);
     }
 
     /// The oldest message of that step.
     pub(super) fn take(&mut self, step: u8) -> Option<Arrival> {
+        if step == Timing::RESUME {
+            return self.held.take().map(|_| Arrival::Resume);
+        }
         let service = usize::from(step / 2);
-        let first = self.0[usize::from(step)].pop_front()?;
+        let first = self.queues[usize::from(step)].pop_front()?;
         Some(if step.is_multiple_of(2) {
             Arrival::Request { service, request: first }
         } else {
@@ -57,6 +69,7 @@ impl Exchanges {
 
     /// The steps that have a message, each with the stamp of the oldest.
     pub(super) fn heads(&self) -> impl Iterator<Item = (u8, Stamp)> {
-        self.0.iter().zip(0..).filter_map(|(queue, step)| Some((step, queue.front()?.stamp)))
+        let oldest = self.queues.iter().map(|queue| Some(queue.front()?.stamp));
+        oldest.chain([self.held]).zip(0..).filter_map(|(stamp, step)| Some((step, stamp?)))
     }
 }

@@ -3,6 +3,7 @@
 mod boot;
 mod exchanges;
 mod talk;
+mod timing;
 mod wait;
 
 use crate::goals;
@@ -12,13 +13,14 @@ use crate::process::{Fault, Process};
 use crate::protocol::{Address, Directory};
 use crate::repeats::Situation;
 use crate::services::STATES;
+use crate::settings::has_third_rules;
 use crate::shown;
 use crate::starter::Starter;
 use crate::workloads::Entry;
 use exchanges::Exchanges;
 use misrule_world::observe::{self, Datum};
 use misrule_world::{
-    BootError, Context, DrawName, Fields, Input, NodeId, Settings, System, Vocabulary, log, outside,
+    BootError, Context, DrawName, Fields, Input, NodeId, Settings, System, Timing, Vocabulary, log, outside,
 };
 use serde_json::Value;
 use std::cell::RefCell;
@@ -107,7 +109,7 @@ pub(crate) struct View {
     /// What the node has shown to a specification.
     shown: Option<Rc<Datum>>,
     /// Bit set of the local steps that are enabled.
-    pub(crate) services: u8,
+    pub(crate) services: u16,
     /// The local step that a recovery takes next, and when.
     pub(crate) next_local: Option<(Duration, u8)>,
     /// When the oldest message was sent that is in flight between it and a service.
@@ -134,14 +136,21 @@ impl Fields for View {
 }
 
 /// The names that schedules of a workload use.
-pub(crate) fn vocabulary(entry: &Entry, directory: Directory, clients: u8) -> Vocabulary {
+pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Settings) -> Vocabulary {
+    // In the order of `Timing`'s numbers. Old schedules may draw their tail from the lists that they knew.
+    let mut draws = vec![
+        DrawName { name: "state", below: STATES },
+        DrawName { name: "hold", below: 64 },
+        DrawName { name: "order", below: 1 << 12 },
+    ];
+    draws.truncate(if has_third_rules(settings) { draws.len() } else { 1 });
     let vocabulary = Vocabulary {
         nodes: directory.nodes,
         timers: vec!["wait"],
         locals: exchanges::STEPS.to_vec(),
         operations: entry.operations.to_vec(),
-        draws: vec![DrawName { name: "state", below: STATES }],
-        clients,
+        draws,
+        clients: settings.integer("clients") as u8,
         asks_once: true,
         ..Vocabulary::default()
     };
@@ -202,6 +211,9 @@ impl Node {
         if log::wanted() {
             String::from_utf8_lossy(&text).lines().for_each(|line| log::line(format_args!("{line}")));
         }
+        for call in self.process.borrow_mut().take_calls() {
+            log::line(format_args!("{}{call}", Timing::CALL));
+        }
         if let Err(fault) = self.log.read(&text, &nodes.directory.names.name(cx.me()), &nodes.goals) {
             self.fault.get_or_insert(fault);
         }
@@ -212,7 +224,11 @@ impl Node {
             misrule_world::machine::fails(error);
         }
         nodes.play.borrow_mut().is_unwatched |= self.fault == Some(Fault::Unwatched);
+        nodes.tell_timing(cx);
         let mut process = self.process.borrow_mut();
+        if process.is_held() {
+            self.exchanges.held.get_or_insert_with(|| nodes.play.borrow().stamp_of_thread());
+        }
         // A failure in a timer is still news after a step that has only moved a service's messages.
         self.due = process.news().or_else(|| process.due());
         if self.due.is_some() {

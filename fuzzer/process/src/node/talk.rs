@@ -1,6 +1,7 @@
 //! One step of a node: messages and requests become lines, and lines become messages and answers.
 
 use super::exchanges::{Arrival, Exchange};
+use super::timing::race;
 use super::{Message, Node, Nodes};
 use crate::process::Fault;
 use crate::protocol::{Address, Said, shown};
@@ -49,15 +50,17 @@ impl Node {
         id: u64,
         from: Address,
         body: &str,
-        cx: &Context<Message>,
+        cx: &mut Context<Message>,
         nodes: &Nodes,
     ) -> Result<(), Fault> {
         let mut play = nodes.play.borrow_mut();
         self.is_silent = false;
         play.clock.advance_to(play.clock.now() + STEP);
         let mut process = self.process.borrow_mut();
-        process.give(&nodes.directory.line(id, from, cx.me(), body))?;
-        play.repeated.note(&mut self.situation, (from, body, process.fired()), process.written());
+        let race = race(cx);
+        let given = (from, body, race, process.fired(), play.simulated_time());
+        process.give(&nodes.directory.line(id, from, cx.me(), body), race)?;
+        play.repeated.note(&mut self.situation, given, process.written());
         Ok(())
     }
 
@@ -87,6 +90,13 @@ impl Node {
             }
             Some(Arrival::Reply { service, reply }) => {
                 self.give(reply.stamp.id, Address::Service(service), &reply.body.to_string(), cx, nodes)
+            }
+            Some(Arrival::Resume) => {
+                let mut process = self.process.borrow_mut();
+                let race = race(cx);
+                process.release(race)?;
+                nodes.play.borrow_mut().repeated.note(&mut self.situation, race, process.written());
+                Ok(())
             }
             None => Ok(()),
         }

@@ -1,4 +1,4 @@
-//! The step `wait`: time passes for all nodes, until this one writes something.
+//! The step `wait`: time passes for all nodes, until one writes something.
 
 use super::{Node, Nodes};
 use crate::play::Play;
@@ -30,7 +30,8 @@ impl Node {
         let mut process = self.process.borrow_mut();
         process.take_failure()?;
         self.is_silent = process.written().is_empty();
-        play.repeated.note(&mut self.situation, process.fired(), process.written());
+        let given = (process.fired(), play.simulated_time());
+        play.repeated.note(&mut self.situation, given, process.written());
         drop(process);
         idle_until.filter(|_| play.disturbed.is_none()).map_or(Ok(()), |time| self.must_be_ready(time))
     }
@@ -58,6 +59,10 @@ impl Node {
             idle_until = oldest.is_none().then(|| next.map_or(horizon, |(due, _)| due)).or(idle_until);
             let Some((due, process)) = next else { break };
             cost += if process.borrow_mut().fire(due) { SPIN_COST } else { 1 };
+            // Otherwise each message of a timer would be late.
+            if play.has_third_rules && process.borrow().news().is_some() {
+                break;
+            }
         }
         if self.process.borrow().news().is_some() {
             play.active = play.clock.now();

@@ -2,7 +2,7 @@
 
 use crate::platform::has_timeout;
 use std::cell::{Cell, OnceCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt;
@@ -11,8 +11,6 @@ use std::time::Duration;
 /// The threads of a process and of the processes that it has started.
 pub(super) struct Threads {
     root: u32,
-    /// Processes whose parent has ended, so that no thread lists them.
-    orphans: BTreeSet<u32>,
     all: BTreeMap<u32, Thread>,
     /// The thread that was last seen awake. It is looked at first.
     busy: u32,
@@ -50,7 +48,7 @@ enum Seen {
 
 impl Threads {
     pub(super) fn of(process: u32) -> Self {
-        Self { root: process, orphans: BTreeSet::new(), all: BTreeMap::new(), busy: process }
+        Self { root: process, all: BTreeMap::new(), busy: process }
     }
 
     /// Whether all threads slept at one moment during this call. The result is how often they have run until then: it is the
@@ -86,29 +84,6 @@ impl Threads {
         }
     }
 
-    /// Watches a thread of the node from now on, with its process. Returns whether it was unknown.
-    pub(super) fn adopt(&mut self, thread: u32) -> bool {
-        let is_new = !self.all.contains_key(&thread) && self.orphans.insert(thread);
-        if is_new {
-            // The next look lists all threads again.
-            self.all.clear();
-        }
-        is_new
-    }
-
-    /// The processes all of whose threads had ended at the last look.
-    pub(super) fn ended(&self) -> impl Iterator<Item = u32> {
-        let lives = |process| self.all.values().any(|thread| thread.process == process && !thread.has_ended);
-        let ended = self.all.values().filter(|thread| thread.has_ended);
-        ended.map(|thread| thread.process).filter(move |process| !lives(*process))
-    }
-
-    /// The threads that do not sleep.
-    pub(super) fn awake(&self) -> impl Iterator<Item = u32> {
-        let is_awake = |thread: &Thread| matches!(thread.state(&mut [0; 1_024]), Seen::Awake);
-        self.all.iter().filter(move |(_, thread)| is_awake(thread)).map(|(number, _)| *number)
-    }
-
     /// For how long the threads that are known have computed, in all.
     pub(super) fn computed(&self) -> Duration {
         let usage = |thread: &Thread| thread.usage(&mut [0; 256]).unwrap_or(thread.used);
@@ -134,7 +109,7 @@ impl Threads {
         };
         let mut known = std::mem::take(&mut self.all);
         let mut all = BTreeMap::new();
-        let mut processes: Vec<u32> = self.orphans.iter().copied().chain([self.root]).collect();
+        let mut processes = vec![self.root];
         while let Some(process) = processes.pop() {
             if all.contains_key(&process) {
                 continue;

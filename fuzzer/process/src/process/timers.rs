@@ -1,18 +1,22 @@
 //! Lets time pass for a node.
 
-use super::settle::PAUSE;
-use super::{Fault, Process, now};
-use misrule_warp::{POLL_INTERVAL, Traced};
-use misrule_world::cancel;
+use super::watched::rest;
+use super::{Fault, Process, Race, Runner};
+use misrule_warp::{Cause, POLL_INTERVAL};
 use std::time::Duration;
+
+/// A timer that is further off is no timeout of a protocol. Go's monitor thread sleeps for a minute.
+const TIMEOUT_MAX: Duration = Duration::from_secs(30);
 
 impl Process {
     /// When the node will next do something by itself, if ever. In real time that is not known, so it is looked at often.
     pub(crate) fn due(&mut self) -> Option<Duration> {
         let soon = self.passed + POLL_INTERVAL;
-        match &self.traced {
-            Some(traced) => traced.due().into_iter().chain(traced.needs_real_time().then_some(soon)).min(),
-            None => (self.threads.has_timer() || !self.is_still()).then_some(soon),
+        match &mut self.runner {
+            Runner::Traced(traced) => {
+                traced.last.due.into_iter().chain(traced.is_connected().then_some(soon)).min()
+            }
+            Runner::Watched(watched) => watched.may_wake().then_some(soon),
         }
     }
 
@@ -34,31 +38,35 @@ impl Process {
     /// it does waits for its own next step. Returns whether it has computed until it was paused.
     pub(crate) fn fire(&mut self, due: Duration) -> bool {
         self.fired += 1;
-        let mut result = Ok(false);
-        if self.needs_real_time() {
-            result = self.sleep(due.saturating_sub(self.clock.now()), false).map(|()| false);
-        } else {
-            self.clock.advance_to(due);
-        }
-        if result.is_ok() && self.traced.as_ref().is_some_and(Traced::wake) {
-            // A long computation must not be slower on the simulated clock than on a real one.
-            result = self.settle(POLL_INTERVAL);
-        }
+        self.failure = self.sleep(due.saturating_sub(self.clock.now()), false).err();
         self.fired_at = self.clock.now();
-        result.unwrap_or_else(|fault| {
-            self.failure = Some(fault);
-            false
-        })
+        if self.news().is_some() {
+            self.note_timeout(self.fired_at.saturating_sub(self.stirred));
+            self.stirred = self.fired_at;
+        }
+        matches!(&self.runner, Runner::Traced(traced) if traced.last.has_spun)
+    }
+
+    /// A timeout is a silence after which a node speaks, or a timer that an input puts off.
+    pub(super) fn note_timeout(&mut self, timeout: Duration) {
+        if timeout < TIMEOUT_MAX {
+            self.timeout = self.timeout.max(timeout);
+        }
+    }
+
+    /// The longest that the node has shown.
+    pub(crate) fn timeout(&self) -> Duration {
+        self.timeout
     }
 
     /// Since when it has had output or a failure that no step has taken yet.
     pub(crate) fn news(&self) -> Option<Duration> {
-        (self.failure.is_some() || self.written.contains(&b'\n')).then_some(self.fired_at)
+        (self.failure.is_some() || self.written.output.contains(&b'\n')).then_some(self.fired_at)
     }
 
     /// Whether something that misrule does not simulate may wake it.
     pub(crate) fn needs_real_time(&self) -> bool {
-        self.traced.as_ref().is_none_or(Traced::needs_real_time)
+        !matches!(&self.runner, Runner::Traced(traced) if !traced.is_connected())
     }
 
     /// Lets real time pass until something in the node has run by itself, for `longest` at most.
@@ -66,23 +74,21 @@ impl Process {
         self.sleep(longest, true)
     }
 
-    /// Sleeps in real time, and counts that on the clock. Output ends it early.
     fn sleep(&mut self, longest: Duration, ends_if_it_runs: bool) -> Result<(), Fault> {
-        let begun = now();
         let before = self.clock.now();
-        while begun.elapsed() < longest && !cancel::requested() {
-            if self.read()? || ends_if_it_runs && !self.is_still() {
-                break;
+        let result = match &mut self.runner {
+            Runner::Traced(traced) => {
+                if traced.is_connected() {
+                    rest(longest);
+                }
+                self.clock.advance_to(before + longest);
+                traced.step(Cause::Time, Race::default(), &mut self.written)
             }
-            self.pause(PAUSE.1);
-        }
-        self.clock.advance_to(before + begun.elapsed().min(longest));
+            Runner::Watched(watched) => watched
+                .sleep(longest, ends_if_it_runs, &mut self.written)
+                .map(|passed| self.clock.advance_to(before + passed)),
+        };
         self.passed = self.clock.now();
-        self.settle(Duration::ZERO).map(drop)
-    }
-
-    /// Whether nothing in the node has run since it was quiet last.
-    fn is_still(&mut self) -> bool {
-        self.threads.asleep().is_ok_and(|runs| runs == Some(self.runs))
+        result.map_err(|fault| self.explained(fault))
     }
 }

@@ -1,104 +1,230 @@
-//! Timers that run while no thread waits for them: `alarm`, `setitimer` and `timerfd`.
+//! Timers that run while no thread waits for them: `alarm`, `setitimer`, POSIX timers and timerfds. The kernel has none of them. A
+//! timerfd is an eventfd, to which the tracer writes.
 
-use super::calls::{Unit, number};
-use super::clock::{Clock, ZEROS};
-use super::sys::{Registers, Tid, argument};
-use rustix::event::{PollFd, PollFlags, poll};
-use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, Signal, kill_process, pidfd_getfd, pidfd_open};
-use rustix::time::{Itimerspec, TimerfdTimerFlags, Timespec, timerfd_settime};
-use std::collections::BTreeMap;
-use std::fs;
+use super::clock::SCRATCH;
+use super::sys::{Registers, SignalInfo, number, with_arguments};
+use super::thread::{Awaited, Id, Next, State};
+use super::timeouts::Unit;
+use super::tracer::{Notice, Signals, Source, Tracer};
+use libc::{EINVAL, c_int};
 use std::io;
 use std::time::Duration;
 
 /// No timer expires sooner, or time would hardly pass for a program that sets one again and again.
 const SHORTEST: Duration = Duration::from_millis(1);
 
-/// A timer of a process: the one that sends `SIGALRM`, or that of a file descriptor.
-type Timer = (i32, Option<i32>);
+/// The arguments of a call that sets or reads a timer.
+struct Access {
+    source: Source,
+    unit: Unit,
+    is_absolute: bool,
+    /// The addresses of the new and the old setting, or 0.
+    new: u64,
+    old: u64,
+}
 
-/// The timers that are set, each with its deadline and its period.
-#[derive(Debug, Default)]
-pub(super) struct Alarms(BTreeMap<Timer, (Duration, Duration)>);
-
-impl Alarms {
-    /// Takes over the timer that a call sets, and returns the call that turns the kernel's timer off instead.
-    pub(super) fn set(
-        &mut self,
-        tid: Tid,
-        registers: &Registers,
-        clock: &Clock,
-    ) -> Option<io::Result<Registers>> {
-        let Registers { rdi, rsi, rdx, .. } = *registers;
-        // The period comes first.
-        let both = |unit: Unit, address| Some((unit.read(tid, address + 16)?, unit.read(tid, address)?));
-        let (file, (time, period), (at, off)) = match number(registers) {
-            libc::SYS_alarm => (None, (Duration::from_secs((rdi as u32).into()), Duration::ZERO), (0, 0)),
-            libc::SYS_setitimer if rdi as i32 == libc::ITIMER_REAL => {
-                (None, both(Unit::Microseconds, rsi)?, (1, ZEROS))
-            }
-            libc::SYS_timerfd_settime => (Some(rdi as i32), both(Unit::Nanoseconds, rdx)?, (2, ZEROS)),
+impl Access {
+    fn of(call: &Registers) -> Option<Self> {
+        let Registers { rdi, rsi, rdx, r10, .. } = *call;
+        let (source, new, old) = match number(call) {
+            libc::SYS_setitimer => (Source::Alarm, rsi, rdx),
+            libc::SYS_getitimer => (Source::Alarm, 0, rsi),
+            libc::SYS_timerfd_settime => (Source::File(rdi as c_int), rdx, r10),
+            libc::SYS_timerfd_gettime => (Source::File(rdi as c_int), 0, rsi),
+            libc::SYS_timer_settime => (Source::Posix(rdi as c_int), rdx, r10),
+            libc::SYS_timer_gettime => (Source::Posix(rdi as c_int), 0, rsi),
             _ => return None,
         };
-        let timer = match process_of(tid) {
-            Ok(process) => (process, file),
-            Err(error) => return Some(Err(error)),
+        let is_alarm = source == Source::Alarm;
+        let unit = if is_alarm { Unit::Microseconds } else { Unit::Nanoseconds };
+        Some(Self {
+            source,
+            unit,
+            is_absolute: !is_alarm && rsi as c_int & libc::TIMER_ABSTIME != 0,
+            new,
+            old,
+        })
+    }
+}
+
+impl Tracer {
+    /// Returns false if the call has nothing to do with these timers.
+    pub(super) fn set_alarm(&mut self, id: Id) -> io::Result<bool> {
+        let call = self.thread(id).call;
+        let result = match number(&call) {
+            libc::SYS_alarm => {
+                let seconds = Duration::from_secs((call.rdi as u32).into());
+                let deadline = (!seconds.is_zero()).then(|| self.clock.now() + seconds);
+                let (left, _) = self.replace_timer(id, Source::Alarm, Some((deadline, Duration::ZERO)));
+                left.as_nanos().div_ceil(1_000_000_000) as i64
+            }
+            // Timers of CPU time are for profilers, and never fire.
+            libc::SYS_setitimer | libc::SYS_getitimer if call.rdi as c_int != libc::ITIMER_REAL => 0,
+            libc::SYS_timerfd_create => {
+                let event = Registers { orig_rax: libc::SYS_eventfd2 as u64, rdi: 0, ..call };
+                self.make(id, &event, false)?
+            }
+            libc::SYS_timer_create => self.create_timer(id).map_or(-i64::from(libc::EFAULT), |()| 0),
+            libc::SYS_timer_delete => {
+                let process = self.process_of(id);
+                process.timers.remove(&Source::Posix(call.rdi as c_int));
+                process
+                    .notices
+                    .get_mut(call.rdi as u32 as usize)
+                    .and_then(Option::take)
+                    .map_or(-i64::from(EINVAL), |_| 0)
+            }
+            libc::SYS_timer_getoverrun => 0,
+            _ => match Access::of(&call) {
+                Some(access) => self.access(id, &access)?,
+                None => return Ok(false),
+            },
         };
-        if time.is_zero() {
-            self.0.remove(&timer);
-        } else {
-            let now = clock.now();
-            let is_absolute = file.is_some() && rsi as i32 & libc::TFD_TIMER_ABSTIME != 0;
-            let deadline = if is_absolute { clock.when(time) } else { now.saturating_add(time) };
-            self.0.insert(timer, (deadline.max(now + SHORTEST), period));
+        self.answer(id, result);
+        Ok(true)
+    }
+
+    fn create_timer(&mut self, id: Id) -> Option<()> {
+        let thread = self.thread(id);
+        let Registers { rsi, rdx, .. } = thread.call;
+        let tid = thread.tid;
+        let notices = &mut self.process_of(id).notices;
+        let own = notices.iter().position(Option::is_none).unwrap_or(notices.len());
+        let mut notice = Notice { signal: libc::SIGALRM, value: own as u64, thread: None };
+        if rsi != 0 {
+            // A `sigevent`.
+            let int = |offset| tid.read(rsi + offset).ok().map(c_int::from_le_bytes);
+            notice = Notice {
+                value: u64::from_le_bytes(tid.read(rsi).ok()?),
+                signal: if int(12)? == libc::SIGEV_NONE { 0 } else { int(8)? },
+                thread: (int(12)? == libc::SIGEV_THREAD_ID).then_some(int(16)?.cast_unsigned()),
+            };
         }
-        let mut registers = *registers;
-        *argument(&mut registers, at) = off;
-        Some(Ok(registers))
+        tid.write(rdx, &(own as u32).to_le_bytes()).ok()?;
+        notices.resize(notices.len().max(own + 1), None);
+        notices[own] = Some(notice);
+        Some(())
     }
 
-    pub(super) fn due(&self) -> Option<Duration> {
-        self.0.values().map(|(deadline, _)| *deadline).min()
-    }
-
-    /// Takes a timer that has expired. A periodic one starts again.
-    pub(super) fn take_expired(&mut self, now: Duration) -> Option<Timer> {
-        let (timer, (deadline, period)) = self.0.iter_mut().find(|(_, (deadline, _))| *deadline <= now)?;
-        let timer = *timer;
-        if period.is_zero() {
-            self.0.remove(&timer);
-        } else {
-            *deadline = now.saturating_add(SHORTEST.max(*period));
+    fn access(
+        &mut self,
+        id: Id,
+        &Access { source, unit, is_absolute, new, old }: &Access,
+    ) -> io::Result<i64> {
+        let thread = self.thread(id);
+        let call = thread.call;
+        let tid = thread.tid;
+        let mut setting = None;
+        if new != 0 {
+            // The period comes first.
+            let (Some(period), Some(time)) = (unit.read(tid, new), unit.read(tid, new + 16)) else {
+                return Ok(-i64::from(EINVAL));
+            };
+            let deadline =
+                if is_absolute { self.clock.when(time) } else { self.clock.now().saturating_add(time) };
+            setting = Some(((!time.is_zero()).then_some(deadline), period));
         }
-        Some(timer)
+        if let (Source::File(_), Some(_)) = (source, setting) {
+            // That forgets what has expired.
+            let read = with_arguments(
+                Registers { orig_rax: libc::SYS_read as u64, ..call },
+                &[call.rdi, SCRATCH, 8],
+            );
+            if self.make(id, &read, true)? == -i64::from(libc::EBADF) {
+                return Ok(-i64::from(libc::EBADF));
+            }
+        }
+        let (left, period) = self.replace_timer(id, source, setting);
+        let is_told = old == 0 || tid.write(old, &[unit.bytes(period), unit.bytes(left)].concat()).is_ok();
+        Ok(if is_told { 0 } else { -i64::from(libc::EFAULT) })
     }
 
-    /// Forgets the timers of a process that has ended.
-    pub(super) fn forget(&mut self, process: Tid) {
-        self.0.retain(|(owner, _), _| *owner != process.0);
+    /// A setting is a deadline, unless the timer is off, and a period. Returns the time that was left, and the old period.
+    fn replace_timer(
+        &mut self,
+        id: Id,
+        source: Source,
+        setting: Option<(Option<Duration>, Duration)>,
+    ) -> (Duration, Duration) {
+        let now = self.clock.now();
+        let timers = &mut self.process_of(id).timers;
+        let old = match setting {
+            Some((Some(deadline), period)) => timers.insert(source, (deadline.max(now + SHORTEST), period)),
+            Some((None, _)) => timers.remove(&source),
+            None => timers.get(&source).copied(),
+        };
+        old.map(|(deadline, period)| (deadline.saturating_sub(now), period)).unwrap_or_default()
     }
 
-    /// Forgets a timer that its process has closed.
-    pub(super) fn remove(&mut self, timer: Timer) {
-        self.0.remove(&timer);
+    /// The thread's call closes descriptors.
+    pub(super) fn forget_timer_files(&mut self, id: Id) {
+        let call = self.thread(id).call;
+        let closed = match number(&call) {
+            libc::SYS_close => call.rdi as u32..=call.rdi as u32,
+            libc::SYS_close_range if call.rdx as u32 & libc::CLOSE_RANGE_CLOEXEC == 0 => {
+                call.rdi as u32..=call.rsi as u32
+            }
+            libc::SYS_dup2 | libc::SYS_dup3 if call.rdi != call.rsi => call.rsi as u32..=call.rsi as u32,
+            _ => return,
+        };
+        let timers = &mut self.process_of(id).timers;
+        timers.retain(
+            |source, _| !matches!(source, Source::File(file) if closed.contains(&file.cast_unsigned())),
+        );
     }
-}
 
-/// Lets the process know that its timer has expired.
-pub(super) fn ring((process, file): Timer) -> rustix::io::Result<()> {
-    let process = Pid::from_raw(process).ok_or(rustix::io::Errno::SRCH)?;
-    let Some(file) = file else { return kill_process(process, Signal::ALARM) };
-    let file = pidfd_getfd(pidfd_open(process, PidfdFlags::empty())?, file, PidfdGetfdFlags::empty())?;
-    let nanoseconds = |tv_nsec| Timespec { tv_sec: 0, tv_nsec };
-    let long_ago = Itimerspec { it_interval: nanoseconds(0), it_value: nanoseconds(1) };
-    timerfd_settime(&file, TimerfdTimerFlags::ABSTIME, &long_ago)?;
-    // It expires in an interrupt that follows at once. The process may be first to read it, and then this times out.
-    let _ = poll(&mut [PollFd::new(&file, PollFlags::IN)], Some(&nanoseconds(200_000)));
-    Ok(())
-}
+    pub(super) fn next_alarm(&self) -> Option<Duration> {
+        self.processes
+            .values()
+            .flat_map(|process| process.timers.values())
+            .map(|(deadline, _)| *deadline)
+            .min()
+    }
 
-fn process_of(tid: Tid) -> io::Result<i32> {
-    let status = fs::read_to_string(format!("/proc/{}/status", tid.0))?;
-    let process = status.lines().find_map(|line| line.strip_prefix("Tgid:")?.trim().parse().ok());
-    process.ok_or_else(|| io::ErrorKind::InvalidData.into())
+    pub(super) fn ring_alarms(&mut self, now: Duration) -> io::Result<()> {
+        let mut expired = Vec::new();
+        for (id, process) in &mut self.processes {
+            process.timers.retain(|source, (deadline, period)| {
+                if *deadline > now {
+                    return true;
+                }
+                let missed = now.saturating_sub(*deadline).as_nanos().checked_div(period.as_nanos());
+                let count = u32::try_from(missed.unwrap_or(0) + 1).unwrap_or(u32::MAX);
+                expired.push((*id, *source, count));
+                *deadline = deadline.saturating_add(period.saturating_mul(count)).max(now + SHORTEST);
+                missed.is_some()
+            });
+        }
+        expired.into_iter().try_for_each(|(process, source, count)| self.ring(process, source, count))
+    }
+
+    fn ring(&mut self, id: Id, source: Source, count: u32) -> io::Result<()> {
+        self.stir();
+        let process = &self.processes[&id];
+        match source {
+            Source::Alarm => process.tid.kill(libc::SIGALRM),
+            Source::Posix(timer) => {
+                let Some(Some(notice)) = process.notices.get(timer.cast_unsigned() as usize) else {
+                    return Ok(());
+                };
+                let thread =
+                    notice.thread.and_then(|thread| self.threads.get(&thread)).map(|thread| thread.tid);
+                process.tid.queue(thread, &SignalInfo::of_timer(notice.signal, timer, notice.value));
+            }
+            Source::File(file) => {
+                let is_free = |state: State| match state {
+                    State::Waiting(wait) => !matches!(wait.awaited, Awaited::Child(_)),
+                    State::Ready(next) => matches!(next, Next::Call),
+                };
+                let mut own = self.threads.iter().filter(|(_, thread)| thread.process == id);
+                let Some((writer, thread)) = own.find(|(_, thread)| is_free(thread.state)) else {
+                    return Ok(());
+                };
+                thread.tid.write(SCRATCH, &u64::from(count).to_le_bytes())?;
+                return self.inject(*writer, libc::SYS_write, &[file as u64, SCRATCH, 8]).map(drop);
+            }
+        }
+        self.signals = Signals::Unknown;
+        Ok(())
+    }
 }

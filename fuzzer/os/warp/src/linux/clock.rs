@@ -6,8 +6,8 @@ use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, SystemTime};
+use std::sync::Arc;
+use std::time::Duration;
 
 /// Where the pages lie: below 2 GiB, so that instructions can name them, and where sanitizers allow the program's own memory.
 pub(super) const START: u64 = 0x6fff_0000;
@@ -15,10 +15,8 @@ pub(super) const LENGTH: u64 = 0x2000;
 
 /// The code that takes the place of `clock_gettime`.
 pub(super) const GET_TIME: u64 = START;
-/// Code that sleeps forever.
-pub(super) const PAUSE: u64 = START + 0x100;
-/// 256 bytes of zeros.
-pub(super) const ZEROS: u64 = START + 0x200;
+/// The instruction `syscall`.
+pub(super) const SYSCALL: u64 = START + 0x100;
 /// The argument of `seccomp`: length and address of the instructions, which follow it.
 pub(super) const FILTER: u64 = START + 0x300;
 /// Nanoseconds that the caller has let pass.
@@ -27,13 +25,20 @@ const PASSED: u64 = START + 0x1000;
 const TICKS: u64 = PASSED + 8;
 /// For each clock ID, the nanoseconds that it shows at the start.
 const ORIGINS: u64 = TICKS + 8;
+/// Room for the arguments of one call. Only one thread runs at a time.
+pub(super) const SCRATCH: u64 = PASSED + 0x100;
 
 /// What each reading adds, in nanoseconds: about what it costs. So no two readings are equal, and a loop that waits for a time ends.
 const TICK: u8 = 32;
+/// One reading in this many stops for the tracer, so a loop that watches the clock is paused at the same place every time.
+const READINGS: u64 = 256;
 /// What monotonic clocks show at the start. Programs subtract from that.
 const UPTIME: Duration = Duration::from_hours(24);
+/// The earliest date, 2030-01-01. Programs count from dates of their own, which must lie in the past.
+const DATE: Duration = Duration::from_hours(525_960);
+const YEAR_SECONDS: u64 = 365 * 86_400;
 /// Clock IDs are below this.
-const CLOCKS: u64 = 12;
+const CLOCKS: u8 = 12;
 
 /// Simulated time, common to all processes that are traced with it. Copies share it.
 #[derive(Clone, Debug)]
@@ -44,28 +49,22 @@ struct Pages {
     file: File,
     /// What the time of day is at the start.
     date: Duration,
-    /// Held while [`PASSED`] changes.
-    writing: Mutex<()>,
 }
 
 impl Clock {
-    /// A clock at 0. To the programs that is the last midnight in UTC.
+    /// A clock at 0. The seed decides which second of 2030 that is to the programs.
     ///
     /// # Errors
     /// The system has no memory or file descriptor for it.
-    pub fn new() -> io::Result<Self> {
-        #[expect(clippy::disallowed_methods, reason = "programs count from dates that must lie in the past")]
-        let today = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let date = Duration::from_hours(today.as_secs() / 86_400 * 24);
+    pub fn new(seed: u64) -> io::Result<Self> {
+        let date = DATE + Duration::from_secs(seed % YEAR_SECONDS);
         let file = File::from(memfd_create("misrule-clock", MemfdFlags::CLOEXEC)?);
         file.set_len(LENGTH)?;
-        let clock = Self(Arc::new(Pages { file, date, writing: Mutex::new(()) }));
-        let origins =
-            (0..CLOCKS).flat_map(|id| nanoseconds(clock.origin(id).unwrap_or_default()).to_le_bytes());
+        let clock = Self(Arc::new(Pages { file, date }));
+        let origins = (0..CLOCKS.into()).flat_map(|id| nanoseconds(clock.origin(id)).to_le_bytes());
         for (address, bytes) in [
             (GET_TIME, get_time()),
-            // mov eax, SYS_pause; syscall; jmp back
-            (PAUSE, vec![0xb8, 34, 0, 0, 0, 0x0f, 0x05, 0xeb, 0xf7]),
+            (SYSCALL, vec![0x0f, 0x05]),
             (FILTER, filter::program(FILTER)),
             (ORIGINS, origins.collect()),
         ] {
@@ -82,7 +81,6 @@ impl Clock {
 
     /// Sets the time, unless it is later already. No sleep ends by that.
     pub fn advance_to(&self, time: Duration) {
-        let _writing = self.0.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let (passed, ticks) = self.words();
         let passed = passed.max(nanoseconds(time).saturating_sub(ticks));
         // The page is in memory, and has been written before.
@@ -96,24 +94,23 @@ impl Clock {
         (both as u64, (both >> 64) as u64)
     }
 
-    /// What the clock with this ID shows at the start; `None` for clocks of CPU time, which stay real.
-    fn origin(&self, id: u64) -> Option<Duration> {
-        match i32::try_from(id).ok()? {
+    /// What the clock with this ID shows at the start. Clocks of CPU time show the time since then.
+    fn origin(&self, id: i32) -> Duration {
+        match id {
             libc::CLOCK_REALTIME
             | libc::CLOCK_REALTIME_COARSE
             | libc::CLOCK_REALTIME_ALARM
-            | libc::CLOCK_TAI => Some(self.0.date),
-            libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => None,
-            _ => (id < CLOCKS).then_some(UPTIME),
+            | libc::CLOCK_TAI => self.0.date,
+            ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => Duration::ZERO,
+            _ => UPTIME,
         }
     }
 
     /// Reads the clock with this ID for a program.
-    pub(super) fn read(&self, id: u64) -> Option<Duration> {
-        let origin = self.origin(id)?;
+    pub(super) fn read(&self, id: i32) -> Duration {
         let now = self.now() + Duration::from_nanos(TICK.into());
         self.advance_to(now);
-        Some(origin + now)
+        self.origin(id) + now
     }
 
     /// The time since the start at which a program's clock shows `shown`. Its size tells whether it is a date.
@@ -134,27 +131,31 @@ fn nanoseconds(time: Duration) -> u64 {
 /// The machine code of `clock_gettime(edi, rsi)`.
 fn get_time() -> Vec<u8> {
     let at = |instruction: &[u8], address: u64| [instruction, &(address as u32).to_le_bytes()].concat();
-    let simulated = [
+    let tick = [
         vec![0x89, 0xff],                                 // mov edi, edi
         vec![0xb8, TICK, 0, 0, 0],                        // mov eax, TICK
         at(&[0xf0, 0x48, 0x0f, 0xc1, 0x04, 0x25], TICKS), // lock xadd [TICKS], rax
-        at(&[0x48, 0x03, 0x04, 0x25], PASSED),            // add rax, [PASSED]
-        at(&[0x48, 0x03, 0x04, 0xfd], ORIGINS),           // add rax, [ORIGINS + 8 * rdi]
-        at(&[0xb9], 1_000_000_000),                       // mov ecx, 1e9
-        vec![0x31, 0xd2],                                 // xor edx, edx
-        vec![0x48, 0xf7, 0xf1],                           // div rcx
-        vec![0x48, 0x89, 0x06],                           // mov [rsi], rax
-        vec![0x48, 0x89, 0x56, 0x08],                     // mov [rsi + 8], rdx
-        vec![0x31, 0xc0, 0xc3],                           // xor eax, eax; ret
+        at(&[0xa9], (READINGS - 1) * u64::from(TICK)),    // test eax, (READINGS - 1) * TICK
     ]
     .concat();
-    let skip = simulated.len() as u8;
+    let read = [
+        at(&[0x48, 0x03, 0x04, 0x25], PASSED),  // add rax, [PASSED]
+        at(&[0x48, 0x03, 0x04, 0xfd], ORIGINS), // add rax, [ORIGINS + 8 * rdi]
+        at(&[0xb9], 1_000_000_000),             // mov ecx, 1e9
+        vec![0x31, 0xd2],                       // xor edx, edx
+        vec![0x48, 0xf7, 0xf1],                 // div rcx
+        vec![0x48, 0x89, 0x06],                 // mov [rsi], rax
+        vec![0x48, 0x89, 0x56, 0x08],           // mov [rsi + 8], rdx
+        vec![0x31, 0xc0, 0xc3],                 // xor eax, eax; ret
+    ]
+    .concat();
+    let skip = read.len() as u8;
     [
-        vec![0x83, 0xff, CLOCKS as u8, 0x73, skip + 8], // cmp edi, CLOCKS; jae real
-        vec![0x8d, 0x47, 0xfe],                         // lea eax, [rdi - 2]
-        vec![0x83, 0xf8, 0x01, 0x76, skip],             // cmp eax, 1; jbe real
-        simulated,
-        system_call(libc::SYS_clock_gettime).to_vec(), // real:
+        vec![0x83, 0xff, CLOCKS, 0x73, tick.len() as u8 + 2 + skip], // cmp edi, CLOCKS; jae stop
+        tick,
+        vec![0x74, skip], // jz stop
+        read,
+        system_call(libc::SYS_clock_gettime).to_vec(), // stop:
     ]
     .concat()
 }

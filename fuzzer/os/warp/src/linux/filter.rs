@@ -1,42 +1,51 @@
-//! The seccomp filter: which system calls stop for the tracer.
+//! The seccomp filter: which system calls stop for the tracer, and which fail.
 
-use libc::{
-    BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_LD, BPF_RET, BPF_W, SECCOMP_RET_ALLOW, SECCOMP_RET_TRACE, c_long,
-};
+use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_LD, BPF_RET, BPF_W, c_int, c_long};
 
-/// When a call stops.
-#[derive(Clone, Copy)]
-enum When {
-    Always,
-    /// The argument at this position is not null.
-    Given(u32),
-    /// The 32-bit argument at this position is not negative.
-    Finite(u32),
-    /// It is positive. Event loops often poll with 0, and each stop costs two context switches.
-    Positive(u32),
-}
+#[rustfmt::skip]
+const STOPPED: &[c_long] = &[
+    // They may wait.
+    libc::SYS_futex, libc::SYS_read, libc::SYS_write, libc::SYS_readv, libc::SYS_writev, libc::SYS_nanosleep,
+    libc::SYS_clock_nanosleep, libc::SYS_sched_yield, libc::SYS_epoll_wait, libc::SYS_epoll_pwait,
+    libc::SYS_epoll_pwait2, libc::SYS_poll, libc::SYS_ppoll, libc::SYS_select, libc::SYS_pselect6,
+    libc::SYS_recvfrom, libc::SYS_recvmsg, libc::SYS_recvmmsg, libc::SYS_sendto, libc::SYS_sendmsg,
+    libc::SYS_sendmmsg, libc::SYS_accept, libc::SYS_accept4, libc::SYS_connect, libc::SYS_flock, libc::SYS_pause,
+    libc::SYS_rt_sigsuspend, libc::SYS_rt_sigtimedwait, libc::SYS_wait4, libc::SYS_waitid,
+    // They may end a wait.
+    libc::SYS_epoll_ctl, libc::SYS_close, libc::SYS_close_range, libc::SYS_dup2, libc::SYS_dup3, libc::SYS_shutdown,
+    libc::SYS_exit, libc::SYS_kill, libc::SYS_tkill, libc::SYS_tgkill, libc::SYS_rt_sigqueueinfo,
+    libc::SYS_rt_tgsigqueueinfo, libc::SYS_pidfd_send_signal,
+    // Time and chance.
+    libc::SYS_clock_gettime, libc::SYS_gettimeofday, libc::SYS_time, libc::SYS_times, libc::SYS_getrusage,
+    libc::SYS_sysinfo, libc::SYS_getrandom, libc::SYS_getcpu, libc::SYS_sched_getaffinity,
+    libc::SYS_sched_setaffinity, libc::SYS_alarm, libc::SYS_setitimer, libc::SYS_getitimer, libc::SYS_timer_create,
+    libc::SYS_timer_delete, libc::SYS_timer_settime, libc::SYS_timer_gettime, libc::SYS_timer_getoverrun,
+    libc::SYS_timerfd_create, libc::SYS_timerfd_settime, libc::SYS_timerfd_gettime,
+    // IDs.
+    libc::SYS_getpid, libc::SYS_gettid, libc::SYS_getppid, libc::SYS_set_tid_address, libc::SYS_getpgid,
+    libc::SYS_setpgid, libc::SYS_getsid, libc::SYS_setsid, libc::SYS_pidfd_open, libc::SYS_getpriority,
+    libc::SYS_setpriority, libc::SYS_sched_getparam, libc::SYS_sched_setparam, libc::SYS_sched_getscheduler,
+    libc::SYS_sched_setscheduler, libc::SYS_open, libc::SYS_openat, libc::SYS_readlink,
+];
 
-const CALLS: [(c_long, When); 20] = [
-    (libc::SYS_futex, When::Given(3)),
-    (libc::SYS_epoll_pwait, When::Positive(3)),
-    (libc::SYS_epoll_wait, When::Positive(3)),
-    (libc::SYS_epoll_pwait2, When::Given(3)),
-    (libc::SYS_nanosleep, When::Always),
-    (libc::SYS_clock_nanosleep, When::Always),
-    (libc::SYS_poll, When::Finite(2)),
-    (libc::SYS_ppoll, When::Given(2)),
-    (libc::SYS_select, When::Given(4)),
-    (libc::SYS_pselect6, When::Given(4)),
-    (libc::SYS_rt_sigtimedwait, When::Given(2)),
-    (libc::SYS_clock_gettime, When::Always),
-    (libc::SYS_gettimeofday, When::Always),
-    (libc::SYS_time, When::Always),
-    (libc::SYS_timerfd_settime, When::Always),
-    (libc::SYS_setitimer, When::Always),
-    (libc::SYS_alarm, When::Always),
-    (libc::SYS_timer_settime, When::Always),
-    (libc::SYS_io_uring_setup, When::Always),
-    (libc::SYS_connect, When::Always),
+/// These stop if the argument at this position has one of these values.
+const STOPPED_FOR: [(c_long, u32, &[c_int]); 2] = [
+    (libc::SYS_fcntl, 1, &[libc::F_SETLKW, libc::F_OFD_SETLKW]),
+    (libc::SYS_rt_sigaction, 0, &[libc::SIGSEGV]),
+];
+
+/// These fail as on an older kernel, and libraries then use calls that the tracer knows.
+const MISSING: [c_long; 10] = [
+    libc::SYS_io_uring_setup,
+    libc::SYS_rseq,
+    libc::SYS_clone3,
+    libc::SYS_futex_waitv,
+    libc::SYS_splice,
+    libc::SYS_vmsplice,
+    libc::SYS_tee,
+    libc::SYS_sendfile,
+    libc::SYS_preadv2,
+    libc::SYS_pwritev2,
 ];
 
 /// `AUDIT_ARCH_X86_64`
@@ -51,23 +60,28 @@ fn instruction(code: u32, value: u32, yes: u8, no: u8) -> [u8; 8] {
 pub(super) fn program(address: u64) -> Vec<u8> {
     // Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the arguments.
     let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, offset, 0, 0);
-    let low = |at: u32| load(16 + 8 * at);
-    let high = |at: u32| load(20 + 8 * at);
+    let load_argument = |at: u32| load(16 + 8 * at);
     let equals = |value, yes, no| instruction(BPF_JMP | BPF_JEQ, value, yes, no);
-    let is_negative = |yes| instruction(BPF_JMP | BPF_JSET, 1 << 31, yes, 0);
-    let stop = instruction(BPF_RET, SECCOMP_RET_TRACE, 0, 0);
-    let allow = instruction(BPF_RET, SECCOMP_RET_ALLOW, 0, 0);
+    let stop = instruction(BPF_RET, libc::SECCOMP_RET_TRACE, 0, 0);
+    let allow = instruction(BPF_RET, libc::SECCOMP_RET_ALLOW, 0, 0);
+    let fail = instruction(BPF_RET, libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32, 0, 0);
     let mut all = vec![load(4), equals(ARCHITECTURE, 1, 0), allow, load(0)];
-    for (number, when) in CALLS {
-        let test = match when {
-            When::Always => vec![stop],
-            When::Given(at) => vec![low(at), equals(0, 0, 2), high(at), equals(0, 1, 0), stop, allow],
-            When::Finite(at) => vec![low(at), is_negative(1), stop, allow],
-            When::Positive(at) => vec![low(at), is_negative(2), equals(0, 1, 0), stop, allow],
-        };
-        all.push(equals(number as u32, 0, test.len() as u8));
+    let mut add = |call: c_long, test: &[[u8; 8]]| {
+        all.push(equals(call as u32, 0, test.len() as u8));
         all.extend(test);
+    };
+    for call in STOPPED {
+        add(*call, &[stop]);
     }
+    for call in MISSING {
+        add(call, &[fail]);
+    }
+    for (call, at, values) in STOPPED_FOR {
+        let tests = values.iter().flat_map(|value| [equals(*value as u32, 0, 1), stop]);
+        add(call, &[load_argument(at)].into_iter().chain(tests).chain([allow]).collect::<Vec<_>>());
+    }
+    // Only the limits of another process need its ID.
+    add(libc::SYS_prlimit64, &[load_argument(0), equals(0, 1, 0), stop, allow]);
     all.push(allow);
     [(all.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()]
         .into_iter()

@@ -1,8 +1,10 @@
-//! Puts the clock into a process that has just loaded a program, before its first instruction.
+//! Prepares a process that has just loaded a program, before its first instruction.
 
-use super::clock::{self, Clock};
-use super::sys::{Registers, Stop, Tid, argument, next_stop};
-use libc::{c_int, c_long};
+use super::clock;
+use super::sys::Tid;
+use super::thread::Id;
+use super::tracer::Tracer;
+use libc::c_long;
 use object::{Object, ObjectSymbol};
 use std::fs::{self, File};
 use std::io;
@@ -11,98 +13,69 @@ use std::sync::OnceLock;
 
 /// The code segment of 64-bit programs.
 const LONG_MODE: u64 = 0x33;
+/// For `arch_prctl`.
+const SET_CPUID: u64 = 0x1012;
 
-/// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
-pub(super) fn install(tid: Tid, clock: &Clock, has_filter: bool) -> io::Result<()> {
-    let mut caller = Caller { tid, signals: Vec::new() };
-    // Out of `execve`, which would overwrite the registers.
-    caller.run_to_call()?;
-    let entry = tid.registers()?;
-    if entry.cs != LONG_MODE {
-        return Err(io::ErrorKind::Unsupported.into());
-    }
-    let first = tid.read(entry.rip)?;
-    tid.write(entry.rip, u64::from_le_bytes([0x0f, 0x05, 0, 0, 0, 0, 0, 0]))?;
-    let result = caller.map(&entry, clock).and_then(|()| redirect(tid)).and_then(|()| {
-        if !has_filter {
-            caller.call(&entry, libc::SYS_prctl, &[number(libc::PR_SET_NO_NEW_PRIVS), 1])?;
-            caller.call(
-                &entry,
-                libc::SYS_seccomp,
-                &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::FILTER],
-            )?;
+impl Tracer {
+    /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
+    pub(super) fn install(&mut self, id: Id) -> io::Result<()> {
+        // Out of `execve`, which would overwrite the registers.
+        self.finish_call(id)?;
+        let tid = self.thread(id).tid;
+        let entry = tid.registers()?;
+        if entry.cs != LONG_MODE {
+            return Err(io::Error::other("it is no 64-bit program"));
         }
-        Ok(())
-    });
-    tid.write(entry.rip, first)?;
-    tid.set_registers(&entry)?;
-    caller.signals.into_iter().for_each(|signal| tid.signal(signal));
-    result
-}
-
-fn number(value: c_int) -> u64 {
-    value.unsigned_abs().into()
-}
-
-/// Makes system calls in a stopped thread.
-struct Caller {
-    tid: Tid,
-    /// Those that it should have got meanwhile.
-    signals: Vec<c_int>,
-}
-
-impl Caller {
-    fn run_to_call(&mut self) -> io::Result<()> {
-        loop {
-            self.tid.resume_to_call()?;
-            match next_stop(Some(self.tid))?.1 {
-                Stop::Call => return Ok(()),
-                Stop::Ended(_) => return Err(io::ErrorKind::UnexpectedEof.into()),
-                Stop::Signal(signal) => self.signals.push(signal),
-                Stop::Filtered | Stop::Exec | Stop::Other => {}
+        let first = tid.read(entry.rip)?;
+        tid.patch(entry.rip, [0x0f, 0x05, 0, 0, 0, 0, 0, 0])?;
+        self.map_clock(id, entry.rip, entry.rsp)?;
+        tid.patch(entry.rip, first)?;
+        let vector = fs::read(format!("/proc/{}/auxv", tid.0))?;
+        for pair in vector.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair)) {
+            match (pair as u64, (pair >> 64) as u64) {
+                (libc::AT_SYSINFO_EHDR, start) => redirect(tid, start)?,
+                (libc::AT_RANDOM, address) => _ = self.fill_randomly(tid, address, 16),
+                _ => {}
             }
         }
-    }
-
-    /// `entry` points at a `syscall` instruction.
-    fn call(&mut self, entry: &Registers, call: c_long, arguments: &[u64]) -> io::Result<u64> {
-        let mut registers = Registers { rax: call.unsigned_abs(), ..*entry };
-        for at in 0..6 {
-            *argument(&mut registers, at) = arguments.get(at).copied().unwrap_or(0);
+        if !std::mem::replace(&mut self.has_filter, true) {
+            checked(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
+            checked(self.inject(
+                id,
+                libc::SYS_seccomp,
+                &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::FILTER],
+            )?)?;
+            self.inject(id, libc::SYS_prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64])?;
         }
-        self.tid.set_registers(&registers)?;
-        self.run_to_call()?;
-        self.run_to_call()?;
-        let result = self.tid.registers()?.rax.cast_signed();
-        u64::try_from(result).map_err(|_| io::Error::from_raw_os_error(-result as i32))
+        // Not every processor can trap it.
+        self.inject(id, libc::SYS_arch_prctl, &[SET_CPUID, 0]).map(drop)
     }
 
-    fn map(&mut self, entry: &Registers, clock: &Clock) -> io::Result<()> {
-        let mut path = clock.path().into_bytes();
+    fn map_clock(&mut self, id: Id, entry: u64, stack: u64) -> io::Result<()> {
+        let tid = self.thread(id).tid;
+        let mut path = self.clock.path().into_bytes();
         path.resize(64, 0);
-        let address = entry.rsp - path.len() as u64;
-        for (word, at) in path.as_chunks().0.iter().zip((address..).step_by(8)) {
-            self.tid.write(at, u64::from_le_bytes(*word))?;
-        }
-        let file = self.call(entry, libc::SYS_open, &[address, number(libc::O_RDWR)])?;
-        let access = number(libc::PROT_READ | libc::PROT_WRITE | libc::PROT_EXEC);
-        let flags = number(libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE);
-        let mapped = self.call(entry, libc::SYS_mmap, &[clock::START, clock::LENGTH, access, flags, file]);
-        self.call(entry, libc::SYS_close, &[file])?;
-        if mapped? == clock::START { Ok(()) } else { Err(io::ErrorKind::AddrInUse.into()) }
+        let address = stack - path.len() as u64;
+        tid.write(address, &path)?;
+        let mut call = |call: c_long, arguments: &[u64]| checked(self.inject_at(id, entry, call, arguments)?);
+        let file = call(libc::SYS_open, &[address, libc::O_RDWR as u64])?;
+        let access = (libc::PROT_READ | libc::PROT_WRITE | libc::PROT_EXEC) as u64;
+        let flags = (libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE) as u64;
+        let mapped = call(libc::SYS_mmap, &[clock::START, clock::LENGTH, access, flags, file])?;
+        call(libc::SYS_close, &[file])?;
+        // The path differs from run to run, and a program may read its stack before it writes it.
+        tid.write(address, &[0; 64])?;
+        if mapped == clock::START { Ok(()) } else { Err(io::ErrorKind::AddrInUse.into()) }
     }
 }
 
-/// Overwrites the first bytes of the vDSO's clock functions. Without a vDSO, a program makes calls that the filter stops.
-fn redirect(tid: Tid) -> io::Result<()> {
-    static PATCHES: OnceLock<Option<Vec<(u64, u64)>>> = OnceLock::new();
-    let vector = fs::read(format!("/proc/{}/auxv", tid.0))?;
-    let mut pairs = vector.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
-    let Some(start) =
-        pairs.find(|pair| *pair as u64 == libc::AT_SYSINFO_EHDR).map(|pair| (pair >> 64) as u64)
-    else {
-        return Ok(());
-    };
+fn checked(result: i64) -> io::Result<u64> {
+    u64::try_from(result).map_err(|_| io::Error::from_raw_os_error(-result as i32))
+}
+
+/// Overwrites the first bytes of the vDSO's functions. Without a vDSO, a program makes calls that the filter stops.
+fn redirect(tid: Tid, start: u64) -> io::Result<()> {
+    static PATCHES: OnceLock<Option<Vec<Patch>>> = OnceLock::new();
     let patches = if let Some(patches) = PATCHES.get() {
         patches
     } else {
@@ -110,7 +83,7 @@ fn redirect(tid: Tid) -> io::Result<()> {
         PATCHES.get_or_init(|| patches(&image))
     };
     let patches = patches.as_ref().ok_or(io::ErrorKind::Unsupported)?;
-    patches.iter().try_for_each(|(offset, code)| tid.write(start + offset, *code))
+    patches.iter().try_for_each(|(offset, code)| tid.patch(start + offset, *code))
 }
 
 /// The vDSO, which is the same in all processes.
@@ -129,8 +102,10 @@ fn vdso_in(maps: &str) -> Option<(u64, u64)> {
     Some((u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?))
 }
 
-/// Offsets in the vDSO, and what to write there.
-fn patches(image: &[u8]) -> Option<Vec<(u64, u64)>> {
+/// An offset in the vDSO, and what to write there.
+type Patch = (u64, [u8; 8]);
+
+fn patches(image: &[u8]) -> Option<Vec<Patch>> {
     let elf = object::read::elf::ElfFile64::<object::Endianness>::parse(image).ok()?;
     // mov eax, GET_TIME; jmp rax
     let [a, b, c, d, ..] = clock::GET_TIME.to_le_bytes();
@@ -138,10 +113,13 @@ fn patches(image: &[u8]) -> Option<Vec<(u64, u64)>> {
         ("__vdso_clock_gettime", [0xb8, a, b, c, d, 0xff, 0xe0, 0x90]),
         ("__vdso_gettimeofday", clock::system_call(libc::SYS_gettimeofday)),
         ("__vdso_time", clock::system_call(libc::SYS_time)),
+        ("__vdso_getcpu", clock::system_call(libc::SYS_getcpu)),
     ];
+    // mov rax, -ENOSYS; ret. Only newer kernels have it.
+    let random = ("__vdso_getrandom", [0x48, 0xc7, 0xc0, 0xda, 0xff, 0xff, 0xff, 0xc3]);
     let patch = |(name, code)| {
         let symbol = elf.dynamic_symbols().find(|symbol| symbol.name() == Ok(name))?;
-        Some((symbol.address(), u64::from_le_bytes(code)))
+        Some((symbol.address(), code))
     };
-    functions.into_iter().map(patch).collect()
+    functions.into_iter().map(patch).chain(patch(random).map(Some)).collect()
 }

@@ -7,12 +7,74 @@ use std::io;
 
 pub(super) type Registers = user_regs_struct;
 
-/// A traced thread. Only the thread that has seized it may call anything but [`signal`](Self::signal).
+/// In `orig_rax`: the kernel skips the call, and does not restart it.
+pub(super) const NO_CALL: u64 = u64::MAX;
+
+/// A `siginfo_t`.
+#[repr(C)]
+#[derive(Default)]
+pub(super) struct SignalInfo {
+    pub(super) signal: c_int,
+    error: c_int,
+    pub(super) code: c_int,
+    padding: c_int,
+    /// For a timer, its number.
+    pub(super) sender: c_int,
+    user: c_int,
+    rest: [u64; 13],
+}
+
+const _: () = assert!(size_of::<SignalInfo>() == size_of::<libc::siginfo_t>());
+
+impl SignalInfo {
+    pub(super) fn of_timer(signal: c_int, timer: c_int, value: u64) -> Self {
+        let mut info = Self { signal, code: libc::SI_TIMER, sender: timer, ..Self::default() };
+        info.rest[0] = value;
+        info
+    }
+}
+
+/// A traced thread. Only the thread that has seized it may make requests of `ptrace`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Tid(pub(super) pid_t);
 
 fn checked(result: c_long) -> io::Result<()> {
     if result == -1 { Err(io::Error::last_os_error()) } else { Ok(()) }
+}
+
+fn remote(address: u64, bytes: &[u8]) -> libc::iovec {
+    libc::iovec { iov_base: std::ptr::without_provenance_mut(address as usize), iov_len: bytes.len() }
+}
+
+fn whole(count: isize, bytes: &[u8]) -> io::Result<()> {
+    checked(count as c_long)?;
+    if count as usize == bytes.len() { Ok(()) } else { Err(io::Error::from_raw_os_error(libc::EFAULT)) }
+}
+
+pub(super) fn no_registers() -> Registers {
+    // SAFETY: the struct consists of integers.
+    unsafe { std::mem::zeroed() }
+}
+
+/// Programs that the calling thread starts from now on get the same addresses every time.
+pub(super) fn fix_addresses() -> io::Result<()> {
+    // SAFETY: it takes a number, and changes only how later programs are loaded.
+    checked(unsafe { libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) }.into())
+}
+
+/// The one that runs the calling thread.
+pub(super) fn processor() -> Option<usize> {
+    // SAFETY: it has no arguments.
+    unsafe { libc::sched_getcpu() }.try_into().ok()
+}
+
+/// Keeps the calling thread, and all that it starts, on one processor.
+pub(super) fn stay_on(processor: Option<usize>) {
+    let mut set = [0_u64; 16];
+    let Some((word, bit)) = processor.and_then(|it| Some((set.get_mut(it / 64)?, it % 64))) else { return };
+    *word = 1 << bit;
+    // SAFETY: it reads as many bytes as its second argument says.
+    unsafe { libc::syscall(libc::SYS_sched_setaffinity, 0, size_of_val(&set), set.as_ptr()) };
 }
 
 impl Tid {
@@ -42,17 +104,15 @@ impl Tid {
     }
 
     /// Lets it go on until it enters or leaves a system call.
-    pub(super) fn resume_to_call(self) -> io::Result<()> {
-        self.request(libc::PTRACE_SYSCALL, 0, 0)
+    pub(super) fn resume_to_call(self, signal: c_int) -> io::Result<()> {
+        self.request(libc::PTRACE_SYSCALL, 0, signal.unsigned_abs().into())
     }
 
     pub(super) fn registers(self) -> io::Result<Registers> {
-        // SAFETY: the struct consists of integers, and PTRACE_GETREGS writes exactly one of it.
-        unsafe {
-            let mut registers: Registers = std::mem::zeroed();
-            checked(libc::ptrace(libc::PTRACE_GETREGS, self.0, 0_u64, &raw mut registers))?;
-            Ok(registers)
-        }
+        let mut registers = no_registers();
+        // SAFETY: it writes exactly one such struct.
+        checked(unsafe { libc::ptrace(libc::PTRACE_GETREGS, self.0, 0_u64, &raw mut registers) })?;
+        Ok(registers)
     }
 
     pub(super) fn set_registers(self, registers: &Registers) -> io::Result<()> {
@@ -60,19 +120,106 @@ impl Tid {
         checked(unsafe { libc::ptrace(libc::PTRACE_SETREGS, self.0, 0_u64, std::ptr::from_ref(registers)) })
     }
 
-    /// Eight bytes of its memory.
-    pub(super) fn read(self, address: u64) -> io::Result<u64> {
-        let mut word = 0_u64;
-        let request = c_long::from(libc::PTRACE_PEEKDATA);
-        let tid = c_long::from(self.0);
-        // SAFETY: unlike the function in libc, the system call writes the word to its last argument.
-        checked(unsafe { libc::syscall(libc::SYS_ptrace, request, tid, address, &raw mut word) })?;
-        Ok(word)
+    /// Makes it stop soon. If it is stopped already, its next call finds a signal pending.
+    pub(super) fn interrupt(self) -> io::Result<()> {
+        self.request(libc::PTRACE_INTERRUPT, 0, 0)
     }
 
-    /// Writes eight bytes of its memory, even where it may not write itself.
-    pub(super) fn write(self, address: u64, word: u64) -> io::Result<()> {
-        self.request(libc::PTRACE_POKEDATA, address, word)
+    /// After [`Stop::Cloned`], the new thread.
+    pub(super) fn cloned(self) -> io::Result<Self> {
+        let mut message = 0_u64;
+        // SAFETY: it writes one word.
+        checked(unsafe { libc::ptrace(libc::PTRACE_GETEVENTMSG, self.0, 0_u64, &raw mut message) })?;
+        Ok(Self(message as pid_t))
+    }
+
+    /// The signals that it blocks.
+    pub(super) fn mask(self) -> io::Result<u64> {
+        let mut mask = 0_u64;
+        // SAFETY: it writes as many bytes as its third argument says.
+        checked(unsafe { libc::ptrace(libc::PTRACE_GETSIGMASK, self.0, 8_u64, &raw mut mask) })?;
+        Ok(mask)
+    }
+
+    pub(super) fn set_mask(self, mask: u64) -> io::Result<()> {
+        // SAFETY: it reads as many bytes as its third argument says.
+        checked(unsafe { libc::ptrace(libc::PTRACE_SETSIGMASK, self.0, 8_u64, &raw const mask) })
+    }
+
+    pub(super) fn signal_info(self) -> io::Result<SignalInfo> {
+        let mut info = SignalInfo::default();
+        // SAFETY: it writes one `siginfo_t`, and the struct is integers of that size.
+        checked(unsafe { libc::ptrace(libc::PTRACE_GETSIGINFO, self.0, 0_u64, &raw mut info) })?;
+        Ok(info)
+    }
+
+    pub(super) fn set_signal_info(self, info: &SignalInfo) -> io::Result<()> {
+        // SAFETY: it reads one `siginfo_t`.
+        checked(unsafe { libc::ptrace(libc::PTRACE_SETSIGINFO, self.0, 0_u64, std::ptr::from_ref(info)) })
+    }
+
+    pub(super) fn read_into(self, address: u64, bytes: &mut [u8]) -> io::Result<()> {
+        let own = libc::iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+        // SAFETY: it writes at most the slice.
+        whole(
+            unsafe { libc::process_vm_readv(self.0, &raw const own, 1, &remote(address, bytes), 1, 0) },
+            bytes,
+        )
+    }
+
+    pub(super) fn read<const N: usize>(self, address: u64) -> io::Result<[u8; N]> {
+        let mut bytes = [0; N];
+        self.read_into(address, &mut bytes).map(|()| bytes)
+    }
+
+    /// A short string that ends in a zero byte.
+    pub(super) fn read_text(self, address: u64) -> Option<String> {
+        let bytes = (address..address + 256).map_while(|at| self.read(at).ok().filter(|[byte]| *byte != 0));
+        String::from_utf8(bytes.flatten().collect()).ok().filter(|text| text.len() < 256)
+    }
+
+    pub(super) fn write(self, address: u64, bytes: &[u8]) -> io::Result<()> {
+        let own = libc::iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
+        // SAFETY: it only reads the slice.
+        whole(
+            unsafe { libc::process_vm_writev(self.0, &raw const own, 1, &remote(address, bytes), 1, 0) },
+            bytes,
+        )
+    }
+
+    /// Writes even where it may not write itself.
+    pub(super) fn patch(self, address: u64, bytes: [u8; 8]) -> io::Result<()> {
+        self.request(libc::PTRACE_POKEDATA, address, u64::from_le_bytes(bytes))
+    }
+
+    /// The letter that `ps` shows.
+    pub(super) fn state(self) -> Option<u8> {
+        let stat = std::fs::read(format!("/proc/{0}/task/{0}/stat", self.0)).ok()?;
+        stat.get(stat.iter().rposition(|byte| *byte == b')')? + 2).copied()
+    }
+
+    /// Whether `SIGKILL` has taken it out of its stop.
+    pub(super) fn is_killed(self) -> bool {
+        self.mask().is_err()
+    }
+
+    /// Sends a signal to its process.
+    pub(super) fn kill(self, signal: c_int) {
+        // SAFETY: both arguments are numbers. It fails only if the process is gone.
+        unsafe { libc::syscall(libc::SYS_kill, self.0, signal) };
+    }
+
+    /// Sends a signal to this process, or to one of its threads.
+    pub(super) fn queue(self, thread: Option<Self>, info: &SignalInfo) {
+        let signal = info.signal;
+        let info = std::ptr::from_ref(info);
+        // SAFETY: both read one `siginfo_t`.
+        unsafe {
+            match thread {
+                Some(thread) => libc::syscall(libc::SYS_rt_tgsigqueueinfo, self.0, thread.0, signal, info),
+                None => libc::syscall(libc::SYS_rt_sigqueueinfo, self.0, signal, info),
+            }
+        };
     }
 
     /// Sends a signal to this very thread.
@@ -95,18 +242,18 @@ pub(super) enum Stop {
     Exec,
     /// It is about to get this signal.
     Signal(c_int),
-    /// It is new, has started another one, or was stopped from a terminal.
+    /// It has started a thread or a process.
+    Cloned,
+    /// It is new, or was interrupted.
     Other,
 }
 
-/// Waits for the next stop of this thread, or of any that the calling thread traces. It fails if there is none.
-pub(super) fn next_stop(of: Option<Tid>) -> io::Result<(Tid, Stop)> {
+/// Waits for the next stop of any thread that the calling thread traces. It fails if there is none.
+pub(super) fn next_stop() -> io::Result<(Tid, Stop)> {
     let mut status = 0;
     let tid = loop {
         // SAFETY: it writes one integer.
-        let tid = unsafe {
-            libc::waitpid(of.map_or(-1, |tid| tid.0), &raw mut status, libc::__WALL | libc::__WNOTHREAD)
-        };
+        let tid = unsafe { libc::waitpid(-1, &raw mut status, libc::__WALL | libc::__WNOTHREAD) };
         match checked(tid.into()) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             result => break result.map(|()| Tid(tid))?,
@@ -116,6 +263,7 @@ pub(super) fn next_stop(of: Option<Tid>) -> io::Result<(Tid, Stop)> {
         _ if !libc::WIFSTOPPED(status) => Stop::Ended(status),
         (libc::PTRACE_EVENT_SECCOMP, _) => Stop::Filtered,
         (libc::PTRACE_EVENT_EXEC, _) => Stop::Exec,
+        (libc::PTRACE_EVENT_CLONE | libc::PTRACE_EVENT_FORK | libc::PTRACE_EVENT_VFORK, _) => Stop::Cloned,
         (0, signal) if signal == libc::SIGTRAP | 0x80 => Stop::Call,
         (0, signal) => Stop::Signal(signal),
         _ => Stop::Other,
@@ -133,4 +281,22 @@ pub(super) fn argument(registers: &mut Registers, at: usize) -> &mut u64 {
         4 => &mut registers.r8,
         _ => &mut registers.r9,
     }
+}
+
+/// The others are 0.
+pub(super) fn with_arguments(mut registers: Registers, arguments: &[u64]) -> Registers {
+    for at in 0..6 {
+        *argument(&mut registers, at) = arguments.get(at).copied().unwrap_or(0);
+    }
+    registers
+}
+
+/// The number of the call that a thread is about to make.
+pub(super) fn number(registers: &Registers) -> c_long {
+    registers.orig_rax.cast_signed()
+}
+
+/// Whether a call has returned because a signal was pending. Only a tracer sees the errors from 512 on.
+pub(super) fn is_interruption(result: i64) -> bool {
+    result == -i64::from(libc::EINTR) || (-516..=-512).contains(&result)
 }

@@ -1,240 +1,262 @@
-//! The tracing thread's side: what happens at each stop of a traced thread.
+//! All that is known of a program. Other files have what the tracer does with it.
 
-use super::alarms::Alarms;
-use super::calls::{Awaited, Unit, Wait, number, read_clock};
-use super::clock::{Clock, PAUSE};
-use super::install::install;
-use super::sys::{Registers, Stop, Tid, argument};
-use crate::{POLL_INTERVAL, is_shortage};
+use super::clock::Clock;
+use super::streams::Streams;
+use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers, stay_on};
+use super::thread::{Awaited, Id, Next, State, Thread, Wait};
+use super::timeouts::Timeout;
+use super::watch::Watch;
+use crate::step::{Identity, Inexact, POLL_INTERVAL};
 use libc::c_int;
+use rand_xoshiro::Xoshiro256PlusPlus;
+use rand_xoshiro::rand_core::SeedableRng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::process::Command;
+use std::sync::Arc;
 use std::time::Duration;
 
-/// A sleep of at most this length only yields the processor, and returns at once.
-const YIELD_MAX: Duration = Duration::from_micros(5);
-/// A thread that has yielded or polled this often in a row waits for something. It is put to sleep.
-const YIELDS_MAX: u8 = 20;
-/// In `orig_rax`: the kernel skips the call, and does not restart it.
-const NO_CALL: u64 = u64::MAX;
+/// Above every real ID, so that one which is not translated hits no other process.
+const FIRST_ID: Id = 4_200_000;
+/// Odd, so that the low digits of two starts differ too.
+const IDS_APART: Id = 10_007;
+/// The clock of a thread has 28 bits for its ID.
+const NUMBERS: Id = 25_000;
 
-/// What is known of a program. The tracing thread and the caller share it.
+/// A timer of a process that runs while no thread waits for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    /// That of `alarm` and `setitimer`.
+    Alarm,
+    File(c_int),
+    Posix(c_int),
+}
+
+/// How a POSIX timer tells that it has expired.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Notice {
+    pub(super) signal: c_int,
+    pub(super) value: u64,
+    pub(super) thread: Option<Id>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Process {
+    pub(super) tid: Tid,
+    pub(super) parent: Id,
+    /// The timers that are set, each with its deadline and its period.
+    pub(super) timers: BTreeMap<Source, (Duration, Duration)>,
+    /// By the number of the timer.
+    pub(super) notices: Vec<Option<Notice>>,
+    /// The last argument of `rt_sigaction` for `SIGSEGV`, if that has a handler.
+    pub(super) on_fault: Option<[u8; 32]>,
+}
+
+impl Process {
+    pub(super) fn new(tid: Tid, parent: Id) -> Self {
+        Self { tid, parent, timers: BTreeMap::new(), notices: Vec::new(), on_fault: None }
+    }
+}
+
+/// What is known of pending signals.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Signals {
+    None,
+    /// No thread that waits can take one. The next one may.
+    Blocked,
+    Unknown,
+}
+
 #[derive(Debug)]
-pub(super) struct State {
-    pub(super) clock: Clock,
+pub(super) struct Tracer {
     pub(super) root: Tid,
-    pub(super) threads: BTreeMap<Tid, Thread>,
-    pub(super) alarms: Alarms,
-    /// POSIX timers that are set. They run in real time.
-    real_timers: BTreeSet<u64>,
-    /// Whether something else than its input and the simulated clock may wake the program.
-    has_real_events: bool,
-    has_filter: bool,
-    /// The number of the first error that was a shortage of the machine.
-    pub(super) shortage: Option<c_int>,
-    /// How many threads have ended.
-    pub(super) ends: u64,
+    pub(super) clock: Clock,
+    pub(super) watch: Arc<Watch>,
+    pub(super) streams: Streams,
+    pub(super) threads: BTreeMap<Id, Thread>,
+    /// Those that have not ended.
+    pub(super) processes: BTreeMap<Id, Process>,
+    /// Of the threads that live, and of all processes: a parent asks for a child that has ended.
+    pub(super) ids: BTreeMap<Tid, Id>,
+    pub(super) next_id: Id,
+    /// New threads that have stopped before their parent has told of them.
+    pub(super) early: BTreeSet<Tid>,
+    pub(super) random: Xoshiro256PlusPlus,
+    pub(super) signals: Signals,
+    pub(super) has_filter: bool,
+    /// The calls of this step, if they are wanted.
+    pub(super) journal: Option<Vec<String>>,
     /// How the first process has ended.
     pub(super) status: Option<c_int>,
-    pub(super) is_killed: bool,
+    pub(super) inexact: Option<Inexact>,
+    /// Whether a thread was paused in this step, and how often for its CPU time.
+    pub(super) has_paused: bool,
+    pub(super) spins: u32,
+    tickets: u64,
 }
 
-#[derive(Debug, Default)]
-pub(super) struct Thread {
-    pub(super) sleep: Option<Sleep>,
-    /// The registers that it gets back after a call that the tracer has changed or watches, or after it was parked.
-    saved: Option<Registers>,
-    /// Yields and polls since it last slept.
-    pub(super) yields: u8,
-    /// Short sleeps that were ended in this step.
-    pub(super) naps: u8,
-    /// Whether it has been seen to take short sleeps without end.
-    pub(super) is_poller: bool,
-    /// Whether it is to be parked at its next `SIGSTOP`.
-    pub(super) is_to_park: bool,
-}
-
-/// A thread sleeps until the caller wakes it, or what it waits for happens.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Sleep {
-    /// Its call; none if it was parked in the middle of computing.
-    pub(super) wait: Option<Wait>,
-    pub(super) begun: Duration,
-    pub(super) deadline: Duration,
-    /// Whether it began in the step that goes on.
-    pub(super) is_new: bool,
-    /// Whether the caller has ended it.
-    pub(super) is_over: bool,
-}
-
-impl Sleep {
-    fn new(wait: Option<Wait>, begun: Duration, deadline: Duration) -> Self {
-        Self { wait, begun, deadline, is_new: true, is_over: false }
-    }
-}
-
-impl State {
-    pub(super) fn new(root: Tid, clock: Clock) -> Self {
-        Self {
-            clock,
+impl Tracer {
+    /// Call it on the thread that is to trace. That and the program stay on the `processor`: only one of them runs at a time, and
+    /// waking another processor takes longer than most stops.
+    pub(super) fn start(
+        mut command: Command,
+        clock: Clock,
+        identity: Identity,
+        watch: Arc<Watch>,
+        processor: Option<usize>,
+    ) -> io::Result<Self> {
+        let inexact = fix_addresses().is_err().then_some(Inexact::Addresses);
+        stay_on(processor);
+        let streams = Streams::of(&mut command)?;
+        let mut child = command.spawn()?;
+        drop(command);
+        let root = Tid(child.id().cast_signed());
+        root.seize().inspect_err(|_| drop((child.kill(), child.wait())))?;
+        let id = FIRST_ID + identity.number % NUMBERS * IDS_APART;
+        let mut tracer = Self {
             root,
-            threads: BTreeMap::from([(root, Thread::default())]),
-            alarms: Alarms::default(),
-            real_timers: BTreeSet::new(),
-            has_real_events: false,
+            clock,
+            watch,
+            streams,
+            threads: BTreeMap::from([(id, Thread::new(root, id, no_registers(), 0))]),
+            processes: BTreeMap::from([(id, Process::new(root, 1))]),
+            ids: BTreeMap::from([(root, id)]),
+            next_id: id + 1,
+            early: BTreeSet::new(),
+            random: Xoshiro256PlusPlus::seed_from_u64(identity.seed),
+            signals: Signals::None,
             has_filter: false,
-            shortage: None,
-            ends: 0,
+            journal: identity.lists_calls.then(Vec::new),
             status: None,
-            is_killed: false,
+            inexact,
+            has_paused: false,
+            spins: 0,
+            tickets: 0,
+        };
+        tracer.open_gate(id)?;
+        Ok(tracer)
+    }
+
+    /// Lets the shell of [`command`](crate::command) load the program.
+    fn open_gate(&mut self, id: Id) -> io::Result<()> {
+        // A child is seized while it runs, so it may not have loaded the shell yet. Once it has stopped, it has.
+        self.root.interrupt()?;
+        while !matches!(next_stop()?.1, Stop::Other | Stop::Ended(_)) {
+            self.root.interrupt()?;
+            self.root.resume(0)?;
         }
-    }
-
-    pub(super) fn needs_real_time(&self) -> bool {
-        self.has_real_events || !self.real_timers.is_empty()
-    }
-
-    /// Remembers an error that the program is not to blame for.
-    pub(super) fn note(&mut self, error: &io::Error) {
-        if is_shortage(error) {
-            self.shortage = self.shortage.or(error.raw_os_error());
-        }
-    }
-
-    /// Handles a stop, and lets the thread go on. It fails only if the thread was killed meanwhile.
-    pub(super) fn handle(&mut self, tid: Tid, stop: Stop) -> io::Result<()> {
-        self.threads.entry(tid).or_default();
-        match stop {
-            Stop::Ended(status) => {
-                self.threads.remove(&tid);
-                self.alarms.forget(tid);
-                self.ends += 1;
-                self.status = self.status.or((tid == self.root).then_some(status));
-                Ok(())
-            }
-            _ if self.is_killed => {
-                tid.signal(libc::SIGKILL);
-                tid.resume(0)
-            }
-            Stop::Exec => {
-                self.threads.insert(tid, Thread::default());
-                match install(tid, &self.clock, self.has_filter) {
-                    Ok(()) => self.has_filter = true,
-                    // It was killed meanwhile, and `install` has waited for it.
-                    Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                        return self.handle(tid, Stop::Ended(libc::SIGKILL));
-                    }
-                    Err(error) => {
-                        self.note(&error);
-                        self.has_real_events = true;
-                    }
+        self.streams.give(b"\n")?;
+        loop {
+            self.root.resume(0)?;
+            match next_stop()? {
+                (_, Stop::Exec) => return self.loaded(id),
+                // It has not found the program, and has said so.
+                (tid, Stop::Ended(status)) => {
+                    self.ended(tid, status);
+                    return Ok(());
                 }
-                tid.resume(0)
+                _ => {}
             }
-            Stop::Filtered => self.enter(tid),
-            Stop::Call => self.leave(tid),
-            Stop::Signal(signal) => self.signal(tid, signal),
-            Stop::Other => tid.resume(0),
         }
     }
 
-    fn thread(&mut self, tid: Tid) -> &mut Thread {
-        self.threads.entry(tid).or_default()
+    pub(super) fn thread(&mut self, id: Id) -> &mut Thread {
+        self.threads.get_mut(&id).expect("the thread lives")
     }
 
-    /// The thread is about to make a call that the filter names.
-    fn enter(&mut self, tid: Tid) -> io::Result<()> {
-        let call = tid.registers()?;
-        if let Some(result) = read_clock(tid, &call, &self.clock) {
-            return skip(tid, call, result);
+    pub(super) fn process_of(&mut self, id: Id) -> &mut Process {
+        let process = self.thread(id).process;
+        self.processes.get_mut(&process).expect("a process outlives its threads")
+    }
+
+    pub(super) fn ticket(&mut self) -> u64 {
+        self.tickets += 1;
+        self.tickets
+    }
+
+    /// The thread runs after those that are ready now.
+    pub(super) fn ready(&mut self, id: Id, next: Next) {
+        let ticket = self.ticket();
+        let thread = self.thread(id);
+        thread.ticket = ticket;
+        thread.state = State::Ready(next);
+    }
+
+    /// The call of the thread that runs returns this.
+    pub(super) fn answer(&mut self, id: Id, result: i64) {
+        self.thread(id).state = State::Ready(Next::Return(result));
+    }
+
+    /// The kernel takes the call of the thread that runs, which cannot wait.
+    pub(super) fn pass(&mut self, id: Id) {
+        self.thread(id).state = State::Ready(Next::Go(0));
+    }
+
+    pub(super) fn block(&mut self, id: Id, awaited: Awaited, timeout: Option<Timeout>) -> &mut Wait {
+        let wait = Wait {
+            awaited,
+            begun: self.clock.now(),
+            timeout,
+            poll: None,
+            ticket: self.ticket(),
+            is_new: true,
+        };
+        if self.signals == Signals::Blocked {
+            self.signals = Signals::Unknown;
         }
-        let now = self.clock.now();
-        if let Some(wait) = Wait::of(tid, &call, &self.clock, now) {
-            return self.wait(tid, call, wait, now);
-        }
-        match number(&call) {
-            libc::SYS_connect => return self.replace(tid, call, &call),
-            libc::SYS_io_uring_setup => self.has_real_events = true,
-            libc::SYS_timer_settime if Unit::Nanoseconds.read(tid, call.rdx + 16) == Some(Duration::ZERO) => {
-                self.real_timers.remove(&call.rdi);
+        let thread = self.thread(id);
+        thread.habits.idleness = 0;
+        thread.state = State::Waiting(wait);
+        let State::Waiting(wait) = &mut thread.state else { unreachable!("it was just set") };
+        wait
+    }
+
+    /// Puts a thread to sleep that would go on without end.
+    pub(super) fn pause(&mut self, id: Id, is_in_call: bool) {
+        self.has_paused = true;
+        self.thread(id).habits.calls = 0;
+        let wait = self.block(id, Awaited::Paused { is_in_call }, None);
+        wait.poll = Some(wait.begun + POLL_INTERVAL);
+    }
+
+    /// Something has changed in the kernel that these threads may wait for.
+    pub(super) fn stir_if(&mut self, is_concerned: impl Fn(&Thread) -> bool) {
+        for thread in self.threads.values_mut().filter(|thread| is_concerned(thread)) {
+            if let State::Waiting(Wait { awaited: Awaited::Kernel { is_stale, .. }, .. }) = &mut thread.state
+            {
+                *is_stale = true;
             }
-            libc::SYS_timer_settime => drop(self.real_timers.insert(call.rdi)),
-            _ => {}
         }
-        match self.alarms.set(tid, &call, &self.clock) {
-            Some(Ok(off)) => return self.replace(tid, call, &off),
-            Some(Err(error)) => self.note(&error),
-            None => {}
-        }
-        tid.resume(0)
     }
 
-    fn wait(&mut self, tid: Tid, call: Registers, wait: Wait, now: Duration) -> io::Result<()> {
-        let is_yield = match wait.awaited {
-            Awaited::Time => wait.deadline <= now + YIELD_MAX,
-            Awaited::Files | Awaited::Sets => wait.deadline == now,
-            Awaited::Event(_) => false,
-        };
-        let thread = self.thread(tid);
-        if is_yield && thread.yields < YIELDS_MAX {
-            thread.yields += 1;
-            self.clock.advance_to(wait.deadline);
-            return if wait.awaited == Awaited::Time { skip(tid, call, 0) } else { tid.resume(0) };
-        }
-        let deadline = if is_yield { now + POLL_INTERVAL } else { wait.deadline };
-        thread.yields = 0;
-        thread.sleep = Some(Sleep::new(Some(wait), now, deadline));
-        self.replace(tid, call, &wait.endless(call))
+    pub(super) fn stir(&mut self) {
+        self.stir_if(|_| true);
     }
 
-    /// Makes another call in place of the thread's own, and stops when that returns.
-    fn replace(&mut self, tid: Tid, call: Registers, other: &Registers) -> io::Result<()> {
-        self.thread(tid).saved = Some(call);
-        tid.set_registers(other)?;
-        tid.resume_to_call()
+    pub(super) fn note(&mut self, why: Inexact) {
+        self.inexact = self.inexact.max(Some(why));
     }
 
-    /// A replaced call returns.
-    fn leave(&mut self, tid: Tid) -> io::Result<()> {
-        let thread = self.thread(tid);
-        let (Some(mut call), sleep) = (thread.saved.take(), thread.sleep.take()) else {
-            return tid.resume(0);
-        };
-        let mut registers = tid.registers()?;
-        let mut result = registers.rax.cast_signed();
-        if let Some(Sleep { wait: Some(wait), is_over, .. }) = sleep {
-            result = wait.result(tid, &call, result, is_over, self.clock.now());
+    /// Kills all its processes, and waits until they are gone.
+    pub(super) fn kill(&mut self) {
+        self.threads.clear();
+        for process in std::mem::take(&mut self.processes).values() {
+            process.tid.kill(libc::SIGKILL);
         }
-        // A server outside answers in real time.
-        self.has_real_events |=
-            number(&call) == libc::SYS_connect && (result == 0 || result == -i64::from(libc::EINPROGRESS));
-        for at in 0..6 {
-            *argument(&mut registers, at) = *argument(&mut call, at);
+        for tid in std::mem::take(&mut self.early) {
+            tid.signal(libc::SIGKILL);
         }
-        tid.set_registers(&Registers { rax: result.cast_unsigned(), orig_rax: call.orig_rax, ..registers })?;
-        tid.resume(0)
-    }
-
-    /// `SIGSTOP` is how the caller interrupts a thread. The program never gets it.
-    fn signal(&mut self, tid: Tid, signal: c_int) -> io::Result<()> {
-        let now = self.clock.now();
-        let thread = self.thread(tid);
-        // No call is in progress at this stop, so the thread was parked.
-        if let Some(registers) = thread.saved.take() {
-            thread.sleep = None;
-            tid.set_registers(&registers)?;
-        } else if signal == libc::SIGSTOP && std::mem::take(&mut thread.is_to_park) {
-            let registers = tid.registers()?;
-            thread.saved = Some(registers);
-            thread.sleep = Some(Sleep::new(None, now, now + POLL_INTERVAL));
-            tid.set_registers(&Registers { rip: PAUSE, orig_rax: NO_CALL, ..registers })?;
+        while let Ok((tid, stop)) = next_stop() {
+            match stop {
+                Stop::Ended(status) => self.status = self.status.or((tid == self.root).then_some(status)),
+                _ => tid.signal(libc::SIGKILL),
+            }
         }
-        tid.resume(if signal == libc::SIGSTOP { 0 } else { signal })
     }
 }
 
-/// Gives a call its result without making it.
-fn skip(tid: Tid, call: Registers, result: u64) -> io::Result<()> {
-    tid.set_registers(&Registers { orig_rax: NO_CALL, rax: result, ..call })?;
-    tid.resume(0)
+impl Drop for Tracer {
+    fn drop(&mut self) {
+        self.kill();
+    }
 }

@@ -1,0 +1,120 @@
+//! Calls that may wait for what only the kernel knows.
+//!
+//! With an interrupt pending, Linux completes a call that need not wait, and returns from any other as if a signal had come. So no
+//! thread ever sleeps in the kernel, and the tracer needs no copy of its files.
+
+use super::sys::{Registers, is_interruption, number};
+use super::thread::{Awaited, Id, State, Wait};
+use super::timeouts::Timeout;
+use super::tracer::Tracer;
+use crate::step::POLL_INTERVAL;
+use std::io;
+
+/// What a yield or a poll adds to a thread's idleness. A look at the time of day adds 1.
+pub(super) const POLL: u32 = 20;
+/// A thread that is this idle waits for something. It is put to sleep.
+const IDLENESS_MAX: u32 = 20 * POLL;
+
+impl Tracer {
+    /// Makes this call in place of the thread's own, and returns its result. The thread stays stopped.
+    pub(super) fn make(&mut self, id: Id, call: &Registers, may_wait: bool) -> io::Result<i64> {
+        let tid = self.thread(id).tid;
+        tid.set_registers(call)?;
+        if may_wait {
+            tid.interrupt()?;
+        }
+        self.finish_call(id)?;
+        Ok(tid.registers()?.rax.cast_signed())
+    }
+
+    /// Makes the call. If it would wait, the thread does, and there is no result.
+    pub(super) fn attempt(&mut self, id: Id, call: &Registers) -> io::Result<Option<i64>> {
+        let thread = self.thread(id);
+        let tid = thread.tid;
+        let earlier = thread.earlier.take().filter(|(_, place)| *place == call.rsp).map(|(wait, _)| wait);
+        let timeout = earlier.map_or_else(|| Timeout::of(tid, call, &self.clock), |wait| wait.timeout);
+        let result = self.make(id, &timeout.map_or(*call, |timeout| timeout.endless(*call)), true)?;
+        if !is_interruption(result) {
+            if let Some(timeout) = timeout {
+                timeout.tell_left(tid, self.clock.now());
+            }
+            self.answer(id, result);
+            return Ok(Some(result));
+        }
+        if let Some(timeout) =
+            timeout.filter(|timeout| earlier.is_some() && timeout.deadline <= self.clock.now())
+        {
+            self.answer(id, timeout.expire(tid, call));
+            return Ok(None);
+        }
+        let wait = self.block(id, Awaited::Kernel { error: result, is_stale: false }, timeout);
+        if let Some(earlier) = earlier {
+            *wait = Wait { awaited: wait.awaited, poll: None, ..earlier };
+        }
+        // Another node may hold the lock, or a process outside, such as the build of another worker. That needs real time.
+        if matches!(number(call), libc::SYS_flock | libc::SYS_fcntl) {
+            if earlier.and_then(|wait| wait.poll).is_some_and(|poll| poll <= self.clock.now()) {
+                _ = rustix::event::poll(&mut [], POLL_INTERVAL.try_into().ok().as_ref());
+            }
+            self.look_again(id);
+        }
+        Ok(None)
+    }
+
+    /// The thread, which waits, makes its call again after [`POLL_INTERVAL`].
+    pub(super) fn look_again(&mut self, id: Id) {
+        let now = self.clock.now();
+        if let State::Waiting(wait) = &mut self.thread(id).state {
+            wait.poll = Some(now + POLL_INTERVAL);
+        }
+    }
+
+    /// Counts a call that may get nothing done. Returns false if the thread is paused instead of making it.
+    pub(super) fn may_idle(&mut self, id: Id, idleness: u32) -> bool {
+        let habits = &mut self.thread(id).habits;
+        habits.idleness += idleness;
+        let may = habits.idleness <= IDLENESS_MAX;
+        if !may {
+            self.pause(id, true);
+        }
+        may
+    }
+
+    /// `poll`, `select`, `epoll_wait` and the like.
+    pub(super) fn poll(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        let call = thread.call;
+        let tid = thread.tid;
+        // Event loops often poll without waiting, and this saves a stop.
+        if thread.earlier.is_none()
+            && Timeout::of(tid, &call, &self.clock).is_some_and(|timeout| timeout.is_zero)
+        {
+            if self.may_idle(id, POLL) {
+                self.pass(id);
+            }
+            return Ok(());
+        }
+        self.attempt(id, &call).map(drop)
+    }
+
+    /// A call that may wait, and may end the wait of another thread.
+    pub(super) fn transfer(&mut self, id: Id) -> io::Result<()> {
+        let call = self.thread(id).call;
+        match self.attempt(id, &call)? {
+            // The next such call is paused, if that is due.
+            Some(result) if result == -i64::from(libc::EAGAIN) => self.thread(id).habits.idleness += POLL,
+            Some(result) => {
+                self.record(id, &call, result);
+                self.thread(id).habits.idleness = 0;
+                self.stir();
+            }
+            None => {}
+        }
+        Ok(())
+    }
+
+    /// Whether the thread has made too many calls in vain. It is paused then.
+    pub(super) fn is_paused(&mut self, id: Id) -> bool {
+        self.thread(id).habits.idleness >= IDLENESS_MAX && !self.may_idle(id, POLL)
+    }
+}

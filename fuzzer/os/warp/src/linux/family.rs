@@ -1,0 +1,100 @@
+//! Threads and processes begin, load programs, and end.
+
+use super::sys::{Tid, number};
+use super::thread::{Awaited, Id, Next, State, Thread};
+use super::tracer::{Process, Signals, Tracer};
+use libc::c_int;
+use std::io;
+
+impl Tracer {
+    /// The thread has started another one. The kernel has written real IDs for it, which are replaced.
+    pub(super) fn cloned(&mut self, id: Id) -> io::Result<()> {
+        let parent = self.thread(id);
+        let call = parent.tid.registers()?;
+        parent.call = call;
+        let tid = parent.tid.cloned()?;
+        let flags = match number(&call) {
+            libc::SYS_clone => call.rdi as c_int,
+            libc::SYS_vfork => libc::CLONE_VFORK,
+            _ => 0,
+        };
+        if !self.early.contains(&tid) {
+            self.take_stops(|_, other, _| other == tid)?;
+        }
+        self.early.remove(&tid);
+        let child = self.next_id;
+        self.next_id += 1;
+        self.ids.insert(tid, child);
+        if flags & libc::CLONE_PARENT_SETTID != 0 && flags & libc::CLONE_PIDFD == 0 {
+            _ = self.thread(id).tid.write(call.rdx, &child.to_le_bytes());
+        }
+        if flags & libc::CLONE_CHILD_SETTID != 0 {
+            _ = tid.write(call.r10, &child.to_le_bytes());
+        }
+        let mut process = self.thread(id).process;
+        if flags & libc::CLONE_THREAD == 0 {
+            let on_fault = self.process_of(id).on_fault;
+            self.processes.insert(child, Process { on_fault, ..Process::new(tid, process) });
+            process = child;
+        }
+        let joined_at = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
+        let thread = Thread { joined_at, ..Thread::new(tid, process, call, self.ticket()) };
+        self.threads.insert(child, thread);
+        if flags & libc::CLONE_VFORK == 0 {
+            self.thread(id).state = State::Ready(Next::Cloned(child));
+        } else {
+            self.block(id, Awaited::Child(child), None);
+        }
+        Ok(())
+    }
+
+    /// The thread has loaded a program. It is the only one of its process now.
+    pub(super) fn loaded(&mut self, id: Id) -> io::Result<()> {
+        let Thread { process, call, ticket, .. } = *self.thread(id);
+        let own = self.process_of(id);
+        *own = Process::new(own.tid, own.parent);
+        let tid = own.tid;
+        self.threads.retain(|_, thread| thread.process != process);
+        self.threads.insert(process, Thread::new(tid, process, call, ticket));
+        self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
+        // It has closed some files.
+        self.stir();
+        self.install(process)
+    }
+
+    /// The thread is about to end by itself.
+    pub(super) fn exit(&mut self, id: Id) -> io::Result<()> {
+        let Thread { tid, process, .. } = *self.thread(id);
+        if id != process || self.threads.values().filter(|thread| thread.process == process).count() == 1 {
+            self.pass(id);
+            return Ok(());
+        }
+        // Linux tells of the first thread's end only with that of the last.
+        tid.resume(0)?;
+        while tid.state().is_some_and(|state| state != b'Z') {
+            std::thread::yield_now();
+        }
+        self.forget(id);
+        Ok(())
+    }
+
+    fn forget(&mut self, id: Id) {
+        if let Some(Thread { process, joined_at: address @ 1.., .. }) = self.threads.remove(&id) {
+            self.wake_futex(process, address, u32::MAX, 1);
+        }
+    }
+
+    pub(super) fn ended(&mut self, tid: Tid, status: c_int) {
+        self.status = self.status.or((tid == self.root).then_some(status));
+        let Some(id) = self.ids.get(&tid).copied() else { return };
+        self.forget(id);
+        if self.processes.remove(&id).is_none() {
+            self.ids.remove(&tid);
+            return;
+        }
+        self.threads.retain(|_, thread| thread.process != id);
+        self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(id)));
+        self.signals = Signals::Unknown;
+        self.stir();
+    }
+}

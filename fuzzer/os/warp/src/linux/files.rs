@@ -1,0 +1,139 @@
+//! Reads and writes.
+
+use super::attempt::POLL;
+use super::streams::Stream;
+use super::sys::{Registers, Tid, number};
+use super::thread::{Awaited, Id, Next};
+use super::tracer::Tracer;
+use rustix::fs::{FileType, makedev, stat};
+use std::io;
+
+/// `IOV_MAX`
+const PARTS_MAX: u64 = 1_024;
+
+/// What a descriptor stands for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum File {
+    Own(Stream),
+    Random,
+    /// It never waits: a file, a directory, a device, or a descriptor that is not open.
+    Plain,
+    /// A pipe, a socket, an eventfd or the like.
+    Channel,
+}
+
+/// The address and the length of each part of the buffer of a read or a write.
+fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
+    if matches!(number(call), libc::SYS_read | libc::SYS_write) {
+        return Some(vec![(call.rsi, call.rdx)]);
+    }
+    let mut bytes = vec![0; 16 * call.rdx.min(PARTS_MAX) as usize];
+    tid.read_into(call.rsi, &mut bytes).ok()?;
+    let pairs = bytes.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
+    Some(pairs.map(|pair| (pair as u64, (pair >> 64) as u64)).collect())
+}
+
+impl Tracer {
+    pub(super) fn file(&self, tid: Tid, descriptor: u64) -> File {
+        let Ok(file) = stat(format!("/proc/{}/fd/{}", tid.0, descriptor as u32)) else { return File::Plain };
+        match (self.streams.which(&file), FileType::from_raw_mode(file.st_mode)) {
+            (Some(stream), _) => File::Own(stream),
+            (_, FileType::CharacterDevice) if [makedev(1, 8), makedev(1, 9)].contains(&file.st_rdev) => {
+                File::Random
+            }
+            (_, FileType::CharacterDevice | FileType::BlockDevice | FileType::Directory) => File::Plain,
+            // Some kernels show an eventfd as a file, but not on a disk.
+            (_, FileType::RegularFile) if file.st_size > 0 || !is_anonymous(tid, descriptor) => File::Plain,
+            _ => File::Channel,
+        }
+    }
+
+    pub(super) fn read(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        let call = thread.call;
+        let tid = thread.tid;
+        match self.file(tid, call.rdi) {
+            File::Own(Stream::Input) if self.streams.has_input() => {
+                self.thread(id).habits.idleness = 0;
+                self.pass(id);
+            }
+            File::Own(Stream::Input) if self.streams.does_input_block() && call.rdi == 0 && call.rdx > 0 => {
+                self.block(id, Awaited::Input, None);
+            }
+            File::Own(Stream::Input) if call.rdi == 0 => {
+                if self.may_idle(id, POLL) {
+                    self.pass(id);
+                }
+            }
+            File::Random => {
+                let filled = parts(tid, &call).and_then(|parts| {
+                    parts.into_iter().map(|(address, length)| self.fill_randomly(tid, address, length)).sum()
+                });
+                self.answer(id, filled.unwrap_or(-i64::from(libc::EFAULT)));
+            }
+            File::Plain => self.pass(id),
+            _ if self.is_paused(id) => {}
+            _ => self.transfer(id)?,
+        }
+        Ok(())
+    }
+
+    pub(super) fn write(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        let call = thread.call;
+        let tid = thread.tid;
+        match self.file(tid, call.rdi) {
+            File::Own(stream @ (Stream::Output | Stream::Log)) => {
+                let taken = parts(tid, &call).and_then(|parts| self.take(tid, stream, &parts));
+                self.answer(id, taken.unwrap_or(-i64::from(libc::EFAULT)));
+            }
+            File::Plain | File::Random => self.pass(id),
+            _ if self.is_paused(id) => {}
+            _ if number(&call) == libc::SYS_write => self.write_all(id)?,
+            _ => self.transfer(id)?,
+        }
+        Ok(())
+    }
+
+    fn take(&mut self, tid: Tid, stream: Stream, parts: &[(u64, u64)]) -> Option<i64> {
+        let mut sum = 0_i64;
+        for (address, length) in parts {
+            let (buffer, room) = self.streams.room(stream);
+            let start = buffer.len();
+            buffer.resize(start + room.min(*length as usize), 0);
+            tid.read_into(*address, &mut buffer[start..]).inspect_err(|_| buffer.truncate(start)).ok()?;
+            sum = sum.checked_add_unsigned(*length)?;
+        }
+        Some(sum)
+    }
+
+    /// An interrupted write returns what fitted. Without the tracer, it would have waited to write the rest.
+    fn write_all(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        let call = thread.call;
+        let before = thread.take_written().min(call.rdx);
+        let rest = Registers { rsi: call.rsi.wrapping_add(before), rdx: call.rdx - before, ..call };
+        let Some(result) = self.attempt(id, &rest)? else {
+            self.thread(id).written = Some((before, call.rsp));
+            return Ok(());
+        };
+        let written = before + result.max(0) as u64;
+        let thread = self.thread(id);
+        thread.habits.idleness = if result < 0 { thread.habits.idleness + POLL } else { 0 };
+        if result > 0 && written < call.rdx {
+            thread.written = Some((written, call.rsp));
+            self.ready(id, Next::Call);
+        } else if written > 0 {
+            self.answer(id, written.cast_signed());
+        }
+        if result >= 0 {
+            self.stir();
+        }
+        Ok(())
+    }
+}
+
+fn is_anonymous(tid: Tid, descriptor: u64) -> bool {
+    std::fs::read_link(format!("/proc/{}/fd/{}", tid.0, descriptor as u32))
+        .is_ok_and(|name| name.is_relative())
+}

@@ -1,0 +1,89 @@
+//! A line for each call that the kernel answers. Two runs of a program differ first where their lines do.
+
+use super::sys::{Registers, Tid, argument, number};
+use super::thread::Id;
+use super::tracer::Tracer;
+use libc::c_long;
+use std::fs;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+/// What a call is about: the file with this descriptor, or the path at this argument.
+#[derive(Clone, Copy)]
+enum About {
+    Nothing,
+    Descriptor,
+    Path(usize),
+}
+
+/// What it writes to the memory at an argument.
+#[derive(Clone, Copy)]
+enum Fills {
+    Nothing,
+    /// As many bytes as it returns.
+    Bytes(usize),
+    /// A struct, from and to these offsets.
+    Part(usize, u64, u64),
+}
+
+/// The calls whose results are most often those of the machine. Of a file's status, only the time of its last change
+/// counts: inodes differ in every run, and few programs use them.
+const KNOWN: [(c_long, &str, About, Fills); 19] = [
+    (libc::SYS_read, "read", About::Descriptor, Fills::Bytes(1)),
+    (libc::SYS_pread64, "pread64", About::Descriptor, Fills::Bytes(1)),
+    (libc::SYS_recvfrom, "recvfrom", About::Descriptor, Fills::Bytes(1)),
+    (libc::SYS_getdents64, "getdents64", About::Descriptor, Fills::Bytes(1)),
+    (libc::SYS_getcwd, "getcwd", About::Nothing, Fills::Bytes(0)),
+    (libc::SYS_readlink, "readlink", About::Path(0), Fills::Bytes(1)),
+    (libc::SYS_readlinkat, "readlinkat", About::Path(1), Fills::Bytes(2)),
+    (libc::SYS_fstat, "fstat", About::Descriptor, Fills::Part(1, 88, 104)),
+    (libc::SYS_stat, "stat", About::Path(0), Fills::Part(1, 88, 104)),
+    (libc::SYS_lstat, "lstat", About::Path(0), Fills::Part(1, 88, 104)),
+    (libc::SYS_newfstatat, "newfstatat", About::Path(1), Fills::Part(2, 88, 104)),
+    (libc::SYS_statx, "statx", About::Path(1), Fills::Part(4, 112, 124)),
+    (libc::SYS_statfs, "statfs", About::Path(0), Fills::Part(1, 16, 56)),
+    (libc::SYS_getsockname, "getsockname", About::Nothing, Fills::Part(1, 0, 8)),
+    (libc::SYS_open, "open", About::Path(0), Fills::Nothing),
+    (libc::SYS_openat, "openat", About::Path(1), Fills::Nothing),
+    (libc::SYS_mmap, "mmap", About::Nothing, Fills::Nothing),
+    (libc::SYS_brk, "brk", About::Nothing, Fills::Nothing),
+    (libc::SYS_getpgrp, "getpgrp", About::Nothing, Fills::Nothing),
+];
+
+/// The last name of a path: the directory of a node differs from run to run. A pipe or a socket has none.
+fn name_of(tid: Tid, about: About, call: &Registers) -> Option<String> {
+    let of_descriptor =
+        || Some(fs::read_link(format!("/proc/{}/fd/{}", tid.0, call.rdi as u32)).ok()?.to_str()?.to_owned());
+    let path = match about {
+        About::Nothing => return Some(String::new()),
+        About::Descriptor => of_descriptor().filter(|path| path.starts_with('/'))?,
+        About::Path(at) => match tid.read_text(*argument(&mut { *call }, at))? {
+            path if path.is_empty() => of_descriptor().filter(|path| path.starts_with('/'))?,
+            path => path,
+        },
+    };
+    path.rsplit('/').next().map(str::to_owned)
+}
+
+impl Tracer {
+    /// The thread's call has returned.
+    pub(super) fn record(&mut self, id: Id, call: &Registers, result: i64) {
+        let tid = self.thread(id).tid;
+        let Some(lines) = self.journal.as_mut() else { return };
+        let Some(&(_, name, about, fills)) = KNOWN.iter().find(|(known, ..)| *known == number(call)) else {
+            return lines.push(format!("call {} = {result}", number(call)));
+        };
+        let file = name_of(tid, about, call);
+        let (at, from, to) = match fills {
+            Fills::Bytes(at) if result > 0 => (at, 0, result as u64),
+            Fills::Part(at, from, to) if result == 0 && file.is_some() => (at, from, to),
+            _ => (0, 0, 0),
+        };
+        let mut bytes = vec![0; (to - from) as usize];
+        _ = tid.read_into(argument(&mut { *call }, at).wrapping_add(from), &mut bytes);
+        let mut hasher = DefaultHasher::new();
+        bytes.hash(&mut hasher);
+        let data =
+            if bytes.is_empty() { String::new() } else { format!(", data {:08x}", hasher.finish() as u32) };
+        lines.push(format!("{name}({}) = {result}{data}", file.unwrap_or_default()));
+    }
+}

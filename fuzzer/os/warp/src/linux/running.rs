@@ -1,0 +1,209 @@
+//! Lets one thread run to its next stop.
+
+use super::clock::SYSCALL;
+use super::sys::{NO_CALL, Registers, Stop, Tid, is_interruption, next_stop, with_arguments};
+use super::thread::{Id, Next, State};
+use super::tracer::Tracer;
+use crate::step::Inexact;
+use libc::{c_int, c_long};
+use std::io;
+
+/// The length of the instruction `syscall`.
+const SYSCALL_LENGTH: u64 = 2;
+/// A step lists at most about this many calls.
+const LINES_MAX: usize = 100_000;
+
+/// Registers with which a thread makes its call once more.
+fn again(call: &Registers) -> Registers {
+    Registers { rip: call.rip - SYSCALL_LENGTH, rax: call.orig_rax, orig_rax: NO_CALL, ..*call }
+}
+
+pub(super) fn gone() -> io::Error {
+    io::Error::from_raw_os_error(libc::ESRCH)
+}
+
+impl Tracer {
+    pub(super) fn resume(&mut self, id: Id, next: Next) -> io::Result<()> {
+        let thread = self.thread(id);
+        let tid = thread.tid;
+        let call = thread.call;
+        let returning = |result: i64| Registers { rax: result as u64, orig_rax: NO_CALL, ..call };
+        match next {
+            Next::Go(_) => {}
+            Next::Call => tid.set_registers(&again(&call))?,
+            Next::Return(result) => tid.set_registers(&returning(result))?,
+            Next::Cloned(child) => {
+                self.finish_call(id)?;
+                tid.set_registers(&returning(child.into()))?;
+            }
+            Next::Interrupt(error) => {
+                self.leave_call(id)?;
+                tid.set_registers(&Registers { rax: error as u64, ..call })?;
+                // If another thread has taken the signal, the kernel must still see this error, and restart the call.
+                tid.interrupt()?;
+            }
+        }
+        self.thread(id).is_at_call = false;
+        let mut signal = if let Next::Go(signal) = next { signal } else { 0 };
+        loop {
+            let given = std::mem::take(&mut signal);
+            let is_listed = self.journal.as_ref().is_some_and(|lines| lines.len() < LINES_MAX);
+            if is_listed { tid.resume_to_call(given) } else { tid.resume(given) }?;
+            match self.stop_of(id)? {
+                Stop::Call => {
+                    // A call that is skipped has no number, and one that starts has no result yet.
+                    let registers = tid.registers()?;
+                    let result = registers.rax.cast_signed();
+                    if registers.orig_rax != NO_CALL && result != -i64::from(libc::ENOSYS) {
+                        self.record(id, &registers, result);
+                    }
+                }
+                Stop::Filtered => {
+                    let thread = self.thread(id);
+                    thread.call = tid.registers()?;
+                    thread.is_at_call = true;
+                    thread.state = State::Ready(Next::Call);
+                    return Ok(());
+                }
+                Stop::Cloned => return self.cloned(id),
+                Stop::Exec => return self.loaded(id),
+                Stop::Ended(_) => return Ok(()),
+                Stop::Signal(libc::SIGSTOP) if self.is_overlong() => return self.interrupt_turn(id),
+                // The program never gets this one.
+                Stop::Signal(libc::SIGSTOP) | Stop::Other => {}
+                Stop::Signal(number) => return self.signalled(id, number),
+            }
+        }
+    }
+
+    fn is_overlong(&self) -> bool {
+        let watched = self.watch.lock();
+        watched.overlong == Some(watched.turns)
+    }
+
+    /// The thread has computed for its whole slice, or waits in a call that the filter does not stop.
+    fn interrupt_turn(&mut self, id: Id) -> io::Result<()> {
+        let tid = self.thread(id).tid;
+        let registers = tid.registers()?;
+        if registers.orig_rax.cast_signed() >= 0 && is_interruption(registers.rax.cast_signed()) {
+            tid.set_registers(&again(&registers))?;
+        } else {
+            self.spins += 1;
+            self.note(Inexact::Spin);
+        }
+        self.pause(id, false);
+        Ok(())
+    }
+
+    /// Waits for the thread, which runs. If it ends, so may its process, and this waits for that too.
+    pub(super) fn stop_of(&mut self, id: Id) -> io::Result<Stop> {
+        let thread = self.thread(id);
+        let tid = thread.tid;
+        let process = thread.process;
+        let ends_alone = thread.call.orig_rax == libc::SYS_exit as u64;
+        let mut watched = self.watch.lock();
+        watched.running = Some(tid);
+        watched.turns += 1;
+        drop(watched);
+        // A thread that loads a program takes the ID of its process.
+        let stop = self.take_stops(|_, other, stop| other == tid || stop == Stop::Exec);
+        self.watch.lock().running = None;
+        if matches!(stop, Ok(Stop::Ended(_)))
+            && !(ends_alone && self.threads.values().any(|it| it.process == process))
+        {
+            self.await_end(process)?;
+        }
+        stop
+    }
+
+    pub(super) fn await_end(&mut self, process: Id) -> io::Result<()> {
+        if self.processes.contains_key(&process) {
+            self.take_stops(|tracer, _, _| !tracer.processes.contains_key(&process))?;
+        }
+        Ok(())
+    }
+
+    /// Only one thread runs, so the others can only be new or end.
+    pub(super) fn take_stops(&mut self, is_last: impl Fn(&Self, Tid, Stop) -> bool) -> io::Result<Stop> {
+        loop {
+            let (tid, stop) = next_stop()?;
+            match stop {
+                Stop::Ended(status) => self.ended(tid, status),
+                Stop::Other if !self.threads.values().any(|thread| thread.tid == tid) => {
+                    self.early.insert(tid);
+                }
+                _ => {}
+            }
+            if is_last(self, tid, stop) {
+                return Ok(stop);
+            }
+        }
+    }
+
+    /// Runs the thread to the next start or end of a call.
+    pub(super) fn finish_call(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        thread.is_at_call = false;
+        let tid = thread.tid;
+        loop {
+            tid.resume_to_call(0)?;
+            match self.stop_of(id)? {
+                Stop::Call => return Ok(()),
+                Stop::Ended(_) => return Err(gone()),
+                _ => {}
+            }
+        }
+    }
+
+    /// Skips the call at whose start the thread stands.
+    fn leave_call(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        if !thread.is_at_call {
+            return Ok(());
+        }
+        thread.tid.set_registers(&Registers { orig_rax: NO_CALL, ..thread.call })?;
+        self.finish_call(id)
+    }
+
+    /// Makes a call in a thread that is stopped, which notices nothing.
+    pub(super) fn inject(&mut self, id: Id, call: c_long, arguments: &[u64]) -> io::Result<i64> {
+        self.inject_at(id, SYSCALL, call, arguments)
+    }
+
+    /// There must be a `syscall` instruction at the address.
+    pub(super) fn inject_at(
+        &mut self,
+        id: Id,
+        address: u64,
+        call: c_long,
+        arguments: &[u64],
+    ) -> io::Result<i64> {
+        self.leave_call(id)?;
+        let tid = self.thread(id).tid;
+        let saved = tid.registers()?;
+        let mask = tid.mask()?;
+        tid.set_mask(u64::MAX)?;
+        let registers = Registers { rip: address, rax: call as u64, orig_rax: NO_CALL, ..saved };
+        tid.set_registers(&with_arguments(registers, arguments))?;
+        self.finish_call(id)?;
+        self.finish_call(id)?;
+        let result = tid.registers()?.rax.cast_signed();
+        tid.set_registers(&saved)?;
+        tid.set_mask(mask)?;
+        Ok(result)
+    }
+
+    /// The thread is about to get a signal.
+    fn signalled(&mut self, id: Id, signal: c_int) -> io::Result<()> {
+        let is_answered = signal == libc::SIGSEGV && self.answer_instruction(id)?;
+        if !is_answered {
+            self.translate_sender(id)?;
+        }
+        self.thread(id).state = State::Ready(Next::Go(if is_answered { 0 } else { signal }));
+        // A thread that is paused here loses the signal, and its instruction raises it again.
+        if matches!(signal, libc::SIGSEGV | libc::SIGBUS | libc::SIGILL | libc::SIGFPE) {
+            self.count_stop(id, false);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,111 @@
+//! Signals. Linux keeps them pending for a thread that is stopped, so the tracer must end its wait.
+
+use super::sys::Tid;
+use super::thread::{Awaited, Id, Next};
+use super::tracer::{Signals, Tracer};
+use std::fs;
+use std::io;
+
+/// The kernel's own errors for a call that it may restart. The first leaves that to `SA_RESTART`.
+const RESTART: i64 = -512;
+const RESTART_ALWAYS: i64 = -513;
+const RESTART_UNLESS_HANDLED: i64 = -514;
+/// It would continue the call unseen by the filter.
+const CONTINUE: i64 = -516;
+
+const fn bit(signal: libc::c_int) -> u64 {
+    1 << (signal - 1)
+}
+
+/// Without a handler, these do nothing. The tracer swallows `SIGSTOP`.
+const HARMLESS: u64 =
+    bit(libc::SIGCHLD) | bit(libc::SIGURG) | bit(libc::SIGWINCH) | bit(libc::SIGCONT) | bit(libc::SIGSTOP);
+
+/// Sets of signals.
+pub(super) struct Masks {
+    /// Those that are pending and will have an effect.
+    pending: u64,
+    blocked: u64,
+    pub(super) caught: u64,
+}
+
+impl Masks {
+    pub(super) fn of(tid: Tid) -> io::Result<Self> {
+        let status = fs::read(format!("/proc/{}/status", tid.0))?;
+        let status = String::from_utf8_lossy(&status);
+        let mask = |name: &str| {
+            let digits = status.lines().find_map(|line| line.strip_prefix(name));
+            digits.and_then(|digits| u64::from_str_radix(digits.trim(), 16).ok()).unwrap_or(0)
+        };
+        let caught = mask("SigCgt:");
+        let pending = (mask("SigPnd:") | mask("ShdPnd:")) & !mask("SigIgn:") & (caught | !HARMLESS);
+        Ok(Self { pending, blocked: mask("SigBlk:"), caught })
+    }
+}
+
+impl Tracer {
+    /// A thread whose wait a signal ends. It runs next, before another one takes the signal.
+    pub(super) fn interrupted(&mut self) -> io::Result<Option<Id>> {
+        if self.signals != Signals::Unknown {
+            return Ok(None);
+        }
+        let mut pending = 0;
+        let mut found = None;
+        for (id, thread) in &self.threads {
+            let masks = Masks::of(thread.tid)?;
+            pending |= masks.pending;
+            // One that is about to make its call again has not left it.
+            let earlier = thread.earlier.as_ref().filter(|_| !thread.is_at_call).map(|(wait, _)| wait);
+            let wait = thread.wait().or(earlier).filter(|wait| !matches!(wait.awaited, Awaited::Child(_)));
+            if let Some(wait) = wait.filter(|_| masks.pending & !masks.blocked != 0) {
+                found = Some((*id, *wait));
+                break;
+            }
+        }
+        let Some((id, wait)) = found else {
+            self.signals = if pending == 0 { Signals::None } else { Signals::Blocked };
+            return Ok(None);
+        };
+        let now = self.clock.now();
+        let thread = self.thread(id);
+        if let Some(timeout) = wait.timeout {
+            timeout.tell_left(thread.tid, now);
+        }
+        thread.earlier = None;
+        let written = thread.take_written();
+        let next = match wait.awaited {
+            _ if written > 0 => Next::Return(written.cast_signed()),
+            Awaited::Paused { is_in_call: true } => Next::Interrupt(RESTART_ALWAYS),
+            Awaited::Paused { .. } => Next::Go(0),
+            Awaited::Kernel { error, .. } if error != CONTINUE => Next::Interrupt(error),
+            _ if wait.timeout.is_some() || matches!(wait.awaited, Awaited::Kernel { .. }) => {
+                Next::Interrupt(RESTART_UNLESS_HANDLED)
+            }
+            _ => Next::Interrupt(RESTART),
+        };
+        self.ready(id, next);
+        Ok(Some(id))
+    }
+
+    /// A handler may ask who has sent its signal. That of `pthread_cancel` does.
+    pub(super) fn translate_sender(&mut self, id: Id) -> io::Result<()> {
+        let tid = self.thread(id).tid;
+        let mut info = tid.signal_info()?;
+        let has_sender = info.code <= 0 && info.code != libc::SI_TIMER || info.signal == libc::SIGCHLD;
+        if has_sender {
+            info.sender = self.id_of(info.sender).unwrap_or(1);
+            tid.set_signal_info(&info)?;
+        }
+        Ok(())
+    }
+
+    /// Remembers the handler of `SIGSEGV`, which Linux drops if an instruction traps while the signal is blocked.
+    pub(super) fn note_fault_handler(&mut self, id: Id) {
+        let thread = self.thread(id);
+        if let Ok(action) = thread.tid.read::<32>(thread.call.rsi) {
+            let is_handler = action[1..8] != [0; 7];
+            self.process_of(id).on_fault = is_handler.then_some(action);
+        }
+        self.pass(id);
+    }
+}

@@ -1,0 +1,111 @@
+//! The three pipes of a program.
+
+use crate::step::BYTES_MAX;
+use rustix::fs::{OFlags, Stat, fcntl_getfl, fcntl_setfl, fstat};
+use rustix::io::ioctl_fionread;
+use std::io::{self, ErrorKind, PipeReader, PipeWriter, Read, Write, pipe};
+use std::process::Command;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stream {
+    Input,
+    Output,
+    Log,
+}
+
+#[derive(Debug)]
+pub(super) struct Streams {
+    input: PipeWriter,
+    /// The program's end, which tells whether it has made that non-blocking.
+    its_input: PipeReader,
+    /// Input that the pipe has had no room for.
+    unsent: Vec<u8>,
+    /// The tracer takes what is written before it gets there, so these pipes never fill up.
+    output: PipeReader,
+    log: PipeReader,
+    /// The device and the inode of each.
+    names: [((u64, u64), Stream); 3],
+    pub(super) written: Vec<u8>,
+    pub(super) logged: Vec<u8>,
+    /// Whether an epoll instance has ever had the input.
+    pub(super) is_input_polled: bool,
+}
+
+/// Reads what a pipe has. Returns whether it is closed.
+fn drain(pipe: &mut PipeReader, into: &mut Vec<u8>) -> bool {
+    let mut buffer = [0; 1 << 12];
+    loop {
+        match pipe.read(&mut buffer) {
+            Ok(0) => return true,
+            Ok(length) => into.extend_from_slice(&buffer[..length]),
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(_) => return false,
+        }
+    }
+}
+
+impl Streams {
+    /// The command holds the other ends until it is dropped.
+    pub(super) fn of(command: &mut Command) -> io::Result<Self> {
+        let (its_input, input) = pipe()?;
+        let (output, its_output) = pipe()?;
+        let (log, its_log) = pipe()?;
+        command.stdin(its_input.try_clone()?).stdout(its_output).stderr(its_log);
+        fcntl_setfl(&input, OFlags::NONBLOCK)?;
+        fcntl_setfl(&output, OFlags::NONBLOCK)?;
+        fcntl_setfl(&log, OFlags::NONBLOCK)?;
+        let name = |pipe: &PipeReader| fstat(pipe).map(|file| (file.st_dev, file.st_ino));
+        Ok(Self {
+            names: [
+                (name(&its_input)?, Stream::Input),
+                (name(&output)?, Stream::Output),
+                (name(&log)?, Stream::Log),
+            ],
+            input,
+            its_input,
+            unsent: Vec::new(),
+            output,
+            log,
+            written: Vec::new(),
+            logged: Vec::new(),
+            is_input_polled: false,
+        })
+    }
+
+    pub(super) fn which(&self, file: &Stat) -> Option<Stream> {
+        self.names.iter().find(|(name, _)| *name == (file.st_dev, file.st_ino)).map(|(_, stream)| *stream)
+    }
+
+    /// Returns whether the pipe has taken anything, of this or of earlier input.
+    pub(super) fn give(&mut self, bytes: &[u8]) -> io::Result<bool> {
+        self.unsent.extend_from_slice(bytes);
+        if self.unsent.is_empty() {
+            return Ok(false);
+        }
+        match self.input.write(&self.unsent) {
+            Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(false),
+            length => Ok(self.unsent.drain(..length?).len() > 0),
+        }
+    }
+
+    pub(super) fn has_input(&self) -> bool {
+        ioctl_fionread(&self.its_input).is_ok_and(|unread| unread > 0)
+    }
+
+    pub(super) fn does_input_block(&self) -> bool {
+        fcntl_getfl(&self.its_input).is_ok_and(|flags| !flags.contains(OFlags::NONBLOCK))
+    }
+
+    /// Where the next bytes of a stream go, and how many of them are kept.
+    pub(super) fn room(&mut self, stream: Stream) -> (&mut Vec<u8>, usize) {
+        let buffer = if stream == Stream::Log { &mut self.logged } else { &mut self.written };
+        let room = (BYTES_MAX + 1).saturating_sub(buffer.len());
+        (buffer, room)
+    }
+
+    /// Reads what was written unseen by the tracer. Returns whether the output is closed.
+    pub(super) fn drain(&mut self) -> bool {
+        drain(&mut self.log, &mut self.logged);
+        drain(&mut self.output, &mut self.written)
+    }
+}

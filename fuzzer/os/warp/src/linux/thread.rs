@@ -1,0 +1,151 @@
+//! What the tracer knows of one thread.
+
+use super::sys::{Registers, Tid};
+use super::timeouts::Timeout;
+use crate::step::POLL_INTERVAL;
+use libc::c_int;
+use std::time::Duration;
+
+/// A sleep of at most this length is a nap: a part of what the thread is doing. Go takes seven while it panics.
+const NAP_MAX: Duration = Duration::from_millis(2);
+
+/// The ID of a thread or a process, as the program knows it.
+pub(super) type Id = u32;
+
+/// What happens when a thread gets its turn.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Next {
+    /// It goes on as it is, with this signal unless that is 0.
+    Go(c_int),
+    /// The tracer decides on its call.
+    Call,
+    /// Its call returns this.
+    Return(i64),
+    /// Its call ends with this error of the kernel, for the signal that is pending.
+    Interrupt(i64),
+    /// It is inside `clone`, which returns this.
+    Cloned(Id),
+}
+
+/// What ends a wait, besides its deadline and a signal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Awaited {
+    Nothing,
+    Futex {
+        address: u64,
+        bits: u32,
+    },
+    /// Something to read on standard input.
+    Input,
+    /// What only the kernel knows. The call was interrupted with this error, and is made again once it `is_stale`.
+    Kernel {
+        error: i64,
+        is_stale: bool,
+    },
+    /// The thread was busy. It goes on at the next input: in its call, or else where it was.
+    Paused {
+        is_in_call: bool,
+    },
+    /// The child of its `vfork` loads a program or ends.
+    Child(Id),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Wait {
+    pub(super) awaited: Awaited,
+    pub(super) begun: Duration,
+    /// That of its call.
+    pub(super) timeout: Option<Timeout>,
+    /// When it looks again by itself.
+    pub(super) poll: Option<Duration>,
+    /// Its place among those that wait.
+    pub(super) ticket: u64,
+    /// Whether it began in the step that goes on.
+    pub(super) is_new: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum State {
+    Ready(Next),
+    Waiting(Wait),
+}
+
+#[derive(Debug)]
+pub(super) struct Thread {
+    pub(super) tid: Tid,
+    pub(super) process: Id,
+    pub(super) state: State,
+    /// Its registers at the start of its last call.
+    pub(super) call: Registers,
+    /// Whether it is still there. Otherwise it must be set back to make the call.
+    pub(super) is_at_call: bool,
+    /// The wait of a call that it makes again, and its stack pointer there: a signal handler may come first.
+    pub(super) earlier: Option<(Wait, u64)>,
+    /// What a write that had to wait has written, likewise.
+    pub(super) written: Option<(u64, u64)>,
+    /// The futex that the kernel wakes when it ends.
+    pub(super) joined_at: u64,
+    /// Its place among those that are ready.
+    pub(super) ticket: u64,
+    pub(super) is_held: bool,
+    pub(super) habits: Habits,
+}
+
+/// How a thread spends a step.
+#[derive(Debug, Default)]
+pub(super) struct Habits {
+    /// Calls since it was last paused.
+    pub(super) calls: u32,
+    /// Grows with each yield, poll and reading of the clock since it last waited or got something done.
+    pub(super) idleness: u32,
+    pub(super) naps: u8,
+    /// Whether it has ever been seen to take naps without end.
+    pub(super) is_poller: bool,
+}
+
+impl Thread {
+    pub(super) fn new(tid: Tid, process: Id, call: Registers, ticket: u64) -> Self {
+        Self {
+            tid,
+            process,
+            state: State::Ready(Next::Go(0)),
+            call,
+            is_at_call: false,
+            earlier: None,
+            written: None,
+            joined_at: 0,
+            ticket,
+            is_held: false,
+            habits: Habits::default(),
+        }
+    }
+
+    /// What its call has written so far.
+    pub(super) fn take_written(&mut self) -> u64 {
+        self.written.take_if(|(_, place)| *place == self.call.rsp).map_or(0, |(written, _)| written)
+    }
+
+    pub(super) fn wait(&self) -> Option<&Wait> {
+        match &self.state {
+            State::Waiting(wait) => Some(wait),
+            State::Ready(_) => None,
+        }
+    }
+
+    pub(super) fn awaited(&self) -> Option<Awaited> {
+        self.wait().map(|wait| wait.awaited)
+    }
+
+    /// When its nap ends, if it takes one.
+    pub(super) fn nap(&self) -> Option<Duration> {
+        let wait = self.wait().filter(|wait| wait.poll.is_none())?;
+        wait.timeout.map(|timeout| timeout.deadline).filter(|deadline| *deadline <= wait.begun + NAP_MAX)
+    }
+
+    /// When it wakes. Oversleeping is always allowed, and waking a poller every few microseconds would be slow.
+    pub(super) fn due(&self) -> Option<Duration> {
+        let wait = self.wait()?;
+        let earliest = if self.habits.is_poller { wait.begun + POLL_INTERVAL } else { Duration::ZERO };
+        wait.timeout.map(|timeout| timeout.deadline.max(earliest)).into_iter().chain(wait.poll).min()
+    }
+}

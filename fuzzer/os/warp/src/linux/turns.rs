@@ -1,0 +1,274 @@
+//! One step: which thread runs next, and when none can.
+
+use super::sys::number;
+use super::thread::{Awaited, Id, Next, State, Thread};
+use super::tracer::Tracer;
+use crate::step::{BYTES_MAX, Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
+use rand_xoshiro::Xoshiro256PlusPlus;
+use rand_xoshiro::rand_core::{Rng, SeedableRng};
+use std::io;
+use std::mem::take;
+use std::os::unix::process::ExitStatusExt;
+use std::process::ExitStatus;
+use std::time::Duration;
+
+/// A thread that takes this many naps in one step polls. Go's monitor thread does.
+const NAPS_MAX: u8 = 16;
+/// A deadline further off than this is a program's way to say "never".
+const SLEEP_MAX: Duration = Duration::from_hours(1);
+/// After this many calls, a thread makes way for the others.
+const TURN: u32 = 64;
+/// A thread that makes this many calls in one step is paused.
+const CALLS_MAX: u32 = 20_000;
+
+/// Picks threads at random.
+struct Order {
+    random: Xoshiro256PlusPlus,
+    /// It picks at one call in this many. Some races need a thread to get far ahead.
+    seldom: u64,
+}
+
+impl Order {
+    fn new(seed: u64) -> Self {
+        Self { random: Xoshiro256PlusPlus::seed_from_u64(seed), seldom: 1 << (seed % 3) }
+    }
+}
+
+fn can_run(thread: &Thread) -> bool {
+    !thread.is_held && matches!(thread.awaited(), None | Some(Awaited::Kernel { is_stale: true, .. }))
+}
+
+impl Tracer {
+    pub(in crate::linux) fn step(&mut self, step: Step) -> io::Result<Stepped> {
+        self.has_paused = false;
+        let end = match self.run(step) {
+            Ok(end) => end,
+            // Somebody else has killed it.
+            Err(error) if error.raw_os_error() == Some(libc::ESRCH) => {
+                self.kill();
+                None
+            }
+            Err(error) => return Err(error),
+        };
+        let is_closed = self.streams.drain() || self.threads.is_empty();
+        for thread in self.threads.values_mut() {
+            thread.habits.naps = 0;
+            thread.habits.calls = 0;
+            if let State::Waiting(wait) = &mut thread.state {
+                wait.is_new = false;
+            }
+        }
+        Ok(Stepped {
+            output: take(&mut self.streams.written),
+            log: take(&mut self.streams.logged),
+            calls: self.journal.as_mut().map(take).unwrap_or_default(),
+            due: self.due(),
+            has_input: self.streams.has_input(),
+            threads: self.threads.len(),
+            is_held: self.threads.values().any(|thread| thread.is_held),
+            has_spun: take(&mut self.spins) > 0,
+            inexact: self.inexact,
+            end: end.or(is_closed.then(|| End::Closed(self.status.map(ExitStatus::from_raw)))),
+        })
+    }
+
+    fn due(&self) -> Option<Duration> {
+        let never = self.clock.now() + SLEEP_MAX;
+        self.threads
+            .values()
+            .filter_map(Thread::due)
+            .chain(self.next_alarm())
+            .min()
+            .filter(|due| *due < never)
+    }
+
+    fn run(&mut self, step: Step) -> io::Result<Option<End>> {
+        let mut order = step.order.map(Order::new);
+        let mut hold = step.hold;
+        let deadline = self.clock.now() + step.busy_max;
+        match step.cause {
+            Cause::Input(bytes) => _ = self.feed(&bytes)?,
+            Cause::Time => self.expire()?,
+            Cause::Release => {
+                self.threads.values_mut().for_each(|thread| thread.is_held = false);
+                self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Paused { .. })));
+            }
+        }
+        let mut last = None;
+        loop {
+            let end = self.watch.lock().end;
+            if let Some(end) = end.or((self.streams.written.len() > BYTES_MAX).then_some(End::Flood)) {
+                return Ok(Some(end));
+            }
+            last = self.interrupted()?.or_else(|| self.pick(last, &mut order));
+            match last {
+                Some(id) => self.turn(id, &mut hold)?,
+                None if self.feed(&[])? || self.end_naps() => {}
+                None if !self.has_paused || !self.is_input_due() => return Ok(None),
+                // The watcher limits a thread that spins, by its CPU time.
+                None if self.clock.now() > deadline + POLL_INTERVAL * self.spins => {
+                    return Ok(Some(End::Busy));
+                }
+                // The thread that reads may need a timer to get its turn, or the program hangs.
+                None => {
+                    let Some(due) = self.due() else { return Ok(None) };
+                    self.clock.advance_to(due);
+                    self.expire()?;
+                }
+            }
+        }
+    }
+
+    fn is_input_due(&self) -> bool {
+        self.streams.has_input() && self.threads.values().all(|thread| !thread.is_held)
+    }
+
+    /// Without an order: the same thread, then those that were woken, then those that may have been.
+    fn pick(&self, last: Option<Id>, order: &mut Option<Order>) -> Option<Id> {
+        let mut all = self.threads.iter().filter(|(_, thread)| can_run(thread));
+        let Some(Order { random, seldom }) = order else {
+            return all.min_by_key(|(_, thread)| (thread.wait().is_some(), thread.ticket)).map(|(id, _)| *id);
+        };
+        let same = last.filter(|id| self.threads.get(id).is_some_and(can_run));
+        same.filter(|_| random.next_u64() % *seldom != 0).or_else(|| {
+            let place = random.next_u64().checked_rem(all.clone().count() as u64)?;
+            all.nth(place as usize).map(|(id, _)| *id)
+        })
+    }
+
+    /// The thread runs to its next stop, unless it has to wait.
+    fn turn(&mut self, id: Id, hold: &mut Option<u32>) -> io::Result<()> {
+        if self.thread(id).wait().is_some() {
+            self.wake(id);
+        }
+        let thread = self.thread(id);
+        if matches!(thread.state, State::Ready(Next::Call)) && thread.is_at_call {
+            if hold.take_if(|left| *left == 0).is_some() {
+                thread.is_held = true;
+                return Ok(());
+            }
+            *hold = hold.map(|left| left - 1);
+            if !self.count_stop(id, true) {
+                return Ok(());
+            }
+            self.call(id)?;
+            if let Some(thread) = self.threads.get_mut(&id) {
+                thread.earlier = None;
+            }
+        }
+        match self.threads.get(&id).map(|thread| thread.state) {
+            Some(State::Ready(next)) => self.resume(id, next),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns false if the thread has stopped so often that it is paused.
+    pub(super) fn count_stop(&mut self, id: Id, is_in_call: bool) -> bool {
+        let habits = &mut self.thread(id).habits;
+        habits.calls += 1;
+        let calls = habits.calls;
+        if calls >= CALLS_MAX {
+            self.pause(id, is_in_call);
+        } else if calls.is_multiple_of(TURN) {
+            self.make_way(id);
+        }
+        calls < CALLS_MAX
+    }
+
+    /// All others that can run come before the thread's next call.
+    pub(super) fn make_way(&mut self, id: Id) {
+        self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Kernel { is_stale: true, .. })));
+        self.thread(id).ticket = self.ticket();
+    }
+
+    /// Ends a wait for another reason than its timeout.
+    pub(super) fn wake(&mut self, id: Id) {
+        let thread = self.thread(id);
+        let Some(wait) = thread.wait().copied() else { return };
+        let next = match wait.awaited {
+            Awaited::Futex { .. } | Awaited::Nothing => Next::Return(0),
+            Awaited::Paused { is_in_call: false } => Next::Go(0),
+            Awaited::Paused { .. } | Awaited::Input => Next::Call,
+            Awaited::Kernel { .. } => {
+                thread.earlier = Some((wait, thread.call.rsp));
+                Next::Call
+            }
+            Awaited::Child(child) => Next::Cloned(child),
+        };
+        self.ready(id, next);
+    }
+
+    pub(super) fn wake_where(&mut self, is_woken: impl Fn(&Thread) -> bool) {
+        let woken: Vec<Id> =
+            self.threads.iter().filter(|(_, thread)| is_woken(thread)).map(|(id, _)| *id).collect();
+        for id in woken {
+            self.wake(id);
+        }
+    }
+
+    /// Ends a wait whose time has come.
+    fn time_out(&mut self, id: Id, now: Duration) {
+        let thread = self.thread(id);
+        // One that polls makes its call once more.
+        let wait = thread.wait().filter(|wait| wait.poll.is_none());
+        match wait.and_then(|wait| wait.timeout).filter(|timeout| timeout.deadline <= now) {
+            Some(timeout) => {
+                let result = timeout.expire(thread.tid, &thread.call);
+                self.ready(id, Next::Return(result));
+            }
+            None => self.wake(id),
+        }
+    }
+
+    /// Returns whether the pipe has taken any input.
+    fn feed(&mut self, bytes: &[u8]) -> io::Result<bool> {
+        if !self.streams.give(bytes)? {
+            return Ok(false);
+        }
+        let is_polled = self.streams.is_input_polled;
+        self.stir_if(|thread| {
+            is_polled
+                || !matches!(
+                    number(&thread.call),
+                    libc::SYS_epoll_wait | libc::SYS_epoll_pwait | libc::SYS_epoll_pwait2
+                )
+        });
+        self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Input | Awaited::Paused { .. })));
+        Ok(true)
+    }
+
+    /// Fires the timers that have expired.
+    fn expire(&mut self) -> io::Result<()> {
+        let now = self.clock.now();
+        if self.inexact == Some(Inexact::Connect) {
+            self.stir();
+        }
+        self.ring_alarms(now)?;
+        let all = self.threads.iter().filter_map(|(id, thread)| Some((thread.due()?, *id)));
+        let mut expired: Vec<_> = all.filter(|(due, _)| *due <= now).collect();
+        expired.sort_unstable();
+        for (_, id) in expired {
+            self.time_out(id, now);
+        }
+        Ok(())
+    }
+
+    /// Ends the first of the naps that threads have begun in this step, and lets its time pass. While there is input to read, those
+    /// of threads that poll count too. Returns whether there was one.
+    fn end_naps(&mut self) -> bool {
+        let mut first = None;
+        for (id, thread) in &mut self.threads {
+            let Some(deadline) = thread.nap() else { continue };
+            thread.habits.is_poller |= thread.habits.naps == NAPS_MAX;
+            let is_new = thread.wait().is_some_and(|wait| wait.is_new) && !thread.habits.is_poller;
+            if thread.habits.naps < NAPS_MAX && (is_new || self.streams.has_input()) {
+                first = first.into_iter().chain([(deadline, *id)]).min();
+            }
+        }
+        let Some((deadline, id)) = first else { return false };
+        self.thread(id).habits.naps += 1;
+        self.clock.advance_to(deadline);
+        self.time_out(id, deadline);
+        true
+    }
+}

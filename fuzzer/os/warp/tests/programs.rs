@@ -1,0 +1,119 @@
+//! C programs under the tracer.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use misrule_warp::{Cause, Clock, End, Identity, Inexact, Step, Stepped, Traced};
+use std::collections::BTreeSet;
+use std::process::Command;
+use std::time::Duration;
+
+/// Each test has a binary of its own, since they run in parallel.
+fn built(source: &str, test: &str, flags: &[&str]) -> String {
+    let program = format!("{}/{test}", env!("CARGO_TARGET_TMPDIR"));
+    let source = format!("{}/tests/{source}.c", env!("CARGO_MANIFEST_DIR"));
+    assert!(
+        Command::new("gcc")
+            .args([&source, "-pthread", "-o", &program])
+            .args(flags)
+            .status()
+            .unwrap()
+            .success()
+    );
+    program
+}
+
+fn input(text: &str) -> Step {
+    Step::of(Cause::Input(text.into()))
+}
+
+fn run(traced: &mut Traced, step: Step) -> (String, Stepped) {
+    let stepped = traced.step(step, &|| false).unwrap();
+    (String::from_utf8(stepped.output.clone()).unwrap(), stepped)
+}
+
+/// With what it has printed at its start.
+fn started(program: &str, seed: u64) -> (Traced, String) {
+    let identity = Identity { seed, number: seed as u32, lists_calls: false };
+    let mut traced =
+        Traced::start(misrule_warp::command(program), &Clock::new(seed).unwrap(), identity).unwrap();
+    let (text, stepped) = run(&mut traced, input(""));
+    assert_eq!((stepped.end, stepped.inexact), (None, None), "{text}");
+    (traced, text)
+}
+
+#[test]
+fn every_wait_ends_at_its_simulated_deadline() {
+    assert!(misrule_warp::is_available().unwrap());
+    for flags in [&[][..], &["-static"]] {
+        let program = built("waits", "waits", flags);
+        for order in [None, Some(0), Some(1), Some(2)] {
+            let clock = Clock::new(0).unwrap();
+            let mut traced =
+                Traced::start(misrule_warp::command(&program), &clock, Identity::default()).unwrap();
+            let (mut text, mut stepped) = run(&mut traced, input(""));
+            while let Some(due) = stepped.due {
+                clock.advance_to(due);
+                let (more, next) = run(&mut traced, Step { order, ..Step::of(Cause::Time) });
+                text += &more;
+                stepped = next;
+            }
+            assert_eq!((text.as_str(), stepped.inexact), ("done\n", None), "{order:?}: {stepped:?}");
+            assert!(clock.now() > Duration::from_secs(1_000));
+        }
+    }
+}
+
+#[test]
+fn the_seed_decides_all_that_is_random() {
+    let program = built("chance", "seeded", &[]);
+    let [first, again, other] = [1, 1, 2].map(|seed| started(&program, seed).1);
+    assert_eq!((&first, first.lines().count()), (&again, 8));
+    for (one, other) in first.lines().zip(other.lines()) {
+        assert_eq!(one == other, one.starts_with("same"), "{one}, {other}");
+    }
+}
+
+#[test]
+fn threads_race_only_if_a_step_says_how() {
+    let program = built("chance", "races", &[]);
+    let sums = |order| run(&mut started(&program, 1).0, Step { order, ..input("\n\n") }).0;
+    assert_eq!(sums(None), "1\n2\n");
+    let all: Vec<String> = (0..30).map(Some).map(sums).collect();
+    assert!(all.contains(&"1\n1\n".to_owned()) && all.contains(&"1\n2\n".to_owned()), "{all:?}");
+    assert_eq!(all, (0..30).map(Some).map(sums).collect::<Vec<_>>());
+
+    let held = |call| {
+        let (mut traced, _) = started(&program, 1);
+        let steps = [Step { hold: Some(call), ..input("\n") }, input("\n"), Step::of(Cause::Release)];
+        steps.map(|step| run(&mut traced, step).0)
+    };
+    let all: BTreeSet<_> = (0..8).map(held).collect();
+    assert!(all.contains(&["", "1\n", "1\n"].map(str::to_owned)), "{all:?}");
+    assert!(all.iter().all(|texts| texts.concat().lines().count() == 2), "{all:?}");
+}
+
+#[test]
+fn a_thread_that_spins_is_paused_and_then_nothing_is_exact() {
+    let program = built("chance", "spins", &[]);
+    let brief =
+        |text| Step { slice: Duration::from_millis(5), busy_max: Duration::from_millis(50), ..input(text) };
+    let (mut traced, _) = started(&program, 1);
+    let (_, stepped) = run(&mut traced, brief("s"));
+    assert_eq!((stepped.has_spun, stepped.inexact, stepped.end), (true, Some(Inexact::Spin), None));
+    assert_eq!(run(&mut traced, brief("\n")).1.end, Some(End::Busy));
+    let (mut traced, _) = started(&program, 1);
+    assert_eq!(traced.step(input("s"), &|| true).unwrap().end, Some(End::CalledOff));
+}
+
+#[test]
+fn a_loop_of_calls_is_paused_exactly_and_hangs_only_after_its_time() {
+    let program = built("chance", "loops", &[]);
+    for letter in ["y", "r"] {
+        let (mut traced, _) = started(&program, 1);
+        let (_, stepped) = run(&mut traced, input(letter));
+        assert!(stepped.due.is_some() && (stepped.inexact, stepped.end) == (None, None), "{stepped:?}");
+        let brief = Step { busy_max: Duration::from_millis(5), ..input("\n") };
+        assert_eq!(run(&mut traced, brief).1.end, Some(End::Busy));
+    }
+}

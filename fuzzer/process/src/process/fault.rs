@@ -1,0 +1,61 @@
+//! What can go wrong with a node.
+
+use std::os::unix::process::ExitStatusExt;
+use std::process::ExitStatus;
+use std::time::Duration;
+
+/// A node that computes or sleeps this long without reading its input hangs.
+pub(super) const DEAF_MAX: Duration = Duration::from_secs(10);
+/// Before its first input it may compute this long: the command may compile the program.
+const START_MAX: Duration = Duration::from_mins(2);
+
+/// Why a node cannot go on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// It did what no node may do.
+    Broke {
+        property: &'static str,
+        /// What it did, in words that follow its name.
+        text: String,
+    },
+    /// misrule has stopped watching it, so the execution is inconclusive.
+    Unwatched,
+}
+
+/// How long a node may compute in one step.
+pub(super) fn busy_max(is_starting: bool) -> Duration {
+    if is_starting { START_MAX } else { DEAF_MAX }
+}
+
+impl Fault {
+    pub(crate) fn new(property: &'static str, text: impl Into<String>) -> Self {
+        Self::Broke { property, text: text.into() }
+    }
+
+    /// The node has closed a stream.
+    pub(super) fn ended(status: Option<ExitStatus>) -> Self {
+        let text = match status.map(|status| (status.signal(), status.code())) {
+            None => "closed its standard input or output".to_owned(),
+            Some((Some(signal), _)) => format!("ended by signal {signal}"),
+            Some((None, Some(code))) => format!("ended by itself with exit code {code}"),
+            Some((None, None)) => "ended by itself".to_owned(),
+        };
+        Self::new("node-runs", text)
+    }
+
+    pub(super) fn busy(longest: Duration) -> Self {
+        Self::new("node-settles", format!("is still busy {} s after its last input", longest.as_secs()))
+    }
+
+    pub(super) fn flood() -> Self {
+        Self::new("node-settles", format!("wrote more than {} bytes in one step", misrule_warp::BYTES_MAX))
+    }
+
+    /// Gives up watching a node. If the machine has run short of something, the next execution would too, so the command ends.
+    pub(super) fn unwatched(error: &std::io::Error) -> Self {
+        if misrule_warp::is_shortage(error) {
+            misrule_world::machine::fails(format_args!("a node cannot be watched: {error}"));
+        }
+        Self::Unwatched
+    }
+}

@@ -1,0 +1,49 @@
+//! What both ways to run a node have in common.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+/// The bounds of a [`Slice`] that has just been used up.
+const SLICE: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
+
+/// What a node has written and nobody has taken yet.
+#[derive(Default)]
+pub(super) struct Written {
+    pub(super) output: Vec<u8>,
+    pub(super) log: Vec<u8>,
+    pub(super) calls: Vec<String>,
+}
+
+/// How the threads of a node race in one step.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+pub(crate) struct Race {
+    pub(crate) hold: Option<u32>,
+    pub(crate) order: Option<u32>,
+}
+
+/// The CPU time after which a node that does not sleep is taken to poll, and its step is over. If it was at work after all, it
+/// goes on in a later step. The nodes of a run share this: it shrinks when one uses it up, and grows back slowly.
+#[derive(Clone, Debug)]
+pub(crate) struct Slice(Rc<Cell<Duration>>);
+
+impl Default for Slice {
+    fn default() -> Self {
+        Self(Rc::new(Cell::new(Duration::MAX)))
+    }
+}
+
+impl Slice {
+    pub(super) fn get(&self, longest: Duration) -> Duration {
+        self.0.set(self.0.get().min(longest));
+        self.0.get()
+    }
+
+    /// A step is over.
+    pub(super) fn adapt(&self, has_spun: bool) {
+        let slice = self.0.get();
+        let slice =
+            if has_spun { (slice / 4).clamp(SLICE.0, SLICE.1) } else { slice.saturating_add(slice / 256) };
+        self.0.set(slice);
+    }
+}

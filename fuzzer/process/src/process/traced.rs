@@ -1,0 +1,69 @@
+//! A node under the tracer.
+
+use super::fault::{Fault, busy_max};
+use super::step::{Race, Slice, Written};
+use misrule_warp::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
+use misrule_world::cancel;
+use std::time::Duration;
+
+/// Pausing a thread costs the exact replay, so that waits long.
+const SLICE: Duration = Duration::from_secs(1);
+
+pub(super) struct Traced {
+    /// `None` once it is killed.
+    pub(super) program: Option<misrule_warp::Traced>,
+    /// Its last step, without what it wrote.
+    pub(super) last: Stepped,
+    slice: Slice,
+    /// Whether it has never read its input.
+    is_starting: bool,
+}
+
+impl Traced {
+    pub(super) fn new(program: misrule_warp::Traced, slice: &Slice) -> Self {
+        Self { program: Some(program), last: Stepped::default(), slice: slice.clone(), is_starting: true }
+    }
+
+    /// Runs it until none of its threads can.
+    pub(super) fn step(&mut self, cause: Cause, race: Race, written: &mut Written) -> Result<(), Fault> {
+        // A long computation must not be slower on the simulated clock than on a real one.
+        let least = if matches!(cause, Cause::Time) { POLL_INTERVAL } else { Duration::ZERO };
+        let busy_max = busy_max(self.is_starting);
+        let order = race.order.map(u64::from);
+        let step = Step { cause, order, hold: race.hold, slice: self.slice.get(SLICE).max(least), busy_max };
+        let program = self.program.as_mut().ok_or(Fault::Unwatched)?;
+        self.last = program.step(step, &cancel::requested).map_err(|error| Fault::unwatched(&error))?;
+        written.output.append(&mut self.last.output);
+        written.log.append(&mut self.last.log);
+        written.calls.append(&mut self.last.calls);
+        self.slice.adapt(self.last.has_spun);
+        self.is_starting &= self.last.has_input;
+        let is_deaf =
+            self.last.has_input && self.last.due.is_none() && !self.last.is_held && !self.is_connected();
+        match self.last.end {
+            Some(End::Closed(status)) => Err(Fault::ended(status)),
+            Some(End::Busy) => Err(Fault::busy(busy_max)),
+            Some(End::Flood) => Err(Fault::flood()),
+            Some(End::CalledOff) => Err(Fault::Unwatched),
+            None if is_deaf => Err(Fault::new(
+                "node-settles",
+                "does not read its input: all its threads sleep without a timer",
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether something outside may wake it.
+    pub(super) fn is_connected(&self) -> bool {
+        self.last.inexact == Some(Inexact::Connect)
+    }
+
+    /// Why it may not repeat itself.
+    pub(super) fn inexact(&self) -> Option<&'static str> {
+        self.last.inexact.map(|why| match why {
+            Inexact::Addresses => "this machine forbids `personality`, so addresses are random",
+            Inexact::Spin => "a thread computed without a system call until it was paused",
+            Inexact::Connect => "a node called `connect`, so its time is real from then on",
+        })
+    }
+}
