@@ -37,6 +37,7 @@ mod spec_commands;
 mod strategies;
 mod tidy;
 mod tla;
+mod tracer;
 mod unsupported;
 mod vary;
 mod verdicts;

@@ -76,8 +76,8 @@ fn a_killed_campaign_leaves_no_process() {
     let mut command = folder.command("fuzz broadcast --workers 1 --stop-after 0 --quiet --set");
     command.arg(format!("node=python3 {} {mark}", program("broadcast.py").display()));
     let mut campaign = command.stdout(Stdio::null()).spawn().unwrap();
-    // The campaign itself, its three nodes, and those of the next execution.
-    let has_nodes = until(|| count(&mark) >= 5);
+    // The campaign itself, and its three nodes.
+    let has_nodes = until(|| count(&mark) >= 4);
     campaign.kill().unwrap();
     campaign.wait().unwrap();
     assert!(has_nodes, "the campaign has started its nodes");

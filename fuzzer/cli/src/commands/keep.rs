@@ -139,7 +139,7 @@ fn follow(
         return Err(Error::Input(format!("{}: no failure: it passes with this specification", loaded.path)));
     };
     loaded.file.header.expect = schedules::expects(&violation.property, Fingerprint::of(violation));
-    loaded.file.header.trace_hash = loaded.target.recorded(&replay.trace_hash);
+    loaded.file.header.trace_hash = loaded.target.recorded_of(&*loaded.run, &replay.trace_hash);
     Ok(Some(shown::headline(violation).to_owned()))
 }
 

@@ -105,7 +105,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let is_replaced = is_in_place && failures::replace(session, &loaded, &failure, &smallest, &brake)?;
     (loaded.setup, loaded.run) = (smallest.clone(), open(&loaded.attached, &smallest)?);
     if !is_replaced {
-        let hash = target.recorded(&replay.trace_hash);
+        let hash =
+            target.recorded_of(&*run, &replay.trace_hash).filter(|_| same == Some(true) || !target.processes);
         folder::write(&path, &text(&loaded, &as_found, &failure.minimized, hash))?;
     }
     if is_in_place {

@@ -16,6 +16,8 @@ pub struct Capture {
     trace: Trace,
     /// The names of its messages' kinds. The process that reads the capture may never have seen them.
     kinds: Vec<String>,
+    #[serde(default)]
+    is_exact: bool,
 }
 
 impl Capture {
@@ -23,7 +25,12 @@ impl Capture {
     pub fn new(trace: Trace, vocabulary: &Vocabulary) -> Self {
         let kinds: BTreeSet<u8> = trace.steps.iter().flat_map(|step| &step.sent).map(|id| id.kind).collect();
         let kinds = kinds.into_iter().filter_map(|kind| vocabulary.kind_name(kind));
-        Self { kinds: kinds.map(str::to_owned).collect(), trace }
+        Self { kinds: kinds.map(str::to_owned).collect(), trace, is_exact: false }
+    }
+
+    /// Whether the nodes ran under the tracer's full control, so that a replay repeats the execution.
+    pub fn is_exact(&self) -> bool {
+        self.is_exact
     }
 
     /// Its steps. Also adds the names of their messages to `vocabulary`.
@@ -70,7 +77,10 @@ pub struct Capturing {
 impl Capturing {
     /// The execution so far; none if it is not traced.
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
-        (!self.trace.steps.is_empty()).then(|| Capture::new(self.trace.clone(), run.vocabulary()))
+        (!self.trace.steps.is_empty()).then(|| Capture {
+            is_exact: run.enabled().timing().is_some_and(|timing| timing.inexact.is_none()),
+            ..Capture::new(self.trace.clone(), run.vocabulary())
+        })
     }
 
     /// Records a step. Number 0 begins another execution.

@@ -326,7 +326,8 @@ impl Loaded<'_> {
         let recorded = header.trace_hash.as_ref().filter(|recorded| **recorded != replay.trace_hash);
         if let Some(recorded) = recorded {
             notes.push(format!("the trace hash is {}, the header records {recorded}", replay.trace_hash));
-            if as_expected && !drifts && !other_version {
+            // A program has no version that its author could raise, and any edit may change its messages.
+            if as_expected && !drifts && !other_version && !self.target.processes {
                 verdict = "diverged";
                 code = DIVERGED;
                 notes.push(format!(

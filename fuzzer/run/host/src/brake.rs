@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// How long a campaign minimizes a failure of nodes that are processes.
+/// How long a failure of processes is minimized, unless a campaign knows that it repeats itself.
 pub const MINIMIZE_FOR: Duration = Duration::from_secs(5);
 /// How long such a failure is replayed to confirm and explain it.
 pub const EXPLAIN_FOR: Duration = Duration::from_secs(3);

@@ -5,6 +5,7 @@ use crate::values::{Field, Step};
 
 /// Longer values are cut at the front: a log usually changes at its end.
 const VALUE_CHARS_MAX: usize = 24;
+const EXCHANGE_CHARS_MAX: usize = 80;
 
 /// What happened in a step, for a table that has the node in another column: `gets Vote@8 from n1`.
 pub fn event(step: &Step) -> String {
@@ -99,6 +100,10 @@ pub fn message(step: &Step) -> String {
 
 /// A change without its node: `log 1 -> 1 2`.
 pub(crate) fn change(field: &Field) -> String {
+    // These fields of a process tell its last exchange, which has nothing to do with the one before.
+    if matches!(within(&field.name), "served" | "replied") && field.after.contains([' ', '_']) {
+        return field.after.chars().take(EXCHANGE_CHARS_MAX).collect();
+    }
     format!("{} {} -> {}", within(&field.name), value(&field.before), value(&field.after))
 }
 

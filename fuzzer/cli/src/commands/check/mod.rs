@@ -1,5 +1,6 @@
 //! `check`, or `doctor`: whether a target is deterministic, in this process and in a fresh one, and what it asks the system for.
 
+mod calls;
 mod fresh;
 mod hangs;
 mod sources;
@@ -25,7 +26,8 @@ use std::time::Duration;
 /// first difference and its likely cause, and exits with 3. If a step hangs, it names the step, and exits with 1.
 ///
 /// It also lists the target's calls to the operating system: random numbers, the time, files, threads and so on. misrule makes
-/// random numbers and the time deterministic. For the other calls, it says what to change.
+/// random numbers and the time deterministic. For the other calls, it says what to change. If nodes are processes, it names
+/// the system calls whose results differed.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Examples:\n  misrule check omnipaxos\n  misrule check mine --executions 1000 --steps 3000"
@@ -107,6 +109,8 @@ struct Differs {
     found: Difference,
     /// The nondeterministic calls that nodes had made by then, latest first.
     suspects: Vec<Asked>,
+    /// The likely cause, if there are none.
+    hint: String,
 }
 
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
@@ -155,7 +159,12 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     }
     let differs = differs?.map(|(between, found)| {
         let suspects = sources::suspects(&mut *one, seed, &found);
-        Differs { between, found, suspects }
+        let hint = if target.processes {
+            calls::cause(target, &setup, seed, &found)
+        } else {
+            sources::hint(&found.first, &found.second).to_owned()
+        };
+        Differs { between, found, suspects, hint }
     });
     drop(hangs);
     report(arguments, session, target, digest.as_deref(), &asked, differs.as_ref())
@@ -176,7 +185,7 @@ fn report(
     let processes = 1 + u8::from(session.program.is_some());
     let verdict = if differs.is_some() { "diverged" } else { "pass" };
     if arguments.json {
-        let difference = differs.map(|Differs { between, found, suspects }| {
+        let difference = differs.map(|Differs { between, found, suspects, hint }| {
             json!({
                 "between": between,
                 "execution": found.execution,
@@ -184,7 +193,7 @@ fn report(
                 "first": found.first,
                 "second": found.second,
                 "causes": suspects.iter().map(sources::json).collect::<Vec<_>>(),
-                "hint": suspects.is_empty().then(|| sources::hint(&found.first, &found.second)),
+                "hint": suspects.is_empty().then_some(hint),
             })
         });
         let object = json!({
@@ -200,10 +209,10 @@ fn report(
         });
         write_json(session, &object)?;
     } else {
-        if let Some(Differs { between, found, suspects }) = differs {
+        if let Some(Differs { between, found, suspects, hint }) = differs {
             writeln!(session.out, "{between} differ in {}", sources::place(found))?;
             writeln!(session.out, "\nlikely cause")?;
-            sources::print_causes(session, found, suspects)?;
+            sources::print_causes(session, suspects, hint)?;
             writeln!(session.out)?;
         }
         sources::print(session, asked)?;

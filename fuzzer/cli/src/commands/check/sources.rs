@@ -83,16 +83,12 @@ pub(super) fn place(found: &Difference) -> String {
 }
 
 /// Prints what probably makes two executions differ.
-pub(super) fn print_causes(
-    session: &mut Session<'_>,
-    found: &Difference,
-    suspects: &[Asked],
-) -> Result<(), Error> {
+pub(super) fn print_causes(session: &mut Session<'_>, suspects: &[Asked], hint: &str) -> Result<(), Error> {
     for suspect in suspects {
         print_one(session, suspect)?;
     }
     if suspects.is_empty() {
-        writeln!(session.out, "  {}", hint(&found.first, &found.second))?;
+        writeln!(session.out, "  {hint}")?;
     }
     Ok(())
 }

@@ -135,7 +135,7 @@ impl Explored for Exploration {
             Some((violation, _)) if observe::error_of(violation).is_some() => Expectation::None,
             Some((violation, fingerprint)) => schedules::expects(&violation.property, fingerprint),
         };
-        let trace_hash = self.target.recorded(&self.replay.trace_hash);
+        let trace_hash = self.target.recorded_of(&*self.run, &self.replay.trace_hash);
         let header = Header { trace_hash, ..schedules::header(&self.target, &self.setup, self.seed, expect) };
         let schedule = Schedule { choices: self.replay.choices.clone(), tail: None };
         schedules::print(&*self.run, header, self.spec.as_ref(), schedule)

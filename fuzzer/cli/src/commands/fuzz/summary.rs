@@ -137,6 +137,16 @@ fn traffic_words(traffic: &Traffic) -> String {
         out.push_str(
             "time       nodes ran in real time, which is slower: simulated time is not available for them\n",
         );
+    } else if let (all @ 1.., disturbed) = traffic.simulated {
+        let [all, disturbed] = [all, disturbed].map(|millis| grouped(millis.div_ceil(1_000)));
+        let requests = grouped(traffic.after_fault);
+        let _ = writeln!(
+            out,
+            "time       {all} s simulated; {requests} requests succeeded in the {disturbed} s after a fault"
+        );
+    }
+    for (why, executions) in &traffic.inexact {
+        let _ = writeln!(out, "inexact    replays of {} executions may differ: {why}", grouped(*executions));
     }
     out
 }
@@ -212,8 +222,18 @@ impl Done<'_> {
         object["corpus"] = self.corpus().into();
         object["varied"] = varied::as_json(&plan.search.varied, summary);
         object["granularity"] = misrule_campaign::lenses::as_json(summary);
-        object["real_time"] = self.0.traffic.real_time.into();
+        self.add_time(&mut object);
         object
+    }
+
+    /// How time has passed for nodes that are processes, and why their replays may differ.
+    fn add_time(&self, object: &mut Value) {
+        let Traffic { real_time, simulated: (all, disturbed), after_fault, ref inexact, .. } = self.0.traffic;
+        object["real_time"] = real_time.into();
+        object["simulated"] =
+            json!({ "ms": all, "ms_after_fault": disturbed, "succeeded_after_fault": after_fault });
+        object["inexact"] =
+            inexact.iter().map(|(why, count)| json!({ "name": why, "executions": count })).collect();
     }
 
     /// What became of `--corpus`.

@@ -14,6 +14,7 @@ pub use steps::causes;
 
 use crate::replay::Replay;
 use crate::source::Source;
+use crate::target::has_processes;
 use misrule_history::sort::sort_by_number;
 use misrule_world::{NodeId, Run};
 
@@ -54,6 +55,12 @@ pub fn explain(run: &mut dyn Run, seed: u64, replay: &Replay) -> Explanation {
     let passing = passing::nearest(run, seed, replay, late.as_ref());
     let mut steps = steps::of_failure(trace, &fields, late.as_ref(), violation);
     steps.extend(passing.iter().flat_map(|passing| passing.change.steps()));
+    if has_processes(run) {
+        steps.extend(steps::of_races(trace));
+        if Source::of(violation) == Some(Source::Progress) {
+            steps.extend(steps::of_operations(trace));
+        }
+    }
     // A panic's text seldom names a field, so the requests that led to it are the best hint.
     let is_panic = Source::of(violation) == Some(Source::Panic) || violation.property == NODE_RUNS;
     let requests = if is_panic { requests::before_last(trace) } else { Vec::new() };

@@ -4,11 +4,14 @@ use super::fields::{is_digest, is_role};
 use super::{FieldOf, Late};
 use crate::replay::{Step, Trace};
 use crate::source::Source;
-use misrule_world::{Choice, NodeId, Role, Violation};
+use misrule_world::{Choice, NodeId, Role, Timing, Violation};
 use std::collections::BTreeSet;
 
 /// If the violation names no field, this many of the node's last state changes are shown.
 const LAST: usize = 3;
+/// More steps of operations or races than this would hide the rest of a report.
+const OPERATIONS_MAX: usize = 40;
+const RACES_MAX: usize = 8;
 
 /// Step `at` and its direct causes: the step that sent its message, the last steps that wrote the fields that
 /// it changed, and the node's last change before it. A restart also depends on the node's last write to its disk.
@@ -74,6 +77,30 @@ pub(super) fn of_failure(
     found.into_iter().collect()
 }
 
+/// For a stall of processes: what clients asked and heard before the final reads, and what nodes did at services meanwhile. A
+/// lost update looks like a stall, and only these steps show it.
+pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
+    let reads = |step: &Step| step.recovery && matches!(step.choice, Some(Choice::Request { .. }));
+    let before = trace.steps.iter().take_while(|step| !reads(step)).enumerate();
+    let tells = |step: &Step| {
+        let is_local = matches!(step.choice, Some(Choice::Local { .. }));
+        !step.told.clients.is_empty() || is_local && !step.told.changes.is_empty()
+    };
+    let all: Vec<usize> = before.filter(|(_, step)| tells(step)).map(|(at, _)| at).collect();
+    if all.len() > OPERATIONS_MAX { Vec::new() } else { all }
+}
+
+/// For processes: the inputs in which threads raced, and the steps that let a held one go on.
+pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
+    let races = |(at, step): (usize, &Step)| match step.choice? {
+        Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. } => next_call(trace, at, node),
+        Choice::Local { step: Timing::RESUME, .. } => Some(at),
+        _ => None,
+    };
+    let all: Vec<usize> = trace.steps.iter().enumerate().filter_map(races).collect();
+    all[all.len().saturating_sub(RACES_MAX)..].to_vec()
+}
+
 fn is_fault(step: &Step) -> bool {
     step.choice.is_some_and(|choice| matches!(choice.kind().row().role, Role::Fault | Role::Undoes(_)))
 }
@@ -83,6 +110,10 @@ fn call_hit_by(trace: &Trace, at: usize) -> Option<usize> {
     let (Choice::CrashAt { node, .. } | Choice::Disk { node, .. }) = trace.steps[at].choice? else {
         return None;
     };
+    next_call(trace, at, node)
+}
+
+fn next_call(trace: &Trace, at: usize, node: NodeId) -> Option<usize> {
     let runs_node = |step: &Step| step.choice.is_some_and(|choice| choice.caller() == Some(node));
     trace.steps[at..].iter().position(runs_node).map(|offset| at + offset)
 }

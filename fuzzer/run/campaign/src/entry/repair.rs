@@ -222,7 +222,7 @@ impl Subject<'_, '_> {
         self.rewrite(repair, expect);
         let loaded = &mut self.loaded;
         let checked = loaded.replay(false, &mut |_, _| {});
-        loaded.file.header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
+        loaded.file.header.trace_hash = loaded.target.recorded_of(&*loaded.run, &checked.replay.trace_hash);
         if repair.violation.is_none() {
             record_states(loaded, &repair.choices);
         }

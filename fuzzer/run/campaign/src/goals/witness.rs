@@ -57,7 +57,7 @@ impl Witness {
             schedules::expects(&violation.property, Fingerprint::of(violation))
         });
         let mut header = schedules::header(saver.target, &setup, saver.seed, expect);
-        header.trace_hash = saver.target.recorded(&replay.trace_hash);
+        header.trace_hash = saver.target.recorded_of(&*run, &replay.trace_hash);
         let comment =
             Comment { after: 0, place: CommentPlace::OwnLine, text: format!("# reaches the goal `{goal}`") };
         let file = ScheduleFile { header, schedule, comments: vec![comment], lines: Vec::new() };

@@ -62,7 +62,11 @@ impl Worker<'_> {
         // Other targets are examined in whole executions, so that their reports never depend on the clock.
         brake.arm(match &order {
             Order::Run { job: Job::Task(_), .. } => Some(left),
-            Order::Run { job: Job::Minimize(_), .. } if has_processes => Some(left.min(MINIMIZE_FOR)),
+            Order::Run { job: Job::Minimize(found), .. } if has_processes => {
+                // Only an execution that repeats itself is sure to repay the work.
+                let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
+                Some(if is_exact { left } else { left.min(MINIMIZE_FOR) })
+            }
             Order::Save(..) if has_processes => Some(left),
             _ => None,
         });

@@ -326,7 +326,7 @@ impl<'m, 's> Supervisor<'m, 's> {
                 path.display()
             ))?;
         }
-        if self.plan.options.stop_after != 1 || self.campaign.target.processes {
+        if self.plan.options.stop_after != 1 || self.campaign.counts_on_arrival() {
             self.tasks.foresee(found);
         }
         Ok(())

@@ -68,6 +68,17 @@ pub struct Saved {
     pub problem: Option<String>,
 }
 
+/// What the replays of a failure have shown.
+struct Replayed {
+    shown: Replay,
+    /// How many failed in the same way, and how many ran.
+    counts: (u32, u32),
+    /// The trace hash, if all had the same.
+    repeated: Option<String>,
+    /// Why replays of processes may differ.
+    inexact: Option<&'static str>,
+}
+
 impl Saved {
     /// A failure that was saved before the campaign was resumed.
     pub fn earlier(name: &Name, record: Record) -> Self {
@@ -227,7 +238,9 @@ impl Saver<'_> {
         let mut origin = as_found.shrunk(failure)?;
         let seed = origin.header.seed;
         let run = &mut brake.hold(origin.open()?, self.target.processes);
-        let Some((replay, replayed)) = self.replay(failure, run, seed, brake) else {
+        let Some(Replayed { shown: replay, counts: replayed, repeated, inexact }) =
+            self.replay(failure, run, seed, brake)
+        else {
             return self.save_unreplayed(failure, slot);
         };
         let found = as_found.files_found(&*as_found.open()?, &failure.found, failure.captured.as_ref());
@@ -237,7 +250,7 @@ impl Saver<'_> {
             brake.limit(Duration::ZERO);
         }
         if self.recorded(&failure.violation).is_none() {
-            origin.header.trace_hash = self.target.recorded(&replay.trace_hash);
+            origin.header.trace_hash = self.target.recorded(&replay.trace_hash).or(repeated);
         }
         let history = history(&replay, &*run)?;
         let seen = history.as_ref().filter(|history| !history.operations().is_empty());
@@ -258,6 +271,9 @@ impl Saver<'_> {
                 .evidence
                 .push_str("; replays do not always fail, so steps and log are from the execution that did");
         }
+        if let Some(why) = inexact {
+            report.evidence = format!("{}; replay is not exact: {why}", report.evidence);
+        }
         let mut record = Record::new(failure, &report, self.shown(&name, MINIMIZED).display().to_string());
         record.specification = specification.map(|named| named.name().to_owned());
         let mut files =
@@ -271,22 +287,21 @@ impl Saver<'_> {
         Ok(Saved { text: report::failure(&report, self.style), name: report.name, record, problem })
     }
 
-    /// The execution to show, how many replays failed in the same way, and how many ran. `None` if the brake leaves none to show.
-    fn replay(
-        &self,
-        failure: &Failure,
-        run: &mut dyn Run,
-        seed: u64,
-        brake: &Brake,
-    ) -> Option<(Replay, (u32, u32))> {
+    /// `None` if the brake leaves no execution to show.
+    fn replay(&self, failure: &Failure, run: &mut dyn Run, seed: u64, brake: &Brake) -> Option<Replayed> {
         let fingerprint = failure.fingerprint.to_string();
         let wanted = self.recorded(&failure.violation).is_none().then_some(fingerprint.as_str());
         let schedule = Schedule { choices: failure.minimized.clone(), tail: None };
         let captured =
             failure.capture().map(|it| it.as_replay(run.vocabulary(), &schedule.choices, &failure.violation));
+        let mut hashes = Vec::new();
+        let mut inexact = None;
         let mut replay = |keep| {
             let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
-            (!brake.has_cut()).then_some(replay)
+            let replay = (!brake.has_cut()).then_some(replay)?;
+            hashes.push(self.target.recorded_of(run, &replay.trace_hash));
+            inexact = inexact.or(run.enabled().timing().and_then(|timing| timing.inexact));
+            Some(replay)
         };
         let is_replayed = captured.is_none();
         let first = captured.or_else(|| replay(true))?;
@@ -299,7 +314,9 @@ impl Saver<'_> {
         let others = std::iter::from_fn(|| replay(false)).map(|replay| is_same(&replay));
         let all = is_replayed.then(|| is_same(&first)).into_iter().chain(others).take(REPLAYS);
         let counts = all.fold((0, 0), |(same, all), is_same| (same + u32::from(is_same), all + 1));
-        Some((first, counts))
+        hashes.dedup();
+        let repeated = hashes.pop().flatten().filter(|_| hashes.is_empty() && counts.0 == counts.1);
+        Some(Replayed { shown: first, counts, repeated, inexact })
     }
 
     fn write(&self, name: &Name, files: &[(&str, String)]) -> Result<(), Error> {

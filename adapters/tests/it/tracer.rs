@@ -1,0 +1,161 @@
+//! Programs repeat themselves, fail over and race. They are in `tests/maelstrom`.
+
+#![cfg(target_arch = "x86_64")]
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text};
+use serde_json::Value;
+use std::fs;
+use std::process::Command;
+
+const PROGRAMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/maelstrom");
+
+/// The setting that starts a Python program, which may have arguments.
+fn node(program: &str) -> String {
+    format!("node=python3 {PROGRAMS}/{program}")
+}
+
+fn fuzz(folder: &Folder, program: &str, arguments: &str) -> Value {
+    let mut command =
+        folder.command(&format!("fuzz {arguments} --seed 1 --workers 1 --no-minimize --out run --json"));
+    json(&command.args(["--set", &node(program)]).output().unwrap())
+}
+
+/// The schedule of the first failure fails again and again, with one trace.
+fn assert_replays(folder: &Folder, told: &Value) {
+    let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
+    let file = failure.path().join("minimized.schedule");
+    let replay = || json(&folder.command("replay --json").arg(&file).output().unwrap());
+    let [first, second] = [replay(), replay()];
+    assert_eq!(first["fingerprint"], told["failures"][0]["fingerprint"], "{first:#}");
+    assert_eq!(first["trace_hash"], second["trace_hash"]);
+}
+
+#[test]
+fn a_failure_of_random_timeouts_replays() {
+    let folder = Folder::new("random");
+    let arguments = "echo --set delay=300 --faults none --executions 200 --steps-max 40";
+    let told = fuzz(&folder, "random-timeouts.py", arguments);
+    assert_eq!(told["failures"][0]["property"], "one-leader", "{told:#}");
+    assert_replays(&folder, &told);
+}
+
+#[test]
+fn handlers_race_and_that_replays() {
+    let folder = Folder::new("race");
+    let told = fuzz(&folder, "handlers-race.py", "unique-ids --set nodes=1 --executions 200 --steps-max 60");
+    assert_eq!(told["failures"][0]["property"], "ids-are-unique", "{told:#}");
+    assert_replays(&folder, &told);
+}
+
+#[test]
+fn a_campaign_with_a_budget_is_the_same_with_any_number_of_workers_and_ends_minimal() {
+    let [one, three] = [1, 3].map(|workers| {
+        let folder = Folder::new("workers");
+        let arguments = "unique-ids --set nodes=1 --executions 200 --steps-max 60 --seed 1 --out run --json";
+        let mut command = folder.command(&format!("fuzz {arguments} --workers {workers}"));
+        let told = json(&command.args(["--set", &node("handlers-race.py")]).output().unwrap());
+        assert_eq!(told["failures"][0]["minimal"], true, "{told:#}");
+        let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
+        let schedule = fs::read_to_string(failure.path().join("minimized.schedule")).unwrap();
+        (told["corpus_digest"].clone(), told["steps"].as_u64().unwrap(), schedule)
+    });
+    assert_eq!(one, three);
+}
+
+#[test]
+fn most_executions_fail_over_whatever_the_timeouts_are() {
+    for second in ["0.05", "1"] {
+        let arguments = "lin-kv --strategy rounds --executions 8 --steps-max 500";
+        let told = fuzz(&Folder::new("failover"), &format!("failover.py none {second}"), arguments);
+        assert_eq!(
+            (&told["verdict"], &told["sometimes"][0]["name"]),
+            (&"pass".into(), &"failover".into()),
+            "{told:#}"
+        );
+        assert!(told["sometimes"][0]["executions"].as_u64() > Some(4), "{told:#}");
+        assert!(told["simulated"]["succeeded_after_fault"].as_u64() > Some(20), "{told:#}");
+    }
+}
+
+#[test]
+fn each_client_counts_its_requests_unless_the_schedule_is_old() {
+    let folder = Folder::new("numbers");
+    let verdict = |rules: &str| {
+        let header = format!(
+            "misrule schedule 2\ntarget echo 0.2.0\nset {}\n{rules}",
+            node("knows-requests-by-msg-id.py")
+        );
+        let steps = "contract reorder\nseed 1\n\nrequest 1 echo 1 client=1\nrequest 1 echo 2 client=2\n";
+        fs::write(folder.path().join("two.schedule"), header + steps).unwrap();
+        json(&folder.run("replay two.schedule --json"))["verdict"].clone()
+    };
+    assert_eq!([verdict("set rules=3\n"), verdict("")], ["fail", "pass"]);
+}
+
+#[test]
+fn standard_error_is_a_pipe() {
+    for time in ["simulated", "real"] {
+        let arguments = format!("echo --set nodes=1 --set time={time} --executions 1 --steps-max 20");
+        let told = fuzz(&Folder::new("pipe"), "log-is-a-pipe.py", &arguments);
+        assert_eq!(told["verdict"], "pass", "{told:#}");
+    }
+}
+
+#[test]
+fn the_report_of_a_lost_update_has_both_writes() {
+    let folder = Folder::new("lost");
+    let header =
+        format!("misrule schedule 2\ntarget g-counter 0.2.0\nset nodes=2\nset {}\n", node("lost-update.py"));
+    let steps =
+        "contract reorder\nseed 1\n\nrequest 1 add 3 client=1\nrequest 2 add 1 client=2\nrecover 1,2\n";
+    fs::write(folder.path().join("adds.schedule"), header + steps).unwrap();
+    let report =
+        text(&folder.run("replay adds.schedule").stdout).split_whitespace().collect::<Vec<_>>().join(" ");
+    for words in ["add 3", "add 1", r#"write key="sum" value=3"#, r#"write key="sum" value=1"#, "add_ok"] {
+        assert!(report.contains(words), "{words}: {report}");
+    }
+}
+
+#[test]
+fn a_check_names_the_call_whose_result_differs() {
+    let check = |program: &str| {
+        let folder = Folder::new("check");
+        let mut command =
+            folder.command("check unique-ids --set nodes=1 --executions 1 --steps 20 --json --set");
+        json(&command.arg(node(program)).output().unwrap())
+    };
+    let told = check("reads-the-machine.py");
+    assert!(
+        told["difference"]["hint"].as_str().unwrap().lines().next().unwrap().contains("read(uuid)"),
+        "{told:#}"
+    );
+    assert_eq!(check("../../../benches/process/repeat/unique.py")["verdict"], "pass");
+}
+
+#[test]
+fn a_restricted_machine_loses_only_the_addresses() {
+    let folder = Folder::new("confined");
+    let confined = folder.path().join("confined");
+    assert!(
+        Command::new("gcc")
+            .arg(format!("{PROGRAMS}/confined.c"))
+            .arg("-o")
+            .arg(&confined)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let mut command = Command::new(confined);
+    command.args([
+        env!("CARGO_BIN_EXE_misrule"),
+        "fuzz",
+        "g-counter",
+        "--set",
+        &node("gossip-every-5-seconds.py"),
+    ]);
+    command.args("--executions 1 --steps-max 50 --seed 1 --workers 1 --json".split(' '));
+    let told = json(&command.current_dir(folder.path()).output().unwrap());
+    assert_eq!((&told["verdict"], &told["real_time"]), (&"pass".into(), &false.into()), "{told:#}");
+    assert!(told["inexact"][0]["name"].as_str().unwrap().contains("addresses are random"), "{told:#}");
+}
