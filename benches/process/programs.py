@@ -43,7 +43,7 @@ def measure(program: dict[str, str], out: Path, options: argparse.Namespace) -> 
     row: dict[str, object] = {"name": program["name"], "verdict": times.verdict, "found": times.found, "wall": times.wall, "cpu": times.cpu}
     try:
         summary = json.loads((directory / "stdout").read_text())
-        row |= {"verdict": summary["verdict"], "executions": summary["executions"], "inexact": "; ".join(summary["inexact"])}
+        row |= {"verdict": summary["verdict"], "executions": summary["executions"], "inexact": "; ".join(it["name"] for it in summary["inexact"])}
     except (ValueError, KeyError):
         return row
     for failure in summary["failures"][:1]:

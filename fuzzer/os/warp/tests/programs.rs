@@ -103,7 +103,8 @@ fn a_thread_that_spins_is_paused_and_then_nothing_is_exact() {
     assert_eq!((stepped.has_spun, stepped.inexact, stepped.end), (true, Some(Inexact::Spin), None));
     assert_eq!(run(&mut traced, brief("\n")).1.end, Some(End::Busy));
     let (mut traced, _) = started(&program, 1);
-    assert_eq!(traced.step(input("s"), &|| true).unwrap().end, Some(End::CalledOff));
+    let stepped = traced.step(input("s"), &|| true).unwrap();
+    assert_eq!((stepped.end, stepped.inexact), (Some(End::CalledOff), None));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::clock::SYSCALL;
 use super::sys::{NO_CALL, Registers, Stop, Tid, is_interruption, next_stop, with_arguments};
 use super::thread::{Id, Next, State};
 use super::tracer::Tracer;
-use crate::step::Inexact;
+use crate::step::{End, Inexact};
 use libc::{c_int, c_long};
 use std::io;
 
@@ -87,7 +87,7 @@ impl Tracer {
         let registers = tid.registers()?;
         if registers.orig_rax.cast_signed() >= 0 && is_interruption(registers.rax.cast_signed()) {
             tid.set_registers(&again(&registers))?;
-        } else {
+        } else if self.watch.lock().end != Some(End::CalledOff) {
             self.spins += 1;
             self.note(Inexact::Spin);
         }
