@@ -94,6 +94,16 @@ fn each_client_counts_its_requests_unless_the_schedule_is_old() {
 }
 
 #[test]
+fn nodes_see_each_client_ask_only_one_of_them() {
+    for names in ["n0", "n1"] {
+        let arguments = format!("unique-ids --set nodes=2 --set names={names} --executions 2 --steps-max 60");
+        let told = fuzz(&Folder::new("callers"), "ids-by-client.py", &arguments);
+        assert_eq!(told["verdict"], "pass", "{told:#}");
+        assert!(told["calls"]["answered"].as_u64() > Some(20), "{told:#}");
+    }
+}
+
+#[test]
 fn standard_error_is_a_pipe() {
     for time in ["simulated", "real"] {
         let arguments = format!("echo --set nodes=1 --set time={time} --executions 1 --steps-max 20");

@@ -3,7 +3,7 @@
 use crate::clock::Clock;
 use crate::counts::Counts;
 use crate::pace::{CLIENT_TIMEOUT, Pace};
-use crate::protocol::shown;
+use crate::protocol::{Caller, shown};
 use crate::repeats::Repeated;
 use crate::services::Services;
 use crate::settings::has_third_rules;
@@ -32,10 +32,12 @@ pub(crate) struct Play {
     pub(crate) inexact: Option<&'static str>,
     /// Requests without a reply, by the number of the call.
     pub(crate) open: BTreeMap<u32, Open>,
-    /// The number of each client's last call, and its `msg_id`.
-    last: BTreeMap<u8, (u32, u32)>,
-    /// The number of each open call, by client and `msg_id`.
-    calls: BTreeMap<(u8, u32), u32>,
+    /// The number of each client's last call.
+    last: BTreeMap<u8, u32>,
+    /// How many requests each has sent.
+    sent: BTreeMap<Caller, u32>,
+    /// The number of each open call, by sender and `msg_id`.
+    calls: BTreeMap<(Caller, u32), u32>,
     /// Bit set of the nodes whose last reply was an error.
     pub(crate) refusing: u32,
     /// The first promise that was broken.
@@ -90,6 +92,7 @@ impl Play {
             is_total: settings.word("availability") == "total",
             open: BTreeMap::new(),
             last: BTreeMap::new(),
+            sent: BTreeMap::new(),
             calls: BTreeMap::new(),
             has_third_rules: has_third_rules(settings),
             timeout: Duration::ZERO,
@@ -149,27 +152,33 @@ impl Play {
             return None;
         }
         let mut request = self.workload.ask(asked)?;
-        let own = self.last.get(&asked.client).map_or(1, |(_, id)| id + 1);
-        let id = if self.has_third_rules { own } else { asked.call };
+        let caller = self.caller(asked);
+        let sent = self.sent.entry(caller).or_default();
+        *sent += 1;
+        let id = if self.has_third_rules { *sent } else { asked.call };
         request["msg_id"] = id.into();
         let text = request.to_string();
         self.counts.asked(asked.operation);
-        self.last.insert(asked.client, (asked.call, id));
-        self.calls.insert((asked.client, id), asked.call);
+        self.last.insert(asked.client, asked.call);
+        self.calls.insert((caller, id), asked.call);
         self.open
             .insert(asked.call, Open { asked, request, since: self.clock.now(), waited: Duration::ZERO });
         Some(text)
     }
 
+    pub(crate) fn caller(&self, asked: Asked) -> Caller {
+        Caller { client: asked.client, node: self.has_third_rules.then_some(asked.node) }
+    }
+
     /// The client's last request, if it has no reply.
     pub(crate) fn last_call(&self, client: u8) -> Option<&Open> {
-        self.open.get(&self.last.get(&client)?.0)
+        self.open.get(self.last.get(&client)?)
     }
 
     /// The call that a message to a client answers. Nobody waits for a second reply.
-    pub(crate) fn take_call(&mut self, client: u8, reply: &Value) -> Option<Open> {
+    pub(crate) fn take_call(&mut self, caller: Caller, reply: &Value) -> Option<Open> {
         let id = u32::try_from(reply["in_reply_to"].as_u64()?).ok()?;
-        self.open.remove(&self.calls.remove(&(client, id))?)
+        self.open.remove(&self.calls.remove(&(caller, id))?)
     }
 
     /// What the client learns from a reply. After an error that leaves the outcome open, that is nothing.

@@ -14,9 +14,18 @@ pub(crate) enum Address {
     Node(NodeId),
     /// A position in [`SERVICES`].
     Service(usize),
-    Client(u8),
+    Client(Caller),
     /// `c0`, which sends `init`, and what a workload sends to each node at the start. Clients have numbers from 1 on.
     Starter,
+}
+
+/// A client as a node sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct Caller {
+    pub(crate) client: u8,
+    /// Maelstrom's clients ask one node each, and programs rely on that. So ours have a name for each node: client 2 asks n3 as
+    /// `c203`. Before the third rules, they had one name.
+    pub(crate) node: Option<NodeId>,
 }
 
 /// A line that a node has written.
@@ -42,17 +51,28 @@ impl Directory {
         match address {
             Address::Node(node) => self.names.name(node),
             Address::Service(service) => SERVICES[service].to_owned(),
-            Address::Client(client) => format!("c{}", u16::from(client) + 1),
+            Address::Client(Caller { client, node }) => {
+                let node = node.map(|node| format!("{:02}", self.names.number(node)));
+                format!("c{}{}", u16::from(client) + 1, node.unwrap_or_default())
+            }
             Address::Starter => "c0".to_owned(),
         }
     }
 
     fn find(self, name: &str) -> Option<Address> {
         let node = || self.names.node(name.strip_prefix('n')?.parse().ok()?);
-        let client = || name.strip_prefix('c')?.parse::<u8>().ok();
         (node().filter(|node| *node < self.nodes && self.names.name(*node) == name).map(Address::Node))
             .or_else(|| SERVICES.iter().position(|service| *service == name).map(Address::Service))
-            .or_else(|| Some(client()?.checked_sub(1).map_or(Address::Starter, Address::Client)))
+            .or_else(|| self.client(name.strip_prefix('c')?.parse().ok()?))
+    }
+
+    fn client(self, number: u16) -> Option<Address> {
+        let (client, node) = match number {
+            0 => return Some(Address::Starter),
+            1..100 => (number, None),
+            _ => (number / 100, self.names.node(number % 100)),
+        };
+        Some(Address::Client(Caller { client: u8::try_from(client - 1).ok()?, node }))
     }
 
     /// A line for a node. `id` numbers the messages, as in Maelstrom.

@@ -4,7 +4,7 @@ use super::exchanges::{Arrival, Exchange};
 use super::timing::race;
 use super::{Message, Node, Nodes};
 use crate::process::Fault;
-use crate::protocol::{Address, Said, shown};
+use crate::protocol::{Address, Caller, Said, shown};
 use crate::services::SERVICES;
 use crate::workloads::Asked;
 use misrule_world::{Answer, Call, Context, Input, Violation};
@@ -39,8 +39,9 @@ impl Node {
                     return Ok(());
                 };
                 let id = play.stamp(false).id;
+                let caller = play.caller(asked);
                 drop(play);
-                self.give(id, Address::Client(client), &body, cx, nodes)
+                self.give(id, Address::Client(caller), &body, cx, nodes)
             }
         }
     }
@@ -147,11 +148,11 @@ impl Node {
         Ok(())
     }
 
-    fn reply(&mut self, client: u8, body: &Value, cx: &mut Context<Message>, nodes: &Nodes) {
+    fn reply(&mut self, caller: Caller, body: &Value, cx: &mut Context<Message>, nodes: &Nodes) {
         let mut play = nodes.play.borrow_mut();
-        let Some(open) = play.take_call(client, body) else { return };
+        let Some(open) = play.take_call(caller, body) else { return };
         self.replied = shown(body);
-        if let Some((call, answer)) = Call::new(client, open.asked.call).zip(play.hear(&open, body)) {
+        if let Some((call, answer)) = Call::new(caller.client, open.asked.call).zip(play.hear(&open, body)) {
             cx.answer(call, answer);
         }
     }
