@@ -14,6 +14,8 @@ use std::io;
 pub(super) const POLL: u32 = 20;
 /// A thread that is this idle waits for something. It is put to sleep.
 const IDLENESS_MAX: u32 = 20 * POLL;
+/// One that is put to sleep so often in a row never waits by itself. When it has no input, it gets only so many polls.
+const BUSY: (u32, u32) = (20, 3);
 
 impl Tracer {
     /// Makes this call in place of the thread's own, and returns its result. The thread stays stopped.
@@ -67,6 +69,17 @@ impl Tracer {
         if let State::Waiting(wait) = &mut self.thread(id).state {
             wait.poll = Some(now + POLL_INTERVAL);
         }
+    }
+
+    /// The time of a thread's pause is up.
+    pub(super) fn end_pause(&mut self, id: Id) {
+        let thread = self.thread(id);
+        let reads_clock =
+            matches!(number(&thread.call), libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time);
+        if thread.habits.pauses >= BUSY.0 && !reads_clock {
+            thread.habits.idleness = IDLENESS_MAX - BUSY.1 * POLL;
+        }
+        self.wake(id);
     }
 
     /// Counts a call that may get nothing done. Returns false if the thread is paused instead of making it.

@@ -33,7 +33,8 @@ impl Tracer {
             | libc::SYS_epoll_pwait
             | libc::SYS_epoll_pwait2 => self.poll(id)?,
             libc::SYS_epoll_ctl => {
-                self.streams.is_input_polled |= self.file(tid, call.rdx) == File::Own(Stream::Input);
+                let file = self.file(tid, call.rdx);
+                self.streams.is_input_polled |= file == File::Own(Stream::Input);
                 self.stir();
                 self.pass(id);
             }
@@ -42,6 +43,7 @@ impl Tracer {
             | libc::SYS_dup2
             | libc::SYS_dup3
             | libc::SYS_shutdown => {
+                self.files.clear();
                 self.forget_timer_files(id);
                 self.stir();
                 self.pass(id);
@@ -60,7 +62,10 @@ impl Tracer {
             }
             libc::SYS_clock_gettime if !self.may_idle(id, POLL) => {}
             libc::SYS_gettimeofday | libc::SYS_time if !self.may_idle(id, 1) => {}
-            libc::SYS_exit => self.exit(id)?,
+            libc::SYS_exit => {
+                self.files.retain(|(thread, _), _| *thread != id);
+                self.exit(id)?;
+            }
             libc::SYS_rt_sigaction => self.note_fault_handler(id),
             _ if self.answer_chance(id)
                 || self.set_alarm(id)?

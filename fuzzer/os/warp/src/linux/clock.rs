@@ -1,12 +1,14 @@
 //! The clock: two pages that every traced process maps, one of code and one of data.
 
 use super::filter;
+use super::sys::Words;
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 /// Where the pages lie: below 2 GiB, so that instructions can name them, and where sanitizers allow the program's own memory.
@@ -47,6 +49,8 @@ pub struct Clock(Arc<Pages>);
 #[derive(Debug)]
 struct Pages {
     file: File,
+    /// Those at [`PASSED`] and [`TICKS`].
+    words: Words,
     /// What the time of day is at the start.
     date: Duration,
 }
@@ -60,7 +64,8 @@ impl Clock {
         let date = DATE + Duration::from_secs(seed % YEAR_SECONDS);
         let file = File::from(memfd_create("misrule-clock", MemfdFlags::CLOEXEC)?);
         file.set_len(LENGTH)?;
-        let clock = Self(Arc::new(Pages { file, date }));
+        let words = Words::map(&file, PASSED - START)?;
+        let clock = Self(Arc::new(Pages { file, words, date }));
         let origins = (0..CLOCKS.into()).flat_map(|id| nanoseconds(clock.origin(id)).to_le_bytes());
         for (address, bytes) in [
             (GET_TIME, get_time()),
@@ -75,23 +80,14 @@ impl Clock {
 
     /// The time since the start.
     pub fn now(&self) -> Duration {
-        let (passed, ticks) = self.words();
-        Duration::from_nanos(passed.wrapping_add(ticks))
+        let [passed, ticks] = self.0.words.get();
+        Duration::from_nanos(passed.load(Relaxed).wrapping_add(ticks.load(Relaxed)))
     }
 
     /// Sets the time, unless it is later already. No sleep ends by that.
     pub fn advance_to(&self, time: Duration) {
-        let (passed, ticks) = self.words();
-        let passed = passed.max(nanoseconds(time).saturating_sub(ticks));
-        // The page is in memory, and has been written before.
-        let _ = self.0.file.write_all_at(&passed.to_le_bytes(), PASSED - START);
-    }
-
-    fn words(&self) -> (u64, u64) {
-        let mut bytes = [0; 16];
-        let _ = self.0.file.read_exact_at(&mut bytes, PASSED - START);
-        let both = u128::from_le_bytes(bytes);
-        (both as u64, (both >> 64) as u64)
+        let [passed, ticks] = self.0.words.get();
+        passed.fetch_max(nanoseconds(time).saturating_sub(ticks.load(Relaxed)), Relaxed);
     }
 
     /// What the clock with this ID shows at the start. Clocks of CPU time show the time since then.

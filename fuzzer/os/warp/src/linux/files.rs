@@ -12,7 +12,7 @@ use std::io;
 const PARTS_MAX: u64 = 1_024;
 
 /// What a descriptor stands for.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum File {
     Own(Stream),
     Random,
@@ -34,9 +34,13 @@ fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
 }
 
 impl Tracer {
-    pub(super) fn file(&self, tid: Tid, descriptor: u64) -> File {
+    pub(super) fn file(&mut self, tid: Tid, descriptor: u64) -> File {
+        let key = (self.ids.get(&tid).copied().unwrap_or_default(), descriptor as u32);
+        if let Some(known) = self.files.get(&key) {
+            return *known;
+        }
         let Ok(file) = stat(format!("/proc/{}/fd/{}", tid.0, descriptor as u32)) else { return File::Plain };
-        match (self.streams.which(&file), FileType::from_raw_mode(file.st_mode)) {
+        let kind = match (self.streams.which(&file), FileType::from_raw_mode(file.st_mode)) {
             (Some(stream), _) => File::Own(stream),
             (_, FileType::CharacterDevice) if [makedev(1, 8), makedev(1, 9)].contains(&file.st_rdev) => {
                 File::Random
@@ -45,7 +49,9 @@ impl Tracer {
             // Some kernels show an eventfd as a file, but not on a disk.
             (_, FileType::RegularFile) if file.st_size > 0 || !is_anonymous(tid, descriptor) => File::Plain,
             _ => File::Channel,
-        }
+        };
+        self.files.insert(key, kind);
+        kind
     }
 
     pub(super) fn read(&mut self, id: Id) -> io::Result<()> {
@@ -84,6 +90,10 @@ impl Tracer {
         let tid = thread.tid;
         match self.file(tid, call.rdi) {
             File::Own(stream @ (Stream::Output | Stream::Log)) => {
+                if stream == Stream::Output {
+                    self.active = self.clock.now();
+                    self.thread(id).habits.idleness = 0;
+                }
                 let taken = parts(tid, &call).and_then(|parts| self.take(tid, stream, &parts));
                 self.answer(id, taken.unwrap_or(-i64::from(libc::EFAULT)));
             }

@@ -66,7 +66,10 @@ impl Tracer {
                     return Ok(());
                 }
                 Stop::Cloned => return self.cloned(id),
-                Stop::Exec => return self.loaded(id),
+                Stop::Exec => {
+                    self.files.clear();
+                    return self.loaded(id);
+                }
                 Stop::Ended(_) => return Ok(()),
                 Stop::Signal(libc::SIGSTOP) if self.is_overlong() => return self.interrupt_turn(id),
                 // The program never gets this one.

@@ -3,6 +3,7 @@
 use crate::step::BYTES_MAX;
 use rustix::fs::{OFlags, Stat, fcntl_getfl, fcntl_setfl, fstat};
 use rustix::io::ioctl_fionread;
+use std::cell::Cell;
 use std::io::{self, ErrorKind, PipeReader, PipeWriter, Read, Write, pipe};
 use std::process::Command;
 
@@ -20,6 +21,8 @@ pub(super) struct Streams {
     its_input: PipeReader,
     /// Input that the pipe has had no room for.
     unsent: Vec<u8>,
+    /// Whether the pipe was seen empty since it last took some.
+    is_read: Cell<bool>,
     /// The tracer takes what is written before it gets there, so these pipes never fill up.
     output: PipeReader,
     log: PipeReader,
@@ -64,6 +67,7 @@ impl Streams {
             input,
             its_input,
             unsent: Vec::new(),
+            is_read: Cell::new(true),
             output,
             log,
             written: Vec::new(),
@@ -82,6 +86,7 @@ impl Streams {
         if self.unsent.is_empty() {
             return Ok(false);
         }
+        self.is_read.set(false);
         match self.input.write(&self.unsent) {
             Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(false),
             length => Ok(self.unsent.drain(..length?).len() > 0),
@@ -89,7 +94,9 @@ impl Streams {
     }
 
     pub(super) fn has_input(&self) -> bool {
-        ioctl_fionread(&self.its_input).is_ok_and(|unread| unread > 0)
+        let has_input = !self.is_read.get() && ioctl_fionread(&self.its_input).is_ok_and(|unread| unread > 0);
+        self.is_read.set(!has_input);
+        has_input
     }
 
     pub(super) fn does_input_block(&self) -> bool {

@@ -3,7 +3,10 @@
 #![expect(unsafe_code, reason = "ptrace has no safe interface that passes on real-time signals")]
 
 use libc::{c_int, c_long, pid_t, user_regs_struct};
+use std::fs::File;
 use std::io;
+use std::os::fd::AsRawFd;
+use std::sync::atomic::AtomicU64;
 
 pub(super) type Registers = user_regs_struct;
 
@@ -37,6 +40,47 @@ impl SignalInfo {
 /// A traced thread. Only the thread that has seized it may make requests of `ptrace`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Tid(pub(super) pid_t);
+
+/// The address of the first two words of a file's page. All who map the page share them.
+#[derive(Debug)]
+pub(super) struct Words(usize);
+
+impl Words {
+    const LENGTH: usize = size_of::<[AtomicU64; 2]>();
+
+    /// The file must have the page at `offset`, and keep it.
+    pub(super) fn map(file: &File, offset: u64) -> io::Result<Self> {
+        let access = libc::PROT_READ | libc::PROT_WRITE;
+        // SAFETY: the kernel picks the address, so no memory is replaced.
+        let address = unsafe {
+            libc::mmap(
+                std::ptr::null_mut(),
+                Self::LENGTH,
+                access,
+                libc::MAP_SHARED,
+                file.as_raw_fd(),
+                offset.cast_signed(),
+            )
+        };
+        if address == libc::MAP_FAILED {
+            Err(io::Error::last_os_error())
+        } else {
+            Ok(Self(address.expose_provenance()))
+        }
+    }
+
+    pub(super) fn get(&self) -> &[AtomicU64; 2] {
+        // SAFETY: the page is mapped while `self` lives, and any bits are valid.
+        unsafe { &*std::ptr::with_exposed_provenance(self.0) }
+    }
+}
+
+impl Drop for Words {
+    fn drop(&mut self) {
+        // SAFETY: no reference outlives `self`.
+        unsafe { libc::munmap(std::ptr::with_exposed_provenance_mut(self.0), Self::LENGTH) };
+    }
+}
 
 fn checked(result: c_long) -> io::Result<()> {
     if result == -1 { Err(io::Error::last_os_error()) } else { Ok(()) }

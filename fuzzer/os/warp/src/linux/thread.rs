@@ -2,7 +2,6 @@
 
 use super::sys::{Registers, Tid};
 use super::timeouts::Timeout;
-use crate::step::POLL_INTERVAL;
 use libc::c_int;
 use std::time::Duration;
 
@@ -58,6 +57,8 @@ pub(super) struct Wait {
     pub(super) timeout: Option<Timeout>,
     /// When it looks again by itself.
     pub(super) poll: Option<Duration>,
+    /// If it is a poller's, it lasts this long at least.
+    pub(super) rest: Duration,
     /// Its place among those that wait.
     pub(super) ticket: u64,
     /// Whether it began in the step that goes on.
@@ -98,6 +99,8 @@ pub(super) struct Habits {
     pub(super) calls: u32,
     /// Grows with each yield, poll and reading of the clock since it last waited or got something done.
     pub(super) idleness: u32,
+    /// How often it was paused since it last waited by itself.
+    pub(super) pauses: u32,
     pub(super) naps: u8,
     /// Whether it has ever been seen to take naps without end.
     pub(super) is_poller: bool,
@@ -145,7 +148,7 @@ impl Thread {
     /// When it wakes. Oversleeping is always allowed, and waking a poller every few microseconds would be slow.
     pub(super) fn due(&self) -> Option<Duration> {
         let wait = self.wait()?;
-        let earliest = if self.habits.is_poller { wait.begun + POLL_INTERVAL } else { Duration::ZERO };
+        let earliest = if self.habits.is_poller { wait.begun + wait.rest } else { Duration::ZERO };
         wait.timeout.map(|timeout| timeout.deadline.max(earliest)).into_iter().chain(wait.poll).min()
     }
 }

@@ -1,6 +1,7 @@
 //! All that is known of a program. Other files have what the tracer does with it.
 
 use super::clock::Clock;
+use super::files::File;
 use super::streams::Streams;
 use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers, stay_on};
 use super::thread::{Awaited, Id, Next, State, Thread, Wait};
@@ -22,6 +23,9 @@ const FIRST_ID: Id = 4_200_000;
 const IDS_APART: Id = 10_007;
 /// The clock of a thread has 28 bits for its ID.
 const NUMBERS: Id = 25_000;
+
+/// Pollers rest for this part of the time since their program's last input or output, up to this long.
+const REST: (u32, Duration) = (16, Duration::from_millis(50));
 
 /// A timer of a process that runs while no thread waits for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,6 +83,8 @@ pub(super) struct Tracer {
     /// Of the threads that live, and of all processes: a parent asks for a child that has ended.
     pub(super) ids: BTreeMap<Tid, Id>,
     pub(super) next_id: Id,
+    /// What descriptors stand for, by thread. Whatever may close one clears this.
+    pub(super) files: BTreeMap<(Id, u32), File>,
     /// New threads that have stopped before their parent has told of them.
     pub(super) early: BTreeSet<Tid>,
     pub(super) random: Xoshiro256PlusPlus,
@@ -92,6 +98,8 @@ pub(super) struct Tracer {
     /// Whether a thread was paused in this step, and how often for its CPU time.
     pub(super) has_paused: bool,
     pub(super) spins: u32,
+    /// When it last had input or output.
+    pub(super) active: Duration,
     tickets: u64,
 }
 
@@ -115,6 +123,7 @@ impl Tracer {
         let id = FIRST_ID + identity.number % NUMBERS * IDS_APART;
         let mut tracer = Self {
             root,
+            active: clock.now(),
             clock,
             watch,
             streams,
@@ -122,6 +131,7 @@ impl Tracer {
             processes: BTreeMap::from([(id, Process::new(root, 1))]),
             ids: BTreeMap::from([(root, id)]),
             next_id: id + 1,
+            files: BTreeMap::new(),
             early: BTreeSet::new(),
             random: Xoshiro256PlusPlus::seed_from_u64(identity.seed),
             signals: Signals::None,
@@ -193,9 +203,11 @@ impl Tracer {
     }
 
     pub(super) fn block(&mut self, id: Id, awaited: Awaited, timeout: Option<Timeout>) -> &mut Wait {
+        let begun = self.clock.now();
         let wait = Wait {
             awaited,
-            begun: self.clock.now(),
+            begun,
+            rest: (begun.saturating_sub(self.active) / REST.0).clamp(POLL_INTERVAL, REST.1),
             timeout,
             poll: None,
             ticket: self.ticket(),
@@ -206,6 +218,8 @@ impl Tracer {
         }
         let thread = self.thread(id);
         thread.habits.idleness = 0;
+        let is_paused = matches!(awaited, Awaited::Paused { .. });
+        thread.habits.pauses = if is_paused { thread.habits.pauses.saturating_add(1) } else { 0 };
         thread.state = State::Waiting(wait);
         let State::Waiting(wait) = &mut thread.state else { unreachable!("it was just set") };
         wait
@@ -216,7 +230,8 @@ impl Tracer {
         self.has_paused = true;
         self.thread(id).habits.calls = 0;
         let wait = self.block(id, Awaited::Paused { is_in_call }, None);
-        wait.poll = Some(wait.begun + POLL_INTERVAL);
+        // One that computes must not fall behind.
+        wait.poll = Some(wait.begun + if is_in_call { wait.rest } else { POLL_INTERVAL });
     }
 
     /// Something has changed in the kernel that these threads may wait for.

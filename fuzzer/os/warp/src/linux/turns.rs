@@ -18,8 +18,8 @@ const NAPS_MAX: u8 = 16;
 const SLEEP_MAX: Duration = Duration::from_hours(1);
 /// After this many calls, a thread makes way for the others.
 const TURN: u32 = 64;
-/// A thread that makes this many calls in one step is paused.
-const CALLS_MAX: u32 = 20_000;
+/// A thread that makes this many calls in one step is paused. Each pause in a row halves that, so many times.
+const CALLS_MAX: (u32, u32) = (20_000, 6);
 
 /// Picks threads at random.
 struct Order {
@@ -87,7 +87,10 @@ impl Tracer {
         let mut hold = step.hold;
         let deadline = self.clock.now() + step.busy_max;
         match step.cause {
-            Cause::Input(bytes) => _ = self.feed(&bytes)?,
+            Cause::Input(bytes) => {
+                self.active = self.clock.now();
+                self.feed(&bytes)?;
+            }
             Cause::Time => self.expire()?,
             Cause::Release => {
                 self.threads.values_mut().for_each(|thread| thread.is_held = false);
@@ -167,12 +170,13 @@ impl Tracer {
         let habits = &mut self.thread(id).habits;
         habits.calls += 1;
         let calls = habits.calls;
-        if calls >= CALLS_MAX {
+        let most = CALLS_MAX.0 >> habits.pauses.min(CALLS_MAX.1);
+        if calls >= most {
             self.pause(id, is_in_call);
         } else if calls.is_multiple_of(TURN) {
             self.make_way(id);
         }
-        calls < CALLS_MAX
+        calls < most
     }
 
     /// All others that can run come before the thread's next call.
@@ -216,6 +220,7 @@ impl Tracer {
                 let result = timeout.expire(thread.tid, &thread.call);
                 self.ready(id, Next::Return(result));
             }
+            None if thread.awaited() == Some(Awaited::Paused { is_in_call: true }) => self.end_pause(id),
             None => self.wake(id),
         }
     }

@@ -4,6 +4,7 @@
 //! actor until the actor reacts, and delivers the messages that follow. Then clients make requests, some of
 //! the resulting messages arrive, and a node may crash.
 
+mod asking;
 mod clients;
 mod connections;
 mod held;

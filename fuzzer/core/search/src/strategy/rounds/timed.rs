@@ -1,19 +1,20 @@
 //! Draws an execution phase by phase, for a system with [a clock of its own](Timing).
 //!
 //! There a message that waits holds time back, so in rounds a partition hardly ever outlasts a timeout. A phase sets who can talk
-//! to whom, and lasts a multiple of the nodes' longest timeout. Messages arrive promptly, time passes when none is left, and
-//! clients ask on all sides.
+//! to whom, and lasts a multiple of the nodes' longest timeout. Most also last until a request succeeds, since the timeout that
+//! matters may not have shown yet. Messages arrive promptly, time passes when none is left, and clients ask on all sides.
 
+use super::asking::Asking;
 use super::connections::Connections;
 use super::few;
 use super::parameters::{Chance, one_of};
 use misrule_engine::Drawer;
-use misrule_world::{CLIENTS_MAX, Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Timing, bits};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Timing};
 
 /// No phase has more steps: some protocols never fall quiet.
 const PHASE_STEPS: u32 = 400;
-/// Before nodes have shown a timeout, clients wait this many microseconds.
-const PATIENCE: u64 = 1_000_000;
+/// Time stands still if it has not passed in this many tries.
+const TRIES_MAX: u32 = 4;
 
 /// The parameters of one execution.
 #[derive(Clone, Copy, Debug)]
@@ -37,6 +38,8 @@ struct Knobs {
 struct Phase {
     /// No earlier than this, it has its last bursts of requests.
     until: u64,
+    /// Nor before one of this bit set of nodes has served a request, unless it is empty.
+    servers: u64,
     bursts: u32,
     steps: u32,
     /// Whether it ends in the middle of an exchange.
@@ -53,13 +56,11 @@ pub(super) struct Timed {
     /// Requests that are still to come in this burst, and when the next burst is due.
     requests: u32,
     next_burst: u64,
-    /// When each client has asked.
-    asked: [u64; CLIENTS_MAX as usize],
+    asking: Asking,
     /// The node that has last sent something by itself. Mostly that is the leader.
     talker: NodeId,
-    is_served: bool,
-    /// The time before the last step, if that was to let time pass.
-    waited_at: Option<u64>,
+    /// When time was last to pass, and how often it was to pass from there.
+    waited: (u64, u32),
     /// The choices that come next, the last one first.
     script: Vec<Choice>,
     /// A node whose thread was just held.
@@ -87,15 +88,13 @@ impl Timed {
                 race: Chance(one_of([0, 0, 8, 32], rng)),
             },
             phases: one_of([4, 8, 16, 32], rng),
-            // It ends early, when a request has been answered.
-            phase: Phase { until: u64::MAX, bursts: 1, steps: PHASE_STEPS, is_cut_short: false },
+            phase: Phase { servers: enabled.all_nodes(), bursts: 1, steps: PHASE_STEPS, ..Phase::default() },
             connections,
             requests: 0,
             next_burst: 0,
-            asked: [0; CLIENTS_MAX as usize],
+            asking: Asking::new(),
             talker: 0,
-            is_served: false,
-            waited_at: None,
+            waited: (0, 0),
             script: Vec::new(),
             held: None,
         }
@@ -133,17 +132,23 @@ impl Timed {
 
     fn observe(&mut self, timing: &Timing, enabled: &Enabled) {
         let last = enabled.last();
-        match last.choice {
-            Some(Choice::Timer { node, .. }) if last.sent != 0 => self.talker = node,
-            Some(Choice::Request { client, .. }) if client < CLIENTS_MAX => {
-                self.asked[usize::from(client)] = timing.now;
-            }
-            _ => {}
+        if let Some(Choice::Timer { node, .. }) = last.choice
+            && last.sent != 0
+        {
+            self.talker = node;
         }
-        let is_stuck = self.waited_at.take() == Some(timing.now);
-        if is_stuck || last.answered && !std::mem::replace(&mut self.is_served, true) {
-            self.phase.until = self.phase.until.min(timing.now);
+        let server = self.asking.observe(timing.now, enabled);
+        if server.is_some_and(|node| self.phase.servers >> node & 1 != 0) || self.asking.is_hopeless() {
+            self.phase.servers = 0;
+            self.next_burst = self.next_burst.min(timing.now + timing.timeout);
         }
+    }
+
+    /// Whether time is to pass now. It is not if that has been tried in vain.
+    fn tries_to_wait(&mut self, now: u64) -> bool {
+        let (at, tries) = self.waited;
+        self.waited = (now, if at == now { tries + 1 } else { 1 });
+        self.waited.1 <= TRIES_MAX
     }
 
     /// Returns its crash or restart, if it has one.
@@ -154,14 +159,16 @@ impl Timed {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        // In quarters of a timeout. The longest is for timeouts that have not shown yet.
-        let length = timing.timeout * u64::from(one_of([0, 0, 2, 6, 8, 8, 12, 12, 16, 48], rng)) / 4;
+        // In quarters of a timeout.
+        let length = timing.timeout * u64::from(one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng)) / 4;
         self.phase = Phase {
             until: timing.now + length,
+            servers: if rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
             bursts: 1 + rng.below(3),
             steps: PHASE_STEPS,
             is_cut_short: rng.chance(1, 3),
         };
+        self.asking.begin_phase();
         self.requests = 0;
         self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
         self.connections.open(false, enabled);
@@ -169,8 +176,13 @@ impl Timed {
             match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
                 Some(other) if rng.chance(5, 8) => {
                     self.connections.majority(other, self.talker, enabled, rng);
+                    self.phase.servers &= !(1 << self.talker);
                 }
-                _ => self.connections.break_any(enabled, rng),
+                _ => {
+                    self.connections.break_any(enabled, rng);
+                    // No node may be able to serve now.
+                    self.phase.servers *= u64::from(rng.chance(1, 4));
+                }
             }
         }
         if enabled.up != enabled.all_nodes() && drawer.faults().draws(ChoiceKind::Restart) && rng.chance(3, 4)
@@ -218,18 +230,22 @@ impl Timed {
                     .filter(|_| self.knobs.late.hits(rng))
                     .or_else(|| self.deliver(drawer, enabled, rng));
             }
-            let is_over = wait.is_none() || timing.now >= self.phase.until;
-            if is_over && self.requests == 0 {
+            let is_over = timing.now >= self.phase.until && self.phase.servers == 0;
+            let is_early =
+                if is_over { self.asking.expects_answer(timing.now) } else { timing.now < self.next_burst };
+            let must_wait = is_early || self.requests > 0;
+            if must_wait && wait.is_some() && self.tries_to_wait(timing.now) {
+                return wait;
+            }
+            if is_over || must_wait {
                 self.phase.bursts = self.phase.bursts.checked_sub(1)?;
                 if self.phase.bursts == 0 && self.phase.is_cut_short {
                     self.phase.steps = self.phase.steps.min(2 + few(rng));
                 }
-            } else if self.requests > 0 || timing.now < self.next_burst {
-                self.waited_at = Some(timing.now);
-                return wait;
             }
-            self.requests = 1 + rng.below(if self.is_served { self.knobs.burst } else { 1 });
-            self.next_burst = timing.now + 1 + timing.timeout * u64::from(rng.below(8)) / 8;
+            let pause = self.asking.begin_burst().max(timing.timeout * u64::from(rng.below(8)) / 8);
+            self.requests = 1 + rng.below(if self.asking.is_failing() { 2 } else { self.knobs.burst });
+            self.next_burst = timing.now + 1 + pause;
             // Nodes that have shown no timeout may still have timers.
             if is_over && wait.is_some() && rng.chance(1, 3) {
                 return wait;
@@ -245,16 +261,13 @@ impl Timed {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let oldest = bits(enabled.clients_waiting).min_by_key(|client| self.asked[usize::from(*client)]);
-        if let Some(client) = oldest.filter(|_| enabled.clients_free() == 0) {
-            let patience = if timing.timeout == 0 { PATIENCE } else { timing.timeout / 2 };
-            let is_late = timing.now >= self.phase.until.min(self.asked[usize::from(client)] + patience);
-            let gives_up =
-                (is_late || enabled.timers_set == 0) && enabled.waiting + enabled.locals_enabled == 0;
-            if gives_up && drawer.faults().draws(ChoiceKind::Abandon) {
+        if enabled.clients_waiting != 0 && enabled.clients_free() == 0 {
+            let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
+            let client = self.asking.impatient(timing, enabled).filter(|_| is_quiet)?;
+            if drawer.faults().draws(ChoiceKind::Abandon) {
                 return Some(Choice::Abandon { client });
             }
-            self.requests *= u32::from(!gives_up);
+            self.requests = 0;
             return None;
         }
         self.requests -= 1;
