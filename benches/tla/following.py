@@ -7,9 +7,9 @@ A campaign mixes executions of many lengths, so the last two cases use `misrule 
 It runs each several times: compare those two with each other only.
 
 The specification checks three of its invariants. The figures are medians of three seeds, in CPU time.
-Following all of `random`, up to 1,000 steps, gives 46,000 steps per second (8% of the speed without). The default
+Following all of `random`, up to 1,000 steps, gives 51,000 steps per second (7% of the speed without). The default
 strategy is slower, because its executions are deeper and etcdraft reads the whole log to advance the commit
-index. In random executions of 10,000 steps, a followed step costs 1.2 times as much as in those of 1,000.
+index. In random executions of 10,000 steps, a followed step costs no more than in those of 1,000.
 
 results/following-b62cabf.csv is from that release. results/following-designs.csv runs "default, all" with two prototypes, in a build
 that optimizes only the evaluator, the world and the target. `steps` looks each step up by a digest of its record and state, and hits

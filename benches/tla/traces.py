@@ -7,7 +7,7 @@ DIRECTORY is tla/ of github.com/etcd-io/raft, at cdfbeed. CLASSPATH has TLC and 
 
 There are two copies for each of ten corruptions. Each has it in one receipt of a message, and ends 20 lines later. That line is
 drawn from the first 400, since TLC needs ever longer for a line.
-TLC would need hours for the whole trace: it took 9 CPU minutes for 1,550 lines. So there it checks only that the trace is accepted,
+TLC needs two CPU hours for the whole trace. Another row checks only that the trace is accepted,
 without the invariants and the refinement. The long trace repeats the last round of heartbeats until it has ten times the lines.
 Times include the start of the process.
 """

@@ -49,6 +49,26 @@ fn handlers_race_and_that_replays() {
 }
 
 #[test]
+fn a_timer_races_with_a_handler() {
+    let folder = Folder::new("timer-race");
+    let told =
+        fuzz(&folder, "timer-races.py", "echo --set nodes=1 --faults none --executions 200 --steps-max 100");
+    assert_eq!(told["failures"][0]["property"], "node-runs", "{told:#}");
+    assert_replays(&folder, &told);
+}
+
+#[test]
+fn requests_to_a_service_overtake_each_other_unless_links_are_in_order() {
+    for (contract, verdict) in [("reorder", "fail"), ("fifo", "pass")] {
+        let arguments = format!(
+            "echo --set nodes=1 --contract {contract} --strategy rounds --executions 8 --steps-max 60"
+        );
+        let told = fuzz(&Folder::new("overtake"), "trusts-the-order.py", &arguments);
+        assert_eq!(told["verdict"], verdict, "{told:#}");
+    }
+}
+
+#[test]
 fn a_campaign_with_a_budget_is_the_same_with_any_number_of_workers_and_ends_minimal() {
     let [one, three] = [1, 3].map(|workers| {
         let folder = Folder::new("workers");

@@ -94,6 +94,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), Setup
             setup.settings.word("calls") == "log",
         ),
         entry,
+        may_overtake: setup.contract.order == misrule_world::LinkOrder::Reorder,
         settings: setup.settings.clone(),
         directory,
         play,

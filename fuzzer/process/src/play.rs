@@ -40,6 +40,8 @@ pub(crate) struct Play {
     calls: BTreeMap<(Caller, u32), u32>,
     /// Bit set of the nodes whose last reply was an error.
     pub(crate) refusing: u32,
+    /// Bit set of the nodes with several messages on their way to a service, or back.
+    pub(crate) crowded: u64,
     /// The first promise that was broken.
     pub(crate) violation: Option<Violation>,
     /// Whether misrule has stopped watching a node.
@@ -98,6 +100,7 @@ impl Play {
             timeout: Duration::ZERO,
             inexact: None,
             refusing: 0,
+            crowded: 0,
             violation: None,
             is_unwatched: false,
             disturbed: None,

@@ -11,7 +11,7 @@ use misrule_engine::{Attempts, Budget, Drawn, Failure, Opened};
 use misrule_world::mix;
 use serde::{Deserialize, Serialize};
 
-/// The most that a campaign spends on a failure of processes: about a minute.
+/// The most that a campaign spends on a failure of processes.
 const BUDGET_OF_PROCESSES: Budget = Budget { stop_after_steps: 300_000, stop_after_executions: 1_000 };
 
 /// Names a job.

@@ -12,6 +12,8 @@ pub struct Timing {
     pub timeout: u64,
     /// Bit set of the nodes that have acted while time passed. What they have sent leaves at their next timer.
     pub acted: u64,
+    /// Bit set of the nodes where the draw [`OVERTAKE`](Self::OVERTAKE) has an effect.
+    pub crowded: u64,
     /// The node whose timer expires next.
     pub next: Option<NodeId>,
     /// Whether the draws [`HOLD`](Self::HOLD) and [`ORDER`](Self::ORDER) can make threads race.
@@ -21,10 +23,12 @@ pub struct Timing {
 }
 
 impl Timing {
-    /// The draw that holds a thread of a node at a system call, in its next input.
+    /// The draw that holds a thread of a node at a system call, in its next input or timer.
     pub const HOLD: u8 = 1;
     /// The draw that decides in which order its threads run there.
     pub const ORDER: u8 = 2;
+    /// The draw that says how many older messages the next one to or from a service overtakes.
+    pub const OVERTAKE: u8 = 3;
     /// With the setting `calls=log`, the lines of a log that list system calls start with this.
     pub const CALL: &str = "system call: ";
     /// The local step that lets a held thread go on.

@@ -53,18 +53,24 @@ impl Exchanges {
         self.queues[2 * service + 1].push_back(reply);
     }
 
-    /// The oldest message of that step.
-    pub(super) fn take(&mut self, step: u8) -> Option<Arrival> {
+    /// The message of that step that has so many `older` ones, or else the newest.
+    pub(super) fn take(&mut self, step: u8, older: usize) -> Option<Arrival> {
         if step == Timing::RESUME {
             return self.held.take().map(|_| Arrival::Resume);
         }
         let service = usize::from(step / 2);
-        let first = self.queues[usize::from(step)].pop_front()?;
+        let queue = &mut self.queues[usize::from(step)];
+        let taken = queue.remove(older.min(queue.len().checked_sub(1)?))?;
         Some(if step.is_multiple_of(2) {
-            Arrival::Request { service, request: first }
+            Arrival::Request { service, request: taken }
         } else {
-            Arrival::Reply { service, reply: first }
+            Arrival::Reply { service, reply: taken }
         })
+    }
+
+    /// Whether a message could overtake another.
+    pub(super) fn is_crowded(&self) -> bool {
+        self.queues.iter().any(|queue| queue.len() > 1)
     }
 
     /// The steps that have a message, each with the stamp of the oldest.

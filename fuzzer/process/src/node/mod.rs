@@ -38,6 +38,8 @@ pub(crate) struct Nodes {
     pub(crate) directory: Directory,
     pub(crate) starter: Starter,
     pub(crate) entry: &'static Entry,
+    /// Whether messages to and from services may change their order.
+    pub(crate) may_overtake: bool,
     pub(crate) settings: Settings,
     pub(crate) play: Rc<RefCell<Play>>,
     pub(crate) goals: goals::Names,
@@ -142,6 +144,7 @@ pub(crate) fn vocabulary(entry: &Entry, directory: Directory, settings: &Setting
         DrawName { name: "state", below: STATES },
         DrawName { name: "hold", below: 64 },
         DrawName { name: "order", below: 1 << 12 },
+        DrawName { name: "overtake", below: 8 },
     ];
     draws.truncate(if has_third_rules(settings) { draws.len() } else { 1 });
     let vocabulary = Vocabulary {
@@ -224,7 +227,7 @@ impl Node {
             misrule_world::machine::fails(error);
         }
         nodes.play.borrow_mut().is_unwatched |= self.fault == Some(Fault::Unwatched);
-        nodes.tell_timing(cx);
+        nodes.tell_timing(nodes.may_overtake && self.exchanges.is_crowded(), cx);
         let mut process = self.process.borrow_mut();
         if process.is_held() {
             self.exchanges.held.get_or_insert_with(|| nodes.play.borrow().stamp_of_thread());

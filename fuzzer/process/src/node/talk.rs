@@ -7,7 +7,7 @@ use crate::process::Fault;
 use crate::protocol::{Address, Caller, Said, shown};
 use crate::services::SERVICES;
 use crate::workloads::Asked;
-use misrule_world::{Answer, Call, Context, Input, Violation};
+use misrule_world::{Answer, Call, Context, Input, Timing, Violation};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -26,7 +26,7 @@ impl Node {
             Input::Message { message, .. } => {
                 self.give(message.stamp.id, message.from, &message.text, cx, nodes)
             }
-            Input::Timer(_) => self.wait(nodes),
+            Input::Timer(_) => self.wait(race(cx), nodes),
             Input::Local(step) => self.exchange(step, |cx| cx.draw(0), cx, nodes),
             Input::Request { operation, argument, call, .. } => {
                 let Some(call) = call else { return Ok(()) };
@@ -65,7 +65,7 @@ impl Node {
         Ok(())
     }
 
-    /// A service gets the oldest request of this node, or the node the oldest reply. `draw` picks the state that answers.
+    /// A service gets a request of this node, or the node a reply: the oldest, unless a draw says otherwise. `draw` picks the state that answers.
     pub(super) fn exchange(
         &mut self,
         step: u8,
@@ -73,7 +73,8 @@ impl Node {
         cx: &mut Context<Message>,
         nodes: &Nodes,
     ) -> Result<(), Fault> {
-        match self.exchanges.take(step) {
+        let older = cx.fixed_draw(Timing::OVERTAKE).filter(|_| nodes.may_overtake).unwrap_or(0);
+        match self.exchanges.take(step, older as usize) {
             Some(Arrival::Request { service, request }) => {
                 let draw = if matches!(SERVICES[service], "seq-kv" | "lww-kv") { draw(cx) } else { 0 };
                 let mut play = nodes.play.borrow_mut();

@@ -20,13 +20,15 @@ pub(super) fn race(cx: &mut Context<Message>) -> Race {
 }
 
 impl Nodes {
-    pub(super) fn tell_timing(&self, cx: &mut Context<Message>) {
+    /// `is_crowded` tells of the messages between the node that runs and the services.
+    pub(super) fn tell_timing(&self, is_crowded: bool, cx: &mut Context<Message>) {
         let mut play = self.play.borrow_mut();
         if !play.clock.is_simulated() {
             return;
         }
         let now = play.clock.now();
-        let mut timing = Timing { now: microseconds(now), ..Timing::default() };
+        play.crowded = play.crowded & !(1 << cx.me()) | u64::from(is_crowded) << cx.me();
+        let mut timing = Timing { now: microseconds(now), crowded: play.crowded, ..Timing::default() };
         let mut next = None;
         for (node, process) in
             self.running.borrow().iter().filter_map(|(node, it)| Some((*node, it.upgrade()?)))

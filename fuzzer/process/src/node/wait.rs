@@ -2,7 +2,7 @@
 
 use super::{Node, Nodes};
 use crate::play::Play;
-use crate::process::{Fault, Process};
+use crate::process::{Fault, Process, Race};
 use std::cell::RefCell;
 use std::rc::{Rc, Weak};
 use std::time::Duration;
@@ -15,7 +15,8 @@ const CALM: (Duration, u32) = (Duration::from_secs(6), 3);
 const SPIN_COST: u32 = 6;
 
 impl Node {
-    pub(super) fn wait(&mut self, nodes: &Nodes) -> Result<(), Fault> {
+    /// The `race` is for the first timer of this node.
+    pub(super) fn wait(&mut self, race: Race, nodes: &Nodes) -> Result<(), Fault> {
         let mut play = nodes.play.borrow_mut();
         if let Some(until) = play.recovery {
             return self.process.borrow_mut().pass(until);
@@ -23,7 +24,7 @@ impl Node {
         let mut idle_until = None;
         if play.clock.is_simulated() {
             let all: Vec<_> = nodes.running.borrow().values().filter_map(Weak::upgrade).collect();
-            idle_until = self.fire_timers(&all, &mut play);
+            idle_until = self.fire_timers(&all, race, &mut play);
         } else if !self.is_silent {
             self.process.borrow_mut().wait(play.pace.wait)?;
         }
@@ -40,7 +41,7 @@ impl Node {
     /// from then on, although it shows only in that node's next step.
     ///
     /// Returns up to when the nodes have had nothing to do, if nothing is in flight.
-    fn fire_timers(&self, all: &[Rc<RefCell<Process>>], play: &mut Play) -> Option<Duration> {
+    fn fire_timers(&self, all: &[Rc<RefCell<Process>>], mut race: Race, play: &mut Play) -> Option<Duration> {
         let begun = play.clock.now();
         let oldest =
             |play: &Play| all.iter().filter_map(|process| process.borrow().news()).chain(play.oldest).min();
@@ -58,7 +59,12 @@ impl Node {
             let next = timers.min_by_key(|(due, _)| *due).filter(|(due, _)| *due <= horizon);
             idle_until = oldest.is_none().then(|| next.map_or(horizon, |(due, _)| due)).or(idle_until);
             let Some((due, process)) = next else { break };
-            cost += if process.borrow_mut().fire(due) { SPIN_COST } else { 1 };
+            let race =
+                if Rc::ptr_eq(process, &self.process) { std::mem::take(&mut race) } else { Race::default() };
+            cost += if process.borrow_mut().fire(due, race) { SPIN_COST } else { 1 };
+            if race.hold.is_some() && process.borrow().is_held() {
+                break;
+            }
             // Otherwise each message of a timer would be late.
             if play.has_third_rules && process.borrow().news().is_some() {
                 break;

@@ -24,7 +24,7 @@ impl Process {
     pub(crate) fn pass(&mut self, until: Duration) -> Result<(), Fault> {
         while self.news().is_none() {
             let Some(due) = self.due().filter(|due| *due <= until) else { break };
-            self.fire(due);
+            self.fire(due, Race::default());
         }
         self.take_failure()
     }
@@ -36,9 +36,9 @@ impl Process {
 
     /// Lets time pass up to the node's next timer, which is `due`, and fires it. This may be in the step of another node, so what
     /// it does waits for its own next step. Returns whether it has computed until it was paused.
-    pub(crate) fn fire(&mut self, due: Duration) -> bool {
+    pub(crate) fn fire(&mut self, due: Duration, race: Race) -> bool {
         self.fired += 1;
-        self.failure = self.sleep(due.saturating_sub(self.clock.now()), false).err();
+        self.failure = self.sleep(due.saturating_sub(self.clock.now()), false, race).err();
         self.fired_at = self.clock.now();
         if self.news().is_some() {
             self.note_timeout(self.fired_at.saturating_sub(self.stirred));
@@ -71,10 +71,10 @@ impl Process {
 
     /// Lets real time pass until something in the node has run by itself, for `longest` at most.
     pub(crate) fn wait(&mut self, longest: Duration) -> Result<(), Fault> {
-        self.sleep(longest, true)
+        self.sleep(longest, true, Race::default())
     }
 
-    fn sleep(&mut self, longest: Duration, ends_if_it_runs: bool) -> Result<(), Fault> {
+    fn sleep(&mut self, longest: Duration, ends_if_it_runs: bool, race: Race) -> Result<(), Fault> {
         let before = self.clock.now();
         let result = match &mut self.runner {
             Runner::Traced(traced) => {
@@ -82,7 +82,7 @@ impl Process {
                     rest(longest);
                 }
                 self.clock.advance_to(before + longest);
-                traced.step(Cause::Time, Race::default(), &mut self.written)
+                traced.step(Cause::Time, race, &mut self.written)
             }
             Runner::Watched(watched) => watched
                 .sleep(longest, ends_if_it_runs, &mut self.written)

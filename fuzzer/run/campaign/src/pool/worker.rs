@@ -12,7 +12,7 @@ use misrule_engine::{Attempts, Class, Combination, Execution, Misfit, Mode, exec
 use misrule_files::failures::Saver;
 use misrule_files::folder::Folder;
 use misrule_files::schedules;
-use misrule_host::brake::{Brake, MINIMIZE_FOR};
+use misrule_host::brake::{Brake, MINIMIZE_EXACT_FOR, MINIMIZE_FOR};
 use misrule_host::clock::Stopwatch;
 use misrule_host::exit::Error;
 use misrule_host::pulse;
@@ -65,7 +65,9 @@ impl Worker<'_> {
             Order::Run { job: Job::Minimize(found), .. } if has_processes => {
                 // Only an execution that repeats itself is sure to repay the work.
                 let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
-                Some(if is_exact { left } else { left.min(MINIMIZE_FOR) })
+                let longest =
+                    if self.campaign.counts_on_arrival() { MINIMIZE_EXACT_FOR } else { Duration::MAX };
+                Some(left.min(if is_exact { longest } else { MINIMIZE_FOR }))
             }
             Order::Save(..) if has_processes => Some(left),
             _ => None,

@@ -30,8 +30,10 @@ struct Knobs {
     late: Chance,
     /// A message is lost or duplicated.
     disturb: Chance,
-    /// Threads race for an input.
+    /// Threads race for an input or a timer.
     race: Chance,
+    /// A message to or from a service overtakes others.
+    overtake: Chance,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -86,6 +88,7 @@ impl Timed {
                 late: Chance(one_of([0, 0, 1, 4], rng)),
                 disturb: Chance(one_of([0, 0, 1, 5], rng)),
                 race: Chance(one_of([0, 0, 8, 32], rng)),
+                overtake: Chance(one_of([0, 16, 32], rng)),
             },
             phases: one_of([4, 8, 16, 32], rng),
             phase: Phase { servers: enabled.all_nodes(), bursts: 1, steps: PHASE_STEPS, ..Phase::default() },
@@ -120,7 +123,7 @@ impl Timed {
                     return Some(fault);
                 }
             } else if let Some(choice) = self.choose(timing, drawer, enabled, rng) {
-                return Some(self.raced(choice, timing, enabled, rng));
+                return Some(self.varied(choice, timing, enabled, rng));
             } else {
                 self.phases = self.phases.checked_sub(1)?;
                 if let Some(choice) = self.begin_phase(timing, drawer, enabled, rng) {
@@ -208,7 +211,9 @@ impl Timed {
         let timer = |node: NodeId| {
             (enabled.timers[usize::from(node)] != 0).then_some(Choice::Timer { node, timer: 0 })
         };
-        let held = self.held.take().filter(|node| enabled.is_up(*node));
+        let is_held =
+            |node: &NodeId| enabled.is_up(*node) && enabled.locals[usize::from(*node)] >> Timing::RESUME != 0;
+        let held = self.held.take().filter(is_held);
         if let Some(second) = held.and_then(|node| Self::second_input(node, drawer, enabled, rng)) {
             return Some(second);
         }
@@ -302,22 +307,48 @@ impl Timed {
         if rng.chance(1, 2) { message.or(request) } else { request.or(message) }
     }
 
-    /// Returns the choice, or the draws that make threads race in it. After those, the choice comes next.
-    fn raced(&mut self, choice: Choice, timing: &Timing, enabled: &Enabled, rng: &mut Rng) -> Choice {
-        let is_input = matches!(choice, Choice::Deliver(_) | Choice::Request { .. } | Choice::Local { .. });
-        let Some(node) = choice.caller().filter(|_| is_input && timing.has_threads) else { return choice };
+    /// Returns the choice, or a draw for it. After that, the choice comes next.
+    fn varied(&mut self, choice: Choice, timing: &Timing, enabled: &Enabled, rng: &mut Rng) -> Choice {
+        let draw = self.overtaking(choice, timing, rng).or_else(|| self.racing(choice, timing, enabled, rng));
+        self.script.extend(draw.map(|_| choice));
+        draw.unwrap_or(choice)
+    }
+
+    fn overtaking(&self, choice: Choice, timing: &Timing, rng: &mut Rng) -> Option<Choice> {
+        let Choice::Local { node, .. } = choice else { return None };
+        let may = timing.crowded >> node & 1 != 0;
+        (may && self.knobs.overtake.hits(rng)).then(|| Choice::Draw {
+            node,
+            name: Timing::OVERTAKE,
+            value: 1 + rng.below(3),
+        })
+    }
+
+    fn racing(
+        &mut self,
+        choice: Choice,
+        timing: &Timing,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        let node = choice.caller().filter(|_| timing.has_threads)?;
+        let runs_threads = match choice {
+            // Most timers do nothing.
+            Choice::Timer { .. } => timing.acted >> node & 1 == 0 && rng.chance(1, 2),
+            _ => matches!(choice, Choice::Deliver(_) | Choice::Request { .. } | Choice::Local { .. }),
+        };
+        if !runs_threads {
+            return None;
+        }
         let bound = |name: u8| enabled.draws[usize::from(name)];
         let is_held = enabled.locals[usize::from(node)] >> Timing::RESUME != 0;
-        let draw = if is_held && rng.chance(2, 3) {
-            Choice::Draw { node, name: Timing::ORDER, value: rng.below(bound(Timing::ORDER)) }
-        } else if self.knobs.race.hits(rng) {
+        if is_held && rng.chance(2, 3) {
+            return Some(Choice::Draw { node, name: Timing::ORDER, value: rng.below(bound(Timing::ORDER)) });
+        }
+        self.knobs.race.hits(rng).then(|| {
             self.held = Some(node);
             let calls = bound(Timing::HOLD) >> rng.below(4);
             Choice::Draw { node, name: Timing::HOLD, value: rng.below(calls) }
-        } else {
-            return choice;
-        };
-        self.script.push(choice);
-        draw
+        })
     }
 }
