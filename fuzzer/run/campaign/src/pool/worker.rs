@@ -50,6 +50,16 @@ pub(crate) struct Worker<'a> {
 }
 
 impl Worker<'_> {
+    /// How long a failure of processes may be minimized. Only an execution that repeats itself is sure to repay the work.
+    fn minimizes_for(&self, found: &Found) -> Duration {
+        let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
+        match (is_exact, self.campaign.counts_on_arrival()) {
+            (false, _) => MINIMIZE_FOR,
+            (true, true) => MINIMIZE_EXACT_FOR,
+            (true, false) => Duration::MAX,
+        }
+    }
+
     pub(crate) fn obey(
         self,
         order: Order,
@@ -63,11 +73,7 @@ impl Worker<'_> {
         brake.arm(match &order {
             Order::Run { job: Job::Task(_), .. } => Some(left),
             Order::Run { job: Job::Minimize(found), .. } if has_processes => {
-                // Only an execution that repeats itself is sure to repay the work.
-                let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
-                let longest =
-                    if self.campaign.counts_on_arrival() { MINIMIZE_EXACT_FOR } else { Duration::MAX };
-                Some(left.min(if is_exact { longest } else { MINIMIZE_FOR }))
+                Some(left.min(self.minimizes_for(found)))
             }
             Order::Save(..) if has_processes => Some(left),
             _ => None,

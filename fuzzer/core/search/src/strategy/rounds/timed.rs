@@ -8,6 +8,7 @@ use super::asking::Asking;
 use super::connections::Connections;
 use super::few;
 use super::parameters::{Chance, one_of};
+use crate::recipe::Wish;
 use misrule_engine::Drawer;
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Timing};
 
@@ -46,6 +47,8 @@ struct Phase {
     steps: u32,
     /// Whether it ends in the middle of an exchange.
     is_cut_short: bool,
+    /// Whether clients only read. A write would hide that the node which serves now has a wrong state.
+    only_reads: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -170,6 +173,7 @@ impl Timed {
             bursts: 1 + rng.below(3),
             steps: PHASE_STEPS,
             is_cut_short: rng.chance(1, 3),
+            only_reads: Wish::Read.best_fit(enabled) == Some(Wish::PERFECT) && rng.chance(1, 3),
         };
         self.asking.begin_phase();
         self.requests = 0;
@@ -281,7 +285,13 @@ impl Timed {
         } else {
             rng.bit_of(enabled.up)
         };
-        let request = node.and_then(|node| drawer.ask(ChoiceKind::Request, node, enabled, rng));
+        let mut request = node.and_then(|node| drawer.ask(ChoiceKind::Request, node, enabled, rng));
+        if let Some(Choice::Request { node, operation, argument, .. }) = &mut request
+            && self.phase.only_reads
+        {
+            (*operation, *argument) =
+                Wish::Read.draw(None, *node, enabled, rng).unwrap_or((*operation, *argument));
+        }
         self.requests *= u32::from(request.is_some());
         request
     }
