@@ -89,10 +89,7 @@ fn open(entry: &'static Entry, setup: &Setup) -> Result<(Nodes, Promises), Setup
     let checker = Promises::new(Rc::clone(&play), entry, &setup.settings, history, lens);
     let nodes = Nodes {
         vocabulary,
-        starter: Starter::new(
-            Program::parse(setup.settings.word("node"))?,
-            setup.settings.word("calls") == "log",
-        ),
+        starter: Starter::new(Program::parse(setup.settings.word("node"))?, &setup.settings),
         entry,
         may_overtake: setup.contract.order == misrule_world::LinkOrder::Reorder,
         settings: setup.settings.clone(),

@@ -67,12 +67,11 @@ impl Directory {
     }
 
     fn client(self, number: u16) -> Option<Address> {
-        let (client, node) = match number {
-            0 => return Some(Address::Starter),
-            1..100 => (number, None),
-            _ => (number / 100, self.names.node(number % 100)),
-        };
-        Some(Address::Client(Caller { client: u8::try_from(client - 1).ok()?, node }))
+        let node = self.names.node(number % 100).filter(|node| number >= 100 && *node < self.nodes);
+        let number = u8::try_from(if node.is_some() { number / 100 } else { number }).ok()?;
+        Some(
+            number.checked_sub(1).map_or(Address::Starter, |client| Address::Client(Caller { client, node })),
+        )
     }
 
     /// A line for a node. `id` numbers the messages, as in Maelstrom.

@@ -4,9 +4,9 @@ use crate::clock::Clock;
 use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, Slice};
 use crate::program::Program;
-use crate::settings::NODES_MAX;
+use crate::settings::{NODES_MAX, has_third_rules};
 use misrule_warp::Identity;
-use misrule_world::{NodeId, mix};
+use misrule_world::{NodeId, Settings, mix};
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,18 +19,24 @@ pub(crate) struct Starter {
     restarts: RefCell<BTreeMap<NodeId, u32>>,
     slice: Slice,
     program: Program,
-    lists_calls: bool,
+    /// What all starts have in common.
+    identity: Identity,
     /// Dropped last, when no process is left.
     guard: OnceCell<Guard>,
 }
 
 impl Starter {
-    pub(crate) fn new(program: Program, lists_calls: bool) -> Self {
+    pub(crate) fn new(program: Program, settings: &Settings) -> Self {
+        let lists_calls = settings.word("calls") == "log";
         Self {
             restarts: RefCell::default(),
             slice: Slice::default(),
             program,
-            lists_calls,
+            identity: Identity {
+                lists_calls,
+                polls_steadily: !has_third_rules(settings),
+                ..Identity::default()
+            },
             guard: OnceCell::new(),
         }
     }
@@ -49,7 +55,7 @@ impl Starter {
             node,
             again,
             clock,
-            Identity { seed: mix(seed ^ mix(number.into())), number, lists_calls: self.lists_calls },
+            Identity { seed: mix(seed ^ mix(number.into())), number, ..self.identity },
         )
     }
 

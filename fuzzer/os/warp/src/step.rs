@@ -17,6 +17,8 @@ pub struct Identity {
     pub number: u32,
     /// Whether its steps list their [calls](Stepped::calls). That is slow.
     pub lists_calls: bool,
+    /// Whether threads that poll are woken every [`POLL_INTERVAL`], however long that has been in vain. Old schedules count on it.
+    pub polls_steadily: bool,
 }
 
 /// Why a program runs.

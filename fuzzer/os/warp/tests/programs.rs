@@ -34,7 +34,7 @@ fn run(traced: &mut Traced, step: Step) -> (String, Stepped) {
 
 /// With what it has printed at its start.
 fn started(program: &str, seed: u64) -> (Traced, String) {
-    let identity = Identity { seed, number: seed as u32, lists_calls: false };
+    let identity = Identity { seed, number: seed as u32, ..Identity::default() };
     let mut traced =
         Traced::start(misrule_warp::command(program), &Clock::new(seed).unwrap(), identity).unwrap();
     let (text, stepped) = run(&mut traced, input(""));
@@ -116,5 +116,19 @@ fn a_loop_of_calls_is_paused_exactly_and_hangs_only_after_its_time() {
         assert!(stepped.due.is_some() && (stepped.inexact, stepped.end) == (None, None), "{stepped:?}");
         let brief = Step { busy_max: Duration::from_millis(5), ..input("\n") };
         assert_eq!(run(&mut traced, brief).1.end, Some(End::Busy));
+    }
+}
+
+#[test]
+fn only_a_thread_that_polls_rests_longer_after_a_silence() {
+    let program = built("chance", "rests", &[]);
+    for (letter, polls_steadily, milliseconds) in [("y", false, 50), ("y", true, 10), ("r", false, 10)] {
+        let clock = Clock::new(0).unwrap();
+        let identity = Identity { polls_steadily, ..Identity::default() };
+        let mut traced = Traced::start(misrule_warp::command(&program), &clock, identity).unwrap();
+        run(&mut traced, input(letter));
+        clock.advance_to(clock.now() + Duration::from_secs(10));
+        let (_, stepped) = run(&mut traced, Step::of(Cause::Time));
+        assert_eq!(stepped.due, Some(clock.now() + Duration::from_millis(milliseconds)), "{letter}");
     }
 }

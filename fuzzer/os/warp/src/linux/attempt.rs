@@ -4,7 +4,7 @@
 //! thread ever sleeps in the kernel, and the tracer needs no copy of its files.
 
 use super::sys::{Registers, is_interruption, number};
-use super::thread::{Awaited, Id, State, Wait};
+use super::thread::{Awaited, Id, State, Thread, Wait};
 use super::timeouts::Timeout;
 use super::tracer::Tracer;
 use crate::step::POLL_INTERVAL;
@@ -74,9 +74,7 @@ impl Tracer {
     /// The time of a thread's pause is up.
     pub(super) fn end_pause(&mut self, id: Id) {
         let thread = self.thread(id);
-        let reads_clock =
-            matches!(number(&thread.call), libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time);
-        if thread.habits.pauses >= BUSY.0 && !reads_clock {
+        if thread.habits.pauses >= BUSY.0 {
             thread.habits.idleness = IDLENESS_MAX - BUSY.1 * POLL;
         }
         self.wake(id);
@@ -84,7 +82,9 @@ impl Tracer {
 
     /// Counts a call that may get nothing done. Returns false if the thread is paused instead of making it.
     pub(super) fn may_idle(&mut self, id: Id, idleness: u32) -> bool {
-        let habits = &mut self.thread(id).habits;
+        let Thread { habits, call, .. } = self.thread(id);
+        habits.has_polled |=
+            !matches!(number(call), libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time);
         habits.idleness += idleness;
         let may = habits.idleness <= IDLENESS_MAX;
         if !may {

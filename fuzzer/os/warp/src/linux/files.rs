@@ -92,7 +92,6 @@ impl Tracer {
             File::Own(stream @ (Stream::Output | Stream::Log)) => {
                 if stream == Stream::Output {
                     self.active = self.clock.now();
-                    self.thread(id).habits.idleness = 0;
                 }
                 let taken = parts(tid, &call).and_then(|parts| self.take(tid, stream, &parts));
                 self.answer(id, taken.unwrap_or(-i64::from(libc::EFAULT)));

@@ -99,7 +99,9 @@ pub(super) struct Habits {
     pub(super) calls: u32,
     /// Grows with each yield, poll and reading of the clock since it last waited or got something done.
     pub(super) idleness: u32,
-    /// How often it was paused since it last waited by itself.
+    /// Whether it has yielded or polled since it last waited or was paused.
+    pub(super) has_polled: bool,
+    /// How often in a row it was paused after that. A thread that only computes must not fall behind, so it has none.
     pub(super) pauses: u32,
     pub(super) naps: u8,
     /// Whether it has ever been seen to take naps without end.

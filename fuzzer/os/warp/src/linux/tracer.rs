@@ -100,6 +100,7 @@ pub(super) struct Tracer {
     pub(super) spins: u32,
     /// When it last had input or output.
     pub(super) active: Duration,
+    may_rest: bool,
     tickets: u64,
 }
 
@@ -141,6 +142,7 @@ impl Tracer {
             inexact,
             has_paused: false,
             spins: 0,
+            may_rest: !identity.polls_steadily,
             tickets: 0,
         };
         tracer.open_gate(id)?;
@@ -204,10 +206,12 @@ impl Tracer {
 
     pub(super) fn block(&mut self, id: Id, awaited: Awaited, timeout: Option<Timeout>) -> &mut Wait {
         let begun = self.clock.now();
+        let may_rest = self.may_rest;
+        let silence = if may_rest { begun.saturating_sub(self.active) } else { Duration::ZERO };
         let wait = Wait {
             awaited,
             begun,
-            rest: (begun.saturating_sub(self.active) / REST.0).clamp(POLL_INTERVAL, REST.1),
+            rest: (silence / REST.0).clamp(POLL_INTERVAL, REST.1),
             timeout,
             poll: None,
             ticket: self.ticket(),
@@ -218,8 +222,9 @@ impl Tracer {
         }
         let thread = self.thread(id);
         thread.habits.idleness = 0;
-        let is_paused = matches!(awaited, Awaited::Paused { .. });
-        thread.habits.pauses = if is_paused { thread.habits.pauses.saturating_add(1) } else { 0 };
+        let has_polled = std::mem::take(&mut thread.habits.has_polled);
+        let is_idle = has_polled && may_rest && matches!(awaited, Awaited::Paused { .. });
+        thread.habits.pauses = if is_idle { thread.habits.pauses.saturating_add(1) } else { 0 };
         thread.state = State::Waiting(wait);
         let State::Waiting(wait) = &mut thread.state else { unreachable!("it was just set") };
         wait
@@ -228,10 +233,11 @@ impl Tracer {
     /// Puts a thread to sleep that would go on without end.
     pub(super) fn pause(&mut self, id: Id, is_in_call: bool) {
         self.has_paused = true;
-        self.thread(id).habits.calls = 0;
+        let habits = &mut self.thread(id).habits;
+        habits.calls = 0;
+        let has_polled = habits.has_polled;
         let wait = self.block(id, Awaited::Paused { is_in_call }, None);
-        // One that computes must not fall behind.
-        wait.poll = Some(wait.begun + if is_in_call { wait.rest } else { POLL_INTERVAL });
+        wait.poll = Some(wait.begun + if has_polled { wait.rest } else { POLL_INTERVAL });
     }
 
     /// Something has changed in the kernel that these threads may wait for.

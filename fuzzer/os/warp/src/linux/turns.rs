@@ -18,7 +18,7 @@ const NAPS_MAX: u8 = 16;
 const SLEEP_MAX: Duration = Duration::from_hours(1);
 /// After this many calls, a thread makes way for the others.
 const TURN: u32 = 64;
-/// A thread that makes this many calls in one step is paused. Each pause in a row halves that, so many times.
+/// A thread that makes this many calls in one step is paused. If it polls, each pause in a row halves that, so many times.
 const CALLS_MAX: (u32, u32) = (20_000, 6);
 
 /// Picks threads at random.
