@@ -4,6 +4,7 @@ use super::expand::{Fault, Turn};
 use super::results::{Broken, Counterexample};
 use crate::error::{ErrorKind, Fallible, Problem};
 use crate::eval::Path;
+use crate::follow::Refusal;
 use crate::spec::{Spec, Stage};
 use crate::temporal::Lasso;
 use crate::value::State;
@@ -95,8 +96,9 @@ impl Origins {
     pub(super) fn at_line(mut self, spec: &Spec, mut problem: Box<Problem>, last: Origin) -> Box<Problem> {
         spec.mute();
         let way = self.way_to(spec, last.parent());
-        let line =
-            way.and_then(|way| Ok(spec.line_at(&self.stage(spec, last, last)?.state, way.len() as u32 + 1)));
+        let line = way.and_then(|way| {
+            Ok(spec.line_at(&self.stage(spec, last, last)?.state, way.len() as u32 + 1, &problem))
+        });
         if let Ok(Some((path, line))) = line {
             problem.message = format!("at {path}:{line}: {}", problem.message);
         }
@@ -195,6 +197,18 @@ impl Spec {
         }
     }
 
+    /// What is false in the last step, if that breaks a `[][A]_v`.
+    fn false_step(&self, broken: &Broken, behavior: &[Stage]) -> Option<Refusal> {
+        let (Broken::Property(name), [.., from, to]) = (broken, behavior) else { return None };
+        let [from, to] = [from, to].map(|stage| Path::at(Rc::clone(&stage.state)));
+        let machine = Turn { level: behavior.len() as u32 - 1, purpose: 0 }.machine(self);
+        let step = machine.between(&from, &to);
+        let mut parts = self.properties.steps.iter().filter(|part| part.name == *name);
+        let part = parts.find(|part| step.allows(&part.formula) == Ok(false))?;
+        let miss = step.blame_along(&part.formula).ok()?;
+        Some(Refusal { invariant: Some(name.clone()), is_property: true, ..self.refusal(&miss, None) })
+    }
+
     /// With a `cycle`, the last state of `behavior` is the one at that place.
     pub(super) fn counterexample(
         &self,
@@ -216,6 +230,7 @@ impl Spec {
         let obstacle = last.and_then(|last| self.obstacle(&last.state, behavior.len() as u32));
         Counterexample {
             aliases: (0..behavior.len()).map(alias).collect(),
+            reason: self.false_step(&broken, &behavior).filter(|_| cycle.is_none()),
             broken,
             behavior,
             cycle,

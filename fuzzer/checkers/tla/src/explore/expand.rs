@@ -111,7 +111,9 @@ impl<'a, S: Storage> Expander<'a, S> {
         let spec = self.spec;
         spec.each_initial(|state| {
             let machine = Turn { level: 1, ..Turn::INITIAL }.machine(spec);
-            let successor = self.successor(&machine, None, &Path::at(state), true, sink)?;
+            let to = Path::at(state);
+            let is_inside = all_hold(&machine.at(&to), &self.constraints)?;
+            let successor = self.successor(&machine, None, &to, is_inside, sink)?;
             Ok(sink.take(successor))
         })
     }
@@ -135,10 +137,13 @@ impl<'a, S: Storage> Expander<'a, S> {
             let to = step.path(next)?;
             checker.fuel.set(MUCH_WORK);
             checker.draw_for(turn.purpose);
-            checker.level.set(turn.level);
-            let allowed = all_hold(&checker.between(&from, &to), &self.action_constraints)?;
+            // In TLC's order, since an action constraint may end the search.
             checker.level.set(turn.level + 1);
-            let successor = self.successor(&checker, Some(&from), &to, allowed, sink)?;
+            let is_inside = all_hold(&checker.at(&to), &self.constraints)?;
+            checker.level.set(turn.level);
+            let is_inside = is_inside && all_hold(&checker.between(&from, &to), &self.action_constraints)?;
+            checker.level.set(turn.level + 1);
+            let successor = self.successor(&checker, Some(&from), &to, is_inside, sink)?;
             if self.liveness.needs_graph() && !matches!(successor.standing, Standing::Outside) {
                 inside.push(to);
             }
@@ -156,10 +161,9 @@ impl<'a, S: Storage> Expander<'a, S> {
         machine: &Machine<'_>,
         from: Option<&Path>,
         to: &Path,
-        allowed: bool,
+        is_inside: bool,
         sink: &mut impl Sink<S::Item>,
     ) -> Fallible<Successor<S::Item>> {
-        let is_inside = allowed && all_hold(&machine.at(to), &self.constraints)?;
         let standing =
             if is_inside { sink.standing(self.digests.of(machine, &to.state)?) } else { Standing::Outside };
         let is_fresh = matches!(standing, Standing::Fresh(_));

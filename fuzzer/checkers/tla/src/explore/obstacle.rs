@@ -1,7 +1,7 @@
 //! Where a trace specification is in its trace, and why it gets no further. The line is the one that its next step reads most.
 
 use super::results::Obstacle;
-use crate::error::Fallible;
+use crate::error::{Fallible, Problem};
 use crate::eval::{Context, MUCH_WORK, Machine, Miss, Path, Probe};
 use crate::follow::Refusal;
 use crate::spec::Spec;
@@ -39,16 +39,22 @@ impl Spec {
         most.map(|(file, (_, line))| (file.path.clone(), *line))
     }
 
-    /// The file and the line that the steps from a state read, up to an error.
-    pub(super) fn line_at(&self, state: &State, level: u32) -> Option<(String, u32)> {
+    /// The file and the line that the steps from a state read, if the problem is theirs. An invariant may read another line.
+    pub(super) fn line_at(&self, state: &State, level: u32, problem: &Problem) -> Option<(String, u32)> {
         let next = &self.behavior().ok()?.1;
         let probe = self.probe_of_lines()?;
         let machine = self.probing(&probe, level);
         let from = Path::at(Rc::clone(state));
-        _ = machine.at(&from).act(next, None, &mut |step| {
-            self.false_constraint(&machine, &from, &Path::at(step.next_state(next)?)).map(|_| false)
+        let result = machine.at(&from).act(next, None, &mut |step| {
+            let to = Path::at(step.next_state(next)?);
+            if self.false_constraint(&machine, &from, &to).is_err() {
+                // Only what the constraints read counts then.
+                probe.picks.borrow_mut().values_mut().for_each(|count| *count = 0);
+                self.false_constraint(&machine, &from, &to)?;
+            }
+            Ok(false)
         });
-        self.most_read(&probe)
+        result.err().filter(|again| **again == *problem).and_then(|_| self.most_read(&probe))
     }
 
     /// Why a constraint forbids a step, if one does. Some trace specifications compare the step with its line there.
@@ -62,13 +68,13 @@ impl Spec {
             }
             Ok(None)
         };
-        if let Some(miss) = first_false(&self.config().action_constraints, machine.between(from, to))? {
-            return Ok(Some(miss));
-        }
         let level = machine.level.replace(machine.level.get() + 1);
         let miss = first_false(&self.config().constraints, machine.at(to));
         machine.level.set(level);
-        miss
+        match miss {
+            Ok(None) => first_false(&self.config().action_constraints, machine.between(from, to)),
+            miss => miss,
+        }
     }
 
     /// Why no step leaves a state. None if one does.

@@ -74,6 +74,8 @@ pub struct Counterexample {
     pub aliases: Vec<Option<Value>>,
     /// If the specification has read JSON lines and no step leaves the last state, why none does.
     pub obstacle: Option<Obstacle>,
+    /// If the last step breaks a property, what is false in it.
+    pub reason: Option<Refusal>,
 }
 
 /// Where a recorded trace stops being a behavior of its specification.

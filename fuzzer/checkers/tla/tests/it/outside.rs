@@ -102,6 +102,37 @@ fn a_constraint_that_reads_the_trace_is_blamed_at_its_line() {
 }
 
 #[test]
+fn a_step_that_a_constraint_forbids_does_not_end_the_trace() {
+    let body = format!(r#"{TRACED} Small == stock < 5  End == at = Len(Lines) => TLCSet("exit", TRUE)"#);
+    let config = "SPECIFICATION Spec PROPERTY Queued ACTION_CONSTRAINT End CONSTRAINT Small";
+    for (by, is_refused) in [(1, false), (9, true)] {
+        let trace = format!("{{\"op\":\"add\",\"by\":1}}\n{{\"op\":\"add\",\"by\":{by}}}");
+        assert_eq!(with_file(&body, config, &trace).0.unwrap().counterexample.is_some(), is_refused);
+    }
+}
+
+#[test]
+fn an_error_names_the_line_that_lacks_the_field_or_none() {
+    let body = format!("{TRACED} Last == at > 1 => Lines[at - 1].ok  Coming == at <= 3 => Lines[at].ok");
+    let trace = [r#","ok":true"#, "", r#","ok":true"#].map(|ok| format!(r#"{{"op":"add","by":1{ok}}}"#));
+    for (check, start) in
+        [("CONSTRAINT Last", "at in:2:"), ("CONSTRAINT Coming", "at in:2:"), ("INVARIANT Last", "\"ok\"")]
+    {
+        let error =
+            with_file(&body, &format!("SPECIFICATION Spec {check}"), &trace.join("\n")).0.unwrap_err();
+        assert!(error.message.starts_with(start), "{check}: {error}");
+    }
+}
+
+#[test]
+fn a_step_that_breaks_a_property_names_the_false_conjunct() {
+    let body = format!(r"{TRACED} Slow == [][at' > at /\ stock' < stock + 5]_stock");
+    let found = with_file(&body, "SPECIFICATION Spec PROPERTY Slow", r#"{"op":"add","by":9}"#).0.unwrap();
+    let reason = found.counterexample.unwrap().reason.unwrap().to_string();
+    assert!(reason.contains("is false: stock' < stock + 5"), "{reason}");
+}
+
+#[test]
 fn an_empty_or_damaged_trace_is_an_error() {
     for (text, error) in [
         (" \n", "has no line"),

@@ -190,6 +190,9 @@ impl Checked<'_> {
         if let Broken::Assertion(error) = &found.broken {
             object["message"] = error.to_string().into();
         }
+        if let Some(reason) = &found.reason {
+            object["message"] = reason.to_string().into();
+        }
         if let Some(Obstacle { line, refusal }) = &found.obstacle {
             object["file"] = json!(line.as_ref().map(|(file, _)| file));
             object["line"] = json!(line.as_ref().map(|(_, line)| line));
@@ -264,7 +267,7 @@ impl Checked<'_> {
                 format!("(this is state {place} again; the steps from there repeat forever)")
             }
             (.., Broken::Assertion(error)) => error.to_string(),
-            _ => String::new(),
+            _ => found.reason.as_ref().map(ToString::to_string).unwrap_or_default(),
         };
         Ok(end.lines().try_for_each(|line| writeln!(session.out, "        {}", clean(line)))?)
     }
