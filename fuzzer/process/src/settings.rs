@@ -46,6 +46,12 @@ pub(crate) fn common() -> Vec<Setting> {
             "quiet",
             "with log, a node's log lists its system calls",
         ),
+        Setting::words(
+            "start",
+            vec!["copy", "fresh"],
+            "copy",
+            "with fresh, each execution starts the nodes' program again",
+        ),
         Setting::integer("rules", 1, 3, 3, "1 and 2 give steps the meaning that they have in old schedules"),
     ]
 }

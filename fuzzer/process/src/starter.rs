@@ -5,7 +5,7 @@ use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, Slice};
 use crate::program::Program;
 use crate::settings::{NODES_MAX, has_third_rules};
-use misrule_warp::Identity;
+use misrule_warp::{Identity, Image};
 use misrule_world::{NodeId, Settings, mix};
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -21,6 +21,8 @@ pub(crate) struct Starter {
     program: Program,
     /// What all starts have in common.
     identity: Identity,
+    /// Each node as it was after its last `init`. `None` if nodes are not copied.
+    images: RefCell<Option<BTreeMap<NodeId, Image>>>,
     /// Dropped last, when no process is left.
     guard: OnceCell<Guard>,
 }
@@ -37,12 +39,21 @@ impl Starter {
                 polls_steadily: !has_third_rules(settings),
                 ..Identity::default()
             },
+            images: RefCell::new((settings.word("start") == "copy").then(BTreeMap::new)),
             guard: OnceCell::new(),
         }
     }
 
-    /// A process for the node: in the folder that it had if it starts again, else in an empty one. `seed` is the execution's.
-    pub(crate) fn start(&self, node: NodeId, again: bool, clock: &Clock, seed: u64) -> io::Result<Process> {
+    /// A process for the node: in the folder that it had if it starts again, else in an empty one. `seed` is the execution's, and
+    /// `init` the first line that it will get.
+    pub(crate) fn start(
+        &self,
+        node: NodeId,
+        again: bool,
+        clock: &Clock,
+        seed: u64,
+        init: &str,
+    ) -> io::Result<Process> {
         if self.guard.get().is_none() {
             _ = self.guard.set(Guard::start()?);
             self.look_behind_shim(clock)?;
@@ -51,12 +62,31 @@ impl Starter {
         let restarts = restarts.entry(node).or_default();
         *restarts = if again { *restarts + 1 } else { 0 };
         let number = u32::from(mix(seed) as u16) + *restarts * NODES_MAX + u32::from(node);
-        self.spawn(
-            node,
-            again,
-            clock,
-            Identity { seed: mix(seed ^ mix(number.into())), number, ..self.identity },
-        )
+        let identity = Identity { seed: mix(seed ^ mix(number.into())), number, ..self.identity };
+        if let (false, Some(images), Clock::Simulated(simulated)) =
+            (again, &mut *self.images.borrow_mut(), clock)
+        {
+            // No node has changed a file, so its folders are still empty.
+            match images.get(&node).and_then(|image| image.start(simulated, identity, init.as_bytes())) {
+                Some(copy) => return Ok(Process::of(copy, clock, &self.slice)),
+                None => _ = images.remove(&node),
+            }
+        }
+        self.spawn(node, again, clock, identity)
+    }
+
+    /// The node has had its first line. Later executions with the same seed start from here.
+    pub(crate) fn keep(&self, node: NodeId, process: &mut Process) {
+        if let Some(images) = &mut *self.images.borrow_mut() {
+            images.extend(process.image().map(|image| (node, image)));
+        }
+    }
+
+    /// Once a node has changed a file, none is copied: a real start might read that file, or remove it.
+    pub(crate) fn watch(&self, process: &Process) {
+        if process.is_entangled() {
+            self.images.take();
+        }
     }
 
     fn spawn(&self, node: NodeId, again: bool, clock: &Clock, identity: Identity) -> io::Result<Process> {

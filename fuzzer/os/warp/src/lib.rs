@@ -6,6 +6,7 @@
 //!   would wait, and makes them again later. So it knows when the program has nothing to do.
 //! - The clock functions, in the vDSO, read a page that the program shares with the [`Clock`].
 //! - Random bytes, process IDs, addresses, the date and the processor's counters follow from a seed.
+//! - An [`Image`] copies a program that has started.
 //!
 //! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] tells.
 
@@ -16,9 +17,9 @@ mod portable;
 mod step;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
-pub use linux::{Clock, Traced};
+pub use linux::{Clock, Image, Traced};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
-pub use portable::{Clock, Traced};
+pub use portable::{Clock, Image, Traced};
 pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Step, Stepped};
 
 use std::ffi::OsStr;

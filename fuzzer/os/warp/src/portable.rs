@@ -13,6 +13,10 @@ pub enum Clock {}
 #[derive(Debug)]
 pub enum Traced {}
 
+/// Cannot be made on this system.
+#[derive(Debug)]
+pub enum Image {}
+
 #[expect(missing_docs, clippy::missing_errors_doc, reason = "documented on Linux")]
 impl Clock {
     pub fn new(_seed: u64) -> io::Result<Self> {
@@ -32,11 +36,22 @@ impl Traced {
         match *clock {}
     }
 
+    pub fn image(&mut self) -> Option<Image> {
+        match *self {}
+    }
+
     pub fn id(&self) -> u32 {
         match *self {}
     }
 
     pub fn step(&mut self, _step: Step, _is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
+        match *self {}
+    }
+}
+
+#[expect(missing_docs, reason = "documented on Linux")]
+impl Image {
+    pub fn start(&self, _clock: &Clock, _identity: Identity, _input: &[u8]) -> Option<Traced> {
         match *self {}
     }
 }

@@ -9,7 +9,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub const BYTES_MAX: usize = 64 << 20;
 
 /// What makes one start of a program differ from another.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Identity {
     /// Decides its random bytes.
     pub seed: u64,
@@ -87,6 +87,7 @@ pub enum Inexact {
 
 /// What a step has done, and what it has left.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
 pub struct Stepped {
     /// What was written to standard output.
     pub output: Vec<u8>,
@@ -104,6 +105,8 @@ pub struct Stepped {
     pub is_held: bool,
     /// Whether a thread was paused in this step, because it computed for its whole [slice](Step::slice).
     pub has_spun: bool,
+    /// Whether it has ever changed a file, or done something else that a copy would skip or lack.
+    pub is_entangled: bool,
     /// The worst reason since the start.
     pub inexact: Option<Inexact>,
     /// Set if no step can follow.

@@ -132,3 +132,51 @@ fn only_a_thread_that_polls_rests_longer_after_a_silence() {
         assert_eq!(stepped.due, Some(clock.now() + Duration::from_millis(milliseconds)), "{letter}");
     }
 }
+
+/// All that a program does in its first two steps. `between` runs after the first.
+fn story(mut traced: Traced, clock: &Clock, order: Option<u64>, between: impl FnOnce(&mut Traced)) -> String {
+    let first = run(&mut traced, input(""));
+    between(&mut traced);
+    // It leaves most of this unread.
+    let second = run(&mut traced, Step { order, ..input(&"\n".repeat(9_000)) });
+    assert!(second.0.ends_with("done\n"), "{second:?}");
+    format!("{first:?} {second:?} {:?}", clock.now())
+}
+
+#[test]
+fn a_copy_does_what_a_fresh_start_does() {
+    let program = built("copied", "copies", &[]);
+    let identity = Identity::default();
+    let start = |clock: &Clock| Traced::start(misrule_warp::command(&program), clock, identity).unwrap();
+    let clocks = || [(); 2].map(|()| Clock::new(1).unwrap());
+    let mut image = None;
+    let [one, other] = clocks();
+    let original = story(start(&one), &one, None, |traced| image = traced.image());
+    assert_eq!(original, story(start(&other), &other, None, |_| {}));
+    let image = image.unwrap();
+    for order in [None].into_iter().chain((0..12).map(Some)) {
+        let [one, other] = clocks();
+        let copy = image.start(&one, identity, b"").unwrap();
+        assert!(image.start(&other, identity, b"").is_none(), "only one runs at a time");
+        assert_eq!(story(copy, &one, order, |_| {}), story(start(&other), &other, order, |_| {}));
+    }
+    for (date, seed, input) in [(2, 0, ""), (1, 1, ""), (1, 0, "x")] {
+        let identity = Identity { seed, ..identity };
+        assert!(image.start(&Clock::new(date).unwrap(), identity, input.as_bytes()).is_none());
+    }
+}
+
+#[test]
+fn a_program_that_cannot_be_copied_goes_on_as_it_would() {
+    let program = built("copied", "uncopied", &[]);
+    for how in ["child", "zombie", "shared", "write", "remove", "lock", "socket", "unread", "semaphore"] {
+        let [asked, unasked] = [true, false].map(|asks| {
+            let mut command = misrule_warp::command(&program);
+            command.arg(how);
+            let clock = Clock::new(1).unwrap();
+            let traced = Traced::start(command, &clock, Identity::default()).unwrap();
+            story(traced, &clock, None, |traced| assert!(!asks || traced.image().is_none(), "{how}"))
+        });
+        assert_eq!(asked, unasked, "{how}");
+    }
+}

@@ -66,10 +66,12 @@ impl Nodes {
         }
         let clock = self.play.borrow().clock.clone();
         clock.advance_to(clock.now() + if cx.restarts() { RESTART } else { STAGGER });
+        let greetings = self.greetings(cx);
+        let init = self.line_of(&greetings[0], cx);
         // None of the node's code has run yet, so an error here is not its fault.
         let process = self
             .starter
-            .start(cx.me(), cx.restarts(), &clock, cx.seed())
+            .start(cx.me(), cx.restarts(), &clock, cx.seed(), &init)
             .unwrap_or_else(|error| machine::fails(error));
         let process = Rc::new(RefCell::new(process));
         self.running.borrow_mut().insert(cx.me(), Rc::downgrade(&process));
@@ -77,7 +79,7 @@ impl Nodes {
             process,
             log: Reader::default(),
             started: clock.now(),
-            greetings: self.greetings(cx),
+            greetings,
             has_spoken: false,
             exchanges: super::Exchanges::default(),
             situation: Situation::new(cx.me(), clock.is_simulated().then(|| cx.seed())),
@@ -87,7 +89,7 @@ impl Nodes {
             is_silent: false,
             fault: None,
         };
-        node.fault = node.get_ready(cx, self).err();
+        node.fault = node.get_ready(&init, cx, self).err();
         let failed = node.fault.clone();
         node.end_step(cx, self);
         if let Some(Fault::Broke { text, .. }) = failed {
@@ -106,6 +108,11 @@ impl Nodes {
         Ok(node)
     }
 
+    fn line_of(&self, greeting: &Value, cx: &Context<Message>) -> String {
+        let id = self.play.borrow_mut().stamp(false).id;
+        self.directory.line(id, Address::Starter, cx.me(), &greeting.to_string())
+    }
+
     fn greetings(&self, cx: &Context<Message>) -> VecDeque<Value> {
         let name = |node| self.directory.names.name(node);
         let all: Vec<String> = (0..cx.nodes()).map(name).collect();
@@ -120,8 +127,11 @@ impl Nodes {
 }
 
 impl Node {
-    fn get_ready(&mut self, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
-        self.greet(cx, nodes)?;
+    fn get_ready(&mut self, init: &str, cx: &mut Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
+        self.process.borrow_mut().give(init, Race::default())?;
+        if !cx.restarts() {
+            nodes.starter.keep(cx.me(), &mut self.process.borrow_mut());
+        }
         let mut exchanges = 0..EXCHANGES_MAX;
         loop {
             self.hear(cx, nodes)?;
@@ -155,11 +165,8 @@ impl Node {
 
     /// Sends the request that the node must answer next, if there is one.
     fn greet(&mut self, cx: &Context<Message>, nodes: &Nodes) -> Result<(), Fault> {
-        let Some(body) = self.greetings.front().map(Value::to_string) else { return Ok(()) };
-        let id = nodes.play.borrow_mut().stamp(false).id;
-        self.process
-            .borrow_mut()
-            .give(&nodes.directory.line(id, Address::Starter, cx.me(), &body), Race::default())
+        let Some(greeting) = self.greetings.front() else { return Ok(()) };
+        self.process.borrow_mut().give(&nodes.line_of(greeting, cx), Race::default())
     }
 
     /// The node writes to the client that has started it.

@@ -34,6 +34,7 @@ impl Nodes {
             self.running.borrow().iter().filter_map(|(node, it)| Some((*node, it.upgrade()?)))
         {
             let mut process = process.borrow_mut();
+            self.starter.watch(&process);
             play.timeout = play.timeout.max(process.timeout());
             play.inexact = play.inexact.or(process.inexact());
             timing.has_threads |= process.has_threads() && !is_followed();

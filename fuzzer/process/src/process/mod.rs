@@ -13,7 +13,7 @@ pub(crate) use step::{Race, Slice};
 
 use crate::clock::Clock;
 use crate::platform;
-use misrule_warp::{Cause, End, Identity};
+use misrule_warp::{Cause, End, Identity, Image};
 use misrule_world::observe::is_followed;
 use rustix::process::Pid;
 use std::fs;
@@ -62,14 +62,19 @@ impl Process {
         identity: Identity,
         slice: &Slice,
     ) -> io::Result<Self> {
-        let (id, runner) = if let Clock::Simulated(clock) = clock {
-            let program = misrule_warp::Traced::start(command, clock, identity)?;
-            (program.id(), Runner::Traced(Traced::new(program, slice)))
-        } else {
-            let watched = Watched::start(command, slice)?;
-            (watched.id(), Runner::Watched(watched))
-        };
-        Ok(Self {
+        if let Clock::Simulated(simulated) = clock {
+            return Ok(Self::of(misrule_warp::Traced::start(command, simulated, identity)?, clock, slice));
+        }
+        let watched = Watched::start(command, slice)?;
+        Ok(Self::new(watched.id(), Runner::Watched(watched), clock))
+    }
+
+    pub(crate) fn of(program: misrule_warp::Traced, clock: &Clock, slice: &Slice) -> Self {
+        Self::new(program.id(), Runner::Traced(Traced::new(program, slice)), clock)
+    }
+
+    fn new(id: u32, runner: Runner, clock: &Clock) -> Self {
+        Self {
             runner,
             id,
             clock: clock.clone(),
@@ -81,7 +86,18 @@ impl Process {
             failure: None,
             written: Written::default(),
             log_end: Vec::new(),
-        })
+        }
+    }
+
+    /// Keeps it for later starts, if it has had only one input and can be copied.
+    pub(crate) fn image(&mut self) -> Option<Image> {
+        let Runner::Traced(traced) = &mut self.runner else { return None };
+        traced.program.as_mut()?.image()
+    }
+
+    /// Whether it has changed a file, or the like.
+    pub(crate) fn is_entangled(&self) -> bool {
+        self.traced().is_some_and(|traced| traced.last.is_entangled)
     }
 
     /// Limits the memory that the node takes from now on. What it has reserved at its start does not count: sanitizers reserve

@@ -3,7 +3,7 @@
 use super::fault::{Fault, busy_max};
 use super::step::{Race, Slice, Written};
 use misrule_warp::{Cause, End, Inexact, POLL_INTERVAL, Step, Stepped};
-use misrule_world::cancel;
+use misrule_world::{cancel, outside};
 use std::time::Duration;
 
 /// Pausing a thread costs the exact replay, so that waits long.
@@ -65,5 +65,12 @@ impl Traced {
             Inexact::Spin => "a thread computed without a system call until it was paused",
             Inexact::Connect => "a node called `connect`, so its time is real from then on",
         })
+    }
+}
+
+impl Drop for Traced {
+    /// The world drops its nodes on simulated time, and this waits for the tracer.
+    fn drop(&mut self) {
+        outside(|| self.program = None);
     }
 }

@@ -99,6 +99,8 @@ pub(crate) struct Loop<'a> {
     /// `None` if no setting varies.
     combiner: Option<Combiner<'a>>,
     yields: Vec<MutatorYield>,
+    /// How many executions have run from the start.
+    fresh: u64,
     is_done: bool,
 }
 
@@ -165,6 +167,7 @@ impl<'a> Loop<'a> {
             combiner: (!varied.is_empty())
                 .then(|| Combiner::new(varied, settings.seed, settings.nodes, generation)),
             yields,
+            fresh: 0,
             is_done: false,
         })
     }
@@ -185,8 +188,10 @@ impl<'a> Loop<'a> {
                 combiner.accepts(nodes).then_some(combination)
             })
         });
+        let draws = executor.settings.draws(self.fresh);
+        self.fresh += u64::from(plan.source != Source::Mutant);
         let fresh = |recipe, sampler| Candidate {
-            recipe: Recipe { combination: drawn.unwrap_or_default(), ..executor.settings.seeded(recipe) },
+            recipe: Recipe { combination: drawn.unwrap_or_default(), draws, ..recipe },
             steps: plan.tail,
             sampler,
             is_keyed: plan.keys,

@@ -10,6 +10,8 @@ use crate::strategy::{Mutants, Part, StrategyEntry};
 use misrule_engine::{Misfit, Mode};
 use misrule_world::{Contract, Enabled, FacetId, FaultProfile, NodeId, Watch, mix};
 
+const EXECUTIONS_PER_SEED: u64 = 8;
+
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "independent switches, each read alone")]
 pub(crate) struct Settings {
@@ -75,9 +77,10 @@ impl Settings {
         }
     }
 
-    /// Gives an execution from the start a seed of its own, if nodes are processes. No choice can change their random bytes.
-    pub(crate) fn seeded(&self, recipe: Recipe) -> Recipe {
-        Recipe { draws: self.is_traced.then(|| mix(recipe.id)), ..recipe }
+    /// The seed of the task's execution from the start with this number, if nodes are processes. No choice can change their random
+    /// bytes, so seeds must differ. But several in a row share one, since only those can start from copies of the same nodes.
+    pub(crate) fn draws(&self, number: u64) -> Option<u64> {
+        self.is_traced.then(|| mix(self.seed ^ mix(number / EXECUTIONS_PER_SEED)))
     }
 
     /// How to run a recipe. The keyed descendants of one root get the same mode, so they can share snapshots.

@@ -1,12 +1,12 @@
 //! What the tracer does with each call that the [filter](super::filter) stops.
 
 use super::attempt::POLL;
-use super::files::File;
+use super::filter::ENTANGLING;
 use super::streams::Stream;
 use super::sys::{is_interruption, number};
 use super::thread::{Awaited, Id};
 use super::timeouts::Timeout;
-use super::tracer::Tracer;
+use super::tracer::{File, Tracer};
 use crate::step::Inexact;
 use std::io;
 use std::time::Duration;
@@ -48,10 +48,16 @@ impl Tracer {
                 self.stir();
                 self.pass(id);
             }
+            libc::SYS_socketpair => self.pair_sockets(id)?,
+            other if other == libc::SYS_eventfd2 || ENTANGLING.contains(&other) => {
+                self.is_entangled = true;
+                self.pass(id);
+            }
             libc::SYS_connect => {
                 let result = self.make(id, &call, false)?;
                 if result == 0 || result == -i64::from(libc::EINPROGRESS) || is_interruption(result) {
                     self.note(Inexact::Connect);
+                    self.is_entangled = true;
                 }
                 if is_interruption(result) {
                     self.pause(id, true);

@@ -2,7 +2,7 @@
 
 use super::clock::SCRATCH;
 use super::signals::Masks;
-use super::sys::{Registers, Tid, number};
+use super::sys::{Registers, Tid, allow_cpuid, number};
 use super::thread::Id;
 use super::timeouts::Unit;
 use super::tracer::Tracer;
@@ -18,12 +18,25 @@ const RANDOM_MAX: u64 = (32 << 20) - 1;
 const PROCESSORS: u64 = 0b11;
 const MEMORY: u64 = 16 << 30;
 
+/// Makes `cpuid` trap on the tracer's thread too. Linux writes a register at each switch between threads that differ in this, and
+/// under a hypervisor that takes four times as long as the rest of a stop.
+pub(super) fn trap_cpuid() {
+    // The standard library asks the processor only once.
+    std::hint::black_box(is_x86_feature_detected!("tbm"));
+    allow_cpuid(false);
+}
+
 /// What `cpuid` says, without the number of the processor and without instructions that draw random numbers or read that number.
 fn cpuid(leaf: u32, part: u32) -> CpuidResult {
     // A hypervisor takes long for each.
     static KNOWN: Mutex<BTreeMap<(u32, u32), CpuidResult>> = Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    let real = *known.entry((leaf, part)).or_insert_with(|| __cpuid_count(leaf, part));
+    let real = *known.entry((leaf, part)).or_insert_with(|| {
+        allow_cpuid(true);
+        let real = __cpuid_count(leaf, part);
+        trap_cpuid();
+        real
+    });
     match (leaf, part) {
         (1, _) => CpuidResult { ebx: real.ebx & 0x00ff_ffff, ecx: real.ecx & !(1 << 30), ..real },
         (7, 0) => CpuidResult { ebx: real.ebx & !(1 << 18), ecx: real.ecx & !(1 << 22), ..real },

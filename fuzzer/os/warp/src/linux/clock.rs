@@ -1,11 +1,10 @@
 //! The clock: two pages that every traced process maps, one of code and one of data.
 
 use super::filter;
-use super::sys::Words;
+use super::sys::{Words, own_path};
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
 use std::io;
-use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -13,7 +12,7 @@ use std::time::Duration;
 
 /// Where the pages lie: below 2 GiB, so that instructions can name them, and where sanitizers allow the program's own memory.
 pub(super) const START: u64 = 0x6fff_0000;
-pub(super) const LENGTH: u64 = 0x2000;
+const LENGTH: u64 = 0x2000;
 
 /// The code that takes the place of `clock_gettime`.
 pub(super) const GET_TIME: u64 = START;
@@ -55,6 +54,13 @@ struct Pages {
     date: Duration,
 }
 
+/// All that programs can learn from a clock at one moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Reading {
+    words: [u64; 2],
+    date: Duration,
+}
+
 impl Clock {
     /// A clock at 0. The seed decides which second of 2030 that is to the programs.
     ///
@@ -90,6 +96,15 @@ impl Clock {
         passed.fetch_max(nanoseconds(time).saturating_sub(ticks.load(Relaxed)), Relaxed);
     }
 
+    pub(super) fn reading(&self) -> Reading {
+        Reading { words: self.0.words.get().each_ref().map(|word| word.load(Relaxed)), date: self.0.date }
+    }
+
+    pub(super) fn set(&self, reading: Reading) {
+        debug_assert_eq!(reading.date, self.0.date);
+        self.0.words.get().iter().zip(reading.words).for_each(|(word, value)| word.store(value, Relaxed));
+    }
+
     /// What the clock with this ID shows at the start. Clocks of CPU time show the time since then.
     fn origin(&self, id: i32) -> Duration {
         match id {
@@ -116,8 +131,21 @@ impl Clock {
 
     /// Where another process can open the pages.
     pub(super) fn path(&self) -> String {
-        format!("/proc/{}/fd/{}", std::process::id(), self.0.file.as_raw_fd())
+        own_path(&self.0.file)
     }
+}
+
+/// Maps the pages in a process that makes the calls, and has their [path](Clock::path) at that address.
+pub(super) fn map(
+    path: u64,
+    placement: libc::c_int,
+    mut call: impl FnMut(libc::c_long, &[u64]) -> io::Result<u64>,
+) -> io::Result<()> {
+    let file = call(libc::SYS_open, &[path, libc::O_RDWR as u64])?;
+    let access = (libc::PROT_READ | libc::PROT_WRITE | libc::PROT_EXEC) as u64;
+    let mapped = call(libc::SYS_mmap, &[START, LENGTH, access, (libc::MAP_SHARED | placement) as u64, file])?;
+    call(libc::SYS_close, &[file])?;
+    if mapped == START { Ok(()) } else { Err(io::ErrorKind::AddrInUse.into()) }
 }
 
 fn nanoseconds(time: Duration) -> u64 {

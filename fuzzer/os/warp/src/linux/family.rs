@@ -86,6 +86,7 @@ impl Tracer {
 
     pub(super) fn ended(&mut self, tid: Tid, status: c_int) {
         self.status = self.status.or((tid == self.root).then_some(status));
+        self.early.remove(&tid);
         let Some(id) = self.ids.get(&tid).copied() else { return };
         self.forget(id);
         if self.processes.remove(&id).is_none() {

@@ -4,23 +4,12 @@ use super::attempt::POLL;
 use super::streams::Stream;
 use super::sys::{Registers, Tid, number};
 use super::thread::{Awaited, Id, Next};
-use super::tracer::Tracer;
+use super::tracer::{File, Socket, Tracer};
 use rustix::fs::{FileType, makedev, stat};
 use std::io;
 
 /// `IOV_MAX`
 const PARTS_MAX: u64 = 1_024;
-
-/// What a descriptor stands for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum File {
-    Own(Stream),
-    Random,
-    /// It never waits: a file, a directory, a device, or a descriptor that is not open.
-    Plain,
-    /// A pipe, a socket, an eventfd or the like.
-    Channel,
-}
 
 /// The address and the length of each part of the buffer of a read or a write.
 fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
@@ -39,7 +28,7 @@ impl Tracer {
         if let Some(known) = self.files.get(&key) {
             return *known;
         }
-        let Ok(file) = stat(format!("/proc/{}/fd/{}", tid.0, descriptor as u32)) else { return File::Plain };
+        let Ok(file) = stat(tid.path_of(descriptor)) else { return File::Plain };
         let kind = match (self.streams.which(&file), FileType::from_raw_mode(file.st_mode)) {
             (Some(stream), _) => File::Own(stream),
             (_, FileType::CharacterDevice) if [makedev(1, 8), makedev(1, 9)].contains(&file.st_rdev) => {
@@ -52,6 +41,22 @@ impl Tracer {
         };
         self.files.insert(key, kind);
         kind
+    }
+
+    /// Notes which sockets belong together, which Linux does not show.
+    pub(super) fn pair_sockets(&mut self, id: Id) -> io::Result<()> {
+        let thread = self.thread(id);
+        let call = thread.call;
+        let tid = thread.tid;
+        let result = self.make(id, &call, false)?;
+        if result == 0
+            && let [Ok(one), Ok(other)] = tid.read_pair(call.r10)?.map(|end| stat(tid.path_of(end)))
+        {
+            let socket = Socket { pair: one.st_ino, kind: call.rsi };
+            self.sockets.extend([(one.st_ino, socket), (other.st_ino, socket)]);
+        }
+        self.answer(id, result);
+        Ok(())
     }
 
     pub(super) fn read(&mut self, id: Id) -> io::Result<()> {
@@ -143,6 +148,5 @@ impl Tracer {
 }
 
 fn is_anonymous(tid: Tid, descriptor: u64) -> bool {
-    std::fs::read_link(format!("/proc/{}/fd/{}", tid.0, descriptor as u32))
-        .is_ok_and(|name| name.is_relative())
+    std::fs::read_link(tid.path_of(descriptor)).is_ok_and(|name| name.is_relative())
 }

@@ -1,6 +1,6 @@
 //! The seccomp filter: which system calls stop for the tracer, and which fail.
 
-use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_LD, BPF_RET, BPF_W, c_int, c_long};
+use libc::{BPF_ABS, BPF_JEQ, BPF_JMP, BPF_JSET, BPF_LD, BPF_RET, BPF_W, c_int, c_long};
 
 #[rustfmt::skip]
 const STOPPED: &[c_long] = &[
@@ -26,7 +26,22 @@ const STOPPED: &[c_long] = &[
     libc::SYS_setpgid, libc::SYS_getsid, libc::SYS_setsid, libc::SYS_pidfd_open, libc::SYS_getpriority,
     libc::SYS_setpriority, libc::SYS_sched_getparam, libc::SYS_sched_setparam, libc::SYS_sched_getscheduler,
     libc::SYS_sched_setscheduler, libc::SYS_open, libc::SYS_openat, libc::SYS_readlink,
+    // An image must know of them.
+    libc::SYS_socketpair,
 ];
+
+/// These stop too. They change what is outside the process, or what an image does not keep.
+#[rustfmt::skip]
+pub(super) const ENTANGLING: &[c_long] = &[
+    libc::SYS_creat, libc::SYS_openat2, libc::SYS_truncate, libc::SYS_unlink, libc::SYS_unlinkat, libc::SYS_rename,
+    libc::SYS_renameat, libc::SYS_renameat2, libc::SYS_mkdir, libc::SYS_mkdirat, libc::SYS_rmdir, libc::SYS_link,
+    libc::SYS_linkat, libc::SYS_symlink, libc::SYS_symlinkat, libc::SYS_mknod, libc::SYS_mknodat, libc::SYS_bind,
+    libc::SYS_setsockopt, libc::SYS_shmget, libc::SYS_semget, libc::SYS_msgget, libc::SYS_mq_open, libc::SYS_io_setup,
+    libc::SYS_unshare,
+];
+
+/// Advice for `madvise` that would keep memory out of an image, and the error that it gets. V8 gives the first only for speed.
+const ADVICE: [(c_int, c_int); 2] = [(libc::MADV_DONTFORK, 0), (libc::MADV_WIPEONFORK, libc::EINVAL)];
 
 /// These stop if the argument at this position has one of these values.
 const STOPPED_FOR: [(c_long, u32, &[c_int]); 2] = [
@@ -64,17 +79,17 @@ pub(super) fn program(address: u64) -> Vec<u8> {
     let equals = |value, yes, no| instruction(BPF_JMP | BPF_JEQ, value, yes, no);
     let stop = instruction(BPF_RET, libc::SECCOMP_RET_TRACE, 0, 0);
     let allow = instruction(BPF_RET, libc::SECCOMP_RET_ALLOW, 0, 0);
-    let fail = instruction(BPF_RET, libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32, 0, 0);
+    let fail = |error: c_int| instruction(BPF_RET, libc::SECCOMP_RET_ERRNO | error as u32, 0, 0);
     let mut all = vec![load(4), equals(ARCHITECTURE, 1, 0), allow, load(0)];
     let mut add = |call: c_long, test: &[[u8; 8]]| {
         all.push(equals(call as u32, 0, test.len() as u8));
         all.extend(test);
     };
-    for call in STOPPED {
+    for call in STOPPED.iter().chain(ENTANGLING) {
         add(*call, &[stop]);
     }
     for call in MISSING {
-        add(call, &[fail]);
+        add(call, &[fail(libc::ENOSYS)]);
     }
     for (call, at, values) in STOPPED_FOR {
         let tests = values.iter().flat_map(|value| [equals(*value as u32, 0, 1), stop]);
@@ -82,6 +97,11 @@ pub(super) fn program(address: u64) -> Vec<u8> {
     }
     // Only the limits of another process need its ID.
     add(libc::SYS_prlimit64, &[load_argument(0), equals(0, 1, 0), stop, allow]);
+    // Older kernels do not show that an eventfd is a semaphore.
+    let is_semaphore = instruction(BPF_JMP | BPF_JSET, libc::EFD_SEMAPHORE as u32, 0, 1);
+    add(libc::SYS_eventfd2, &[load_argument(1), is_semaphore, stop, allow]);
+    let tests = ADVICE.map(|(advice, error)| [equals(advice as u32, 0, 1), fail(error)]);
+    add(libc::SYS_madvise, &[&[load_argument(2)], tests.as_flattened(), &[allow]].concat());
     all.push(allow);
     [(all.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()]
         .into_iter()

@@ -17,6 +17,9 @@ const SENDS: [c_long; 6] = [
     libc::SYS_pidfd_send_signal,
 ];
 
+/// Writing to these changes no file.
+const SINKS: [&str; 4] = ["/dev/null", "/dev/stdout", "/dev/stderr", "/dev/tty"];
+
 /// The positions of a call's arguments that are IDs, and whether its result is one.
 fn ids_of(call: c_long) -> Option<(&'static [usize], bool)> {
     Some(match call {
@@ -77,6 +80,7 @@ impl Tracer {
         if number(&call) == libc::SYS_set_tid_address {
             thread.joined_at = call.rdi;
         }
+        self.is_entangled |= matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid);
         for place in places {
             // A negative one names a group.
             let given = *argument(&mut call, *place) as c_int;
@@ -124,6 +128,12 @@ impl Tracer {
         let tid = thread.tid;
         let mut call = thread.call;
         let address = *argument(&mut call, place);
+        let flags = *argument(&mut call, place + 1) as c_int;
+        if number(&call) != libc::SYS_readlink
+            && flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0
+        {
+            self.is_entangled |= !tid.read_text(address).is_some_and(|path| SINKS.contains(&path.as_str()));
+        }
         let path =
             tid.read::<6>(address).is_ok_and(|start| &start == b"/proc/").then(|| tid.read_text(address));
         let Some(path) = path.flatten() else {

@@ -1,10 +1,9 @@
 //! Prepares a process that has just loaded a program, before its first instruction.
 
 use super::clock;
-use super::sys::Tid;
+use super::sys::{SET_CPUID, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
-use libc::c_long;
 use object::{Object, ObjectSymbol};
 use std::fs::{self, File};
 use std::io;
@@ -13,8 +12,6 @@ use std::sync::OnceLock;
 
 /// The code segment of 64-bit programs.
 const LONG_MODE: u64 = 0x33;
-/// For `arch_prctl`.
-const SET_CPUID: u64 = 0x1012;
 
 impl Tracer {
     /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
@@ -39,8 +36,8 @@ impl Tracer {
             }
         }
         if !std::mem::replace(&mut self.has_filter, true) {
-            checked(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
-            checked(self.inject(
+            succeeded(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
+            succeeded(self.inject(
                 id,
                 libc::SYS_seccomp,
                 &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::FILTER],
@@ -57,20 +54,12 @@ impl Tracer {
         path.resize(64, 0);
         let address = stack - path.len() as u64;
         tid.write(address, &path)?;
-        let mut call = |call: c_long, arguments: &[u64]| checked(self.inject_at(id, entry, call, arguments)?);
-        let file = call(libc::SYS_open, &[address, libc::O_RDWR as u64])?;
-        let access = (libc::PROT_READ | libc::PROT_WRITE | libc::PROT_EXEC) as u64;
-        let flags = (libc::MAP_SHARED | libc::MAP_FIXED_NOREPLACE) as u64;
-        let mapped = call(libc::SYS_mmap, &[clock::START, clock::LENGTH, access, flags, file])?;
-        call(libc::SYS_close, &[file])?;
+        clock::map(address, libc::MAP_FIXED_NOREPLACE, |call, arguments| {
+            succeeded(self.inject_at(id, entry, call, arguments)?)
+        })?;
         // The path differs from run to run, and a program may read its stack before it writes it.
-        tid.write(address, &[0; 64])?;
-        if mapped == clock::START { Ok(()) } else { Err(io::ErrorKind::AddrInUse.into()) }
+        tid.write(address, &[0; 64])
     }
-}
-
-fn checked(result: i64) -> io::Result<u64> {
-    u64::try_from(result).map_err(|_| io::Error::from_raw_os_error(-result as i32))
 }
 
 /// Overwrites the first bytes of the vDSO's functions. Without a vDSO, a program makes calls that the filter stops.

@@ -51,8 +51,7 @@ const KNOWN: [(c_long, &str, About, Fills); 19] = [
 
 /// The last name of a path: the directory of a node differs from run to run. A pipe or a socket has none.
 fn name_of(tid: Tid, about: About, call: &Registers) -> Option<String> {
-    let of_descriptor =
-        || Some(fs::read_link(format!("/proc/{}/fd/{}", tid.0, call.rdi as u32)).ok()?.to_str()?.to_owned());
+    let of_descriptor = || Some(fs::read_link(tid.path_of(call.rdi)).ok()?.to_str()?.to_owned());
     let path = match about {
         About::Nothing => return Some(String::new()),
         About::Descriptor => of_descriptor().filter(|path| path.starts_with('/'))?,

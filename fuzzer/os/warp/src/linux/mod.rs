@@ -1,5 +1,4 @@
-//! The caller's side. Only the thread that has seized a process may trace it, so each program has a thread of its own. The caller
-//! meanwhile [watches](watch) for threads that never stop.
+//! The tracer on Linux, and what its callers hold.
 
 #![expect(clippy::cast_sign_loss, reason = "registers hold C's integers of either sign")]
 
@@ -13,9 +12,11 @@ mod files;
 mod filter;
 mod futex;
 mod ids;
+mod image;
 mod install;
 mod journal;
 mod running;
+mod seat;
 mod signals;
 mod streams;
 mod sys;
@@ -27,22 +28,40 @@ mod watch;
 
 pub use clock::Clock;
 
-use crate::step::{Identity, Step, Stepped};
+use crate::step::{Cause, Identity, Step, Stepped};
+use clock::Reading;
+use seat::{Order, Seat};
 use std::io;
 use std::process::Command;
-use std::sync::Arc;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
-use std::thread::{Builder, JoinHandle};
-use tracer::Tracer;
-use watch::{Watch, Watcher};
+use std::rc::Rc;
+
+/// The first step of a program.
+#[derive(Debug)]
+struct First {
+    input: Vec<u8>,
+    before: Reading,
+    after: Reading,
+    stepped: Stepped,
+}
+
+#[derive(Debug)]
+enum Age {
+    New,
+    /// A copy, whose caller has yet to ask for the step that it has behind it.
+    Ahead(Rc<First>),
+    /// It has taken only this step.
+    Young(Rc<First>),
+    Old,
+}
 
 /// A program on a simulated clock, with all processes that it starts. They run only in a step, and are killed when this is dropped.
 #[derive(Debug)]
 pub struct Traced {
     id: u32,
-    watch: Arc<Watch>,
-    results: Receiver<io::Result<Stepped>>,
-    tracer: Option<(Sender<Step>, JoinHandle<()>)>,
+    seat: Rc<Seat>,
+    clock: Clock,
+    identity: Identity,
+    age: Age,
 }
 
 impl Traced {
@@ -51,23 +70,9 @@ impl Traced {
     /// # Errors
     /// It cannot be started or traced.
     pub fn start(command: Command, clock: &Clock, identity: Identity) -> io::Result<Self> {
-        let watch = Arc::new(Watch::default());
-        let (steps, asked) = channel();
-        let (answer, results) = channel();
-        let (tell, told) = channel();
-        let shared = Arc::clone(&watch);
-        let clock = clock.clone();
-        let processor = sys::processor();
-        let trace = move || match Tracer::start(command, clock, identity, shared, processor) {
-            Ok(mut tracer) => {
-                _ = tell.send(Ok(tracer.root.0.cast_unsigned()));
-                while asked.recv().is_ok_and(|step| answer.send(tracer.step(step)).is_ok()) {}
-            }
-            Err(error) => _ = tell.send(Err(error)),
-        };
-        let tracer = Builder::new().name("tracer".to_owned()).spawn(trace)?;
-        let id = told.recv().map_err(io::Error::other)??;
-        Ok(Self { id, watch, results, tracer: Some((steps, tracer)) })
+        let seat = Rc::new(Seat::new()?);
+        let id = seat.order(Order::Start(command.into(), clock.clone(), identity))?.0.cast_unsigned();
+        Ok(Self { id, seat, clock: clock.clone(), identity, age: Age::New })
     }
 
     /// The real ID of its first process.
@@ -79,24 +84,75 @@ impl Traced {
     ///
     /// # Errors
     /// The tracer has lost track of it, as when the machine is short of something. No step can follow.
+    ///
+    /// # Panics
+    /// It is the first step of a [copy](Image::start), and not the one that was announced.
     pub fn step(&mut self, step: Step, is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
-        let mut watcher = Watcher::new(&self.watch, &step);
-        let (steps, _) = self.tracer.as_ref().ok_or(io::ErrorKind::BrokenPipe)?;
-        steps.send(step).map_err(io::Error::other)?;
-        loop {
-            match self.results.recv_timeout(watcher.interval()) {
-                Err(RecvTimeoutError::Timeout) => watcher.look(is_called_off()),
-                result => return result.map_err(io::Error::other)?,
+        let before = self.clock.reading();
+        let input = match &step {
+            Step { cause: Cause::Input(input), order: None, hold: None, .. } => Some(input),
+            _ => None,
+        };
+        match (std::mem::replace(&mut self.age, Age::Old), input) {
+            (Age::Ahead(first), _) => {
+                assert_eq!(
+                    (input, before),
+                    (Some(&first.input), first.before),
+                    "a copy begins like its original"
+                );
+                self.clock.set(first.after);
+                Ok(first.stepped.clone())
             }
+            (Age::New, Some(input)) => {
+                let input = input.clone();
+                let stepped = self.seat.step(step, is_called_off)?;
+                let first = First { input, before, after: self.clock.reading(), stepped: stepped.clone() };
+                self.age = Age::Young(first.into());
+                Ok(stepped)
+            }
+            _ => self.seat.step(step, is_called_off),
         }
+    }
+
+    /// Keeps the program as it is after its first step, which must be an input without a race.
+    ///
+    /// `None` at any other time, for a copy, and if a copy might differ: the program is [entangled](Stepped::is_entangled), or has
+    /// a child process, shared memory, or an open file that cannot be made again.
+    pub fn image(&mut self) -> Option<Image> {
+        let Age::Young(first) = &self.age else { return None };
+        let is_frozen = first.stepped.end.is_none() && self.seat.order(Order::Freeze).is_ok();
+        is_frozen.then(|| Image {
+            seat: Rc::clone(&self.seat),
+            identity: self.identity,
+            first: Rc::clone(first),
+        })
     }
 }
 
 impl Drop for Traced {
     fn drop(&mut self) {
-        if let Some((steps, tracer)) = self.tracer.take() {
-            drop(steps);
-            _ = tracer.join();
+        _ = self.seat.order(Order::Kill);
+    }
+}
+
+/// A program after its first step, which saves later starts that step.
+#[derive(Debug)]
+pub struct Image {
+    seat: Rc<Seat>,
+    identity: Identity,
+    first: Rc<First>,
+}
+
+impl Image {
+    /// Does what [`Traced::start`] would, for a program whose first step will be this input.
+    ///
+    /// `None` if the original began otherwise, if it or another copy still runs, or if the machine is short of something.
+    pub fn start(&self, clock: &Clock, identity: Identity, input: &[u8]) -> Option<Traced> {
+        if identity != self.identity || clock.reading() != self.first.before || input != self.first.input {
+            return None;
         }
+        let id = self.seat.order(Order::Copy(clock.clone())).ok()?.0.cast_unsigned();
+        let age = Age::Ahead(Rc::clone(&self.first));
+        Some(Traced { id, seat: Rc::clone(&self.seat), clock: clock.clone(), identity, age })
     }
 }

@@ -158,6 +158,16 @@ impl Tracer {
         }
     }
 
+    /// After the first step, takes all threads out of the calls that they wait in. Those of a copy stand so, and must take the same turns.
+    pub(super) fn leave_first_calls(&mut self) -> io::Result<()> {
+        if std::mem::replace(&mut self.has_stepped, true) {
+            return Ok(());
+        }
+        let waiting = self.threads.iter().filter(|(_, thread)| thread.wait().is_some());
+        let ids: Vec<Id> = waiting.map(|(id, _)| *id).collect();
+        ids.into_iter().try_for_each(|id| self.leave_call(id))
+    }
+
     /// Skips the call at whose start the thread stands.
     fn leave_call(&mut self, id: Id) -> io::Result<()> {
         let thread = self.thread(id);

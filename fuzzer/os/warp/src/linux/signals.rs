@@ -25,6 +25,8 @@ const HARMLESS: u64 =
 pub(super) struct Masks {
     /// Those that are pending and will have an effect.
     pending: u64,
+    /// Whether any is pending.
+    pub(super) has_any: bool,
     blocked: u64,
     pub(super) caught: u64,
 }
@@ -38,8 +40,9 @@ impl Masks {
             digits.and_then(|digits| u64::from_str_radix(digits.trim(), 16).ok()).unwrap_or(0)
         };
         let caught = mask("SigCgt:");
-        let pending = (mask("SigPnd:") | mask("ShdPnd:")) & !mask("SigIgn:") & (caught | !HARMLESS);
-        Ok(Self { pending, blocked: mask("SigBlk:"), caught })
+        let all = mask("SigPnd:") | mask("ShdPnd:");
+        let pending = all & !mask("SigIgn:") & (caught | !HARMLESS);
+        Ok(Self { pending, has_any: all != 0, blocked: mask("SigBlk:"), caught })
     }
 }
 

@@ -1,11 +1,13 @@
 //! The three pipes of a program.
 
+use super::sys::own_path;
 use crate::step::BYTES_MAX;
 use rustix::fs::{OFlags, Stat, fcntl_getfl, fcntl_setfl, fstat};
 use rustix::io::ioctl_fionread;
 use std::cell::Cell;
 use std::io::{self, ErrorKind, PipeReader, PipeWriter, Read, Write, pipe};
 use std::process::Command;
+use std::rc::Rc;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stream {
@@ -14,18 +16,19 @@ pub(super) enum Stream {
     Log,
 }
 
-#[derive(Debug)]
+/// Clones share the pipes.
+#[derive(Clone, Debug)]
 pub(super) struct Streams {
-    input: PipeWriter,
+    input: Rc<PipeWriter>,
     /// The program's end, which tells whether it has made that non-blocking.
-    its_input: PipeReader,
+    its_input: Rc<PipeReader>,
     /// Input that the pipe has had no room for.
     unsent: Vec<u8>,
     /// Whether the pipe was seen empty since it last took some.
     is_read: Cell<bool>,
     /// The tracer takes what is written before it gets there, so these pipes never fill up.
-    output: PipeReader,
-    log: PipeReader,
+    output: Rc<PipeReader>,
+    log: Rc<PipeReader>,
     /// The device and the inode of each.
     names: [((u64, u64), Stream); 3],
     pub(super) written: Vec<u8>,
@@ -35,7 +38,7 @@ pub(super) struct Streams {
 }
 
 /// Reads what a pipe has. Returns whether it is closed.
-fn drain(pipe: &mut PipeReader, into: &mut Vec<u8>) -> bool {
+fn drain(mut pipe: &PipeReader, into: &mut Vec<u8>) -> bool {
     let mut buffer = [0; 1 << 12];
     loop {
         match pipe.read(&mut buffer) {
@@ -64,12 +67,12 @@ impl Streams {
                 (name(&output)?, Stream::Output),
                 (name(&log)?, Stream::Log),
             ],
-            input,
-            its_input,
+            input: input.into(),
+            its_input: its_input.into(),
             unsent: Vec::new(),
             is_read: Cell::new(true),
-            output,
-            log,
+            output: output.into(),
+            log: log.into(),
             written: Vec::new(),
             logged: Vec::new(),
             is_input_polled: false,
@@ -80,6 +83,24 @@ impl Streams {
         self.names.iter().find(|(name, _)| *name == (file.st_dev, file.st_ino)).map(|(_, stream)| *stream)
     }
 
+    /// Where another process can open the pipe.
+    pub(super) fn path(&self, stream: Stream) -> String {
+        own_path(match stream {
+            Stream::Input => &self.its_input,
+            Stream::Output => &self.output,
+            Stream::Log => &self.log,
+        })
+    }
+
+    /// Drops what a program has left in the pipes. The next one must set the flags of its input.
+    pub(super) fn empty(&self) -> io::Result<()> {
+        fcntl_setfl(&self.its_input, OFlags::NONBLOCK)?;
+        for pipe in [&self.its_input, &self.output, &self.log] {
+            drain(pipe, &mut Vec::new());
+        }
+        Ok(())
+    }
+
     /// Returns whether the pipe has taken anything, of this or of earlier input.
     pub(super) fn give(&mut self, bytes: &[u8]) -> io::Result<bool> {
         self.unsent.extend_from_slice(bytes);
@@ -87,7 +108,7 @@ impl Streams {
             return Ok(false);
         }
         self.is_read.set(false);
-        match self.input.write(&self.unsent) {
+        match (&*self.input).write(&self.unsent) {
             Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(false),
             length => Ok(self.unsent.drain(..length?).len() > 0),
         }
@@ -112,7 +133,7 @@ impl Streams {
 
     /// Reads what was written unseen by the tracer. Returns whether the output is closed.
     pub(super) fn drain(&mut self) -> bool {
-        drain(&mut self.log, &mut self.logged);
-        drain(&mut self.output, &mut self.written)
+        drain(&self.log, &mut self.logged);
+        drain(&self.output, &mut self.written)
     }
 }

@@ -13,6 +13,15 @@ pub(super) type Registers = user_regs_struct;
 /// In `orig_rax`: the kernel skips the call, and does not restart it.
 pub(super) const NO_CALL: u64 = u64::MAX;
 
+/// For `arch_prctl`.
+pub(super) const SET_CPUID: u64 = 0x1012;
+
+/// `NT_X86_XSTATE`, and more bytes than any processor has of it.
+const VECTORS: (u64, usize) = (0x202, 1 << 15);
+
+/// A bit set.
+type Processors = [u64; 16];
+
 /// A `siginfo_t`.
 #[repr(C)]
 #[derive(Default)]
@@ -112,16 +121,60 @@ pub(super) fn processor() -> Option<usize> {
     unsafe { libc::sched_getcpu() }.try_into().ok()
 }
 
-/// Keeps the calling thread, and all that it starts, on one processor.
-pub(super) fn stay_on(processor: Option<usize>) {
-    let mut set = [0_u64; 16];
-    let Some((word, bit)) = processor.and_then(|it| Some((set.get_mut(it / 64)?, it % 64))) else { return };
-    *word = 1 << bit;
-    // SAFETY: it reads as many bytes as its second argument says.
-    unsafe { libc::syscall(libc::SYS_sched_setaffinity, 0, size_of_val(&set), set.as_ptr()) };
+/// Whether `cpuid` works on the calling thread. Not every processor can trap it.
+pub(super) fn allow_cpuid(is_allowed: bool) {
+    // SAFETY: it takes two numbers.
+    unsafe { libc::syscall(libc::SYS_arch_prctl, SET_CPUID, u64::from(is_allowed)) };
+}
+
+/// Where another process can open a file of this one.
+pub(super) fn own_path(file: &impl AsRawFd) -> String {
+    format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd())
+}
+
+/// The result of a tracee's call.
+pub(super) fn succeeded(result: i64) -> io::Result<u64> {
+    u64::try_from(result).map_err(|_| io::Error::from_raw_os_error(-result as i32))
 }
 
 impl Tid {
+    /// The calling thread, for the calls about processors.
+    pub(super) const OWN: Self = Self(0);
+
+    /// Those that it may run on.
+    pub(super) fn processors(self) -> Option<Processors> {
+        let mut set = Processors::default();
+        // SAFETY: it writes at most as many bytes as its second argument says.
+        let result = unsafe {
+            libc::syscall(libc::SYS_sched_getaffinity, self.0, size_of_val(&set), set.as_mut_ptr())
+        };
+        checked(result).ok().map(|()| set)
+    }
+
+    pub(super) fn allow(self, set: &Processors) {
+        // SAFETY: it reads as many bytes as its second argument says.
+        unsafe { libc::syscall(libc::SYS_sched_setaffinity, self.0, size_of_val(set), set.as_ptr()) };
+    }
+
+    /// Keeps it, and all that it starts, on one processor.
+    pub(super) fn stay_on(self, processor: Option<usize>) {
+        let mut set = Processors::default();
+        let Some((word, bit)) = processor.and_then(|it| Some((set.get_mut(it / 64)?, it % 64))) else {
+            return;
+        };
+        *word = 1 << bit;
+        self.allow(&set);
+    }
+
+    /// Where one of its descriptors shows.
+    pub(super) fn path_of(self, descriptor: u64) -> String {
+        format!("/proc/{}/fd/{}", self.0, descriptor as u32)
+    }
+
+    pub(super) fn next_stop(self) -> io::Result<Stop> {
+        stop_among(self.0).map(|(_, stop)| stop)
+    }
+
     /// A request that touches no memory of this process.
     fn request(self, request: impl Into<c_long>, address: u64, data: u64) -> io::Result<()> {
         // SAFETY: the callers' requests take both arguments as numbers, or as addresses in the tracee.
@@ -162,6 +215,22 @@ impl Tid {
     pub(super) fn set_registers(self, registers: &Registers) -> io::Result<()> {
         // SAFETY: PTRACE_SETREGS reads exactly one such struct.
         checked(unsafe { libc::ptrace(libc::PTRACE_SETREGS, self.0, 0_u64, std::ptr::from_ref(registers)) })
+    }
+
+    /// The registers for vectors and floating point.
+    pub(super) fn vectors(self) -> io::Result<Vec<u8>> {
+        let mut bytes = vec![0_u8; VECTORS.1];
+        let mut own = libc::iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+        // SAFETY: it writes at most the vector, and then the length.
+        checked(unsafe { libc::ptrace(libc::PTRACE_GETREGSET, self.0, VECTORS.0, &raw mut own) })?;
+        bytes.truncate(own.iov_len);
+        Ok(bytes)
+    }
+
+    pub(super) fn set_vectors(self, bytes: &[u8]) -> io::Result<()> {
+        let mut own = libc::iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
+        // SAFETY: it only reads the slice, and writes the length.
+        checked(unsafe { libc::ptrace(libc::PTRACE_SETREGSET, self.0, VECTORS.0, &raw mut own) })
     }
 
     /// Makes it stop soon. If it is stopped already, its next call finds a signal pending.
@@ -214,6 +283,11 @@ impl Tid {
     pub(super) fn read<const N: usize>(self, address: u64) -> io::Result<[u8; N]> {
         let mut bytes = [0; N];
         self.read_into(address, &mut bytes).map(|()| bytes)
+    }
+
+    /// The descriptors that `pipe` or `socketpair` has written.
+    pub(super) fn read_pair(self, address: u64) -> io::Result<[u64; 2]> {
+        self.read(address).map(u64::from_le_bytes).map(|both| [both & 0xffff_ffff, both >> 32])
     }
 
     /// A short string that ends in a zero byte.
@@ -294,10 +368,14 @@ pub(super) enum Stop {
 
 /// Waits for the next stop of any thread that the calling thread traces. It fails if there is none.
 pub(super) fn next_stop() -> io::Result<(Tid, Stop)> {
+    stop_among(-1)
+}
+
+fn stop_among(wanted: pid_t) -> io::Result<(Tid, Stop)> {
     let mut status = 0;
     let tid = loop {
         // SAFETY: it writes one integer.
-        let tid = unsafe { libc::waitpid(-1, &raw mut status, libc::__WALL | libc::__WNOTHREAD) };
+        let tid = unsafe { libc::waitpid(wanted, &raw mut status, libc::__WALL | libc::__WNOTHREAD) };
         match checked(tid.into()) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             result => break result.map(|()| Tid(tid))?,

@@ -71,7 +71,7 @@ pub(super) enum State {
     Waiting(Wait),
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Thread {
     pub(super) tid: Tid,
     pub(super) process: Id,
@@ -93,7 +93,7 @@ pub(super) struct Thread {
 }
 
 /// How a thread spends a step.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Habits {
     /// Calls since it was last paused.
     pub(super) calls: u32,

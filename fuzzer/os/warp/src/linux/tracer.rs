@@ -1,9 +1,8 @@
 //! All that is known of a program. Other files have what the tracer does with it.
 
 use super::clock::Clock;
-use super::files::File;
-use super::streams::Streams;
-use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers, stay_on};
+use super::streams::{Stream, Streams};
+use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers};
 use super::thread::{Awaited, Id, Next, State, Thread, Wait};
 use super::timeouts::Timeout;
 use super::watch::Watch;
@@ -62,6 +61,25 @@ impl Process {
     }
 }
 
+/// What a descriptor stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum File {
+    Own(Stream),
+    Random,
+    /// It never waits: a file, a directory, a device, or a descriptor that is not open.
+    Plain,
+    /// A pipe, a socket, an eventfd or the like.
+    Channel,
+}
+
+/// One end of a `socketpair`.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Socket {
+    /// The inode of the first end.
+    pub(super) pair: u64,
+    pub(super) kind: u64,
+}
+
 /// What is known of pending signals.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Signals {
@@ -71,7 +89,8 @@ pub(super) enum Signals {
     Unknown,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each is independent of the others")]
 pub(super) struct Tracer {
     pub(super) root: Tid,
     pub(super) clock: Clock,
@@ -85,6 +104,10 @@ pub(super) struct Tracer {
     pub(super) next_id: Id,
     /// What descriptors stand for, by thread. Whatever may close one clears this.
     pub(super) files: BTreeMap<(Id, u32), File>,
+    /// By inode.
+    pub(super) sockets: BTreeMap<u64, Socket>,
+    pub(super) is_entangled: bool,
+    pub(super) has_stepped: bool,
     /// New threads that have stopped before their parent has told of them.
     pub(super) early: BTreeSet<Tid>,
     pub(super) random: Xoshiro256PlusPlus,
@@ -105,17 +128,14 @@ pub(super) struct Tracer {
 }
 
 impl Tracer {
-    /// Call it on the thread that is to trace. That and the program stay on the `processor`: only one of them runs at a time, and
-    /// waking another processor takes longer than most stops.
+    /// Call it on the thread that is to trace.
     pub(super) fn start(
         mut command: Command,
         clock: Clock,
         identity: Identity,
         watch: Arc<Watch>,
-        processor: Option<usize>,
     ) -> io::Result<Self> {
         let inexact = fix_addresses().is_err().then_some(Inexact::Addresses);
-        stay_on(processor);
         let streams = Streams::of(&mut command)?;
         let mut child = command.spawn()?;
         drop(command);
@@ -133,6 +153,9 @@ impl Tracer {
             ids: BTreeMap::from([(root, id)]),
             next_id: id + 1,
             files: BTreeMap::new(),
+            sockets: BTreeMap::new(),
+            is_entangled: false,
+            has_stepped: false,
             early: BTreeSet::new(),
             random: Xoshiro256PlusPlus::seed_from_u64(identity.seed),
             signals: Signals::None,
@@ -145,7 +168,7 @@ impl Tracer {
             may_rest: !identity.polls_steadily,
             tickets: 0,
         };
-        tracer.open_gate(id)?;
+        tracer.open_gate(id).inspect_err(|_| tracer.kill())?;
         Ok(tracer)
     }
 
@@ -261,23 +284,22 @@ impl Tracer {
     /// Kills all its processes, and waits until they are gone.
     pub(super) fn kill(&mut self) {
         self.threads.clear();
-        for process in std::mem::take(&mut self.processes).values() {
-            process.tid.kill(libc::SIGKILL);
+        let mut left = std::mem::take(&mut self.early);
+        left.extend(std::mem::take(&mut self.processes).values().map(|process| process.tid));
+        for tid in &left {
+            tid.kill(libc::SIGKILL);
         }
-        for tid in std::mem::take(&mut self.early) {
-            tid.signal(libc::SIGKILL);
-        }
-        while let Ok((tid, stop)) = next_stop() {
-            match stop {
-                Stop::Ended(status) => self.status = self.status.or((tid == self.root).then_some(status)),
-                _ => tid.signal(libc::SIGKILL),
+        // An image stays, so this cannot wait for all children.
+        while !left.is_empty()
+            && let Ok((tid, stop)) = next_stop()
+        {
+            if let Stop::Ended(status) = stop {
+                self.status = self.status.or((tid == self.root).then_some(status));
+                left.remove(&tid);
+            } else {
+                tid.signal(libc::SIGKILL);
+                left.insert(tid);
             }
         }
-    }
-}
-
-impl Drop for Tracer {
-    fn drop(&mut self) {
-        self.kill();
     }
 }

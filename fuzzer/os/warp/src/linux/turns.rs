@@ -41,7 +41,7 @@ fn can_run(thread: &Thread) -> bool {
 impl Tracer {
     pub(in crate::linux) fn step(&mut self, step: Step) -> io::Result<Stepped> {
         self.has_paused = false;
-        let end = match self.run(step) {
+        let end = match self.run(step).and_then(|end| self.leave_first_calls().map(|()| end)) {
             Ok(end) => end,
             // Somebody else has killed it.
             Err(error) if error.raw_os_error() == Some(libc::ESRCH) => {
@@ -67,6 +67,7 @@ impl Tracer {
             threads: self.threads.len(),
             is_held: self.threads.values().any(|thread| thread.is_held),
             has_spun: take(&mut self.spins) > 0,
+            is_entangled: self.is_entangled,
             inexact: self.inexact,
             end: end.or(is_closed.then(|| End::Closed(self.status.map(ExitStatus::from_raw)))),
         })

@@ -1,0 +1,114 @@
+//! Copies a program at a stop, which is far quicker than starting an interpreter.
+//!
+//! An image is a fork of the program that never runs. A copy is a fork of that, with new threads and new open files. The program
+//! knows only made-up IDs, and none of its threads sleeps in the kernel, so it cannot tell.
+
+mod context;
+mod descriptors;
+mod puppet;
+
+use super::clock::{self, Clock};
+use super::signals::Masks;
+use super::sys::{Tid, succeeded};
+use super::thread::Id;
+use super::tracer::Tracer;
+use crate::step::Inexact;
+use context::Context;
+use descriptors::Descriptors;
+use libc::c_int;
+use puppet::{Puppet, SIBLING, require};
+use std::fs;
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
+
+const THREAD: c_int = libc::CLONE_VM
+    | libc::CLONE_FS
+    | libc::CLONE_FILES
+    | libc::CLONE_SIGHAND
+    | libc::CLONE_THREAD
+    | libc::CLONE_SYSVSEM;
+
+#[derive(Debug)]
+pub(super) struct Frozen {
+    process: Puppet,
+    /// Its real IDs are those of the original.
+    tracer: Tracer,
+    /// In the order of the tracer's threads.
+    contexts: Vec<Context>,
+    descriptors: Descriptors,
+    directory: PathBuf,
+}
+
+/// Whether a line of `/proc/PID/maps` is memory that copies would write to together.
+fn is_shared(line: &str) -> bool {
+    let is_clock = line.starts_with(&format!("{:x}-", clock::START));
+    let access = line.split(' ').nth(1).unwrap_or_default();
+    !is_clock && access.ends_with('s') && (access.contains('w') || line.ends_with("(deleted)"))
+}
+
+/// The ID of the program's only process, if that can be copied.
+fn alone(tracer: &mut Tracer) -> io::Result<Id> {
+    let id = tracer.ids[&tracer.root];
+    require(!tracer.is_entangled && tracer.journal.is_none() && tracer.inexact <= Some(Inexact::Addresses))?;
+    require(tracer.processes.len() == 1 && tracer.threads.contains_key(&id) && !tracer.streams.has_input())?;
+    for thread in tracer.threads.values() {
+        require(thread.wait().is_some() && !Masks::of(thread.tid)?.has_any)?;
+    }
+    require(!fs::read_to_string(format!("/proc/{}/maps", tracer.root.0))?.lines().any(is_shared))?;
+    // It may yet ask for a child that has ended.
+    let options = (libc::WEXITED | libc::WNOHANG | libc::WNOWAIT | libc::__WALL) as u64;
+    let result = tracer.inject(id, libc::SYS_waitid, &[libc::P_ALL.into(), 0, 0, options])?;
+    require(result == -i64::from(libc::ECHILD)).map(|()| id)
+}
+
+impl Frozen {
+    /// The program notices nothing, also if this fails.
+    pub(super) fn of(tracer: &mut Tracer) -> io::Result<Self> {
+        let first = alone(tracer)?;
+        let directory = fs::read_link(format!("/proc/{}/cwd", tracer.root.0))?;
+        let ids: Vec<Id> = tracer.threads.keys().copied().collect();
+        let contexts = ids.into_iter().map(|id| Context::of(tracer, id)).collect::<io::Result<_>>()?;
+        let tid = Tid(succeeded(tracer.inject(first, libc::SYS_clone, &[SIBLING as u64])?)? as c_int);
+        if !tracer.early.remove(&tid) {
+            tid.next_stop()?;
+        }
+        let process = Puppet::new(tid)?;
+        let descriptors = Descriptors::take(&process, tracer).inspect_err(|_| process.kill())?;
+        Ok(Self { process, tracer: tracer.clone(), contexts, descriptors, directory })
+    }
+
+    /// The original and earlier copies must have ended, since all have the same three pipes.
+    pub(super) fn copy(&self, clock: Clock, processor: Option<usize>) -> io::Result<Tracer> {
+        self.process.tid.stay_on(processor);
+        let process = self.process.spawn(SIBLING)?;
+        self.revive(&process, clock).inspect_err(|_| process.kill())
+    }
+
+    fn revive(&self, process: &Puppet, clock: Clock) -> io::Result<Tracer> {
+        let mut tracer = self.tracer.clone();
+        tracer.root = process.tid;
+        tracer.clock = clock;
+        tracer.streams.empty()?;
+        let path = process.put(tracer.clock.path().as_bytes())?;
+        clock::map(path, libc::MAP_FIXED, |call, arguments| process.call(call, arguments))?;
+        // The caller may have made it anew.
+        process.call(libc::SYS_chdir, &[process.put(self.directory.as_os_str().as_bytes())?])?;
+        self.descriptors.give_to(process)?;
+        // The first thread starts the others, so it comes last.
+        for ((id, thread), context) in tracer.threads.iter_mut().zip(&self.contexts).rev() {
+            let puppet = if *id == thread.process { *process } else { process.spawn(THREAD)? };
+            context.give_to(&puppet)?;
+            thread.tid = puppet.tid;
+        }
+        tracer.ids = tracer.threads.iter().map(|(id, thread)| (thread.tid, *id)).collect();
+        tracer.processes.values_mut().for_each(|own| own.tid = process.tid);
+        Ok(tracer)
+    }
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        self.process.kill();
+    }
+}

@@ -1,0 +1,157 @@
+//! The thread that traces. Only the one that has seized a process may trace it and its forks, so a program shares one with its image.
+
+use super::chance::trap_cpuid;
+use super::clock::Clock;
+use super::image::Frozen;
+use super::sys::{Tid, processor};
+use super::tracer::Tracer;
+use super::watch::{Watch, Watched, Watcher};
+use crate::step::{Identity, Step, Stepped};
+use std::io::{self, ErrorKind};
+use std::process::Command;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
+use std::thread::{self, Builder, JoinHandle, Thread};
+use std::time::Duration;
+
+/// A thread that has panicked wakes nobody, so the caller looks this often.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+pub(super) enum Order {
+    Start(Box<Command>, Clock, Identity),
+    Step(Step),
+    Freeze,
+    /// Starts a copy of what is frozen.
+    Copy(Clock),
+    Kill,
+}
+
+/// The program's first process, and what a step has done.
+type Answer = io::Result<(Tid, Stepped)>;
+
+struct Caller {
+    thread: Thread,
+    processor: Option<usize>,
+}
+
+/// The sender unparks this thread, and `wait` parks it. A channel's own wait spins and yields first, which is wasted on one processor.
+fn receive<T>(channel: &Receiver<T>, mut wait: impl FnMut()) -> Option<T> {
+    loop {
+        match channel.try_recv() {
+            Err(TryRecvError::Empty) => wait(),
+            received => return received.ok(),
+        }
+    }
+}
+
+/// What the thread owns.
+#[derive(Default)]
+struct Programs {
+    running: Option<Tracer>,
+    frozen: Option<Frozen>,
+    watch: Arc<Watch>,
+    processor: Option<usize>,
+}
+
+impl Programs {
+    /// Moves to the caller's processor. Only one thread runs at a time, and waking another processor takes longer than most stops.
+    fn follow(&mut self, processor: Option<usize>) {
+        if std::mem::replace(&mut self.processor, processor) != processor {
+            let threads = self.running.iter().flat_map(|tracer| tracer.threads.values());
+            threads.map(|thread| thread.tid).chain([Tid::OWN]).for_each(|tid| tid.stay_on(processor));
+        }
+    }
+
+    fn obey(&mut self, order: Order) -> Answer {
+        let mut stepped = Stepped::default();
+        match (order, &mut self.running) {
+            (Order::Start(command, clock, identity), None) => {
+                self.running = Some(Tracer::start(*command, clock, identity, Arc::clone(&self.watch))?);
+                trap_cpuid();
+            }
+            (Order::Copy(clock), None) => {
+                *self.watch.lock() = Watched::default();
+                self.running =
+                    Some(self.frozen.as_ref().ok_or(ErrorKind::NotFound)?.copy(clock, self.processor)?);
+            }
+            (Order::Step(step), Some(tracer)) => stepped = tracer.step(step)?,
+            (Order::Freeze, Some(tracer)) => self.frozen = Some(Frozen::of(tracer)?),
+            (Order::Kill, running) => running.take().iter_mut().for_each(Tracer::kill),
+            _ => return Err(ErrorKind::ResourceBusy.into()),
+        }
+        Ok((self.running.as_ref().map_or(Tid::OWN, |tracer| tracer.root), stepped))
+    }
+}
+
+/// The caller's side of that thread.
+#[derive(Debug)]
+pub(super) struct Seat {
+    watch: Arc<Watch>,
+    orders: Option<Sender<(Order, Caller)>>,
+    answers: Receiver<Answer>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Seat {
+    pub(super) fn new() -> io::Result<Self> {
+        let watch = Arc::new(Watch::default());
+        let shared = Arc::clone(&watch);
+        let (orders, asked) = channel();
+        let (answer, answers) = channel();
+        let thread = Builder::new().name("tracer".to_owned()).spawn(move || {
+            let mut programs = Programs { watch: shared, ..Programs::default() };
+            while let Some((order, Caller { thread, processor })) = receive(&asked, thread::park) {
+                programs.follow(processor);
+                _ = answer.send(programs.obey(order));
+                thread.unpark();
+            }
+        })?;
+        Ok(Self { watch, orders: Some(orders), answers, thread: Some(thread) })
+    }
+
+    /// Sends the order, and stays on this processor while it waits. In between, Linux is free to move the caller to an idle one.
+    fn ask(&self, order: Order, wait: impl FnMut()) -> Answer {
+        let processor = processor();
+        let allowed = Tid::OWN.processors();
+        Tid::OWN.stay_on(processor.filter(|_| allowed.is_some()));
+        if let Some((orders, tracer)) = self.orders.as_ref().zip(self.thread.as_ref()) {
+            _ = orders.send((order, Caller { thread: thread::current(), processor }));
+            tracer.thread().unpark();
+        }
+        let answer = receive(&self.answers, wait).unwrap_or(Err(ErrorKind::BrokenPipe.into()));
+        if let Some(allowed) = allowed {
+            Tid::OWN.allow(&allowed);
+        }
+        answer
+    }
+
+    /// For orders that run none of the program's code.
+    pub(super) fn order(&self, order: Order) -> io::Result<Tid> {
+        self.ask(order, || thread::park_timeout(PATIENCE)).map(|(root, _)| root)
+    }
+
+    /// Meanwhile it watches for threads that never stop.
+    pub(super) fn step(&self, step: Step, is_called_off: &dyn Fn() -> bool) -> io::Result<Stepped> {
+        let mut watcher = Watcher::new(&self.watch, &step);
+        let mut waits = 0_u64;
+        let wait = || {
+            // The first may end at once, for the answer to the last order.
+            if waits > 1 {
+                watcher.look(is_called_off());
+            }
+            waits += 1;
+            thread::park_timeout(watcher.interval());
+        };
+        self.ask(Order::Step(step), wait).map(|(_, stepped)| stepped)
+    }
+}
+
+impl Drop for Seat {
+    fn drop(&mut self) {
+        self.orders = None;
+        if let Some(tracer) = self.thread.take() {
+            tracer.thread().unpark();
+            _ = tracer.join();
+        }
+    }
+}
