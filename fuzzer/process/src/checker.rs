@@ -88,6 +88,8 @@ impl Promises {
             report.violation = self.violation(seen);
         }
         let mut play = self.play.borrow_mut();
+        let paused = bits(seen.up).filter(|node| play.has_third_rules && !seen.links.is_open(*node, *node));
+        play.paused = paused.map(|node| 1 << node).sum();
         if play.recovery.is_none() {
             play.oldest = oldest_in_flight(seen, play.has_third_rules);
             play.is_congested = self.limits_backlog

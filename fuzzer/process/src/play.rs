@@ -8,7 +8,7 @@ use crate::repeats::Repeated;
 use crate::services::Services;
 use crate::settings::has_third_rules;
 use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
-use misrule_world::{Answer, Settings, Violation};
+use misrule_world::{Answer, NodeId, Settings, Violation};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -42,6 +42,8 @@ pub(crate) struct Play {
     pub(crate) refusing: u32,
     /// Bit set of the nodes with several messages on their way to a service, or back.
     pub(crate) crowded: u64,
+    /// Bit set of the nodes whose timers wait, since their link to themselves is clogged.
+    pub(crate) paused: u64,
     /// The first promise that was broken.
     pub(crate) violation: Option<Violation>,
     /// Whether misrule has stopped watching a node.
@@ -101,6 +103,7 @@ impl Play {
             inexact: None,
             refusing: 0,
             crowded: 0,
+            paused: 0,
             violation: None,
             is_unwatched: false,
             disturbed: None,
@@ -136,6 +139,10 @@ impl Play {
     pub(crate) fn stamp_of_thread(&self) -> Stamp {
         let now = self.clock.now();
         Stamp { id: 0, sent: now, due: now }
+    }
+
+    pub(crate) fn is_paused(&self, node: NodeId) -> bool {
+        self.paused >> node & 1 != 0
     }
 
     pub(crate) fn simulated_time(&self) -> Option<Duration> {
@@ -216,7 +223,8 @@ impl Play {
 
     /// Notes that `time` has passed with no message in flight. Requests time out, unless a node has crashed.
     pub(crate) fn keep_waiting(&mut self, time: Duration) {
-        self.open.values_mut().for_each(|open| open.waited += time);
+        let awake = self.open.values_mut().filter(|open| self.paused >> open.asked.node & 1 == 0);
+        awake.for_each(|open| open.waited += time);
         let late = self.open.values().find(|open| open.waited > CLIENT_TIMEOUT && !self.has_crashed);
         if let Some(call) = late.map(|open| open.asked.call) {
             self.time_out(call);

@@ -3,9 +3,11 @@
 use misrule_world::SetupError;
 use rustix::fs::{Access, access};
 use std::cell::OnceCell;
+use std::ffi::OsStr;
 use std::fmt::{self, Display};
 use std::fs;
 use std::io::Read;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -93,11 +95,11 @@ impl Program {
     pub(crate) fn look_behind(&self, process: u32) {
         let Some(first) = self.shim else { return };
         let line = fs::read(format!("/proc/{process}/cmdline")).unwrap_or_default();
-        let arguments = line.split(|byte| *byte == 0).skip(1).filter(|word| !word.is_empty());
-        if arguments.eq(self.words[first..].iter().map(String::as_bytes))
-            && let Ok(program) = fs::read_link(format!("/proc/{process}/exe"))
-        {
-            let _ = self.behind.set(program);
+        let mut words = line.split(|byte| *byte == 0).filter(|word| !word.is_empty());
+        // Not the file that it runs: the interpreter of a virtual environment is a link, and goes by the link's place.
+        let program = Path::new(OsStr::from_bytes(words.next().unwrap_or_default()));
+        if program.is_absolute() && words.eq(self.words[first..].iter().map(String::as_bytes)) {
+            let _ = self.behind.set(program.to_owned());
         }
     }
 }
@@ -158,7 +160,9 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("misrule-shims-{}", std::process::id()));
         let shim = folder.join("shims/cat");
         fs::create_dir_all(shim.parent().unwrap()).unwrap();
-        fs::write(&shim, "#!/bin/sh\nexec cat \"$@\"\n").unwrap();
+        let link = folder.join("cat");
+        std::os::unix::fs::symlink("/bin/cat", &link).unwrap();
+        fs::write(&shim, format!("#!/bin/sh\nexec '{}' \"$@\"\n", link.display())).unwrap();
         fs::set_permissions(&shim, fs::Permissions::from_mode(0o755)).unwrap();
         let program = Program::parse(&format!("{} -u", shim.display())).unwrap();
         let mut child = program.command(false).stdin(Stdio::piped()).spawn().unwrap();
@@ -168,8 +172,7 @@ mod tests {
         drop(child.stdin.take());
         child.wait().unwrap();
         fs::remove_dir_all(folder).unwrap();
-        assert!(program.command(false).get_program().to_string_lossy().ends_with("/cat"));
-        assert_ne!(program.command(false).get_program(), shim);
+        assert_eq!(program.command(false).get_program(), link);
     }
 
     #[test]

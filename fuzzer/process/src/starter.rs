@@ -36,7 +36,8 @@ impl Starter {
             program,
             identity: Identity {
                 lists_calls,
-                polls_steadily: !has_third_rules(settings),
+                // Each request is timed then, and a node may count its naps.
+                polls_steadily: !has_third_rules(settings) || settings.word("availability") == "total",
                 ..Identity::default()
             },
             images: RefCell::new((settings.word("start") == "copy").then(BTreeMap::new)),
@@ -92,9 +93,10 @@ impl Starter {
     fn spawn(&self, node: NodeId, again: bool, clock: &Clock, identity: Identity) -> io::Result<Process> {
         let guard = self.guard.get().ok_or_else(|| io::Error::other("no folder for nodes"))?;
         // Programs name temporary files after their process ID, and a replay has the same.
-        let [folder, temporary] = ["", ".tmp"].map(|end| guard.folder(&format!("{node}{end}")));
-        for folder in [&folder, &temporary] {
-            if !again {
+        let temporary = guard.folder("tmp");
+        let folder = guard.folder(&node.to_string());
+        for (folder, is_kept) in [(&folder, again), (&temporary, again || node > 0)] {
+            if !is_kept {
                 // What is left goes with the guard.
                 _ = fs::remove_dir_all(folder);
             }

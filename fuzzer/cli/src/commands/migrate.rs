@@ -153,7 +153,7 @@ fn record(loaded: &mut Loaded<'_>) -> Result<(), String> {
         return Err(format!("line {line} cannot be converted: {why}"));
     }
     if is_as_recorded && loaded.origin.trace_hash.is_some() {
-        loaded.file.header.trace_hash = loaded.target.recorded(&replay.trace_hash);
+        loaded.file.header.trace_hash = loaded.target.recorded_of(&*loaded.run, &replay.trace_hash);
     }
     Ok(())
 }

@@ -80,6 +80,8 @@ impl Running<'_> {
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
         // With seeds there is something to return to at once, so no generation warms up.
         let age = generation + u32::from(!options.seeds.is_empty());
+        // A branch of processes replays its whole parent, with the parent's seed. So three tasks in four keep to fresh executions.
+        let age = if campaign.target.processes && (generation + shard) % 4 != 2 { age.min(1) } else { age };
         let strategy = entry.make(options.faults, options.steps_max, age, !options.varied.is_empty());
         let following = Following::of(campaign);
         let replays_entry = generation == 0 && seeds.is_empty();

@@ -33,4 +33,9 @@ impl Timing {
     pub const CALL: &str = "system call: ";
     /// The local step that lets a held thread go on.
     pub const RESUME: u8 = 8;
+
+    /// Whether a replay repeats the execution so far.
+    pub fn is_exact(&self) -> bool {
+        self.inexact.is_none()
+    }
 }

@@ -39,8 +39,11 @@ pub struct Step {
     pub cause: Cause,
     /// Decides at each call which thread runs next. Without it, a thread runs until it waits.
     pub order: Option<u64>,
-    /// The thread that makes this call of the step, counted from 0, stops before it until a [`Cause::Release`].
+    /// The thread that makes this call of the step, counted from 0, stops before it until a [`Cause::Release`]. A futex call
+    /// that wakes a thread counts twice, and the second stop is after it.
     pub hold: Option<u32>,
+    /// Whether threads that poll are woken again after [`POLL_INTERVAL`], however long the program has been silent.
+    pub is_urgent: bool,
     /// A thread that uses this much CPU time without a call is paused for [`POLL_INTERVAL`], or until the next input.
     pub slice: Duration,
     /// The step ends as [`End::Busy`] after this much CPU time in such threads, or this much simulated time in which threads poll
@@ -55,6 +58,7 @@ impl Step {
             cause,
             order: None,
             hold: None,
+            is_urgent: false,
             slice: Duration::from_secs(2),
             busy_max: Duration::from_mins(2),
         }

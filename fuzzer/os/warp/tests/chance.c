@@ -26,6 +26,14 @@ static void *adds(void *nothing) {
     return nothing;
 }
 
+static void *chains(void *nothing) {
+    pthread_t thread;
+    pthread_detach(pthread_self());
+    usleep(1000);
+    pthread_create(&thread, NULL, chains, NULL);
+    return nothing;
+}
+
 int main(void) {
     long word = 0;
     setlinebuf(stdout);
@@ -35,7 +43,8 @@ int main(void) {
     printf("auxv %lx\n", *(long *)getauxval(AT_RANDOM));
     printf("ids %d %d\n", getpid(), gettid());
     printf("date %ld\n", time(NULL));
-    printf("same %p %p %p %d %ld\n", (void *)&word, malloc(1), (void *)main, sched_getcpu(), clock());
+    printf("stack %p\nheap %p\nmapping %p\n", (void *)&word, malloc(1), (void *)stdout);
+    printf("same %p %d %ld %d %d %d\n", (void *)main, sched_getcpu(), clock(), getppid(), getpgrp(), getsid(0));
     // The counter traps. That must not cost the program its own handler, even while it blocks the signal.
     sigset_t all, before;
     sigfillset(&all);
@@ -49,6 +58,7 @@ int main(void) {
         if (next == 's') for (;;) counter++;
         if (next == 'y') for (;;) sched_yield();
         if (next == 'r') for (;;) counter += __rdtsc();
+        if (next == 'c') pthread_create(&thread, NULL, chains, NULL);
         if (next == '\n') pthread_create(&thread, NULL, adds, NULL);
     }
 }

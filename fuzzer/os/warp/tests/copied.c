@@ -11,8 +11,9 @@
 #include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/random.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <xmmintrin.h>
@@ -62,6 +63,9 @@ static void entangle(const char *how, int file) {
     if (!strcmp(how, "write")) open("no/such/file", O_WRONLY);
     if (!strcmp(how, "remove")) unlink("no/such/file");
     if (!strcmp(how, "lock")) flock(file, LOCK_SH);
+    if (!strcmp(how, "range")) fcntl(file, F_SETLK, &(struct flock){.l_type = F_RDLCK});
+    if (!strcmp(how, "mode")) chmod("no/such/file", 0);
+    if (!strcmp(how, "reaper")) prctl(PR_SET_CHILD_SUBREAPER, 1);
     if (!strcmp(how, "socket")) socket(AF_UNIX, SOCK_STREAM, 0);
     if (!strcmp(how, "unread")) assert(write(sockets[1], "x", 1) == 1);
     if (!strcmp(how, "semaphore")) eventfd(0, EFD_SEMAPHORE);

@@ -68,7 +68,7 @@ fn every_wait_ends_at_its_simulated_deadline() {
 fn the_seed_decides_all_that_is_random() {
     let program = built("chance", "seeded", &[]);
     let [first, again, other] = [1, 1, 2].map(|seed| started(&program, seed).1);
-    assert_eq!((&first, first.lines().count()), (&again, 8));
+    assert_eq!((&first, first.lines().count()), (&again, 11));
     for (one, other) in first.lines().zip(other.lines()) {
         assert_eq!(one == other, one.starts_with("same"), "{one}, {other}");
     }
@@ -120,15 +120,23 @@ fn a_loop_of_calls_is_paused_exactly_and_hangs_only_after_its_time() {
 }
 
 #[test]
+fn a_step_ends_though_each_nap_starts_another_thread() {
+    let (_, stepped) = run(&mut started(&built("chance", "chains", &[]), 1).0, input("c"));
+    assert!(stepped.due.is_some() && (stepped.inexact, stepped.end) == (None, None), "{stepped:?}");
+}
+
+#[test]
 fn only_a_thread_that_polls_rests_longer_after_a_silence() {
     let program = built("chance", "rests", &[]);
-    for (letter, polls_steadily, milliseconds) in [("y", false, 50), ("y", true, 10), ("r", false, 10)] {
+    for (letter, polls_steadily, is_urgent, milliseconds) in
+        [("y", false, false, 50), ("y", true, false, 10), ("y", false, true, 10), ("r", false, false, 10)]
+    {
         let clock = Clock::new(0).unwrap();
         let identity = Identity { polls_steadily, ..Identity::default() };
         let mut traced = Traced::start(misrule_warp::command(&program), &clock, identity).unwrap();
         run(&mut traced, input(letter));
         clock.advance_to(clock.now() + Duration::from_secs(10));
-        let (_, stepped) = run(&mut traced, Step::of(Cause::Time));
+        let (_, stepped) = run(&mut traced, Step { is_urgent, ..Step::of(Cause::Time) });
         assert_eq!(stepped.due, Some(clock.now() + Duration::from_millis(milliseconds)), "{letter}");
     }
 }
@@ -169,7 +177,20 @@ fn a_copy_does_what_a_fresh_start_does() {
 #[test]
 fn a_program_that_cannot_be_copied_goes_on_as_it_would() {
     let program = built("copied", "uncopied", &[]);
-    for how in ["child", "zombie", "shared", "write", "remove", "lock", "socket", "unread", "semaphore"] {
+    for how in [
+        "child",
+        "zombie",
+        "shared",
+        "write",
+        "remove",
+        "lock",
+        "socket",
+        "unread",
+        "semaphore",
+        "range",
+        "mode",
+        "reaper",
+    ] {
         let [asked, unasked] = [true, false].map(|asks| {
             let mut command = misrule_warp::command(&program);
             command.arg(how);

@@ -16,6 +16,7 @@
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
+#include <sys/uio.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -200,6 +201,28 @@ static void threads(void) {
     TAKES(1, sleep(1) == 0 && pthread_cancel(thread) == 0 && pthread_join(thread, &result) == 0 && result == PTHREAD_CANCELED);
 }
 
+static void transfers(void) {
+    int ends[2];
+    void *result;
+    pthread_t thread;
+    struct iovec parts[] = {{large, 5}, {large, sizeof large - 12}, {large, 0}, {large, 7}};
+    for (int way = 0; way < 3; way++) {
+        if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends)) exit(2);
+        pthread_create(&thread, NULL, reads_slowly, (void *)(intptr_t)ends[0]);
+        if (way == 0) TAKES(10, send(ends[1], large, sizeof large, 0) == sizeof large);
+        if (way == 1) TAKES(10, writev(ends[1], parts, 4) == sizeof large);
+        if (way == 2) TAKES(10, sendmsg(ends[1], &(struct msghdr){.msg_iov = parts, .msg_iovlen = 4}, 0) == sizeof large);
+        TAKES(0, close(ends[1]) == 0 && pthread_join(thread, &result) == 0 && (long)result == sizeof large);
+    }
+    for (int is_stream = 0; is_stream < 2; is_stream++) {
+        if (socketpair(AF_UNIX, is_stream ? SOCK_STREAM : SOCK_DGRAM, 0, ends) || write(ends[1], "x", 1) != 1) exit(2);
+        pthread_create(&thread, NULL, writes_later, (void *)(intptr_t)ends[1]);
+        TAKES(30 * is_stream, recv(ends[0], large, 2, MSG_WAITALL) == 1 + is_stream);
+    }
+    TAKES(0, fcntl(ends[0], F_SETOWN, getpid()) == 0 && getppid() > 1 && kill(getppid(), 0) == 0 && killpg(getpgrp(), 0) == 0);
+    TAKES(0, system("cd \"$(mktemp -d)\" && mkfifo f && { echo a >f & test \"$(cat f)\" = a; } && rm f && rmdir \"$PWD\"") == 0);
+}
+
 static void processes(void) {
     int status;
     sem_t *shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -232,6 +255,7 @@ int main(void) {
     clocks();
     timers();
     threads();
+    transfers();
     processes();
     pthread_t last;
     setlinebuf(stdout);

@@ -40,7 +40,7 @@ impl Nodes {
             timing.has_threads |= process.has_threads() && !is_followed();
             if process.news().is_some() {
                 timing.acted |= 1 << node;
-            } else if let Some(due) = process.due() {
+            } else if let Some(due) = process.due().filter(|_| !play.is_paused(node)) {
                 next = next.into_iter().chain([(due, node)]).min();
             }
         }

@@ -4,7 +4,7 @@ use super::{Node, Nodes};
 use crate::play::Play;
 use crate::process::{Fault, Process, Race};
 use std::cell::RefCell;
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
 use std::time::Duration;
 
 /// At most this many timers fire in one step. Programs that tick in silence would make it slow.
@@ -19,11 +19,14 @@ impl Node {
     pub(super) fn wait(&mut self, race: Race, nodes: &Nodes) -> Result<(), Fault> {
         let mut play = nodes.play.borrow_mut();
         if let Some(until) = play.recovery {
+            self.process.borrow_mut().hurry();
             return self.process.borrow_mut().pass(until);
         }
         let mut idle_until = None;
         if play.clock.is_simulated() {
-            let all: Vec<_> = nodes.running.borrow().values().filter_map(Weak::upgrade).collect();
+            let running = nodes.running.borrow();
+            let awake = running.iter().filter(|(node, _)| !play.is_paused(**node));
+            let all: Vec<_> = awake.filter_map(|(_, process)| process.upgrade()).collect();
             idle_until = self.fire_timers(&all, race, &mut play);
         } else if !self.is_silent {
             self.process.borrow_mut().wait(play.pace.wait)?;

@@ -29,6 +29,13 @@ impl Process {
         self.take_failure()
     }
 
+    /// Its progress is timed from now on. It may count its naps, so they must not grow longer.
+    pub(crate) fn hurry(&mut self) {
+        if let Runner::Traced(traced) = &mut self.runner {
+            traced.is_urgent = true;
+        }
+    }
+
     /// Fails if something went wrong in a timer.
     pub(crate) fn take_failure(&mut self) -> Result<(), Fault> {
         self.failure.take().map_or(Ok(()), Err)
@@ -38,6 +45,8 @@ impl Process {
     /// it does waits for its own next step. Returns whether it has computed until it was paused.
     pub(crate) fn fire(&mut self, due: Duration, race: Race) -> bool {
         self.fired += 1;
+        // A pause is no part of a timeout.
+        self.stirred += self.clock.now().saturating_sub(due.max(self.stirred));
         self.failure = self.sleep(due.saturating_sub(self.clock.now()), false, race).err();
         self.fired_at = self.clock.now();
         if self.news().is_some() {

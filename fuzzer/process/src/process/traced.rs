@@ -15,13 +15,20 @@ pub(super) struct Traced {
     /// Its last step, without what it wrote.
     pub(super) last: Stepped,
     slice: Slice,
+    pub(super) is_urgent: bool,
     /// Whether it has never read its input.
     is_starting: bool,
 }
 
 impl Traced {
     pub(super) fn new(program: misrule_warp::Traced, slice: &Slice) -> Self {
-        Self { program: Some(program), last: Stepped::default(), slice: slice.clone(), is_starting: true }
+        Self {
+            program: Some(program),
+            last: Stepped::default(),
+            slice: slice.clone(),
+            is_urgent: false,
+            is_starting: true,
+        }
     }
 
     /// Runs it until none of its threads can.
@@ -30,7 +37,14 @@ impl Traced {
         let least = if matches!(cause, Cause::Time) { POLL_INTERVAL } else { Duration::ZERO };
         let busy_max = busy_max(self.is_starting);
         let order = race.order.map(u64::from);
-        let step = Step { cause, order, hold: race.hold, slice: self.slice.get(SLICE).max(least), busy_max };
+        let step = Step {
+            cause,
+            order,
+            hold: race.hold,
+            is_urgent: self.is_urgent,
+            slice: self.slice.get(SLICE).max(least),
+            busy_max,
+        };
         let program = self.program.as_mut().ok_or(Fault::Unwatched)?;
         self.last = program.step(step, &cancel::requested).map_err(|error| Fault::unwatched(&error))?;
         written.output.append(&mut self.last.output);

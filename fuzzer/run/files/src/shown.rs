@@ -122,6 +122,7 @@ pub fn replayed(
         property: text(|violation| &violation.property),
         message: text(headline),
         reasons: violation.map(reasons).unwrap_or_default(),
+        has_processes: target.processes,
         target: format!("{} {}", target.name, target.version),
         contract: setup.contract.to_string(),
         settings: setup.settings.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),

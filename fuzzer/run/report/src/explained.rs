@@ -4,7 +4,7 @@
 use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{change, event, sentence, value, within, wrap};
+use crate::words::{change, event, exchange, sentence, value, within, wrap};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
@@ -115,6 +115,7 @@ fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
     let repeats =
         |name: &str| name.ends_with("hash") || name.ends_with("digest") || has_log && name == "length";
     let changes: Vec<&Field> = step.changes.iter().filter(|field| !repeats(within(&field.name))).collect();
+    let change = if failure.has_processes { exchange } else { change };
     let mut told: Vec<String> =
         changes.iter().filter(|field| matters(within(&field.name))).map(|field| change(field)).collect();
     told.extend(sends(step, matter));

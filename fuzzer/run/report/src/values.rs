@@ -44,6 +44,9 @@ pub struct Failure {
     /// The usual value of each drawn setting.
     #[serde(skip)]
     pub settings_usual: Vec<(String, String)>,
+    /// Whether the nodes are processes.
+    #[serde(skip)]
+    pub has_processes: bool,
     /// The schedule's seed of draws.
     #[serde(skip)]
     pub seed: u64,

@@ -31,6 +31,8 @@ pub fn event(step: &Step) -> String {
         Choice::Restart { .. } => "starts again".to_owned(),
         Choice::Cut(link) => format!("{} is cut", arrow(link)),
         Choice::Heal(link) => format!("{} works again", arrow(link)),
+        Choice::Clog(link) if link.from == link.to => format!("{} stands still", node(link.to)),
+        Choice::Unclog(link) if link.from == link.to => format!("{} moves again", node(link.to)),
         Choice::Clog(link) => format!("{} stands still", arrow(link)),
         Choice::Unclog(link) => format!("{} moves again", arrow(link)),
         Choice::Disk { outcome, at, .. } => format!("disk: {}", disk(outcome, *at)),
@@ -100,11 +102,15 @@ pub fn message(step: &Step) -> String {
 
 /// A change without its node: `log 1 -> 1 2`.
 pub(crate) fn change(field: &Field) -> String {
-    // These fields of a process tell its last exchange, which has nothing to do with the one before.
+    format!("{} {} -> {}", within(&field.name), value(&field.before), value(&field.after))
+}
+
+/// The fields of a process tell its last exchange, which has nothing to do with the one before.
+pub(crate) fn exchange(field: &Field) -> String {
     if matches!(within(&field.name), "served" | "replied") && field.after.contains([' ', '_']) {
         return field.after.chars().take(EXCHANGE_CHARS_MAX).collect();
     }
-    format!("{} {} -> {}", within(&field.name), value(&field.before), value(&field.after))
+    change(field)
 }
 
 /// The name of a field without its node.

@@ -1,6 +1,7 @@
 //! What the tracer does with each call that the [filter](super::filter) stops.
 
 use super::attempt::POLL;
+use super::files::wants_all;
 use super::filter::ENTANGLING;
 use super::streams::Stream;
 use super::sys::{is_interruption, number};
@@ -49,7 +50,7 @@ impl Tracer {
                 self.pass(id);
             }
             libc::SYS_socketpair => self.pair_sockets(id)?,
-            other if other == libc::SYS_eventfd2 || ENTANGLING.contains(&other) => {
+            other if matches!(other, libc::SYS_eventfd2 | libc::SYS_prctl) || ENTANGLING.contains(&other) => {
                 self.is_entangled = true;
                 self.pass(id);
             }
@@ -77,6 +78,8 @@ impl Tracer {
                 || self.set_alarm(id)?
                 || self.call_with_ids(id)?
                 || self.is_paused(id) => {}
+            libc::SYS_sendto | libc::SYS_sendmsg => self.transfer_all(id)?,
+            libc::SYS_recvfrom if wants_all(tid, &call) => self.transfer_all(id)?,
             _ => self.transfer(id)?,
         }
         Ok(())

@@ -5,7 +5,7 @@ use super::streams::Stream;
 use super::sys::{Registers, Tid, number};
 use super::thread::{Awaited, Id, Next};
 use super::tracer::{File, Socket, Tracer};
-use rustix::fs::{FileType, makedev, stat};
+use rustix::fs::{FileType, getxattr, makedev, stat};
 use std::io;
 
 /// `IOV_MAX`
@@ -13,13 +13,42 @@ const PARTS_MAX: u64 = 1_024;
 
 /// The address and the length of each part of the buffer of a read or a write.
 fn parts(tid: Tid, call: &Registers) -> Option<Vec<(u64, u64)>> {
-    if matches!(number(call), libc::SYS_read | libc::SYS_write) {
-        return Some(vec![(call.rsi, call.rdx)]);
-    }
-    let mut bytes = vec![0; 16 * call.rdx.min(PARTS_MAX) as usize];
-    tid.read_into(call.rsi, &mut bytes).ok()?;
+    let word = |offset| tid.read(call.rsi.wrapping_add(offset)).ok().map(u64::from_le_bytes);
+    let (list, count) = match number(call) {
+        libc::SYS_readv | libc::SYS_writev => (call.rsi, call.rdx),
+        // A `msghdr`.
+        libc::SYS_sendmsg => (word(16)?, word(24)?),
+        _ => return Some(vec![(call.rsi, call.rdx)]),
+    };
+    let mut bytes = vec![0; 16 * count.min(PARTS_MAX) as usize];
+    tid.read_into(list, &mut bytes).ok()?;
     let pairs = bytes.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
     Some(pairs.map(|pair| (pair as u64, (pair >> 64) as u64)).collect())
+}
+
+/// The call that goes on with a transfer after so many bytes, unless those are all.
+fn rest(tid: Tid, call: &Registers, mut done: u64) -> Option<Registers> {
+    let (rsi, rdx) = parts(tid, call)?.into_iter().find_map(|(address, length)| {
+        let skipped = done.min(length);
+        done -= skipped;
+        (skipped < length).then(|| (address.wrapping_add(skipped), length - skipped))
+    })?;
+    let plain = Registers { rsi, rdx, ..*call };
+    Some(match number(call) {
+        libc::SYS_writev => Registers { orig_rax: libc::SYS_write as u64, ..plain },
+        libc::SYS_sendmsg => {
+            Registers { orig_rax: libc::SYS_sendto as u64, r10: call.rdx, r8: 0, r9: 0, ..plain }
+        }
+        _ => plain,
+    })
+}
+
+/// Whether a `recvfrom` waits until its buffer is full. For datagrams, the flag means nothing.
+pub(super) fn wants_all(tid: Tid, call: &Registers) -> bool {
+    let mut name = [0_u8; 32];
+    call.r10 as i32 & (libc::MSG_WAITALL | libc::MSG_PEEK) == libc::MSG_WAITALL
+        && getxattr(tid.path_of(call.rdi), "system.sockprotoname", &mut name).is_ok()
+        && (name.starts_with(b"TCP") || name.starts_with(b"UNIX-STREAM"))
 }
 
 impl Tracer {
@@ -103,8 +132,7 @@ impl Tracer {
             }
             File::Plain | File::Random => self.pass(id),
             _ if self.is_paused(id) => {}
-            _ if number(&call) == libc::SYS_write => self.write_all(id)?,
-            _ => self.transfer(id)?,
+            _ => self.transfer_all(id)?,
         }
         Ok(())
     }
@@ -121,20 +149,21 @@ impl Tracer {
         Some(sum)
     }
 
-    /// An interrupted write returns what fitted. Without the tracer, it would have waited to write the rest.
-    fn write_all(&mut self, id: Id) -> io::Result<()> {
+    /// An interrupted transfer returns what fitted. Without the tracer, it would have waited for the rest.
+    pub(super) fn transfer_all(&mut self, id: Id) -> io::Result<()> {
         let thread = self.thread(id);
         let call = thread.call;
-        let before = thread.take_written().min(call.rdx);
-        let rest = Registers { rsi: call.rsi.wrapping_add(before), rdx: call.rdx - before, ..call };
-        let Some(result) = self.attempt(id, &rest)? else {
+        let before = thread.take_written();
+        let tid = thread.tid;
+        let next = (before > 0).then(|| rest(tid, &call, before)).flatten().unwrap_or(call);
+        let Some(result) = self.attempt(id, &next)? else {
             self.thread(id).written = Some((before, call.rsp));
             return Ok(());
         };
         let written = before + result.max(0) as u64;
         let thread = self.thread(id);
         thread.habits.idleness = if result < 0 { thread.habits.idleness + POLL } else { 0 };
-        if result > 0 && written < call.rdx {
+        if result > 0 && rest(tid, &call, written).is_some() {
             thread.written = Some((written, call.rsp));
             self.ready(id, Next::Call);
         } else if written > 0 {

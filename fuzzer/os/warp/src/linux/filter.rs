@@ -25,7 +25,7 @@ const STOPPED: &[c_long] = &[
     libc::SYS_getpid, libc::SYS_gettid, libc::SYS_getppid, libc::SYS_set_tid_address, libc::SYS_getpgid,
     libc::SYS_setpgid, libc::SYS_getsid, libc::SYS_setsid, libc::SYS_pidfd_open, libc::SYS_getpriority,
     libc::SYS_setpriority, libc::SYS_sched_getparam, libc::SYS_sched_setparam, libc::SYS_sched_getscheduler,
-    libc::SYS_sched_setscheduler, libc::SYS_open, libc::SYS_openat, libc::SYS_readlink,
+    libc::SYS_sched_setscheduler, libc::SYS_open, libc::SYS_openat, libc::SYS_readlink, libc::SYS_getpgrp,
     // An image must know of them.
     libc::SYS_socketpair,
 ];
@@ -37,15 +37,17 @@ pub(super) const ENTANGLING: &[c_long] = &[
     libc::SYS_renameat, libc::SYS_renameat2, libc::SYS_mkdir, libc::SYS_mkdirat, libc::SYS_rmdir, libc::SYS_link,
     libc::SYS_linkat, libc::SYS_symlink, libc::SYS_symlinkat, libc::SYS_mknod, libc::SYS_mknodat, libc::SYS_bind,
     libc::SYS_setsockopt, libc::SYS_shmget, libc::SYS_semget, libc::SYS_msgget, libc::SYS_mq_open, libc::SYS_io_setup,
-    libc::SYS_unshare,
+    libc::SYS_unshare, libc::SYS_chmod, libc::SYS_fchmod, libc::SYS_fchmodat, libc::SYS_chown, libc::SYS_fchown,
+    libc::SYS_fchownat, libc::SYS_utimensat, libc::SYS_setxattr, libc::SYS_fsetxattr,
 ];
 
 /// Advice for `madvise` that would keep memory out of an image, and the error that it gets. V8 gives the first only for speed.
 const ADVICE: [(c_int, c_int); 2] = [(libc::MADV_DONTFORK, 0), (libc::MADV_WIPEONFORK, libc::EINVAL)];
 
 /// These stop if the argument at this position has one of these values.
-const STOPPED_FOR: [(c_long, u32, &[c_int]); 2] = [
-    (libc::SYS_fcntl, 1, &[libc::F_SETLKW, libc::F_OFD_SETLKW]),
+const STOPPED_FOR: [(c_long, u32, &[c_int]); 3] = [
+    (libc::SYS_fcntl, 1, &[libc::F_SETLKW, libc::F_OFD_SETLKW, libc::F_SETOWN]),
+    (libc::SYS_prctl, 0, &[libc::PR_SET_CHILD_SUBREAPER]),
     (libc::SYS_rt_sigaction, 0, &[libc::SIGSEGV]),
 ];
 

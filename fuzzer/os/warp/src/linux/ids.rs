@@ -3,8 +3,9 @@
 use super::clock::SCRATCH;
 use super::sys::{Registers, Tid, argument, number};
 use super::thread::Id;
-use super::tracer::{Signals, Tracer};
+use super::tracer::{CALLER, OUTER_GROUP, Signals, Tracer};
 use libc::{c_int, c_long};
+use rustix::process::{Pid, getpgid};
 use std::io;
 
 /// The calls that send a signal.
@@ -35,7 +36,7 @@ fn ids_of(call: c_long) -> Option<(&'static [usize], bool)> {
         libc::SYS_tgkill | libc::SYS_rt_tgsigqueueinfo | libc::SYS_setpgid => (&[0, 1], false),
         libc::SYS_waitid | libc::SYS_getpriority | libc::SYS_setpriority => (&[1], false),
         libc::SYS_wait4 | libc::SYS_getpgid | libc::SYS_getsid => (&[0], true),
-        libc::SYS_set_tid_address | libc::SYS_setsid => (&[], true),
+        libc::SYS_set_tid_address | libc::SYS_setsid | libc::SYS_getpgrp => (&[], true),
         libc::SYS_pidfd_send_signal => (&[], false),
         _ => return None,
     })
@@ -47,7 +48,11 @@ impl Tracer {
     }
 
     fn real(&self, id: Id) -> Option<Tid> {
-        self.ids.iter().find(|(_, known)| **known == id).map(|(tid, _)| *tid)
+        match id {
+            CALLER => Some(Tid(std::process::id().cast_signed())),
+            OUTER_GROUP => getpgid(Pid::from_raw(self.root.0)).ok().map(|group| Tid(group.as_raw_pid())),
+            _ => self.ids.iter().find(|(_, known)| **known == id).map(|(tid, _)| *tid),
+        }
     }
 
     /// Returns false if the call has nothing to do with IDs.
@@ -60,8 +65,12 @@ impl Tracer {
             libc::SYS_getpid => process,
             libc::SYS_getppid => {
                 let parent = self.process_of(id).parent;
-                if self.processes.contains_key(&parent) { parent } else { 1 }
+                if parent == CALLER || self.processes.contains_key(&parent) { parent } else { 1 }
             }
+            libc::SYS_fcntl if call.rsi as c_int == libc::F_SETOWN => {
+                return self.translated(id, &[2], false).map(|()| true);
+            }
+            libc::SYS_open | libc::SYS_openat if self.open_fifo(id)? => return Ok(true),
             libc::SYS_open | libc::SYS_readlink => return self.open(id, 0).map(|()| true),
             libc::SYS_openat => return self.open(id, 1).map(|()| true),
             other => {
@@ -80,7 +89,7 @@ impl Tracer {
         if number(&call) == libc::SYS_set_tid_address {
             thread.joined_at = call.rdi;
         }
-        self.is_entangled |= matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid);
+        self.is_entangled |= matches!(number(&call), libc::SYS_setsid | libc::SYS_setpgid | libc::SYS_fcntl);
         for place in places {
             // A negative one names a group.
             let given = *argument(&mut call, *place) as c_int;
@@ -92,8 +101,8 @@ impl Tracer {
             return self.send(id, &call);
         }
         let Some(result) = self.attempt(id, &call)? else { return Ok(()) };
-        if returns_id && let Some(own) = self.id_of(result as c_int) {
-            self.answer(id, own.into());
+        if returns_id && result > 0 {
+            self.answer(id, self.id_of(result as c_int).map_or(OUTER_GROUP.into(), i64::from));
         }
         // The child's ID is the fifth `int` of a `siginfo_t`.
         if number(&call) == libc::SYS_waitid

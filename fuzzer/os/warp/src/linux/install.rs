@@ -1,7 +1,7 @@
 //! Prepares a process that has just loaded a program, before its first instruction.
 
 use super::clock;
-use super::sys::{SET_CPUID, Tid, succeeded};
+use super::sys::{Registers, SET_CPUID, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
 use object::{Object, ObjectSymbol};
@@ -12,6 +12,10 @@ use std::sync::OnceLock;
 
 /// The code segment of 64-bit programs.
 const LONG_MODE: u64 = 0x33;
+
+/// The stack, the heap and later mappings of a process each start at one of so many places.
+const PLACES: u64 = 1 << 13;
+const PAGE: u64 = 4_096;
 
 impl Tracer {
     /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
@@ -35,6 +39,7 @@ impl Tracer {
                 _ => {}
             }
         }
+        self.shift_addresses(id, entry, vector.len())?;
         if !std::mem::replace(&mut self.has_filter, true) {
             succeeded(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
             succeeded(self.inject(
@@ -46,6 +51,32 @@ impl Tracer {
         }
         // Not every processor can trap it.
         self.inject(id, libc::SYS_arch_prctl, &[SET_CPUID, 0]).map(drop)
+    }
+
+    /// Programs make seeds and IDs of addresses, so those of two processes must differ, as they do without the tracer.
+    fn shift_addresses(&mut self, id: Id, entry: Registers, vector_length: usize) -> io::Result<()> {
+        let tid = self.thread(id).tid;
+        let place = u64::from(id) % PLACES;
+        let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
+        self.inject(id, libc::SYS_mmap, &[0, place * PAGE, libc::PROT_NONE as u64, flags, u64::MAX])?;
+        let heap = succeeded(self.inject(id, libc::SYS_brk, &[])?)?;
+        self.inject(id, libc::SYS_brk, &[heap + place * PAGE])?;
+        // The stack has a count, the arguments and the variables, each list with a zero at its end, and the auxiliary vector.
+        let word = |at: u64| tid.read(entry.rsp + 8 * at).map(u64::from_le_bytes);
+        let mut last = word(0)? + 2;
+        while word(last)? != 0 {
+            last += 1;
+        }
+        let mut lists = vec![0; 8 * (last as usize + 1) + vector_length];
+        tid.read_into(entry.rsp, &mut lists)?;
+        // Rounded, so that the size of the environment seldom matters.
+        let rsp = (entry.rsp - lists.len() as u64) / (16 * PAGE) * (16 * PAGE) - 16 * place;
+        // Only the process itself can make its stack grow.
+        if self.inject(id, libc::SYS_sigaltstack, &[0, rsp])? == 0 {
+            tid.write(rsp, &lists)?;
+            tid.set_registers(&Registers { rsp, ..entry })?;
+        }
+        Ok(())
     }
 
     fn map_clock(&mut self, id: Id, entry: u64, stack: u64) -> io::Result<()> {

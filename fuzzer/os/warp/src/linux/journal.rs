@@ -27,7 +27,7 @@ enum Fills {
 
 /// The calls whose results are most often those of the machine. Of a file's status, only the time of its last change
 /// counts: inodes differ in every run, and few programs use them.
-const KNOWN: [(c_long, &str, About, Fills); 19] = [
+const KNOWN: [(c_long, &str, About, Fills); 18] = [
     (libc::SYS_read, "read", About::Descriptor, Fills::Bytes(1)),
     (libc::SYS_pread64, "pread64", About::Descriptor, Fills::Bytes(1)),
     (libc::SYS_recvfrom, "recvfrom", About::Descriptor, Fills::Bytes(1)),
@@ -46,7 +46,6 @@ const KNOWN: [(c_long, &str, About, Fills); 19] = [
     (libc::SYS_openat, "openat", About::Path(1), Fills::Nothing),
     (libc::SYS_mmap, "mmap", About::Nothing, Fills::Nothing),
     (libc::SYS_brk, "brk", About::Nothing, Fills::Nothing),
-    (libc::SYS_getpgrp, "getpgrp", About::Nothing, Fills::Nothing),
 ];
 
 /// The last name of a path: the directory of a node differs from run to run. A pipe or a socket has none.

@@ -8,6 +8,7 @@ mod calls;
 mod chance;
 mod clock;
 mod family;
+mod fifos;
 mod files;
 mod filter;
 mod futex;

@@ -3,6 +3,8 @@
 use super::sys::{Registers, Tid};
 use super::timeouts::Timeout;
 use libc::c_int;
+use std::fs::File;
+use std::rc::Rc;
 use std::time::Duration;
 
 /// A sleep of at most this length is a nap: a part of what the thread is doing. Go takes seven while it panics.
@@ -71,6 +73,16 @@ pub(super) enum State {
     Waiting(Wait),
 }
 
+/// A named pipe that a thread waits to open.
+#[derive(Clone, Debug)]
+pub(super) struct Fifo {
+    /// Its device and its inode.
+    pub(super) name: (u64, u64),
+    pub(super) writes: bool,
+    /// The tracer's, once another thread waits at the other end.
+    pub(super) both_ends: Option<Rc<File>>,
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct Thread {
     pub(super) tid: Tid,
@@ -84,6 +96,7 @@ pub(super) struct Thread {
     pub(super) earlier: Option<(Wait, u64)>,
     /// What a write that had to wait has written, likewise.
     pub(super) written: Option<(u64, u64)>,
+    pub(super) fifo: Option<Fifo>,
     /// The futex that the kernel wakes when it ends.
     pub(super) joined_at: u64,
     /// Its place among those that are ready.
@@ -118,6 +131,7 @@ impl Thread {
             is_at_call: false,
             earlier: None,
             written: None,
+            fifo: None,
             joined_at: 0,
             ticket,
             is_held: false,

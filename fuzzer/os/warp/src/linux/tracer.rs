@@ -18,6 +18,9 @@ use std::time::Duration;
 
 /// Above every real ID, so that one which is not translated hits no other process.
 const FIRST_ID: Id = 4_200_000;
+/// What a program sees as the ID of its first process's parent, and of a group or a session that it has not made.
+pub(super) const CALLER: Id = FIRST_ID - 1;
+pub(super) const OUTER_GROUP: Id = FIRST_ID - 2;
 /// Odd, so that the low digits of two starts differ too.
 const IDS_APART: Id = 10_007;
 /// The clock of a thread has 28 bits for its ID.
@@ -149,7 +152,7 @@ impl Tracer {
             watch,
             streams,
             threads: BTreeMap::from([(id, Thread::new(root, id, no_registers(), 0))]),
-            processes: BTreeMap::from([(id, Process::new(root, 1))]),
+            processes: BTreeMap::from([(id, Process::new(root, CALLER))]),
             ids: BTreeMap::from([(root, id)]),
             next_id: id + 1,
             files: BTreeMap::new(),

@@ -14,6 +14,8 @@ use std::time::Duration;
 
 /// A thread that takes this many naps in one step polls. Go's monitor thread does.
 const NAPS_MAX: u8 = 16;
+/// No step has more naps. A timer may start a new thread for each.
+const NAPS_IN_ALL: u32 = 128;
 /// A deadline further off than this is a program's way to say "never".
 const SLEEP_MAX: Duration = Duration::from_hours(1);
 /// After this many calls, a thread makes way for the others.
@@ -36,6 +38,14 @@ impl Order {
 
 fn can_run(thread: &Thread) -> bool {
     !thread.is_held && matches!(thread.awaited(), None | Some(Awaited::Kernel { is_stale: true, .. }))
+}
+
+/// Counts a place at which the thread could be held. Returns whether it is.
+fn holds(thread: &mut Thread, hold: &mut Option<u32>) -> bool {
+    let is_due = *hold == Some(0);
+    *hold = hold.and_then(|left| left.checked_sub(1));
+    thread.is_held |= is_due;
+    is_due
 }
 
 impl Tracer {
@@ -87,17 +97,18 @@ impl Tracer {
         let mut order = step.order.map(Order::new);
         let mut hold = step.hold;
         let deadline = self.clock.now() + step.busy_max;
+        if step.is_urgent || matches!(step.cause, Cause::Input(_)) {
+            self.active = self.clock.now();
+        }
         match step.cause {
-            Cause::Input(bytes) => {
-                self.active = self.clock.now();
-                self.feed(&bytes)?;
-            }
+            Cause::Input(bytes) => _ = self.feed(&bytes)?,
             Cause::Time => self.expire()?,
             Cause::Release => {
                 self.threads.values_mut().for_each(|thread| thread.is_held = false);
                 self.wake_where(|thread| matches!(thread.awaited(), Some(Awaited::Paused { .. })));
             }
         }
+        let mut naps = 0..NAPS_IN_ALL;
         let mut last = None;
         loop {
             let end = self.watch.lock().end;
@@ -107,7 +118,7 @@ impl Tracer {
             last = self.interrupted()?.or_else(|| self.pick(last, &mut order));
             match last {
                 Some(id) => self.turn(id, &mut hold)?,
-                None if self.feed(&[])? || self.end_naps() => {}
+                None if self.feed(&[])? || (naps.next().is_some() && self.end_naps()) => {}
                 None if !self.has_paused || !self.is_input_due() => return Ok(None),
                 // The watcher limits a thread that spins, by its CPU time.
                 None if self.clock.now() > deadline + POLL_INTERVAL * self.spins => {
@@ -147,17 +158,19 @@ impl Tracer {
         }
         let thread = self.thread(id);
         if matches!(thread.state, State::Ready(Next::Call)) && thread.is_at_call {
-            if hold.take_if(|left| *left == 0).is_some() {
-                thread.is_held = true;
-                return Ok(());
-            }
-            *hold = hold.map(|left| left - 1);
-            if !self.count_stop(id, true) {
+            if holds(thread, hold) || !self.count_stop(id, true) {
                 return Ok(());
             }
             self.call(id)?;
             if let Some(thread) = self.threads.get_mut(&id) {
                 thread.earlier = None;
+                // Whom it has woken may run first.
+                if number(&thread.call) == libc::SYS_futex
+                    && matches!(thread.state, State::Ready(Next::Return(1..)))
+                {
+                    holds(thread, hold);
+                    return Ok(());
+                }
             }
         }
         match self.threads.get(&id).map(|thread| thread.state) {

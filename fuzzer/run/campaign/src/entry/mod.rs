@@ -228,10 +228,11 @@ fn guard(
     loaded: &mut Loaded<'_>,
     checked: &Checked,
 ) -> (Outcome, String) {
+    let trace_hash = loaded.target.recorded_of(&*loaded.run, &checked.replay.trace_hash);
     record_states(loaded, &checked.replay.choices);
     let header = &mut loaded.file.header;
     header.expect = Expectation::Pass;
-    header.trace_hash = loaded.target.recorded(&checked.replay.trace_hash);
+    header.trace_hash = trace_hash;
     loaded.target.version.clone_into(&mut header.version);
     match rewrite(&session.at(path), &loaded.text_in_place()) {
         Ok(()) => (Outcome::Updated, format!("{}: passes now, and its header says so", loaded.path)),

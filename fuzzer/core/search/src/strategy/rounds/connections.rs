@@ -53,6 +53,13 @@ impl Connections {
         self.separate(group, enabled);
     }
 
+    /// Holds back all that a node of a [timed](super::timed) system gets and sends. Its link to itself stands for its timers.
+    pub(super) fn pause(&mut self, node: NodeId, enabled: &Enabled) {
+        self.hold = true;
+        self.separate(1 << node, enabled);
+        self.broken[enabled.link(node, node)] = true;
+    }
+
     /// Breaks the link between two nodes, in one direction or both.
     pub(super) fn sever(&mut self, a: NodeId, b: NodeId, enabled: &Enabled, rng: &mut Rng) {
         let kept = rng.below(4);
@@ -80,9 +87,9 @@ impl Connections {
     ///
     /// Holding messages back needs no choice: the round does not deliver them, and a clog would add steps
     /// that the minimizer must remove. But if the contract bounds delays, a waiting message stops all timers
-    /// unless its link is clogged.
+    /// unless its link is clogged. So it does in a system with its own clock.
     pub(super) fn next(&mut self, held: &[MessageId], enabled: &Enabled) -> Option<Choice> {
-        let clogs = self.hold && enabled.contract.clock.delay.is_some();
+        let clogs = self.hold && (enabled.contract.clock.delay.is_some() || enabled.timing().is_some());
         while let Some(broken) = self.broken.get(self.compared / 2) {
             let at = self.compared / 2;
             let is_clog = self.compared % 2 == 1;

@@ -23,6 +23,8 @@ struct Knobs {
     /// A phase breaks links, or crashes a node.
     partition: Chance,
     crash: Chance,
+    /// Broken links hold their messages back, or a node is paused.
+    delay: Chance,
     /// Clients make at most this many requests in a row.
     burst: u32,
     /// A request comes although messages wait.
@@ -43,6 +45,8 @@ struct Phase {
     until: u64,
     /// Nor before one of this bit set of nodes has served a request, unless it is empty.
     servers: u64,
+    /// Bit set of the nodes that no client asks before the last bursts.
+    paused: u64,
     bursts: u32,
     steps: u32,
     /// Whether it ends in the middle of an exchange.
@@ -86,6 +90,7 @@ impl Timed {
             knobs: Knobs {
                 partition: Chance(one_of([32, 48, 48, 60], rng)),
                 crash: Chance(one_of([0, 8, 24], rng)),
+                delay: Chance(one_of([0, 12, 32], rng)),
                 burst: one_of([2, 4, 8], rng),
                 overlap: Chance(one_of([0, 8, 32, 64], rng)),
                 late: Chance(one_of([0, 0, 1, 4], rng)),
@@ -170,6 +175,7 @@ impl Timed {
         self.phase = Phase {
             until: timing.now + length,
             servers: if rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
+            paused: 0,
             bursts: 1 + rng.below(3),
             steps: PHASE_STEPS,
             is_cut_short: rng.chance(1, 3),
@@ -178,20 +184,7 @@ impl Timed {
         self.asking.begin_phase();
         self.requests = 0;
         self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
-        self.connections.open(false, enabled);
-        if happens(self.knobs.partition, ChoiceKind::Cut, drawer, rng) {
-            match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
-                Some(other) if rng.chance(5, 8) => {
-                    self.connections.majority(other, self.talker, enabled, rng);
-                    self.phase.servers &= !(1 << self.talker);
-                }
-                _ => {
-                    self.connections.break_any(enabled, rng);
-                    // No node may be able to serve now.
-                    self.phase.servers *= u64::from(rng.chance(1, 4));
-                }
-            }
-        }
+        self.draw_links(drawer, enabled, rng);
         if enabled.up != enabled.all_nodes() && drawer.faults().draws(ChoiceKind::Restart) && rng.chance(3, 4)
         {
             return drawer.of_kind(ChoiceKind::Restart, enabled, rng);
@@ -201,6 +194,31 @@ impl Timed {
             && enabled.contract.allows(ChoiceKind::Crash)
             && happens(self.knobs.crash, ChoiceKind::Crash, drawer, rng);
         crashes.then(|| drawer.crash(victim, enabled, rng))
+    }
+
+    /// Decides who can talk to whom in a new phase.
+    fn draw_links(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        let delays = happens(self.knobs.delay, ChoiceKind::Clog, drawer, rng);
+        self.connections.open(delays, enabled);
+        if !delays && !happens(self.knobs.partition, ChoiceKind::Cut, drawer, rng) {
+            return;
+        }
+        match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
+            Some(other) if rng.chance(5, 8) => {
+                self.phase.servers &= !(1 << self.talker);
+                if delays && rng.chance(2, 3) {
+                    self.connections.pause(self.talker, enabled);
+                    self.phase.paused = 1 << self.talker;
+                } else {
+                    self.connections.majority(other, self.talker, enabled, rng);
+                }
+            }
+            _ => {
+                self.connections.break_any(enabled, rng);
+                // No node may be able to serve now.
+                self.phase.servers *= u64::from(rng.chance(1, 4));
+            }
+        }
     }
 
     /// `None` when the phase is over.
@@ -247,6 +265,7 @@ impl Timed {
                 return wait;
             }
             if is_over || must_wait {
+                self.phase.paused = 0;
                 self.phase.bursts = self.phase.bursts.checked_sub(1)?;
                 if self.phase.bursts == 0 && self.phase.is_cut_short {
                     self.phase.steps = self.phase.steps.min(2 + few(rng));
@@ -280,10 +299,11 @@ impl Timed {
             return None;
         }
         self.requests -= 1;
-        let node = if enabled.is_up(self.talker) && rng.chance(1, 4) {
+        let awake = enabled.up & !self.phase.paused;
+        let node = if awake >> self.talker & 1 != 0 && rng.chance(1, 4) {
             Some(self.talker)
         } else {
-            rng.bit_of(enabled.up)
+            rng.bit_of(awake)
         };
         let mut request = node.and_then(|node| drawer.ask(ChoiceKind::Request, node, enabled, rng));
         if let Some(Choice::Request { node, operation, argument, .. }) = &mut request

@@ -139,7 +139,8 @@ impl Descriptors {
     }
 
     fn add(&mut self, process: &Puppet, number: u64, tracer: &Tracer) -> io::Result<()> {
-        let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", process.tid.0))?;
+        // That of the original, since a fork loses locks.
+        let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", tracer.root.0))?;
         let flags = field(&text, "flags:", 8)?;
         require(number <= NUMBER_MAX && flags & libc::O_ASYNC as u64 == 0 && !text.contains("lock:"))?;
         let kind = self.kind(process, number, &text, tracer)?;
