@@ -5,7 +5,8 @@
 The nodes are in repeat/. Each answers in a thread after a random sleep, and has a ticker with random timeouts. Its messages show
 random bytes, process IDs, the time and addresses. This needs gcc, go, rustc, javac, python3, ruby and node; --node names another Node.js.
 
-Each schedule runs --runs times as the machine is, and as often beside two busy loops. It exits with 1 if one has two hashes.
+Each schedule runs --runs times as the machine is, and as often beside two busy loops. `check` then runs three more from copies of the nodes,
+and from fresh starts. The script exits with 1 if any traces differ.
 """
 
 import argparse
@@ -51,6 +52,13 @@ def trace_hash(misrule: Path, directory: str, node: str, seed: int) -> str:
     return str(json.loads(ran.stdout)["trace_hash"])
 
 
+def copies_differ(misrule: Path, directory: str, node: str) -> bool:
+    command = [str(misrule), "check", "unique-ids", "--set", f"node={node}", "--executions", "3", "--steps", str(STEPS), "--json", "--set"]
+    copied, fresh = (json.loads(subprocess.check_output([*command, f"start={start}"], cwd=directory))["digest"] for start in ("copy", "fresh"))
+    print(f"{node}: {copied} from copies, {fresh} from fresh starts", file=sys.stderr)
+    return bool(copied != fresh)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("misrule", type=lambda text: Path(text).resolve(strict=True))
@@ -76,6 +84,7 @@ def main() -> int:
                         hashes += [trace_hash(arguments.misrule, directory, node, seed) for _ in range(arguments.runs)]
                 print(name, seed, len(hashes), len(set(hashes)), hashes[0], sep=",", flush=True)
                 differing += len(set(hashes)) > 1
+            differing += copies_differ(arguments.misrule, directory, node)
     return int(differing > 0)
 
 

@@ -1,21 +1,16 @@
 """Compares two misrule binaries on the gossip nodes of this directory. Linux only; needs go and rustc.
 
-    speed.py rate BEFORE AFTER > results/rate.csv
-    speed.py find BEFORE AFTER > results/find.csv
+    speed.py rate BEFORE AFTER --time 8 --seeds 5 > results/rate.csv
+    speed.py find BEFORE AFTER
 
-`rate` fuzzes the correct nodes for --time seconds: answered client operations per second of wall time.
+`rate` fuzzes the correct nodes for --time seconds: answered client operations per CPU second.
 `find` fuzzes until the first failure: `found` is when misrule announces it, `reported` when misrule has ended with its report.
 With `--bugs none`, `find` is the control: each failure is a false one.
 
 The binaries take turns, with the same seeds. A campaign that still runs after --cap seconds is killed.
 Rows go to standard output, and medians to standard error. A campaign without a find counts as infinitely long.
 
-The figures of docs/benchmarks.md are the medians of the side `after`:
-
-    speed.py rate MISRULE MISRULE --sides after --time 8
-    speed.py find MISRULE MISRULE --sides after --bugs send-once --cap 30
-
-The side `before` in results/ is commit fe7bed12, whose nodes sleep in real time.
+In results/, BEFORE is release b62cabf, and both sides have `--workers 1`. For starts.csv, it is today's binary with `--set start=fresh`.
 """
 
 import argparse
@@ -135,7 +130,7 @@ def measure(row: Row, node: list[str], out: Path, options: argparse.Namespace) -
         row.verdict, row.executions, row.operations = summary["verdict"], summary["executions"], operations
     except (ValueError, KeyError):
         return row
-    row.rate = round(operations / row.wall, 2)
+    row.rate = round(operations / row.cpu, 2)
     if summary["failures"]:
         row.property, row.reported = summary["failures"][0]["property"], row.wall
         row.found = row.found or row.wall
@@ -147,7 +142,7 @@ def summarize(rows: list[Row], mode: str) -> None:
         group = [row for row in rows if (row.language, row.bug, row.side) == case]
         if mode == "rate":
             rates = [row.rate for row in group if row.rate is not None]
-            result = f"{statistics.median(rates or [math.nan]):.1f} operations/s in the {len(rates)} that ended"
+            result = f"{statistics.median(rates or [math.nan]):.1f} operations per CPU second in the {len(rates)} that ended"
         else:
             found = statistics.median(row.found or math.inf for row in group)
             reported = statistics.median(row.reported or math.inf for row in group)

@@ -49,6 +49,14 @@ fn handlers_race_and_that_replays() {
 }
 
 #[test]
+fn handlers_do_not_race_if_requests_do_not_overlap() {
+    let arguments = "unique-ids --set nodes=1 --set overlap=off --executions 200 --steps-max 30";
+    let told = fuzz(&Folder::new("overlap"), "handlers-race.py", arguments);
+    assert_eq!(told["verdict"], "pass", "{told:#}");
+    assert!(told["calls"]["failed"].as_u64() > Some(0), "{told:#}");
+}
+
+#[test]
 fn a_timer_races_with_a_handler() {
     let folder = Folder::new("timer-race");
     let told =
@@ -78,6 +86,17 @@ fn a_campaign_with_a_budget_is_the_same_with_any_number_of_workers_and_ends_mini
         assert_eq!(told["failures"][0]["minimal"], true, "{told:#}");
         let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
         let schedule = fs::read_to_string(failure.path().join("minimized.schedule")).unwrap();
+        let again = |command| {
+            folder.command(command).arg(failure.path().join("minimized.schedule")).output().unwrap()
+        };
+        let hash = json(&again("replay --json"))["trace_hash"].clone();
+        assert!(schedule.contains(hash.as_str().unwrap()), "{hash}: {schedule}");
+        let report = text(&again("replay").stdout);
+        assert!(report.contains("will draw hold") && report.contains("threads that race (n1)"), "{report}");
+        for command in ["show", "export --as text"] {
+            let shown = again(command);
+            assert!(text(&shown.stdout).contains("ids-are-unique"), "{command}: {shown:?}");
+        }
         (told["corpus_digest"].clone(), told["steps"].as_u64().unwrap(), schedule)
     });
     assert_eq!(one, three);
@@ -96,6 +115,41 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
         assert!(told["sometimes"][0]["executions"].as_u64() > Some(4), "{told:#}");
         assert!(told["simulated"]["succeeded_after_fault"].as_u64() > Some(20), "{told:#}");
     }
+}
+
+#[test]
+fn pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
+    for (faults, unreached) in [("default", 0), ("none", 2)] {
+        let arguments = format!(
+            "unique-ids --set delay=100 --strategy rounds --executions 16 --steps-max 300 --faults {faults}"
+        );
+        let told = fuzz(&Folder::new("pauses"), "habits.py ticks", &arguments);
+        assert_eq!(told["sometimes"].as_array().unwrap().len(), 2, "{told:#}");
+        assert_eq!(told["unreached"].as_array().unwrap().len(), unreached, "{told:#}");
+    }
+}
+
+#[test]
+fn nodes_start_once_for_a_seed_unless_one_changes_a_file() {
+    for (habit, start, starts) in [("starts", "copy", 2), ("starts", "fresh", 6), ("writes", "copy", 6)] {
+        let arguments = format!(
+            "unique-ids --set nodes=2 --set start={start} --strategy rounds --shards 1 --executions 3 --steps-max 20"
+        );
+        let told = fuzz(&Folder::new("starts"), &format!("habits.py {habit}"), &arguments);
+        assert_eq!(told["verdict"], "pass", "{told:#}");
+        assert_eq!(told["sometimes"].as_array().unwrap().len(), starts, "{told:#}");
+    }
+}
+
+#[test]
+fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
+    let folder = Folder::new("connects");
+    let mut command =
+        folder.command("fuzz unique-ids --set nodes=1 --seed 1 --workers 1 --steps-max 20 --set");
+    let output = text(&command.arg(node("habits.py connects")).output().unwrap().stdout);
+    let output = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.contains("replay is not exact: a node called `connect`"), "{output}");
+    assert_eq!(output.matches("a node called `connect`").count(), 2, "{output}");
 }
 
 #[test]

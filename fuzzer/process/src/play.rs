@@ -25,6 +25,8 @@ pub(crate) struct Play {
     pub(crate) pace: Pace,
     /// Whether every request must succeed.
     pub(crate) is_total: bool,
+    /// Whether a node may get a request before it has answered the last.
+    may_overlap: bool,
     pub(crate) has_third_rules: bool,
     /// The longest timeout that a node has shown.
     pub(crate) timeout: Duration,
@@ -94,6 +96,7 @@ impl Play {
             clock: Clock::default(),
             pace: Pace::of(settings),
             is_total: settings.word("availability") == "total",
+            may_overlap: settings.word("overlap") == "on",
             open: BTreeMap::new(),
             last: BTreeMap::new(),
             sent: BTreeMap::new(),
@@ -158,7 +161,7 @@ impl Play {
             }
             return None;
         }
-        if self.is_congested {
+        if self.is_congested || self.must_wait(asked.node) {
             return None;
         }
         let mut request = self.workload.ask(asked)?;
@@ -174,6 +177,13 @@ impl Play {
         self.open
             .insert(asked.call, Open { asked, request, since: self.clock.now(), waited: Duration::ZERO });
         Some(text)
+    }
+
+    /// Whether the node's only client would still wait for it. A recovery gives each client its node by itself.
+    fn must_wait(&self, node: NodeId) -> bool {
+        let is_awaited =
+            |open: &Open| open.asked.node == node && self.clock.now() < open.since + CLIENT_TIMEOUT;
+        !self.may_overlap && self.recovery.is_none() && self.open.values().any(is_awaited)
     }
 
     pub(crate) fn caller(&self, asked: Asked) -> Caller {

@@ -9,6 +9,7 @@ pub(crate) fn common() -> Vec<Setting> {
         Setting::text("node", "command that starts a node, e.g. \"python3 node.py\""),
         Setting::integer("nodes", 1, NODES_MAX.into(), 3, "how many nodes"),
         Setting::integer("clients", 1, 64, 3, "how many clients"),
+        Setting::words("overlap", vec!["on", "off"], "on", "with off, a node gets one request at a time"),
         Setting::words("names", vec!["n1", "n0"], "n1", "name of the first node; Maelstrom's is n0"),
         Setting::words(
             "time",

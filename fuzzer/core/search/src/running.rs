@@ -202,7 +202,8 @@ impl Running<'_> {
             .is_ok_and(|own| entry.setup.settings == own.settings && entry.setup.contract == own.contract);
         let fits_profile = choices.iter().all(|choice| self.campaign.options.faults.draws(choice.kind()));
         if has_same_setup && fits_profile && !setup.lenses.is_empty() {
-            self.fuzz.feed(choices, combination)?;
+            // With another seed, processes would have other timeouts.
+            self.fuzz.feed(choices, combination, target.processes.then_some(entry.seed))?;
             self.is_cut();
         }
         Ok(())

@@ -15,7 +15,7 @@ const CALM: (Duration, u32) = (Duration::from_secs(6), 3);
 const SPIN_COST: u32 = 6;
 
 impl Node {
-    /// The `race` is for the first timer of this node.
+    /// The `race` is for each timer of this node, until a thread is held. The first is often only a tick of its runtime.
     pub(super) fn wait(&mut self, race: Race, nodes: &Nodes) -> Result<(), Fault> {
         let mut play = nodes.play.borrow_mut();
         if let Some(until) = play.recovery {
@@ -44,7 +44,7 @@ impl Node {
     /// from then on, although it shows only in that node's next step.
     ///
     /// Returns up to when the nodes have had nothing to do, if nothing is in flight.
-    fn fire_timers(&self, all: &[Rc<RefCell<Process>>], mut race: Race, play: &mut Play) -> Option<Duration> {
+    fn fire_timers(&self, all: &[Rc<RefCell<Process>>], race: Race, play: &mut Play) -> Option<Duration> {
         let begun = play.clock.now();
         let oldest =
             |play: &Play| all.iter().filter_map(|process| process.borrow().news()).chain(play.oldest).min();
@@ -62,8 +62,7 @@ impl Node {
             let next = timers.min_by_key(|(due, _)| *due).filter(|(due, _)| *due <= horizon);
             idle_until = oldest.is_none().then(|| next.map_or(horizon, |(due, _)| due)).or(idle_until);
             let Some((due, process)) = next else { break };
-            let race =
-                if Rc::ptr_eq(process, &self.process) { std::mem::take(&mut race) } else { Race::default() };
+            let race = if Rc::ptr_eq(process, &self.process) { race } else { Race::default() };
             cost += if process.borrow_mut().fire(due, race) { SPIN_COST } else { 1 };
             if race.hold.is_some() && process.borrow().is_held() {
                 break;

@@ -31,7 +31,8 @@ fn of(line: &str) -> Translation {
 #[test]
 fn the_defaults_are_maelstroms() {
     let Translation { words, pace, notes } = of("");
-    let set = "--set node=./node --set names=n1 --set nodes=5 --set clients=5 --set delay=10";
+    let set =
+        "--set node=./node --set names=n1 --set nodes=5 --set clients=5 --set overlap=off --set delay=10";
     assert_eq!((words.join(" "), notes), (format!("fuzz toy --time 60s --faults none {set}"), Vec::new()));
     let pace = pace.unwrap();
     assert_eq!((pace.seconds, pace.rate, pace.patience), (60, 5.0, Duration::from_secs(30)));
@@ -40,7 +41,7 @@ fn the_defaults_are_maelstroms() {
 #[test]
 fn flags_become_settings() {
     for (line, words) in [
-        ("--node-count 3 --concurrency 4n", "names=n0 --set nodes=3 --set clients=12 "),
+        ("--node-count 3 --concurrency 4n", "names=n0 --set nodes=3 --set clients=12 --set delay="),
         ("--nodes n1 --node-count 2 --concurrency 7", "names=n0 --set nodes=2 --set clients=7 "),
         ("--nodes n1", "names=n1 --set nodes=1 "),
         ("--nodes n0,n1 -n n2 --node n3", "names=n0 --set nodes=4 "),
@@ -51,7 +52,7 @@ fn flags_become_settings() {
         ("--nemesis partition", "--faults drop=0,duplicate=0,crash=0,disk=0,clog=0,"),
         ("--availability total", "--set availability=total"),
         ("--availability 1", "--set availability=total"),
-        ("--set delay=0 --jobs 1 --strict", "clients=5 --set delay=0 --workers=1 --strict"),
+        ("--set delay=0 --jobs 1 --strict", "overlap=off --set delay=0 --workers=1 --strict"),
     ] {
         let Translation { words: found, notes, .. } = of(line);
         assert!(found.join(" ").contains(words) && notes.is_empty(), "{line}: {found:?} {notes:?}");

@@ -89,7 +89,7 @@ fn command(flags: &Test, notes: &mut Vec<String>) -> Result<String, Error> {
     Ok(words.into_iter().map(word).collect::<Vec<_>>().join(" "))
 }
 
-fn nodes_and_clients(flags: &Test, names: &[String], notes: &mut Vec<String>) -> [(&'static str, String); 3] {
+fn nodes_and_clients(flags: &Test, names: &[String], notes: &mut Vec<String>) -> Vec<(&'static str, String)> {
     let count_from = |first: usize| names.iter().zip(first..).all(|(name, at)| *name == format!("n{at}"));
     let first = if count_from(0) { "n0" } else { "n1" };
     if !count_from(0) && !count_from(1) {
@@ -103,7 +103,14 @@ fn nodes_and_clients(flags: &Test, names: &[String], notes: &mut Vec<String>) ->
         notes.push(format!("--concurrency asks for {clients} clients; there are at most {CLIENTS_MAX}"));
     }
     let clients = clients.min(CLIENTS_MAX.into());
-    [("names", first.to_owned()), ("nodes", names.len().to_string()), ("clients", clients.to_string())]
+    let mut set = vec![
+        ("names", first.to_owned()),
+        ("nodes", names.len().to_string()),
+        ("clients", clients.to_string()),
+    ];
+    // Maelstrom gives each client a node of its own then, and programs rely on that.
+    set.extend((clients <= names.len() as u64).then(|| ("overlap", "off".to_owned())));
+    set
 }
 
 /// The search may delay a message as long as Maelstrom's network would.

@@ -4,9 +4,12 @@
 use crate::execute::{Misfit, Mode, execute_explicit};
 use crate::execution::Execution;
 use crate::replay::Replay;
+use crate::target::has_processes;
 use crate::watch::{FULL, watches};
 use misrule_history::sort::sort_by_number;
-use misrule_world::{Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Watch, bits};
+use misrule_world::{
+    Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Timing, Watch, bits,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Link = (NodeId, NodeId);
@@ -18,6 +21,11 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for choice in replay.choices.iter().filter(|choice| choice.kind().row().role == Role::Fault) {
         places.entry(phrase(choice.kind())).or_default().insert(place(*choice, numbering));
+    }
+    for (phrase, node) in
+        replay.choices.iter().filter(|_| has_processes(run)).filter_map(|choice| race(*choice))
+    {
+        places.entry(phrase).or_default().insert(numbering.name(node));
     }
     if let Some(Choice::Recover { core }) = replay.choices.last() {
         for node in bits(run.enabled().all_nodes() & !u64::from(*core)) {
@@ -92,6 +100,17 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
     // Extra deliveries may change the details, so fingerprints would be too strict.
     let property = |violation: &misrule_world::Violation| violation.property.clone();
     execution.violation.as_ref().map(property) == replay.violation.as_ref().map(property)
+}
+
+/// What a draw of a process lets race, and at which node.
+fn race(choice: Choice) -> Option<(&'static str, NodeId)> {
+    match choice {
+        Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. } => Some(("threads that race", node)),
+        Choice::Draw { node, name: Timing::OVERTAKE, .. } => {
+            Some(("a link to a service that reorders", node))
+        }
+        _ => None,
+    }
 }
 
 fn phrase(kind: ChoiceKind) -> &'static str {

@@ -90,14 +90,16 @@ pub(super) fn of_operations(trace: &Trace) -> Vec<usize> {
     if all.len() > OPERATIONS_MAX { Vec::new() } else { all }
 }
 
-/// For processes: the inputs in which threads raced, and the steps that let a held one go on.
+/// For processes: the draws and inputs that made threads race, and the steps that let a held one go on.
 pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
-    let races = |(at, step): (usize, &Step)| match step.choice? {
-        Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. } => next_call(trace, at, node),
-        Choice::Local { step: Timing::RESUME, .. } => Some(at),
-        _ => None,
+    let races = |(at, step): (usize, &Step)| match step.choice {
+        Some(Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. }) => {
+            [Some(at), next_call(trace, at, node)]
+        }
+        Some(Choice::Local { step: Timing::RESUME, .. }) => [Some(at), None],
+        _ => [None; 2],
     };
-    let all: Vec<usize> = trace.steps.iter().enumerate().filter_map(races).collect();
+    let all: Vec<usize> = trace.steps.iter().enumerate().flat_map(races).flatten().collect();
     all[all.len().saturating_sub(RACES_MAX)..].to_vec()
 }
 

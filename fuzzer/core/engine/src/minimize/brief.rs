@@ -1,6 +1,7 @@
 //! Minimizes in few executions, for targets where each one starts processes.
 
 use super::Search;
+use misrule_world::{Choice, Role};
 
 impl Search<'_> {
     /// Tries the largest cuts first, since time may end it after a few. Returns whether no single choice can
@@ -11,6 +12,7 @@ impl Search<'_> {
         if !self.exhausted() {
             self.attempt_cone(None);
         }
+        self.delete_between_faults();
         if !self.reduce_briefly() {
             return false;
         }
@@ -27,6 +29,20 @@ impl Search<'_> {
             let end = self.current[self.current.len() - kept..].to_vec();
             self.attempt_shorter(end);
             kept *= 4;
+        }
+    }
+
+    /// Deletes large chunks but for their faults, which shape all later steps. Also deletes requests alone, which keeps the timing.
+    fn delete_between_faults(&mut self) {
+        let is_no_fault = |choice: Choice| !matches!(choice.kind().row().role, Role::Fault | Role::Undoes(_));
+        let is_request = |choice| matches!(choice, Choice::Request { .. });
+        for parts in [2, 4, 8, 16] {
+            for among in [is_no_fault, is_request] {
+                // Later passes try each choice of a short schedule anyway.
+                if self.current.len() > 4 * parts {
+                    self.sweep(&among, self.selected(&among).div_ceil(parts).max(1));
+                }
+            }
         }
     }
 

@@ -136,7 +136,7 @@ impl Search<'_> {
         }
     }
 
-    fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
+    pub(super) fn selected(&self, among: &impl Fn(Choice) -> bool) -> usize {
         self.current.iter().filter(|item| among(item.choice) && !self.is_pin(item)).count()
     }
 

@@ -344,7 +344,9 @@ impl<'a> Search<'a> {
         }
         // A candidate that grows beyond the current schedule cannot be better, so it may end there.
         let limit = if is_slow { usize::MAX } else { self.current.len() };
-        let mut repair = Some(Repair::InFront);
+        // Slow targets get one try. On a clock of their own, any deletion moves later messages to other steps.
+        let mut repair =
+            Some(if self.run.enabled().timing().is_some() { Repair::Similar } else { Repair::InFront });
         let mut has_failed = false;
         while let Some(now) = repair {
             if self.fails(&Candidate::of(items, now, limit)) {

@@ -216,7 +216,12 @@ impl<'a> Loop<'a> {
     }
 
     /// Executes a known schedule, such as an entry of the regression corpus, so that it feeds the archive.
-    pub(crate) fn feed(&mut self, choices: &[Choice], combination: Combination) -> Result<(), CampaignError> {
+    pub(crate) fn feed(
+        &mut self,
+        choices: &[Choice],
+        combination: Combination,
+        draws: Option<u64>,
+    ) -> Result<(), CampaignError> {
         // The campaign's lenses may not work with these settings.
         if self.executor.enter(combination).is_err() {
             return Ok(());
@@ -227,7 +232,7 @@ impl<'a> Loop<'a> {
         } else {
             stable_hash(&choices)
         };
-        let recipe = Recipe { combination, ..Recipe::of(id, choices.to_vec()) };
+        let recipe = Recipe { combination, draws, ..Recipe::of(id, choices.to_vec()) };
         let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
         self.evaluate(&input).map(drop)
     }

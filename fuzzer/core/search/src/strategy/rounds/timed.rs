@@ -20,6 +20,8 @@ const TRIES_MAX: u32 = 4;
 /// The parameters of one execution.
 #[derive(Clone, Copy, Debug)]
 struct Knobs {
+    /// A phase only forces a failover, and ends with it. Some bugs need several in a row.
+    relay: Chance,
     /// A phase breaks links, or crashes a node.
     partition: Chance,
     crash: Chance,
@@ -51,6 +53,8 @@ struct Phase {
     steps: u32,
     /// Whether it ends in the middle of an exchange.
     is_cut_short: bool,
+    /// The node that has just lost its peers. It gets the first burst, while it still takes requests.
+    deposed: Option<NodeId>,
     /// Whether clients only read. A write would hide that the node which serves now has a wrong state.
     only_reads: bool,
 }
@@ -66,7 +70,7 @@ pub(super) struct Timed {
     requests: u32,
     next_burst: u64,
     asking: Asking,
-    /// The node that has last sent something by itself. Mostly that is the leader.
+    /// The node that has last sent something by itself, to a node that can hear it. Mostly that is the leader.
     talker: NodeId,
     /// When time was last to pass, and how often it was to pass from there.
     waited: (u64, u32),
@@ -82,12 +86,18 @@ fn happens(chance: Chance, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) ->
     rng.chance(chance.0 * drawer.faults().of_choice(fault), Chance::WHOLE * usual)
 }
 
+/// A random order for the threads of a node.
+fn order(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
+    Choice::Draw { node, name: Timing::ORDER, value: rng.below(enabled.draws[usize::from(Timing::ORDER)]) }
+}
+
 impl Timed {
     pub(super) fn draw(enabled: &Enabled, rng: &mut Rng) -> Self {
         let mut connections = Connections::default();
         connections.open(false, enabled);
         Self {
             knobs: Knobs {
+                relay: Chance(one_of([0, 32, 60], rng)),
                 partition: Chance(one_of([32, 48, 48, 60], rng)),
                 crash: Chance(one_of([0, 8, 24], rng)),
                 delay: Chance(one_of([0, 12, 32], rng)),
@@ -145,7 +155,12 @@ impl Timed {
         let last = enabled.last();
         if let Some(Choice::Timer { node, .. }) = last.choice
             && last.sent != 0
+            && enabled.waiting > 0
         {
+            // It may have taken over.
+            if self.talker != node && self.asking.is_failing() {
+                self.next_burst = timing.now;
+            }
             self.talker = node;
         }
         let server = self.asking.observe(timing.now, enabled);
@@ -170,21 +185,24 @@ impl Timed {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        // In quarters of a timeout.
-        let length = timing.timeout * u64::from(one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng)) / 4;
+        let is_relay = happens(self.knobs.relay, ChoiceKind::Cut, drawer, rng);
+        let quarters = if is_relay { 0 } else { one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng) };
+        let length = timing.timeout * u64::from(quarters) / 4;
         self.phase = Phase {
             until: timing.now + length,
-            servers: if rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
+            servers: if is_relay || rng.chance(3, 4) { enabled.all_nodes() } else { 0 },
             paused: 0,
             bursts: 1 + rng.below(3),
             steps: PHASE_STEPS,
             is_cut_short: rng.chance(1, 3),
-            only_reads: Wish::Read.best_fit(enabled) == Some(Wish::PERFECT) && rng.chance(1, 3),
+            deposed: None,
+            only_reads: Wish::Read.best_fit(enabled) == Some(Wish::PERFECT)
+                && rng.chance(1, if is_relay { 2 } else { 3 }),
         };
         self.asking.begin_phase();
         self.requests = 0;
         self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
-        self.draw_links(drawer, enabled, rng);
+        self.draw_links(is_relay, drawer, enabled, rng);
         if enabled.up != enabled.all_nodes() && drawer.faults().draws(ChoiceKind::Restart) && rng.chance(3, 4)
         {
             return drawer.of_kind(ChoiceKind::Restart, enabled, rng);
@@ -197,20 +215,26 @@ impl Timed {
     }
 
     /// Decides who can talk to whom in a new phase.
-    fn draw_links(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+    fn draw_links(&mut self, is_relay: bool, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
         let delays = happens(self.knobs.delay, ChoiceKind::Clog, drawer, rng);
         self.connections.open(delays, enabled);
-        if !delays && !happens(self.knobs.partition, ChoiceKind::Cut, drawer, rng) {
+        if !is_relay && !delays && !happens(self.knobs.partition, ChoiceKind::Cut, drawer, rng) {
             return;
         }
         match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
-            Some(other) if rng.chance(5, 8) => {
+            // The leader keeps its majority, which a rival can reach too.
+            Some(other) if rng.chance(1, 5) => {
+                self.connections.sever(self.talker, other, enabled, rng);
+                self.phase.servers &= 1 << other;
+            }
+            Some(other) if is_relay || rng.chance(5, 8) => {
                 self.phase.servers &= !(1 << self.talker);
                 if delays && rng.chance(2, 3) {
                     self.connections.pause(self.talker, enabled);
                     self.phase.paused = 1 << self.talker;
                 } else {
                     self.connections.majority(other, self.talker, enabled, rng);
+                    self.phase.deposed = (is_relay && rng.chance(1, 2)).then_some(self.talker);
                 }
             }
             _ => {
@@ -300,7 +324,11 @@ impl Timed {
         }
         self.requests -= 1;
         let awake = enabled.up & !self.phase.paused;
-        let node = if awake >> self.talker & 1 != 0 && rng.chance(1, 4) {
+        let deposed = self.phase.deposed.filter(|node| enabled.is_up(*node));
+        self.phase.deposed = deposed.filter(|_| self.requests > 0);
+        let node = if deposed.is_some() {
+            deposed
+        } else if awake >> self.talker & 1 != 0 && rng.chance(1, 4) {
             Some(self.talker)
         } else {
             rng.bit_of(awake)
@@ -308,6 +336,7 @@ impl Timed {
         let mut request = node.and_then(|node| drawer.ask(ChoiceKind::Request, node, enabled, rng));
         if let Some(Choice::Request { node, operation, argument, .. }) = &mut request
             && self.phase.only_reads
+            && deposed.is_none()
         {
             (*operation, *argument) =
                 Wish::Read.draw(None, *node, enabled, rng).unwrap_or((*operation, *argument));
@@ -341,6 +370,12 @@ impl Timed {
     fn varied(&mut self, choice: Choice, timing: &Timing, enabled: &Enabled, rng: &mut Rng) -> Choice {
         let draw = self.overtaking(choice, timing, rng).or_else(|| self.racing(choice, timing, enabled, rng));
         self.script.extend(draw.map(|_| choice));
+        // Which calls a thread makes may depend on what others have done before it.
+        if let Some(Choice::Draw { node, name: Timing::HOLD, .. }) = draw
+            && rng.chance(1, 2)
+        {
+            self.script.push(order(node, enabled, rng));
+        }
         draw.unwrap_or(choice)
     }
 
@@ -370,14 +405,13 @@ impl Timed {
         if !runs_threads {
             return None;
         }
-        let bound = |name: u8| enabled.draws[usize::from(name)];
         let is_held = enabled.locals[usize::from(node)] >> Timing::RESUME != 0;
         if is_held && rng.chance(2, 3) {
-            return Some(Choice::Draw { node, name: Timing::ORDER, value: rng.below(bound(Timing::ORDER)) });
+            return Some(order(node, enabled, rng));
         }
         self.knobs.race.hits(rng).then(|| {
             self.held = Some(node);
-            let calls = bound(Timing::HOLD) >> rng.below(4);
+            let calls = enabled.draws[usize::from(Timing::HOLD)] >> rng.below(4);
             Choice::Draw { node, name: Timing::HOLD, value: rng.below(calls) }
         })
     }
