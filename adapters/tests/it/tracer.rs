@@ -57,6 +57,22 @@ fn handlers_do_not_race_if_requests_do_not_overlap() {
 }
 
 #[test]
+fn without_overlap_a_lost_request_times_out_and_final_reads_wait_their_turn() {
+    let folder = Folder::new("serial");
+    let header = format!(
+        "misrule schedule 2\ntarget g-set 0.2.0\nset nodes=2\nset rules=3\nset {}\n",
+        node("one-at-a-time.py")
+    );
+    let lost = "cut 1->2\nrequest 1 add 1 client=1\nrequest 1 add 2 client=2";
+    let slow = "request 1 add 1 client=1\nrecover 1,2";
+    for (steps, overlap, verdict) in [(lost, "off", "fail"), (slow, "off", "pass"), (slow, "on", "fail")] {
+        let schedule = format!("{header}set overlap={overlap}\ncontract reorder\nseed 1\n\n{steps}\n");
+        fs::write(folder.path().join("one.schedule"), schedule).unwrap();
+        assert_eq!(json(&folder.run("replay one.schedule --json"))["verdict"], verdict, "{steps}");
+    }
+}
+
+#[test]
 fn a_timer_races_with_a_handler() {
     let folder = Folder::new("timer-race");
     let told =

@@ -92,6 +92,7 @@ impl Promises {
         play.paused = paused.map(|node| 1 << node).sum();
         if play.recovery.is_none() {
             play.oldest = oldest_in_flight(seen, play.has_third_rules);
+            play.due = seen.views.iter().filter_map(|view| view.due).min();
             play.is_congested = self.limits_backlog
                 && links(seen).flat_map(|(from, to)| seen.links.waiting(from, to)).nth(BACKLOG_MAX).is_some();
         }

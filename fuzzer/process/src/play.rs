@@ -57,6 +57,8 @@ pub(crate) struct Play {
     pub(crate) is_congested: bool,
     /// When the oldest message in flight was sent.
     pub(crate) oldest: Option<Duration>,
+    /// No timer fires before this.
+    pub(crate) due: Option<Duration>,
     /// When a timer last made a node write something.
     pub(crate) active: Duration,
     /// When a timer of any node last did that, or a fault happened.
@@ -113,6 +115,7 @@ impl Play {
             has_crashed: false,
             is_congested: false,
             oldest: None,
+            due: None,
             active: Duration::ZERO,
             stirred: Duration::ZERO,
             recovery: None,
@@ -161,7 +164,8 @@ impl Play {
             }
             return None;
         }
-        if self.is_congested || self.must_wait(asked.node) {
+        // A recovery keeps its requests apart by itself.
+        if self.is_congested || self.recovery.is_none() && !self.take_turn_at(asked.node) {
             return None;
         }
         let mut request = self.workload.ask(asked)?;
@@ -179,11 +183,19 @@ impl Play {
         Some(text)
     }
 
-    /// Whether the node's only client would still wait for it. A recovery gives each client its node by itself.
-    fn must_wait(&self, node: NodeId) -> bool {
-        let is_awaited =
-            |open: &Open| open.asked.node == node && self.clock.now() < open.since + CLIENT_TIMEOUT;
-        !self.may_overlap && self.recovery.is_none() && self.open.values().any(is_awaited)
+    /// If requests must not overlap: when the last of these times out.
+    pub(crate) fn awaited_until(&self, is_meant: impl Fn(&Open) -> bool) -> Duration {
+        let awaited = self.open.values().filter(|open| !self.may_overlap && is_meant(open));
+        awaited.map(|open| open.since + CLIENT_TIMEOUT).max().unwrap_or_default()
+    }
+
+    /// Lets the node's last request time out, if nothing can happen before. Returns whether it may get the next.
+    fn take_turn_at(&self, node: NodeId) -> bool {
+        let until = self.awaited_until(|open| open.asked.node == node);
+        if self.oldest.is_none() && self.due.is_none_or(|due| until <= due) {
+            self.clock.advance_to(until);
+        }
+        until <= self.clock.now()
     }
 
     pub(crate) fn caller(&self, asked: Asked) -> Caller {

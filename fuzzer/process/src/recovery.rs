@@ -88,7 +88,10 @@ impl Director {
         let event = next_event(now, enabled);
         loop {
             let timeout = self.next_timeout(play, enabled);
-            let turn = self.next_turn(enabled).min(timeout.map_or(Duration::MAX, |(time, _)| time));
+            let asks = matches!(self.phase, Phase::Reads(_)) || !play.pace.load.is_zero();
+            let earliest = play.awaited_until(|open| asks && open.since < self.begun);
+            let turn =
+                self.next_turn(enabled).max(earliest).min(timeout.map_or(Duration::MAX, |(time, _)| time));
             if let Some((time, choice)) = event.filter(|(time, _)| *time < turn) {
                 // A timer's own step lets its time pass.
                 match choice {

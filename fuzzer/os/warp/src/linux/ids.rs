@@ -18,8 +18,11 @@ const SENDS: [c_long; 6] = [
     libc::SYS_pidfd_send_signal,
 ];
 
-/// Writing to these changes no file.
-const SINKS: [&str; 4] = ["/dev/null", "/dev/stdout", "/dev/stderr", "/dev/tty"];
+/// Whether writing there changes no file, and nothing that a copy would lack.
+fn is_harmless(path: &str) -> bool {
+    ["/dev/null", "/dev/stdout", "/dev/stderr", "/dev/tty", "/proc/self/coredump_filter"].contains(&path)
+        || path.starts_with("/proc/self/task/") && path.ends_with("/comm")
+}
 
 /// The positions of a call's arguments that are IDs, and whether its result is one.
 fn ids_of(call: c_long) -> Option<(&'static [usize], bool)> {
@@ -141,7 +144,7 @@ impl Tracer {
         if number(&call) != libc::SYS_readlink
             && flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0
         {
-            self.is_entangled |= !tid.read_text(address).is_some_and(|path| SINKS.contains(&path.as_str()));
+            self.is_entangled |= !tid.read_text(address).is_some_and(|path| is_harmless(&path));
         }
         let path =
             tid.read::<6>(address).is_ok_and(|start| &start == b"/proc/").then(|| tid.read_text(address));

@@ -5,6 +5,7 @@ use super::sys::{Registers, SET_CPUID, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
 use object::{Object, ObjectSymbol};
+use rustix::process::{Resource, getrlimit};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -16,6 +17,8 @@ const LONG_MODE: u64 = 0x33;
 /// The stack, the heap and later mappings of a process each start at one of so many places.
 const PLACES: u64 = 1 << 13;
 const PAGE: u64 = 4_096;
+/// glibc aligns the heap of each thread to this.
+const ARENA: u64 = 64 << 20;
 
 impl Tracer {
     /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
@@ -58,7 +61,8 @@ impl Tracer {
         let tid = self.thread(id).tid;
         let place = u64::from(id) % PLACES;
         let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
-        self.inject(id, libc::SYS_mmap, &[0, place * PAGE, libc::PROT_NONE as u64, flags, u64::MAX])?;
+        let stride = if getrlimit(Resource::As).current.is_none() { ARENA + PAGE } else { PAGE };
+        self.inject(id, libc::SYS_mmap, &[0, place * stride, libc::PROT_NONE as u64, flags, u64::MAX])?;
         let heap = succeeded(self.inject(id, libc::SYS_brk, &[])?)?;
         self.inject(id, libc::SYS_brk, &[heap + place * PAGE])?;
         // The stack has a count, the arguments and the variables, each list with a zero at its end, and the auxiliary vector.
