@@ -232,7 +232,7 @@ impl<'a> Loop<'a> {
         } else {
             stable_hash(&choices)
         };
-        let recipe = Recipe { combination, draws, ..Recipe::of(id, choices.to_vec()) };
+        let recipe = Recipe { draws, combination, ..Recipe::of(id, choices.to_vec()) };
         let input = Candidate { recipe, steps: choices.len() as u32, is_keyed: true, ..Candidate::default() };
         self.evaluate(&input).map(drop)
     }
