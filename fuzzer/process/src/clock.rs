@@ -30,6 +30,12 @@ impl Clock {
         }
     }
 
+    /// All that decides what a node reads next; `None` in real time.
+    pub(crate) fn state(&self) -> Option<(Duration, u64)> {
+        let Self::Simulated(clock) = self else { return None };
+        Some((clock.now(), clock.ticks()))
+    }
+
     /// Sets the time, unless it is later already.
     pub(crate) fn advance_to(&self, time: Duration) {
         match self {

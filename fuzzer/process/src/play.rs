@@ -151,10 +151,6 @@ impl Play {
         self.paused >> node & 1 != 0
     }
 
-    pub(crate) fn simulated_time(&self) -> Option<Duration> {
-        self.clock.is_simulated().then(|| self.clock.now())
-    }
-
     /// The body of a client's request, unless it holds back, the workload cannot say it, or the node has not answered `init` yet.
     pub(crate) fn ask(&mut self, asked: Asked, is_ready: bool) -> Option<String> {
         if !is_ready {

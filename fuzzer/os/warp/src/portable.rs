@@ -27,6 +27,10 @@ impl Clock {
         match *self {}
     }
 
+    pub fn ticks(&self) -> u64 {
+        match *self {}
+    }
+
     pub fn advance_to(&self, _time: Duration) {}
 }
 

@@ -59,7 +59,7 @@ impl Node {
         play.clock.advance_to(play.clock.now() + STEP);
         let mut process = self.process.borrow_mut();
         let race = race(cx);
-        let given = (from, body, race, process.fired(), play.simulated_time());
+        let given = (from, body, race, process.fired(), play.clock.state());
         process.give(&nodes.directory.line(id, from, cx.me(), body), race)?;
         play.repeated.note(&mut self.situation, given, process.written());
         Ok(())
@@ -96,8 +96,10 @@ impl Node {
             Some(Arrival::Resume) => {
                 let mut process = self.process.borrow_mut();
                 let race = race(cx);
+                let mut play = nodes.play.borrow_mut();
+                let given = (step, race, process.fired(), play.clock.state());
                 process.release(race)?;
-                nodes.play.borrow_mut().repeated.note(&mut self.situation, race, process.written());
+                play.repeated.note(&mut self.situation, given, process.written());
                 Ok(())
             }
             None => Ok(()),

@@ -34,7 +34,7 @@ impl Node {
         let mut process = self.process.borrow_mut();
         process.take_failure()?;
         self.is_silent = process.written().is_empty();
-        let given = (race, process.fired(), play.simulated_time());
+        let given = (race, process.fired(), play.clock.state());
         play.repeated.note(&mut self.situation, given, process.written());
         drop(process);
         idle_until.filter(|_| play.disturbed.is_none()).map_or(Ok(()), |time| self.must_be_ready(time))

@@ -41,7 +41,7 @@ pub(crate) struct Process {
     clock: Clock,
     /// When time last passed for it.
     passed: Duration,
-    /// How many of its timers have fired, and when the last did.
+    /// A hash of the times at which its timers have fired, and when the last did.
     fired: u64,
     fired_at: Duration,
     /// When it last got an input, or a timer made it write.
@@ -162,7 +162,7 @@ impl Process {
         self.traced()?.inexact()
     }
 
-    /// How many of its timers have fired.
+    /// Stands for the timers that have fired, and their times.
     pub(crate) fn fired(&self) -> u64 {
         self.fired
     }

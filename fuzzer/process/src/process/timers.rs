@@ -2,6 +2,7 @@
 
 use super::watched::rest;
 use super::{Fault, Process, Race, Runner};
+use misrule_models::stable_hash;
 use misrule_warp::{Cause, POLL_INTERVAL};
 use std::time::Duration;
 
@@ -44,7 +45,7 @@ impl Process {
     /// Lets time pass up to the node's next timer, which is `due`, and fires it. This may be in the step of another node, so what
     /// it does waits for its own next step. Returns whether it has computed until it was paused.
     pub(crate) fn fire(&mut self, due: Duration, race: Race) -> bool {
-        self.fired += 1;
+        self.fired = stable_hash(&(self.fired, self.clock.state()));
         // A pause is no part of a timeout.
         self.stirred += self.clock.now().saturating_sub(due.max(self.stirred));
         self.failure = self.sleep(due.saturating_sub(self.clock.now()), false, race).err();

@@ -90,6 +90,11 @@ impl Clock {
         Duration::from_nanos(passed.load(Relaxed).wrapping_add(ticks.load(Relaxed)))
     }
 
+    /// The part of that time which readings have added, in nanoseconds. It decides which reading stops for the tracer.
+    pub fn ticks(&self) -> u64 {
+        self.0.words.get()[1].load(Relaxed)
+    }
+
     /// Sets the time, unless it is later already. No sleep ends by that.
     pub fn advance_to(&self, time: Duration) {
         let [passed, ticks] = self.0.words.get();
