@@ -2,9 +2,11 @@
 
     programs.py MISRULE programs.csv DIRECTORY --time-limit 20 > results/programs.csv
     programs.py MISRULE bugs.csv DIRECTORY --time-limit 60 > results/bugs.csv
+    programs.py MISRULE blind.csv DIRECTORY --time-limit 60 > results/blind.csv
 
 The list names each program's repository and its flags for Maelstrom. Build the programs yourself: DIRECTORY has an executable for each name.
-Each runs once as `misrule maelstrom test`, with one worker and otherwise at default settings.
+Each runs once as `misrule maelstrom test`, with one worker and otherwise at default settings. In results/, the controls had
+`--time-limit 10`. Unset PYTHONUNBUFFERED, which makes a system call of each piece of a message.
 
 `found` is the time until misrule announces a failure, and `cpu` that of the whole command, with minimizing. `replayed` counts the replays that fail
 with the same fingerprint. The column `judgement` is left for whoever reads the failure and the program's source.

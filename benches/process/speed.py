@@ -1,6 +1,6 @@
 """Compares two misrule binaries on the gossip nodes of this directory. Linux only; needs go and rustc.
 
-    speed.py rate BEFORE AFTER --time 8 --seeds 5 > results/rate.csv
+    speed.py rate BEFORE AFTER --time 5 --seeds 5 > results/rate.csv
     speed.py find BEFORE AFTER
 
 `rate` fuzzes the correct nodes for --time seconds: answered client operations per CPU second.
@@ -10,7 +10,8 @@ With `--bugs none`, `find` is the control: each failure is a false one.
 The binaries take turns, with the same seeds. A campaign that still runs after --cap seconds is killed.
 Rows go to standard output, and medians to standard error. A campaign without a find counts as infinitely long.
 
-In results/, BEFORE is release b62cabf, and both sides have `--workers 1`. For starts.csv, it is today's binary with `--set start=fresh`.
+In results/, BEFORE is release b62cabf. rate-one-core.csv ran under `taskset`, with `--workers 1` on both sides. So did starts.csv,
+where BEFORE is today's binary with `--set start=fresh`.
 """
 
 import argparse
