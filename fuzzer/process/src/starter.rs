@@ -1,5 +1,7 @@
 //! Starts nodes, each in a folder of its own.
 
+#![allow(clippy::zero_sized_map_values, reason = "an image is empty only on systems without a tracer")]
+
 use crate::clock::Clock;
 use crate::guard::{Guard, unwritable};
 use crate::process::{Process, Race, Slice};
