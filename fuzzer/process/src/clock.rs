@@ -31,9 +31,9 @@ impl Clock {
     }
 
     /// All that decides what a node reads next; `None` in real time.
-    pub(crate) fn state(&self) -> Option<(Duration, u64)> {
+    pub(crate) fn state(&self) -> Option<misrule_warp::Reading> {
         let Self::Simulated(clock) = self else { return None };
-        Some((clock.now(), clock.ticks()))
+        Some(clock.reading())
     }
 
     /// Sets the time, unless it is later already.

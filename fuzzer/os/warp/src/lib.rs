@@ -20,7 +20,7 @@ mod step;
 pub use linux::{Clock, Image, Traced};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
 pub use portable::{Clock, Image, Traced};
-pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Step, Stepped};
+pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Reading, Step, Stepped};
 
 use std::ffi::OsStr;
 use std::io;

@@ -1,6 +1,6 @@
 //! Other systems have no tracer: no value of these types exists there.
 
-use crate::step::{Identity, Step, Stepped};
+use crate::step::{Identity, Reading, Step, Stepped};
 use std::io;
 use std::process::Command;
 use std::time::Duration;
@@ -27,7 +27,7 @@ impl Clock {
         match *self {}
     }
 
-    pub fn ticks(&self) -> u64 {
+    pub fn reading(&self) -> Reading {
         match *self {}
     }
 

@@ -21,6 +21,13 @@ pub struct Identity {
     pub polls_steadily: bool,
 }
 
+/// All that programs can learn from a clock at one moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Reading {
+    pub(crate) words: [u64; 2],
+    pub(crate) date: Duration,
+}
+
 /// Why a program runs.
 #[derive(Clone, Debug)]
 pub enum Cause {

@@ -44,7 +44,9 @@ int main(void) {
     printf("ids %d %d\n", getpid(), gettid());
     printf("date %ld\n", time(NULL));
     printf("stack %p\nheap %p\nmapping %p\n", (void *)&word, malloc(1), (void *)stdout);
-    printf("same %p %d %ld %d %d %d\n", (void *)main, sched_getcpu(), clock(), getppid(), getpgrp(), getsid(0));
+    static int global;
+    printf("code %p\nglobal %p\nlarge %p\n", (void *)main, (void *)&global, malloc(1 << 18));
+    printf("same %d %ld %d %d %d\n", sched_getcpu(), clock(), getppid(), getpgrp(), getsid(0));
     // The counter traps. That must not cost the program its own handler, even while it blocks the signal.
     sigset_t all, before;
     sigfillset(&all);

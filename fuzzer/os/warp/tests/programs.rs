@@ -66,11 +66,13 @@ fn every_wait_ends_at_its_simulated_deadline() {
 
 #[test]
 fn the_seed_decides_all_that_is_random() {
-    let program = built("chance", "seeded", &[]);
-    let [first, again, other] = [1, 1, 2].map(|seed| started(&program, seed).1);
-    assert_eq!((&first, first.lines().count()), (&again, 11));
-    for (one, other) in first.lines().zip(other.lines()) {
-        assert_eq!(one == other, one.starts_with("same"), "{one}, {other}");
+    for flag in ["-pie", "-static-pie"] {
+        let program = built("chance", "seeded", &["-fPIE", flag]);
+        let [first, again, other] = [1, 1, 2].map(|seed| started(&program, seed).1);
+        assert_eq!((&first, first.lines().count()), (&again, 14));
+        for (one, other) in first.lines().zip(other.lines()) {
+            assert_eq!(one == other, one.starts_with("same"), "{one}, {other}");
+        }
     }
 }
 

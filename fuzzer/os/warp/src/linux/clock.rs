@@ -2,6 +2,7 @@
 
 use super::filter;
 use super::sys::{Words, own_path};
+use crate::step::Reading;
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
 use std::io;
@@ -54,13 +55,6 @@ struct Pages {
     date: Duration,
 }
 
-/// All that programs can learn from a clock at one moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Reading {
-    words: [u64; 2],
-    date: Duration,
-}
-
 impl Clock {
     /// A clock at 0. The seed decides which second of 2030 that is to the programs.
     ///
@@ -90,18 +84,14 @@ impl Clock {
         Duration::from_nanos(passed.load(Relaxed).wrapping_add(ticks.load(Relaxed)))
     }
 
-    /// The part of that time which readings have added, in nanoseconds. It decides which reading stops for the tracer.
-    pub fn ticks(&self) -> u64 {
-        self.0.words.get()[1].load(Relaxed)
-    }
-
     /// Sets the time, unless it is later already. No sleep ends by that.
     pub fn advance_to(&self, time: Duration) {
         let [passed, ticks] = self.0.words.get();
         passed.fetch_max(nanoseconds(time).saturating_sub(ticks.load(Relaxed)), Relaxed);
     }
 
-    pub(super) fn reading(&self) -> Reading {
+    /// What decides all that programs read next.
+    pub fn reading(&self) -> Reading {
         Reading { words: self.0.words.get().each_ref().map(|word| word.load(Relaxed)), date: self.0.date }
     }
 

@@ -170,6 +170,7 @@ impl Tracer {
             self.answer(id, written.cast_signed());
         }
         if result >= 0 {
+            self.record(id, &next, result);
             self.stir();
         }
         Ok(())

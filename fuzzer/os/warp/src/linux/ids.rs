@@ -139,16 +139,14 @@ impl Tracer {
         let thread = self.thread(id);
         let tid = thread.tid;
         let mut call = thread.call;
-        let address = *argument(&mut call, place);
+        let path = tid.read_text(*argument(&mut call, place));
         let flags = *argument(&mut call, place + 1) as c_int;
         if number(&call) != libc::SYS_readlink
             && flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0
         {
-            self.is_entangled |= !tid.read_text(address).is_some_and(|path| is_harmless(&path));
+            self.is_entangled |= !path.as_deref().is_some_and(is_harmless);
         }
-        let path =
-            tid.read::<6>(address).is_ok_and(|start| &start == b"/proc/").then(|| tid.read_text(address));
-        let Some(path) = path.flatten() else {
+        let Some(path) = path.filter(|path| path.starts_with("/proc/") && path.len() < 256) else {
             self.pass(id);
             return Ok(());
         };

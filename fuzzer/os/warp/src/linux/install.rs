@@ -1,24 +1,19 @@
 //! Prepares a process that has just loaded a program, before its first instruction.
 
+use super::addresses::range_of;
 use super::clock;
-use super::sys::{Registers, SET_CPUID, Tid, succeeded};
+use super::sys::{SET_CPUID, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
 use object::{Object, ObjectSymbol};
-use rustix::process::{Resource, getrlimit};
 use std::fs::{self, File};
 use std::io;
+use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::sync::OnceLock;
 
 /// The code segment of 64-bit programs.
 const LONG_MODE: u64 = 0x33;
-
-/// The stack, the heap and later mappings of a process each start at one of so many places.
-const PLACES: u64 = 1 << 13;
-const PAGE: u64 = 4_096;
-/// glibc aligns the heap of each thread to this.
-const ARENA: u64 = 64 << 20;
 
 impl Tracer {
     /// Maps the clock, redirects the vDSO, and installs the filter unless the process has inherited it. The thread stays stopped.
@@ -35,14 +30,16 @@ impl Tracer {
         self.map_clock(id, entry.rip, entry.rsp)?;
         tid.patch(entry.rip, first)?;
         let vector = fs::read(format!("/proc/{}/auxv", tid.0))?;
-        for pair in vector.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair)) {
-            match (pair as u64, (pair >> 64) as u64) {
-                (libc::AT_SYSINFO_EHDR, start) => redirect(tid, start)?,
-                (libc::AT_RANDOM, address) => _ = self.fill_randomly(tid, address, 16),
+        let pairs = vector.as_chunks().0.iter().map(|pair| u128::from_le_bytes(*pair));
+        let vector: Vec<_> = pairs.map(|pair| [pair as u64, (pair >> 64) as u64]).collect();
+        for pair in &vector {
+            match *pair {
+                [libc::AT_SYSINFO_EHDR, start] => redirect(tid, start)?,
+                [libc::AT_RANDOM, address] => _ = self.fill_randomly(tid, address, 16),
                 _ => {}
             }
         }
-        self.shift_addresses(id, entry, vector.len())?;
+        self.shift_addresses(id, vector)?;
         if !std::mem::replace(&mut self.has_filter, true) {
             succeeded(self.inject(id, libc::SYS_prctl, &[libc::PR_SET_NO_NEW_PRIVS as u64, 1])?)?;
             succeeded(self.inject(
@@ -54,33 +51,6 @@ impl Tracer {
         }
         // Not every processor can trap it.
         self.inject(id, libc::SYS_arch_prctl, &[SET_CPUID, 0]).map(drop)
-    }
-
-    /// Programs make seeds and IDs of addresses, so those of two processes must differ, as they do without the tracer.
-    fn shift_addresses(&mut self, id: Id, entry: Registers, vector_length: usize) -> io::Result<()> {
-        let tid = self.thread(id).tid;
-        let place = u64::from(id) % PLACES;
-        let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
-        let stride = if getrlimit(Resource::As).current.is_none() { ARENA + PAGE } else { PAGE };
-        self.inject(id, libc::SYS_mmap, &[0, place * stride, libc::PROT_NONE as u64, flags, u64::MAX])?;
-        let heap = succeeded(self.inject(id, libc::SYS_brk, &[])?)?;
-        self.inject(id, libc::SYS_brk, &[heap + place * PAGE])?;
-        // The stack has a count, the arguments and the variables, each list with a zero at its end, and the auxiliary vector.
-        let word = |at: u64| tid.read(entry.rsp + 8 * at).map(u64::from_le_bytes);
-        let mut last = word(0)? + 2;
-        while word(last)? != 0 {
-            last += 1;
-        }
-        let mut lists = vec![0; 8 * (last as usize + 1) + vector_length];
-        tid.read_into(entry.rsp, &mut lists)?;
-        // Rounded, so that the size of the environment seldom matters.
-        let rsp = (entry.rsp - lists.len() as u64) / (16 * PAGE) * (16 * PAGE) - 16 * place;
-        // Only the process itself can make its stack grow.
-        if self.inject(id, libc::SYS_sigaltstack, &[0, rsp])? == 0 {
-            tid.write(rsp, &lists)?;
-            tid.set_registers(&Registers { rsp, ..entry })?;
-        }
-        Ok(())
     }
 
     fn map_clock(&mut self, id: Id, entry: u64, stack: u64) -> io::Result<()> {
@@ -113,17 +83,11 @@ fn redirect(tid: Tid, start: u64) -> io::Result<()> {
 /// The vDSO, which is the same in all processes.
 fn own_vdso() -> io::Result<Vec<u8>> {
     let maps = fs::read_to_string("/proc/self/maps")?;
-    let (start, end) = vdso_in(&maps).ok_or(io::ErrorKind::Unsupported)?;
+    let line = maps.lines().find(|line| line.ends_with("[vdso]"));
+    let Range { start, end } = line.and_then(range_of).ok_or(io::ErrorKind::Unsupported)?;
     let mut image = vec![0; (end - start) as usize];
     File::open("/proc/self/mem")?.read_exact_at(&mut image, start)?;
     Ok(image)
-}
-
-/// Where the vDSO starts and ends.
-fn vdso_in(maps: &str) -> Option<(u64, u64)> {
-    let line = maps.lines().find(|line| line.ends_with("[vdso]"))?;
-    let (start, end) = line.split(' ').next()?.split_once('-')?;
-    Some((u64::from_str_radix(start, 16).ok()?, u64::from_str_radix(end, 16).ok()?))
 }
 
 /// An offset in the vDSO, and what to write there.

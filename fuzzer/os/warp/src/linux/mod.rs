@@ -2,6 +2,7 @@
 
 #![expect(clippy::cast_sign_loss, reason = "registers hold C's integers of either sign")]
 
+mod addresses;
 mod alarms;
 mod attempt;
 mod calls;
@@ -29,8 +30,7 @@ mod watch;
 
 pub use clock::Clock;
 
-use crate::step::{Cause, Identity, Step, Stepped};
-use clock::Reading;
+use crate::step::{Cause, Identity, Reading, Step, Stepped};
 use seat::{Order, Seat};
 use std::io;
 use std::process::Command;

@@ -290,10 +290,20 @@ impl Tid {
         self.read(address).map(u64::from_le_bytes).map(|both| [both & 0xffff_ffff, both >> 32])
     }
 
-    /// A short string that ends in a zero byte.
+    /// A path, or another string that ends in a zero byte.
     pub(super) fn read_text(self, address: u64) -> Option<String> {
-        let bytes = (address..address + 256).map_while(|at| self.read(at).ok().filter(|[byte]| *byte != 0));
-        String::from_utf8(bytes.flatten().collect()).ok().filter(|text| text.len() < 256)
+        // No piece crosses the end of a page.
+        const PIECE: u64 = 256;
+        let mut text = Vec::new();
+        while text.len() < libc::PATH_MAX as usize {
+            let at = address.checked_add(text.len() as u64)?;
+            let piece = &self.read::<{ PIECE as usize }>(at / PIECE * PIECE).ok()?[(at % PIECE) as usize..];
+            text.extend(piece.iter().take_while(|byte| **byte != 0));
+            if piece.contains(&0) {
+                return String::from_utf8(text).ok();
+            }
+        }
+        None
     }
 
     pub(super) fn write(self, address: u64, bytes: &[u8]) -> io::Result<()> {

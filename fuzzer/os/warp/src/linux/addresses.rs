@@ -1,0 +1,110 @@
+//! Programs make seeds and IDs of addresses, so those of two processes must differ, as they do without the tracer.
+
+use super::sys::{Registers, Tid, succeeded};
+use super::thread::Id;
+use super::tracer::Tracer;
+use object::read::elf::{FileHeader, ProgramHeader};
+use object::{LittleEndian, ReadRef, elf};
+use rustix::process::{Resource, getrlimit};
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::ops::Range;
+
+/// The program, the stack, the heap and later mappings of a process each start at one of so many places.
+const PLACES: u64 = 1 << 13;
+const PAGE: u64 = 4_096;
+/// glibc aligns the heap of each thread to this.
+const ARENA: u64 = 64 << 20;
+const UNUSED: u64 = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_NORESERVE) as u64;
+
+/// The addresses of a line of `/proc/PID/maps`.
+pub(super) fn range_of(line: &str) -> Option<Range<u64>> {
+    let (start, end) = line.split(' ').next()?.split_once('-')?;
+    Some(u64::from_str_radix(start, 16).ok()?..u64::from_str_radix(end, 16).ok()?)
+}
+
+/// Where a program with this entry point lies, and its alignment. `None` unless it can lie anywhere.
+fn extent<'a>(file: impl ReadRef<'a>, entry: u64) -> Option<(Range<u64>, u64)> {
+    let header = elf::FileHeader64::<LittleEndian>::parse(file).ok()?;
+    let base = entry.checked_sub(header.e_entry(LittleEndian)).filter(|base| *base != 0)?;
+    let all = header.program_headers(LittleEndian, file).ok()?;
+    let loaded = || all.iter().filter(|part| part.p_type(LittleEndian) == elf::PT_LOAD);
+    let start = loaded().map(|part| part.p_vaddr(LittleEndian)).min()? / PAGE * PAGE;
+    let end = loaded().map(|part| part.p_vaddr(LittleEndian) + part.p_memsz(LittleEndian)).max()?;
+    let alignment = loaded().map(|part| part.p_align(LittleEndian)).max()?.clamp(PAGE, ARENA);
+    Some((base + start..base + end.next_multiple_of(PAGE), alignment))
+}
+
+fn head_of_program(tid: Tid) -> io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    File::open(format!("/proc/{}/exe", tid.0))?.take(PAGE).read_to_end(&mut head)?;
+    Ok(head)
+}
+
+impl Tracer {
+    /// The thread stands before its first instruction, and has this auxiliary vector.
+    pub(super) fn shift_addresses(&mut self, id: Id, mut vector: Vec<[u64; 2]>) -> io::Result<()> {
+        let tid = self.thread(id).tid;
+        let place = u64::from(id) % PLACES;
+        self.move_program(id, place, &mut vector)?;
+        let stride = if getrlimit(Resource::As).current.is_none() { ARENA + PAGE } else { PAGE };
+        self.inject(id, libc::SYS_mmap, &[0, place * stride, libc::PROT_NONE as u64, UNUSED, u64::MAX])?;
+        let heap = succeeded(self.inject(id, libc::SYS_brk, &[])?)?;
+        self.inject(id, libc::SYS_brk, &[heap + place * PAGE])?;
+        // The stack has a count, the arguments and the variables, each list with a zero at its end, and the auxiliary vector.
+        let entry = tid.registers()?;
+        let word = |at: u64| tid.read(entry.rsp + 8 * at).map(u64::from_le_bytes);
+        let mut last = word(0)? + 2;
+        while word(last)? != 0 {
+            last += 1;
+        }
+        let mut lists = vec![0; 8 * (last as usize + 1)];
+        tid.read_into(entry.rsp, &mut lists)?;
+        lists.extend(vector.as_flattened().iter().flat_map(|word| word.to_le_bytes()));
+        // Rounded, so that the size of the environment seldom matters.
+        let lower = (entry.rsp - lists.len() as u64) / (16 * PAGE) * (16 * PAGE) - 16 * place;
+        // Only the process itself can make its stack grow.
+        let rsp = if self.inject(id, libc::SYS_sigaltstack, &[0, lower])? == 0 { lower } else { entry.rsp };
+        tid.write(rsp, &lists)?;
+        tid.set_registers(&Registers { rsp, ..entry })
+    }
+
+    /// Nothing is relocated yet, so only the vector and the registers know where the program is.
+    fn move_program(&mut self, id: Id, place: u64, vector: &mut [[u64; 2]]) -> io::Result<()> {
+        let tid = self.thread(id).tid;
+        let entry = vector.iter().find(|[key, _]| *key == libc::AT_ENTRY).map_or(0, |[_, value]| *value);
+        let head = head_of_program(tid).unwrap_or_default();
+        let Some((old, alignment)) = extent(head.as_slice(), entry) else { return Ok(()) };
+        let maps = fs::read_to_string(format!("/proc/{}/maps", tid.0))?;
+        let all = || maps.lines().filter_map(range_of);
+        // The vDSO may lie just below.
+        let distance = (old.end - old.start + 16 * PAGE).next_multiple_of(alignment) + place * alignment;
+        let Some(start) = old.start.checked_sub(distance) else { return Ok(()) };
+        if all().any(|other| other.start < old.end - distance && start < other.end) {
+            return Ok(());
+        }
+        for Range { start, end } in all().filter(|part| old.contains(&part.start)) {
+            let moves = (libc::MREMAP_MAYMOVE | libc::MREMAP_FIXED) as u64;
+            let length = end - start;
+            succeeded(self.inject(
+                id,
+                libc::SYS_mremap,
+                &[start, length, length, moves, start - distance],
+            )?)?;
+        }
+        // Otherwise the first mappings of a static program would be there, in every process.
+        let between = all().filter(|other| (old.end - distance..old.start).contains(&other.start));
+        let edges = between.flat_map(|other| [other.start, other.end]);
+        let edges: Vec<u64> = [old.end - distance].into_iter().chain(edges).chain([old.end]).collect();
+        for [start, end] in edges.as_chunks().0.iter().filter(|[start, end]| start < end) {
+            let flags = UNUSED | libc::MAP_FIXED as u64;
+            self.inject(id, libc::SYS_mmap, &[*start, end - start, libc::PROT_NONE as u64, flags, u64::MAX])?;
+        }
+        let mut registers = tid.registers()?;
+        let own = vector.iter_mut().filter(|[key, _]| matches!(*key, libc::AT_PHDR | libc::AT_ENTRY));
+        for address in own.map(|[_, value]| value).chain([&mut registers.rip]).filter(|it| old.contains(it)) {
+            *address -= distance;
+        }
+        tid.set_registers(&registers)
+    }
+}
