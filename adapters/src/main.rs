@@ -12,6 +12,7 @@ pub(crate) fn targets() -> Vec<misrule::Target> {
     targets.push(misrule_openraft::openraft());
     targets.extend(misrule_process::targets());
     targets.push(misrule_redb::redb());
+    targets.extend(misrule_process::server());
     targets.push(misrule_small_raft::small_raft());
     #[cfg(feature = "tokio")]
     targets.push(misrule_tokio_kv::tokio_kv());

@@ -4,6 +4,7 @@
 //! A table is turned into arguments, which clap parses like any others. So a new flag is a new key without a change here.
 
 mod secret;
+mod settings;
 
 use crate::commands::Cli;
 use crate::exit::Error;
@@ -29,6 +30,9 @@ const FUZZ: &str = "fuzz";
 
 /// The flag whose value may hold a password.
 const JOIN: &str = "join";
+
+/// The flag that may be a table.
+const SET: &str = "set";
 
 /// Flags that belong to one run and not to a campaign.
 const NOT_KEYS: [&str; 4] = ["help", "version", "print-config", "resume"];
@@ -142,6 +146,8 @@ struct Item<'a> {
     arg: &'a Arg,
     value: String,
     at: Range<usize>,
+    /// The command line replaces a list whole, but of a table only the settings that it names.
+    is_of_table: bool,
 }
 
 impl<'a> Campaign<'a> {
@@ -195,16 +201,24 @@ impl<'a> Campaign<'a> {
     ) -> Result<ArgMatches, Error> {
         let items = self.items(command)?;
         let target = items.iter().find(|item| item.arg.is_positional());
-        session.target_or_only(target.map(|item| item.value.as_str())).map_err(|error| {
+        let known = session.target_or_only(target.map(|item| item.value.as_str())).map_err(|error| {
             self.source.error(target.map_or(&self.at, |item| &item.at), &error.to_string())
         })?;
+        for item in items.iter().filter(|item| item.is_of_table) {
+            settings::check(known, &item.value).map_err(|problem| self.source.error(&item.at, &problem))?;
+        }
         arguments.truncate(1);
         arguments.push(FUZZ.into());
         for arg in flags(command).filter(|arg| is_given(given, arg)) {
             let values = given.get_raw(arg.get_id().as_str()).into_iter().flatten();
             arguments.extend(values.map(|value| argument(arg, value)));
         }
-        let others = items.iter().filter(|item| !is_given(given, item.arg));
+        let others = items.iter().filter(|item| {
+            let mut values = given.get_raw(item.arg.get_id().as_str()).into_iter().flatten();
+            !is_given(given, item.arg)
+                || item.is_of_table
+                    && !values.any(|value| settings::are_of_one(&value.to_string_lossy(), &item.value))
+        });
         arguments.extend(others.map(|item| argument(item.arg, item.value.as_ref())));
         let matches = command.clone().try_get_matches_from(arguments.iter());
         matches.map_err(|error| self.refused(&items, &error))
@@ -216,6 +230,11 @@ impl<'a> Campaign<'a> {
         let mut items = Vec::new();
         for (name, value) in self.options {
             let arg = self.flag(command, name.get_ref(), &name.span())?;
+            if let (SET, DeValue::Table(table)) = (key(arg), value.get_ref()) {
+                let all = settings::of(self.source, table)?;
+                items.extend(all.into_iter().map(|(value, at)| Item { arg, value, at, is_of_table: true }));
+                continue;
+            }
             let takes_values = arg.get_action().takes_values();
             let list = match value.get_ref() {
                 DeValue::Array(list) if is_list(arg) => &list[..],
@@ -236,7 +255,7 @@ impl<'a> Campaign<'a> {
                         return Err(self.source.error(&value.span(), &problem));
                     }
                 };
-                items.push(Item { arg, value: text, at: value.span() });
+                items.push(Item { arg, value: text, at: value.span(), is_of_table: false });
             }
         }
         Ok(items)

@@ -1,5 +1,6 @@
 //! Checks what all workloads have in common, and asks the workload for the rest.
 
+use crate::counts::Executions;
 use crate::node::{Nodes, View};
 use crate::play::{AVAILABLE, Play};
 use crate::process::Fault;
@@ -46,20 +47,6 @@ pub(crate) struct Promises {
     /// Executions in which the workload's checker has given up, and those in which misrule has stopped watching a node.
     undecided: Executions,
     unwatched: Executions,
-}
-
-/// Counts the executions in which something has happened.
-#[derive(Default)]
-struct Executions {
-    count: u64,
-    has_this_one: bool,
-}
-
-impl Executions {
-    fn note(&mut self, has_happened: bool) {
-        self.count += u64::from(has_happened && !self.has_this_one);
-        self.has_this_one |= has_happened;
-    }
 }
 
 impl Promises {
@@ -178,8 +165,8 @@ fn oldest_in_flight(seen: &Seen<'_, Nodes>, must_arrive: bool) -> Option<Duratio
 impl Checker<Nodes> for Promises {
     fn reset(&mut self, seen: &Seen<'_, Nodes>, report: &mut Report) {
         self.listener.reset();
-        self.undecided.has_this_one = false;
-        self.unwatched.has_this_one = false;
+        self.undecided.begin();
+        self.unwatched.begin();
         self.look(seen, report);
     }
 

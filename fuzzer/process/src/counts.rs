@@ -86,3 +86,21 @@ impl Counts {
         traffic.add_to(tally);
     }
 }
+
+/// Counts the executions in which something has happened.
+#[derive(Default)]
+pub(crate) struct Executions {
+    pub(crate) count: u64,
+    has_this_one: bool,
+}
+
+impl Executions {
+    pub(crate) fn begin(&mut self) {
+        self.has_this_one = false;
+    }
+
+    pub(crate) fn note(&mut self, has_happened: bool) {
+        self.count += u64::from(has_happened && !self.has_this_one);
+        self.has_this_one |= has_happened;
+    }
+}

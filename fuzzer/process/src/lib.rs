@@ -30,6 +30,8 @@ mod program;
 mod protocol;
 mod recovery;
 mod repeats;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+mod server;
 mod services;
 mod settings;
 mod shown;
@@ -56,6 +58,14 @@ use workloads::{Entry, WORKLOADS};
 /// A target for each workload.
 pub fn targets() -> Vec<Target> {
     WORKLOADS.iter().map(target_of).collect()
+}
+
+/// The target for unmodified servers, which only Linux on x86-64 has.
+pub fn server() -> Option<Target> {
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
+    return Some(server::server());
+    #[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
+    None
 }
 
 fn target_of(entry: &'static Entry) -> Target {

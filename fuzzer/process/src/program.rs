@@ -42,25 +42,30 @@ pub(crate) struct Program {
 impl Program {
     /// The program of a command such as `python3 broadcast.py`. Quotes mean what they mean in a shell, nothing else does.
     pub(crate) fn parse(command: &str) -> Result<Self, SetupError> {
-        let wrong = |why: &str| SetupError(format!("node={command}: {why}"));
-        let words = shlex::split(command).ok_or_else(|| wrong("a quote is not closed"))?;
-        let Some(program) = words.first() else {
+        if shlex::split(command).is_some_and(|words| words.is_empty()) {
             let text = "which program is a node? Say so, e.g. --set node=\"python3 node.py\"";
             return Err(SetupError(text.to_owned()));
-        };
-        let place = executable(program)
-            .ok_or_else(|| wrong(&format!("there is no executable program `{program}`")))?;
+        }
+        Self::read(command, &|_| false).map_err(|why| SetupError(format!("node={command}: {why}")))
+    }
+
+    /// The same, where some arguments name files that only the node has.
+    pub(crate) fn read(command: &str, is_own: &dyn Fn(&str) -> bool) -> Result<Self, String> {
+        let words = shlex::split(command).ok_or("a quote is not closed")?;
+        let program = words.first().ok_or("the command is empty")?;
+        let place =
+            executable(program).ok_or_else(|| format!("there is no executable program `{program}`"))?;
         if let Some(missing) = interpreter(&place).filter(|interpreter| executable(interpreter).is_none()) {
-            return Err(wrong(&format!(
-                "its first line names the interpreter {missing:?}, which is not there"
-            )));
+            return Err(format!("its first line names the interpreter {missing:?}, which is not there"));
         }
         // A missing script would end each node at once, which looks like a bug in the node.
         let script = words[1..].iter().find(|word| !word.starts_with('-'));
         let is_script =
             |word: &&String| !word.contains([' ', ':']) && SCRIPTS.iter().any(|end| word.ends_with(end));
-        if let Some(script) = script.filter(is_script).filter(|word| !Path::new(word).exists()) {
-            return Err(wrong(&format!("there is no file `{script}`")));
+        if let Some(script) =
+            script.filter(is_script).filter(|word| !is_own(word) && !Path::new(word).exists())
+        {
+            return Err(format!("there is no file `{script}`"));
         }
         let is_shim = |place: &PathBuf| place.parent().is_some_and(|folder| folder.ends_with("shims"));
         let of_script = interpreter(&place).and_then(|interpreter| executable(&interpreter));
@@ -70,7 +75,7 @@ impl Program {
             // A folder that is named without a slash is no file that the program reads, but perhaps a subcommand.
             let is_path = word.contains('/') || at > 0 && (path.is_file() || word == ".");
             match std::path::absolute(path) {
-                Ok(path) if is_path && path.exists() => path.to_string_lossy().into_owned(),
+                Ok(path) if is_path && path.exists() && !is_own(&word) => path.to_string_lossy().into_owned(),
                 _ => word,
             }
         };

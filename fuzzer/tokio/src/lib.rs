@@ -12,7 +12,6 @@ mod clock;
 mod event;
 pub mod fs;
 mod host;
-mod labels;
 mod log;
 pub mod net;
 mod node;

@@ -3,13 +3,13 @@
 use crate::clients::Clients;
 use crate::clock;
 use crate::host::{self, Host};
-use crate::labels::Labels;
 use crate::node::Node;
 use crate::park::Run;
 use crate::view::View;
 use misrule_interpose::runtime::Runtime;
 use misrule_kernel::files::Shared;
-use misrule_kernel::net::{Body, KINDS, Packet};
+use misrule_kernel::labels::Labels;
+use misrule_kernel::net::{KINDS, Packet};
 use misrule_kernel::{Disorder, Rules, State};
 use misrule_world::{
     BootError, Context, DrawName, Input, NodeId, Recovery, Settings, Setup, System, TOKIO_RULES, Vocabulary,
@@ -219,13 +219,7 @@ impl Cluster {
     /// Names the request or reply in a packet, while a trace is recorded.
     fn labelled(&self, mut packet: Packet) -> Packet {
         if log::wanted() && self.rules >= Rules::V2 {
-            match &packet.body {
-                Body::Connect => self.labels.borrow_mut().forget(packet.from, packet.to),
-                Body::Data(bytes) => {
-                    packet.label = self.labels.borrow_mut().see(packet.from, packet.to, bytes);
-                }
-                _ => {}
-            }
+            self.labels.borrow_mut().name(&mut packet);
         }
         packet
     }

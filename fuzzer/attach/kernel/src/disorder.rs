@@ -16,7 +16,7 @@ impl Disorder {
     /// Bound of the draw.
     pub const BELOW: u32 = 256;
     /// Draws below this disturb nothing.
-    const CALM: u32 = 192;
+    pub const CALM: u32 = 192;
 
     pub(crate) fn new(pattern: u32) -> Self {
         Self { pattern, asked: 0 }

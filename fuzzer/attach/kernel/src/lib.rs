@@ -6,6 +6,7 @@
 //! release.
 
 mod disorder;
+pub mod labels;
 mod machine;
 mod state;
 

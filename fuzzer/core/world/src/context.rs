@@ -77,10 +77,16 @@ impl<M> Context<M> {
         self.turn.cut_off >> node & 1 == 1
     }
 
-    /// The seed of the execution. Like the next two, it is for misrule's other crates, and may change in any release.
+    /// The seed of the execution. Like the next three, it is for misrule's other crates, and may change in any release.
     #[doc(hidden)]
     pub fn seed(&self) -> u64 {
         self.turn.draws.seed
+    }
+
+    /// Whether the node has passed its crash point.
+    #[doc(hidden)]
+    pub fn has_crashed(&self) -> bool {
+        self.turn.has_crashed()
     }
 
     /// Tells the search of a clock that the system has of its own.

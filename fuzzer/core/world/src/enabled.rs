@@ -7,7 +7,7 @@ use crate::contract::Contract;
 use crate::last_step::LastStep;
 use crate::links::Links;
 use crate::outcome::DiskOutcome;
-use crate::timing::Timing;
+use crate::timing::{Cluster, Timing};
 use crate::vocabulary::{Argument, Keyed, Vocabulary};
 use misrule_models::NodeId;
 
@@ -182,6 +182,12 @@ impl Enabled {
     #[doc(hidden)]
     pub fn timing(&self) -> Option<&Timing> {
         self.links.timing.as_ref()
+    }
+
+    /// Set if the nodes are servers. For misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    pub fn cluster(&self) -> Option<&Cluster> {
+        self.timing()?.cluster.as_ref()
     }
 
     /// Whether `node` runs.

@@ -17,6 +17,7 @@ mod choices;
 mod clients;
 mod disks;
 mod goals;
+mod inner;
 mod messages;
 mod observing;
 mod recover;
@@ -155,6 +156,8 @@ pub(crate) struct Environment {
     pub(crate) touched: u64,
     /// Whether the node passed a crash point.
     pub(crate) died: bool,
+    /// Whether the choice that runs is an [`inner`] one.
+    is_inner: bool,
     /// Becomes [`Enabled::last`] when the step ends.
     doing: LastStep,
 
@@ -194,6 +197,7 @@ impl Environment {
             recovery: None,
             touched: 0,
             died: false,
+            is_inner: false,
             doing: LastStep::default(),
             faults: [FaultCount::default(); ChoiceKind::COUNT],
             overflow: 0,

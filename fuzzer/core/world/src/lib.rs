@@ -88,6 +88,8 @@ pub use misrule_interpose::{outside, set_time, with_any_entropy};
 pub use misrule_models::predicates::Tracker;
 pub use misrule_models::{FacetId, Fields, Key, NodeId};
 #[doc(hidden)]
+pub use names::kept;
+#[doc(hidden)]
 pub use numbering::Numbering;
 #[doc(hidden)]
 pub use observe::unsupported;
@@ -114,7 +116,7 @@ pub use system::{BootError, Input, System};
 pub use tally::{Repeats, Tally};
 pub use target::{Control, MakeModel, Target, target};
 #[doc(hidden)]
-pub use timing::Timing;
+pub use timing::{Cluster, Timing};
 pub use trace::TraceHash;
 #[doc(hidden)]
 pub use traffic::{Requests, Traffic};

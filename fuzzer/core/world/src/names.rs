@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 pub(crate) type Name = &'static str;
 
 /// Leaks each distinct name once. A target has few.
-pub(crate) fn kept(name: &str) -> Name {
+pub fn kept(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<Name>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(known) = names.get(name) {

@@ -1,7 +1,10 @@
 //! The trait that an adapter implements to put a system into the world.
 
+use crate::choice::Choice;
 use crate::clients::Call;
 use crate::context::Context;
+use crate::enabled::Enabled;
+use crate::links::Messages;
 use crate::observe::Datum;
 use crate::vocabulary::Vocabulary;
 use misrule_models::{Fields, NodeId};
@@ -70,6 +73,13 @@ pub trait System: Sized + 'static {
     #[doc(hidden)]
     fn has_long_calls(&self) -> bool {
         false
+    }
+
+    /// A delivery, a timer or an abandoned call that belongs to the step that runs. The world asks until there is none. For
+    /// misrule's other crates; it may change in any release.
+    #[doc(hidden)]
+    fn inner_choice(&self, _enabled: &Enabled, _links: &Messages<'_, Self::Message>) -> Option<Choice> {
+        None
     }
 }
 

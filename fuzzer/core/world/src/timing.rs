@@ -20,6 +20,31 @@ pub struct Timing {
     pub has_threads: bool,
     /// Why a replay of the execution may differ.
     pub inexact: Option<&'static str>,
+    /// Set if the nodes are servers.
+    pub cluster: Option<Cluster>,
+}
+
+/// Servers that run by themselves: any timer lets time pass for all, and their packets arrive meanwhile.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// A hash of all packets and replies so far, with their times.
+    pub digest: u64,
+    /// The node that has lately sent most. Mostly that is the leader.
+    pub busiest: NodeId,
+    /// The operation that kills a node's processes.
+    pub kill: u8,
+}
+
+impl Cluster {
+    /// The timers, with the milliseconds that they let pass. The first ends early, once no client waits.
+    pub const WAITS: [(&str, u64); 6] =
+        [("replies", 1_000), ("1ms", 1), ("10ms", 10), ("100ms", 100), ("1s", 1_000), ("3s", 3_000)];
+    /// The timer `1s`.
+    pub const SECOND: u8 = 4;
+    /// The draw that keeps a node's syncs from finishing, for so many milliseconds.
+    pub const STALL: u8 = 0;
+    /// The draw that reorders a node's threads, splits its reads and loses its datagrams, until a timer's step ends.
+    pub const DISORDER: u8 = 1;
 }
 
 impl Timing {

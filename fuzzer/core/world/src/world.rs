@@ -11,7 +11,7 @@ mod snapshot;
 use crate::checker::{Checker, Seen};
 use crate::context::{Context, Turn};
 use crate::contract::Contract;
-use crate::environment::{self, Environment, Observing, Outgoing, Threads};
+use crate::environment::{self, Environment, Next, Observing, Outgoing, Threads};
 use crate::links::Messages;
 use crate::panics::{Unwound, guard};
 use crate::report::Report;
@@ -135,6 +135,27 @@ impl<S: System, J: Checker<S>> World<S, J> {
             }
         });
         self.end_call(node, result, report);
+    }
+
+    /// Lets the system go on by itself. For most systems this compiles to nothing.
+    #[inline]
+    fn run_inside(&mut self, report: &mut Report) {
+        let mut outer = None;
+        while let Some(choice) = self.system.inner_choice(
+            &self.env.enabled,
+            &Messages { links: &self.env.enabled.links, contents: &self.cx.contents },
+        ) && report.violation.is_none()
+        {
+            outer.get_or_insert_with(|| self.env.begin_inner(report));
+            match self.env.act_inside(choice, &mut self.cx.turn, &mut self.cx.contents, report) {
+                Next::Give(node, input) => self.give(node, input, report),
+                Next::Done => {}
+                _ => break,
+            }
+        }
+        if let Some(outer) = outer {
+            self.env.end_inner(&outer, &self.cx.contents, report);
+        }
     }
 
     /// Applies the effects of a call. They stand even if the node panicked or crashed afterward.

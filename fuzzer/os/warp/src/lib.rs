@@ -7,6 +7,7 @@
 //! - The clock functions, in the vDSO, read a page that the program shares with the [`Clock`].
 //! - Random bytes, process IDs, addresses, the date and the processor's counters follow from a seed.
 //! - An [`Image`] copies a program that has started.
+//! - A `Host` can answer calls in place of Linux.
 //!
 //! This needs Linux on x86-64, and permission to trace child processes. [`is_available`] tells.
 
@@ -17,7 +18,7 @@ mod portable;
 mod step;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
-pub use linux::{Clock, Image, Traced};
+pub use linux::{Asked, Clock, Host, Image, Memory, OnSignal, Outcome, Stopped, Traced};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
 pub use portable::{Clock, Image, Traced};
 pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Reading, Step, Stepped};

@@ -10,7 +10,7 @@ const LINE_CHARS: usize = 300;
 const REASONS: [&str; 5] = ["panic", "fatal", "exception", "error", "assert"];
 
 /// What follows the description of a failure: the line with the reason, and on further lines the log around it.
-pub(super) fn of(log: &str) -> String {
+pub(crate) fn of(log: &str) -> String {
     let is_ours = |line: &str| Line::parse(line).is_some() || json_of(line.as_bytes()).is_some();
     let lines = log.lines().map(str::trim_end).filter(|line| !line.is_empty() && !is_ours(line.trim()));
     let mut lines: Vec<String> = lines.map(|line| line.chars().take(LINE_CHARS).collect()).collect();

@@ -27,6 +27,15 @@ pub(super) fn busy_max(is_starting: bool) -> Duration {
     if is_starting { START_MAX } else { DEAF_MAX }
 }
 
+/// How a process has ended, in words that follow its name.
+pub(crate) fn ending(status: ExitStatus) -> String {
+    match (status.signal(), status.code()) {
+        (Some(signal), _) => format!("ended by signal {signal}"),
+        (None, Some(code)) => format!("ended by itself with exit code {code}"),
+        (None, None) => "ended by itself".to_owned(),
+    }
+}
+
 impl Fault {
     pub(crate) fn new(property: &'static str, text: impl Into<String>) -> Self {
         Self::Broke { property, text: text.into() }
@@ -34,13 +43,10 @@ impl Fault {
 
     /// The node has closed a stream.
     pub(super) fn ended(status: Option<ExitStatus>) -> Self {
-        let text = match status.map(|status| (status.signal(), status.code())) {
-            None => "closed its standard input or output".to_owned(),
-            Some((Some(signal), _)) => format!("ended by signal {signal}"),
-            Some((None, Some(code))) => format!("ended by itself with exit code {code}"),
-            Some((None, None)) => "ended by itself".to_owned(),
-        };
-        Self::new("node-runs", text)
+        Self::new(
+            "node-runs",
+            status.map_or_else(|| "closed its standard input or output".to_owned(), ending),
+        )
     }
 
     pub(super) fn busy(longest: Duration) -> Self {

@@ -1,11 +1,11 @@
 //! One node: a child process that is given lines and says lines.
 
-mod excerpt;
-mod fault;
+pub(crate) mod excerpt;
+pub(crate) mod fault;
 mod step;
 mod threads;
 mod timers;
-mod traced;
+pub(crate) mod traced;
 mod watched;
 
 pub(crate) use fault::Fault;

@@ -152,7 +152,7 @@ fn broken(property: &str, text: String) -> Violation {
 }
 
 /// The property that replies are of the form that the workload defines.
-const WELL_FORMED: (&str, &str) =
+pub(crate) const WELL_FORMED: (&str, &str) =
     ("replies-are-well-formed", "Each reply has the type and the fields that the workload defines.");
 
 /// The field of a reply, read by `as_it`.

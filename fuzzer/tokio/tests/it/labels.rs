@@ -1,16 +1,13 @@
 //! The labels of packets, for the bytes that hyper sends and for garbage.
 
-#[path = "../../src/labels/mod.rs"]
-mod private;
-
 use http_body_util::combinators::BoxBody;
 use http_body_util::{BodyExt, Full};
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response, client, server};
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use misrule_kernel::labels::Labels;
 use misrule_world::Rng;
-use private::Labels;
 use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};

@@ -87,14 +87,19 @@ impl Faults {
         self.point.is_some()
     }
 
-    /// Ends the call. `None` if it had no faults.
-    pub(crate) fn end(&mut self) -> Option<Struck> {
+    /// Ends the call. `None` if it had no faults. If they `do_wait`, those that have not struck count on in the next.
+    pub(crate) fn end(&mut self, do_wait: bool) -> Option<Struck> {
         if !self.armed {
             return None;
         }
         let crash = self.point.filter(|_| self.crashed).map(|(_, keep)| keep);
-        // A fault names an operation of one call. In a later call it would strike something else.
-        self.clear();
+        if do_wait && crash.is_none() {
+            self.point = self.point.map(|(at, keep)| (at - self.done as u16, keep));
+            self.armed = false;
+        } else {
+            // A fault names an operation of one call. In a later call it would strike something else.
+            self.clear();
+        }
         Some(Struck { outcomes: self.struck, media: self.struck_media, crash })
     }
 

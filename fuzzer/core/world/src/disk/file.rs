@@ -151,13 +151,13 @@ impl DiskFile {
 
     fn write(self, offset: Option<u64>, bytes: &[u8]) -> Result<u64, DiskError> {
         operate(Class::Write, |disk, outcome| {
-            let len = disk.files.content(self.place)?.len();
+            let content = disk.files.content(self.place)?;
             let offset = match offset {
-                None => len,
+                None => content.len(),
                 Some(offset) => usize::try_from(offset).unwrap_or(usize::MAX),
             };
             // This comes before the write, because a wild offset could exhaust real memory.
-            within_quota(disk, offset.saturating_add(bytes.len()).saturating_sub(len));
+            within_quota(disk, offset.saturating_add(bytes.len()).saturating_sub(content.bytes.len()));
             let landing = match outcome {
                 None | Some(DiskOutcome::ShortWrite) => Landing::InPlace,
                 Some(DiskOutcome::PhantomWrite) => Landing::Nowhere,
@@ -186,7 +186,7 @@ impl DiskFile {
         operate(Class::Read, |disk, outcome| {
             let content = disk.files.content(self.place)?;
             let offset = usize::try_from(offset).unwrap_or(usize::MAX);
-            let read = copy(content, offset, out);
+            let read = content.read(offset, out);
             let Some(outcome) = outcome else { return Ok(read) };
             let right = out[..read].to_vec();
             let read = match outcome {
@@ -194,11 +194,11 @@ impl DiskFile {
                 DiskOutcome::ShortRead => read / 2,
                 DiskOutcome::StaleRead => {
                     out[..read].fill(0);
-                    copy(disk.files.durable(self.place)?, offset, out)
+                    disk.files.durable(self.place)?.read(offset, out)
                 }
                 DiskOutcome::MisdirectedRead => {
                     out[..read].fill(0);
-                    copy(content, block_off(offset, &disk.contract), &mut out[..read]);
+                    content.read(block_off(offset, &disk.contract), &mut out[..read]);
                     read
                 }
                 other => {
@@ -243,7 +243,9 @@ impl DiskFile {
                 return Err(failed(outcome));
             }
             let bytes = usize::try_from(len).unwrap_or(usize::MAX);
-            within_quota(disk, bytes.saturating_sub(before));
+            if !disk.files.is_sparse {
+                within_quota(disk, bytes.saturating_sub(before));
+            }
             let number = disk.next_number();
             disk.files.set_len(self.place, bytes, number, &disk.contract);
             disk.note_with(DiskOperation::SetLen { file: self.place.0, bytes: len }, |files| {
@@ -307,13 +309,6 @@ impl Disk {
             Some(_) => Ok(0),
         }
     }
-}
-
-fn copy(content: &[u8], offset: usize, out: &mut [u8]) -> usize {
-    let rest = content.get(offset..).unwrap_or_default();
-    let read = rest.len().min(out.len());
-    out[..read].copy_from_slice(&rest[..read]);
-    read
 }
 
 /// Unwinds a node whose files would grow by more than one step allows.

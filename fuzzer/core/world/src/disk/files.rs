@@ -4,6 +4,7 @@
 //! first at once, and waits in `ops` until a sync applies it to the second. There is one directory. A file is
 //! gone once the removal of its last name is durable, unless it is held.
 
+use super::content::Content;
 use super::error::DiskError;
 use super::op::{Op, OpKind};
 use super::units::{Unit, What};
@@ -39,6 +40,8 @@ pub(super) struct Files {
     bytes: usize,
     /// Units that are pending.
     pub(super) units: usize,
+    /// Whether a longer length takes no memory.
+    pub(super) is_sparse: bool,
 }
 
 crate::clone_in_place!(Files {
@@ -51,15 +54,16 @@ crate::clone_in_place!(Files {
     data,
     data_needed,
     bytes,
-    units
+    units,
+    is_sparse
 });
 
 /// A file's content.
 #[derive(Debug, Default)]
 struct Inode {
     /// As the node sees it.
-    cached: Vec<u8>,
-    durable: Vec<u8>,
+    cached: Content,
+    durable: Content,
     /// Tells apart the files that have used this inode, so that an old handle fails. 0 if the inode is free.
     generation: u32,
     /// Whether it outlives its names.
@@ -108,14 +112,6 @@ fn leave(names: &mut Names, name: &str, inode: u32) {
     }
 }
 
-fn write(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
-    let end = offset + bytes.len();
-    if content.len() < end {
-        content.resize(end, 0);
-    }
-    content[offset..end].copy_from_slice(bytes);
-}
-
 /// The offset one block away, where a misdirected operation lands.
 pub(super) fn block_off(offset: usize, contract: &StorageContract) -> usize {
     let unit = contract.tear.unit as usize;
@@ -157,12 +153,12 @@ impl Files {
         found.ok_or(DiskError::NotFound)
     }
 
-    pub(super) fn content(&self, file: Place) -> Result<&[u8], DiskError> {
-        self.inode(file).map(|inode| inode.cached.as_slice())
+    pub(super) fn content(&self, file: Place) -> Result<&Content, DiskError> {
+        self.inode(file).map(|inode| &inode.cached)
     }
 
-    pub(super) fn durable(&self, file: Place) -> Result<&[u8], DiskError> {
-        self.inode(file).map(|inode| inode.durable.as_slice())
+    pub(super) fn durable(&self, file: Place) -> Result<&Content, DiskError> {
+        self.inode(file).map(|inode| &inode.durable)
     }
 
     pub(super) fn open(&self, name: &str) -> Result<Place, DiskError> {
@@ -248,9 +244,9 @@ impl Files {
         contract: &StorageContract,
     ) {
         let file = &mut self.inodes[inode as usize];
-        let before = file.cached.len();
-        write(&mut file.cached, offset, bytes);
-        self.bytes += file.cached.len() - before;
+        let before = file.cached.bytes.len();
+        file.cached.write(offset, bytes);
+        self.bytes += file.cached.bytes.len() - before;
         // The cache has the write in the right place. A fault shows only after a restart.
         let offset = match landing {
             Landing::InPlace => offset,
@@ -261,7 +257,7 @@ impl Files {
             return;
         }
         if contract.completion == Completion::Sync {
-            write(&mut file.durable, offset, bytes);
+            file.durable.write(offset, bytes);
         } else {
             let kind = OpKind::Write { offset, from: self.data.len(), len: bytes.len() };
             self.data.extend_from_slice(bytes);
@@ -274,10 +270,11 @@ impl Files {
 
     pub(super) fn set_len(&mut self, (inode, _): Place, len: usize, number: u64, contract: &StorageContract) {
         let file = &mut self.inodes[inode as usize];
-        self.bytes = self.bytes - file.cached.len() + len;
-        file.cached.resize(len, 0);
+        self.bytes -= file.cached.bytes.len();
+        file.cached.set_len(len, self.is_sparse);
+        self.bytes += file.cached.bytes.len();
         if contract.completion == Completion::Sync {
-            file.durable.resize(len, 0);
+            file.durable.set_len(len, self.is_sparse);
         } else {
             self.units += 1;
             self.ops.push(Op { number, units: 1, inode, kind: OpKind::SetLen(len) });
@@ -344,9 +341,9 @@ impl Files {
         let file = &mut self.inodes[op.inode as usize];
         match &op.kind {
             OpKind::Write { offset, from, len } => {
-                write(&mut file.durable, *offset, &self.data[*from..*from + *len]);
+                file.durable.write(*offset, &self.data[*from..*from + *len]);
             }
-            OpKind::SetLen(len) => file.durable.resize(*len, 0),
+            OpKind::SetLen(len) => file.durable.set_len(*len, self.is_sparse),
             OpKind::Create(name) => enter(&mut self.durable_names, name, op.inode),
             OpKind::Rename(from, to) => {
                 leave(&mut self.durable_names, from, op.inode);
@@ -381,9 +378,9 @@ impl Files {
                 continue;
             }
             let file = &mut self.inodes[inode as usize];
-            self.bytes -= file.cached.len();
-            file.cached.clear();
-            file.durable.clear();
+            self.bytes -= file.cached.bytes.len();
+            file.cached.set_len(0, false);
+            file.durable.set_len(0, false);
             file.generation = 0;
             self.free.push(inode);
             let mut ops = std::mem::take(&mut self.ops);
@@ -426,7 +423,7 @@ impl Files {
                 (What::Block { from, to }, true) => {
                     let OpKind::Write { offset, from: data, .. } = op.kind else { continue };
                     let piece = &self.data[data + from - offset..data + to - offset];
-                    write(&mut self.inodes[op.inode as usize].durable, from, piece);
+                    self.inodes[op.inode as usize].durable.write(from, piece);
                 }
                 (What::Garbage { from, to }, true) if !kept[at - 1] => {
                     self.spoil(op.inode, from, to, contract);
@@ -445,7 +442,7 @@ impl Files {
             self.generation += 1;
             file.generation = self.generation;
             file.cached.clone_from(&file.durable);
-            self.bytes += file.cached.len();
+            self.bytes += file.cached.bytes.len();
         }
     }
 
@@ -454,17 +451,14 @@ impl Files {
         debug_assert_eq!(contract.tear.mode, TearMode::AnySubsetGarbage);
         let content = &mut self.inodes[inode as usize].durable;
         let (first, end) = contract.tear.spoilt(from, to, content.len());
-        if content.len() < end {
-            content.resize(end, 0);
-        }
-        for (at, byte) in content.iter_mut().enumerate().take(end).skip(first) {
+        for (at, byte) in content.up_to(end).iter_mut().enumerate().skip(first) {
             *byte ^= 1 + (mix(at as u64) % 255) as u8;
         }
     }
 
     /// The files as they are durable: names with contents.
-    pub(super) fn durable_files(&self) -> impl Iterator<Item = (&str, &[u8])> {
-        let content = |inode: u32| self.inodes[inode as usize].durable.as_slice();
+    pub(super) fn durable_files(&self) -> impl Iterator<Item = (&str, &Content)> {
+        let content = |inode: u32| &self.inodes[inode as usize].durable;
         self.durable_names.iter().map(move |(name, inode)| (name.as_str(), content(*inode)))
     }
 }

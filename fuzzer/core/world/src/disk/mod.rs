@@ -8,6 +8,7 @@
 //! operations, and [`units`] says which of them a crash may keep.
 
 mod class;
+mod content;
 mod crash;
 mod error;
 mod faults;

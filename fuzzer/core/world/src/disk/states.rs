@@ -129,7 +129,7 @@ impl Disk {
             hash.update(name.as_bytes());
             hash.update(&[0]);
             hash.update(&(content.len() as u64).to_le_bytes());
-            hash.update(content);
+            hash.update(&content.bytes);
         }
         let (bytes, ends) = self.log.image(records);
         hash.update(&[1]);

@@ -29,7 +29,7 @@ impl Node {
     fn call<R>(&mut self, call: impl FnOnce() -> R) -> R {
         self.disk().faults().begin();
         let result = enter(&mut self.0, call);
-        let _ = self.disk().faults().end();
+        let _ = self.disk().faults().end(false);
         result
     }
 
@@ -312,7 +312,7 @@ fn outcomes_befall_the_operation_they_name() {
         node.disk().faults().arm(outcome, at).unwrap();
         node.disk().faults().begin();
         let result = enter(&mut node.0, call);
-        (result, node.disk().faults().end().map_or(0, |struck| struck.outcomes))
+        (result, node.disk().faults().end(false).map_or(0, |struck| struck.outcomes))
     };
     let read = || {
         let mut bytes = vec![0; 4];
@@ -344,7 +344,7 @@ fn beyond_the_crash_point_nothing_happens() {
         node.disk().faults().arm_crash(at, Keep::NONE);
         node.disk().faults().begin();
         let done = enter(&mut node.0, || (0..5).filter(|_| DISK.append(b"x").is_ok()).count());
-        (done, node.disk().faults().end().is_some_and(|struck| struck.crash.is_some()))
+        (done, node.disk().faults().end(false).is_some_and(|struck| struck.crash.is_some()))
     };
     assert_eq!(crash(&mut node, 0), (0, true));
     assert_eq!(crash(&mut node, 2), (2, true));

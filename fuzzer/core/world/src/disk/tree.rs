@@ -17,6 +17,11 @@ impl DiskHandle {
         Self { takes_any_name: true }
     }
 
+    /// From now on, setting the length of a file takes no memory, and has no limit.
+    pub fn keep_holes(self) {
+        CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.is_sparse = true));
+    }
+
     /// Syncs one directory: makes the names durable that `is_inside` picks, and those that the contract adds.
     /// `own` is the file that stands for the directory in its parent.
     ///
@@ -54,6 +59,14 @@ impl DiskFile {
     /// As for [`sync_data`](Self::sync_data).
     pub fn sync_data_and_creation(self) -> Result<(), DiskError> {
         self.sync(Metadata::Creation)
+    }
+
+    /// Its length without the [hole](DiskHandle::keep_holes) at its end.
+    ///
+    /// # Errors
+    /// As for [`len`](Self::len).
+    pub fn stored_len(self) -> Result<usize, DiskError> {
+        operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.bytes.len()))
     }
 
     /// Says whether the file outlives its names, until the node stops.

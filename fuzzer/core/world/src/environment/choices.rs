@@ -40,7 +40,7 @@ impl Environment {
     }
 
     #[inline]
-    fn act(
+    pub(super) fn act(
         &mut self,
         choice: Choice,
         turn: &mut Turn,

@@ -50,7 +50,7 @@ impl Environment {
     /// Prepares a node's disk for a call.
     #[inline]
     pub(super) fn begin_disk(&mut self, node: NodeId, turn: &mut Turn) {
-        let watch = if self.watch.trace {
+        let watch = if self.traces_io() {
             DiskWatch::Lines
         } else if self.shows_io() {
             DiskWatch::Operations
@@ -105,8 +105,13 @@ impl Environment {
         let disk = self.disks[at].as_mut()?;
         let changes = disk.changes();
         self.enabled.unsynced[at] = u16::try_from(disk.pending()).unwrap_or(u16::MAX);
-        self.doing.writes = changes;
-        self.doing.disk = disk.shape();
+        if self.is_inner {
+            self.doing.writes += changes;
+            self.doing.disk |= 1 << (disk.shape() % 31);
+        } else {
+            self.doing.writes = changes;
+            self.doing.disk = disk.shape();
+        }
         // Strategies place crash points by the last call that wrote, so a call that only read leaves the
         // count.
         if changes > 0 {
@@ -124,7 +129,8 @@ impl Environment {
         for line in disk.lines() {
             self.recorder.effect(format!("disk {line}"));
         }
-        let struck = disk.faults().end()?;
+        // No schedule can name a server's calls.
+        let struck = disk.faults().end(self.enabled.cluster().is_some())?;
         self.faults[ChoiceKind::Disk as usize].applied += u64::from(struck.outcomes);
         self.enabled.media_faults += struck.media;
         struck.crash
@@ -165,6 +171,9 @@ impl Environment {
     ) {
         self.faults[ChoiceKind::Crash as usize].applied += 1;
         self.died = true;
+        if self.is_inner && self.watch.trace {
+            self.tell(format!("{} passes its crash point", self.vocabulary.numbering().name(node)));
+        }
         // A node that is dropped in the middle of a call may panic. A dead process would not.
         let _ = muted(|| guard(node, || nodes.drop_node(node)));
         self.stop(node, keep, contents);

@@ -32,7 +32,7 @@ impl Environment {
         if to >= self.nodes() {
             return self.sent_to_nobody(message, contents, report);
         }
-        if self.watch.trace {
+        if self.traces_io() {
             self.tell_sent(message, contents);
         }
         let link = self.enabled.links.get(from, to);
@@ -96,7 +96,7 @@ impl Environment {
 
     /// Traces a message before it is put onto its link, or lost.
     #[cold]
-    fn tell_sent(&mut self, message: Outgoing, contents: &dyn Contents) {
+    pub(super) fn tell_sent(&mut self, message: Outgoing, contents: &dyn Contents) {
         let link = self.enabled.links.get(message.from, message.to);
         let lost = if link.cut.on && !self.enabled.contract.connections {
             " (lost: link is cut)"
@@ -133,7 +133,7 @@ impl Environment {
         }
         let number = self.take(id, at, report)?;
         self.enabled.set_deliverable(link, deliverable - 1);
-        if self.watch.trace {
+        if self.traces_io() {
             self.tell_taken("got", id, number, contents);
         }
         Ok(number)

@@ -218,6 +218,8 @@ impl Environment {
         if let Some(node) = node {
             follow(node, 0..data.sent(), events);
         }
+        // Servers go on until they are ready.
+        starts.last_mut().into_iter().for_each(|last| last.events = events.len());
         let mut before = Mark::default();
         for (node, after) in (0..).zip(starts.drain(..)) {
             // A start that sent and emitted nothing is already part of the specification's initial state.

@@ -48,8 +48,9 @@ impl Environment {
     #[inline(never)]
     fn record(&mut self, data: &dyn StepData, ran: Option<NodeId>, is_first: bool, report: &mut Report) {
         self.recorder.step.node = ran;
+        self.tell_time();
         for node in 0..self.nodes() {
-            let may_have_changed = is_first || ran == Some(node);
+            let may_have_changed = is_first || self.enabled.cluster().is_some() || ran == Some(node);
             if may_have_changed && self.enabled.is_up(node) {
                 self.recorder.view(node, |visit| data.view_fields(node, visit));
             }

@@ -48,6 +48,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
                 report.violation = earlier;
             }
         }
+        self.run_inside(report);
         self.env.after_first_starts();
         self.finish(None, true, report);
     }
@@ -78,6 +79,7 @@ impl<S: System, J: Checker<S>> Run for World<S, J> {
                 return;
             }
         };
+        self.run_inside(report);
         self.env.end_choice(choice, node, report);
         self.finish(node, false, report);
     }

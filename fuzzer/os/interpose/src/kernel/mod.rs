@@ -73,12 +73,12 @@ pub fn memory_file() -> std::io::Result<std::fs::File> {
 }
 
 /// The inode numbers of the [`memory_file`]s that have a shared mapping at some of these addresses. Linux is
-/// asked, since `munmap` and `mremap` do not pass through a node's kernel.
+/// asked, at the path `maps`, since `munmap` and `mremap` do not pass through a node's kernel.
 ///
 /// # Errors
 /// If `/proc` cannot be read.
-pub fn memory_files_at(addresses: &std::ops::Range<usize>) -> std::io::Result<Vec<u64>> {
-    let maps = crate::outside(|| std::fs::read("/proc/self/maps"))?;
+pub fn memory_files_at(maps: &str, addresses: &std::ops::Range<usize>) -> std::io::Result<Vec<u64>> {
+    let maps = crate::outside(|| std::fs::read(maps))?;
     let inode = |line: &str| {
         let fields: Vec<&str> = line.split_ascii_whitespace().collect();
         let [range, permissions, _, _, inode, "/memfd:mapped", ..] = fields[..] else { return None };

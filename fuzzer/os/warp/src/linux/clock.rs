@@ -8,6 +8,7 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
@@ -51,8 +52,8 @@ struct Pages {
     file: File,
     /// Those at [`PASSED`] and [`TICKS`].
     words: Words,
-    /// What the time of day is at the start.
-    date: Duration,
+    /// What the time of day is at the start, in nanoseconds.
+    date: AtomicU64,
 }
 
 impl Clock {
@@ -65,17 +66,27 @@ impl Clock {
         let file = File::from(memfd_create("misrule-clock", MemfdFlags::CLOEXEC)?);
         file.set_len(LENGTH)?;
         let words = Words::map(&file, PASSED - START)?;
-        let clock = Self(Arc::new(Pages { file, words, date }));
-        let origins = (0..CLOCKS.into()).flat_map(|id| nanoseconds(clock.origin(id)).to_le_bytes());
-        for (address, bytes) in [
-            (GET_TIME, get_time()),
-            (SYSCALL, vec![0x0f, 0x05]),
-            (FILTER, filter::program(FILTER)),
-            (ORIGINS, origins.collect()),
-        ] {
+        let clock = Self(Arc::new(Pages { file, words, date: nanoseconds(date).into() }));
+        for (address, bytes) in
+            [(GET_TIME, get_time()), (SYSCALL, vec![0x0f, 0x05]), (FILTER, filter::program(FILTER))]
+        {
             clock.0.file.write_all_at(&bytes, address - START)?;
         }
-        Ok(clock)
+        clock.shift_date(0).map(|()| clock)
+    }
+
+    /// Sets the time of day forward by so many nanoseconds. No sleep ends sooner or later by that.
+    ///
+    /// # Errors
+    /// The system has no memory for it.
+    pub fn shift_date(&self, by: i64) -> io::Result<()> {
+        self.0.date.fetch_add(by as u64, Relaxed);
+        let origins = (0..CLOCKS.into()).flat_map(|id| nanoseconds(self.origin(id)).to_le_bytes());
+        self.0.file.write_all_at(&origins.collect::<Vec<_>>(), ORIGINS - START)
+    }
+
+    fn date(&self) -> Duration {
+        Duration::from_nanos(self.0.date.load(Relaxed))
     }
 
     /// The time since the start.
@@ -92,11 +103,11 @@ impl Clock {
 
     /// What decides all that programs read next.
     pub fn reading(&self) -> Reading {
-        Reading { words: self.0.words.get().each_ref().map(|word| word.load(Relaxed)), date: self.0.date }
+        Reading { words: self.0.words.get().each_ref().map(|word| word.load(Relaxed)), date: self.date() }
     }
 
     pub(super) fn set(&self, reading: Reading) {
-        debug_assert_eq!(reading.date, self.0.date);
+        debug_assert_eq!(reading.date, self.date());
         self.0.words.get().iter().zip(reading.words).for_each(|(word, value)| word.store(value, Relaxed));
     }
 
@@ -106,7 +117,7 @@ impl Clock {
             libc::CLOCK_REALTIME
             | libc::CLOCK_REALTIME_COARSE
             | libc::CLOCK_REALTIME_ALARM
-            | libc::CLOCK_TAI => self.0.date,
+            | libc::CLOCK_TAI => self.date(),
             ..0 | libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => Duration::ZERO,
             _ => UPTIME,
         }
@@ -121,7 +132,7 @@ impl Clock {
 
     /// The time since the start at which a program's clock shows `shown`. Its size tells whether it is a date.
     pub(super) fn when(&self, shown: Duration) -> Duration {
-        shown.saturating_sub(if shown > self.0.date / 2 { self.0.date } else { UPTIME })
+        shown.saturating_sub(if shown > self.date() / 2 { self.date() } else { UPTIME })
     }
 
     /// Where another process can open the pages.

@@ -1,5 +1,6 @@
 //! Threads and processes begin, load programs, and end.
 
+use super::host::Memory;
 use super::sys::{Tid, number};
 use super::thread::{Awaited, Id, Next, State, Thread};
 use super::tracer::{Process, Signals, Tracer};
@@ -35,6 +36,7 @@ impl Tracer {
         if flags & libc::CLONE_THREAD == 0 {
             let on_fault = self.process_of(id).on_fault;
             self.processes.insert(child, Process { on_fault, ..Process::new(tid, process) });
+            self.tell_host(|host| host.forked(process, child));
             process = child;
         }
         let joined_at = if flags & libc::CLONE_CHILD_CLEARTID == 0 { 0 } else { call.r10 };
@@ -58,6 +60,7 @@ impl Tracer {
         self.threads.insert(process, Thread::new(tid, process, call, ticket));
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(process)));
         // It has closed some files.
+        self.tell_host(|host| host.loaded(process, Memory(tid)));
         self.stir();
         self.install(process)
     }
@@ -95,6 +98,7 @@ impl Tracer {
         }
         self.threads.retain(|_, thread| thread.process != id);
         self.wake_where(|thread| thread.awaited() == Some(Awaited::Child(id)));
+        self.tell_host(|host| host.ended(id, status));
         self.signals = Signals::Unknown;
         self.stir();
     }

@@ -41,6 +41,19 @@ pub(super) const ENTANGLING: &[c_long] = &[
     libc::SYS_fchownat, libc::SYS_utimensat, libc::SYS_setxattr, libc::SYS_fsetxattr,
 ];
 
+/// A host need not hear of these: they concern only the process itself.
+#[rustfmt::skip]
+const FREE: &[c_long] = &[
+    libc::SYS_brk, libc::SYS_munmap, libc::SYS_mprotect, libc::SYS_mremap, libc::SYS_madvise, libc::SYS_mincore,
+    libc::SYS_membarrier, libc::SYS_get_mempolicy, libc::SYS_pkey_alloc, libc::SYS_pkey_free, libc::SYS_pkey_mprotect,
+    libc::SYS_rt_sigaction, libc::SYS_rt_sigprocmask, libc::SYS_rt_sigreturn, libc::SYS_rt_sigpending, libc::SYS_sigaltstack,
+    libc::SYS_signalfd, libc::SYS_signalfd4, libc::SYS_restart_syscall, libc::SYS_clone, libc::SYS_fork, libc::SYS_vfork,
+    libc::SYS_exit_group, libc::SYS_set_robust_list, libc::SYS_get_robust_list, libc::SYS_arch_prctl, libc::SYS_prctl,
+    libc::SYS_pipe, libc::SYS_pipe2, libc::SYS_eventfd, libc::SYS_eventfd2, libc::SYS_memfd_create, libc::SYS_umask,
+    libc::SYS_getrlimit, libc::SYS_setrlimit, libc::SYS_prlimit64, libc::SYS_clock_getres, libc::SYS_capget,
+    libc::SYS_sched_get_priority_max, libc::SYS_sched_get_priority_min, libc::SYS_ioprio_get,
+];
+
 /// Advice for `madvise` that would keep memory out of an image, and the error that it gets. V8 gives the first only for speed.
 const ADVICE: [(c_int, c_int); 2] = [(libc::MADV_DONTFORK, 0), (libc::MADV_WIPEONFORK, libc::EINVAL)];
 
@@ -73,14 +86,42 @@ fn instruction(code: u32, value: u32, yes: u8, no: u8) -> [u8; 8] {
     (u64::from(code) | u64::from(yes) << 16 | u64::from(no) << 24 | u64::from(value) << 32).to_le_bytes()
 }
 
-/// A `sock_fprog` that lies at `address`, with its instructions behind it.
+/// Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the arguments.
+fn load(offset: u32) -> [u8; 8] {
+    instruction(BPF_LD | BPF_W | BPF_ABS, offset, 0, 0)
+}
+
+fn load_argument(at: u32) -> [u8; 8] {
+    load(16 + 8 * at)
+}
+
+fn equals(value: u32, yes: u8, no: u8) -> [u8; 8] {
+    instruction(BPF_JMP | BPF_JEQ, value, yes, no)
+}
+
+/// The instructions that stop a call, and that allow it.
+fn verdicts() -> [[u8; 8]; 2] {
+    [libc::SECCOMP_RET_TRACE, libc::SECCOMP_RET_ALLOW].map(|verdict| instruction(BPF_RET, verdict, 0, 0))
+}
+
+/// Whether the tracer has rules for the call.
+pub(super) fn is_stopped(call: c_long) -> bool {
+    STOPPED.contains(&call) || FREE.contains(&call)
+}
+
+/// A second filter, which stops all calls but the [`FREE`] ones.
+pub(super) fn for_host(address: u64) -> Vec<u8> {
+    let [stop, allow] = verdicts();
+    let mut all = vec![load(0)];
+    all.extend(FREE.iter().flat_map(|call| [equals(*call as u32, 0, 1), allow]));
+    let is_anonymous = instruction(BPF_JMP | BPF_JSET, libc::MAP_ANONYMOUS as u32, 0, 1);
+    all.extend([equals(libc::SYS_mmap as u32, 0, 3), load_argument(3), is_anonymous, allow, stop]);
+    placed(all, address)
+}
+
+/// The filter of every program.
 pub(super) fn program(address: u64) -> Vec<u8> {
-    // Offsets are those of `seccomp_data`: the call's number, the architecture, the instruction pointer, the arguments.
-    let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, offset, 0, 0);
-    let load_argument = |at: u32| load(16 + 8 * at);
-    let equals = |value, yes, no| instruction(BPF_JMP | BPF_JEQ, value, yes, no);
-    let stop = instruction(BPF_RET, libc::SECCOMP_RET_TRACE, 0, 0);
-    let allow = instruction(BPF_RET, libc::SECCOMP_RET_ALLOW, 0, 0);
+    let [stop, allow] = verdicts();
     let fail = |error: c_int| instruction(BPF_RET, libc::SECCOMP_RET_ERRNO | error as u32, 0, 0);
     let mut all = vec![load(4), equals(ARCHITECTURE, 1, 0), allow, load(0)];
     let mut add = |call: c_long, test: &[[u8; 8]]| {
@@ -105,6 +146,11 @@ pub(super) fn program(address: u64) -> Vec<u8> {
     let tests = ADVICE.map(|(advice, error)| [equals(advice as u32, 0, 1), fail(error)]);
     add(libc::SYS_madvise, &[&[load_argument(2)], tests.as_flattened(), &[allow]].concat());
     all.push(allow);
+    placed(all, address)
+}
+
+/// A `sock_fprog` that lies at `address`, with its instructions behind it.
+fn placed(all: Vec<[u8; 8]>, address: u64) -> Vec<u8> {
     [(all.len() as u64).to_le_bytes(), (address + 16).to_le_bytes()]
         .into_iter()
         .chain(all)

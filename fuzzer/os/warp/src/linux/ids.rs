@@ -52,6 +52,7 @@ impl Tracer {
 
     fn real(&self, id: Id) -> Option<Tid> {
         match id {
+            CALLER if self.host.is_some() => None,
             CALLER => Some(Tid(std::process::id().cast_signed())),
             OUTER_GROUP => getpgid(Pid::from_raw(self.root.0)).ok().map(|group| Tid(group.as_raw_pid())),
             _ => self.ids.iter().find(|(_, known)| **known == id).map(|(tid, _)| *tid),
@@ -98,6 +99,10 @@ impl Tracer {
             let given = *argument(&mut call, *place) as c_int;
             if let Some(real) = self.real(given.unsigned_abs()) {
                 *argument(&mut call, *place) = i64::from(real.0 * given.signum()) as u64;
+            } else if self.host.is_some() && given != 0 && SENDS.contains(&number(&call)) {
+                // A server knows no other process.
+                self.answer(id, -i64::from(libc::ESRCH));
+                return Ok(());
             }
         }
         if SENDS.contains(&number(&call)) {

@@ -2,6 +2,7 @@
 
 use super::addresses::range_of;
 use super::clock;
+use super::filter;
 use super::sys::{SET_CPUID, Tid, succeeded};
 use super::thread::Id;
 use super::tracer::Tracer;
@@ -47,6 +48,14 @@ impl Tracer {
                 libc::SYS_seccomp,
                 &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::FILTER],
             )?)?;
+            if self.host.is_some() {
+                tid.write(clock::SCRATCH, &filter::for_host(clock::SCRATCH))?;
+                succeeded(self.inject(
+                    id,
+                    libc::SYS_seccomp,
+                    &[libc::SECCOMP_SET_MODE_FILTER.into(), 0, clock::SCRATCH],
+                )?)?;
+            }
             self.inject(id, libc::SYS_prctl, &[libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64])?;
         }
         // Not every processor can trap it.

@@ -13,6 +13,8 @@ mod fifos;
 mod files;
 mod filter;
 mod futex;
+mod host;
+mod hosted;
 mod ids;
 mod image;
 mod install;
@@ -29,12 +31,14 @@ mod turns;
 mod watch;
 
 pub use clock::Clock;
+pub use host::{Asked, Host, Memory, OnSignal, Outcome, Stopped};
 
 use crate::step::{Cause, Identity, Reading, Step, Stepped};
 use seat::{Order, Seat};
 use std::io;
 use std::process::Command;
 use std::rc::Rc;
+use std::sync::{Arc, Mutex};
 
 /// The first step of a program.
 #[derive(Debug)]
@@ -71,8 +75,21 @@ impl Traced {
     /// # Errors
     /// It cannot be started or traced.
     pub fn start(command: Command, clock: &Clock, identity: Identity) -> io::Result<Self> {
+        Self::start_with(command, clock, identity, None)
+    }
+
+    /// The same, with a host that may answer its calls. Such a program may close its output, and has no image.
+    ///
+    /// # Errors
+    /// As for [`start`](Self::start).
+    pub fn start_with(
+        command: Command,
+        clock: &Clock,
+        identity: Identity,
+        host: Option<Arc<Mutex<dyn Host>>>,
+    ) -> io::Result<Self> {
         let seat = Rc::new(Seat::new()?);
-        let id = seat.order(Order::Start(command.into(), clock.clone(), identity))?.0.cast_unsigned();
+        let id = seat.order(Order::Start(command.into(), clock.clone(), identity, host))?.0.cast_unsigned();
         Ok(Self { id, seat, clock: clock.clone(), identity, age: Age::New })
     }
 

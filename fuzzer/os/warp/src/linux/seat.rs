@@ -2,6 +2,7 @@
 
 use super::chance::trap_cpuid;
 use super::clock::Clock;
+use super::host::{Host, Shared};
 use super::image::Frozen;
 use super::sys::{Tid, processor};
 use super::tracer::Tracer;
@@ -18,7 +19,7 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(1);
 
 pub(super) enum Order {
-    Start(Box<Command>, Clock, Identity),
+    Start(Box<Command>, Clock, Identity, Option<Shared>),
     Step(Step),
     Freeze,
     /// Starts a copy of what is frozen.
@@ -65,8 +66,8 @@ impl Programs {
     fn obey(&mut self, order: Order) -> Answer {
         let mut stepped = Stepped::default();
         match (order, &mut self.running) {
-            (Order::Start(command, clock, identity), None) => {
-                self.running = Some(Tracer::start(*command, clock, identity, Arc::clone(&self.watch))?);
+            (Order::Start(command, clock, identity, host), None) => {
+                self.running = Some(Tracer::start(*command, clock, identity, host, Arc::clone(&self.watch))?);
                 trap_cpuid();
             }
             (Order::Copy(clock), None) => {
@@ -74,7 +75,12 @@ impl Programs {
                 self.running =
                     Some(self.frozen.as_ref().ok_or(ErrorKind::NotFound)?.copy(clock, self.processor)?);
             }
-            (Order::Step(step), Some(tracer)) => stepped = tracer.step(step)?,
+            (Order::Step(step), Some(tracer)) => {
+                tracer.tell_host(Host::swap_locals);
+                let result = tracer.step(step);
+                tracer.tell_host(Host::swap_locals);
+                stepped = result?;
+            }
             (Order::Freeze, Some(tracer)) => self.frozen = Some(Frozen::of(tracer)?),
             (Order::Kill, running) => running.take().iter_mut().for_each(Tracer::kill),
             _ => return Err(ErrorKind::ResourceBusy.into()),

@@ -7,9 +7,9 @@ use std::fs;
 use std::io;
 
 /// The kernel's own errors for a call that it may restart. The first leaves that to `SA_RESTART`.
-const RESTART: i64 = -512;
-const RESTART_ALWAYS: i64 = -513;
-const RESTART_UNLESS_HANDLED: i64 = -514;
+pub(super) const RESTART: i64 = -512;
+pub(super) const RESTART_ALWAYS: i64 = -513;
+pub(super) const RESTART_UNLESS_HANDLED: i64 = -514;
 /// It would continue the call unseen by the filter.
 const CONTINUE: i64 = -516;
 

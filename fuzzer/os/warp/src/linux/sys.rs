@@ -292,6 +292,10 @@ impl Tid {
 
     /// A path, or another string that ends in a zero byte.
     pub(super) fn read_text(self, address: u64) -> Option<String> {
+        String::from_utf8(self.read_string(address)?).ok()
+    }
+
+    pub(super) fn read_string(self, address: u64) -> Option<Vec<u8>> {
         // No piece crosses the end of a page.
         const PIECE: u64 = 256;
         let mut text = Vec::new();
@@ -300,7 +304,7 @@ impl Tid {
             let piece = &self.read::<{ PIECE as usize }>(at / PIECE * PIECE).ok()?[(at % PIECE) as usize..];
             text.extend(piece.iter().take_while(|byte| **byte != 0));
             if piece.contains(&0) {
-                return String::from_utf8(text).ok();
+                return Some(text);
             }
         }
         None

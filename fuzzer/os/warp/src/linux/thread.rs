@@ -65,6 +65,8 @@ pub(super) struct Wait {
     pub(super) ticket: u64,
     /// Whether it began in the step that goes on.
     pub(super) is_new: bool,
+    /// Whether a change in the host may end it.
+    pub(super) is_hosted: bool,
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,7 @@
 //! All that is known of a program. Other files have what the tracer does with it.
 
 use super::clock::Clock;
+use super::host::{Host, Shared, lock};
 use super::streams::{Stream, Streams};
 use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers};
 use super::thread::{Awaited, Id, Next, State, Thread, Wait};
@@ -99,6 +100,10 @@ pub(super) struct Tracer {
     pub(super) clock: Clock,
     pub(super) watch: Arc<Watch>,
     pub(super) streams: Streams,
+    pub(super) host: Option<Shared>,
+    /// How often something has changed in the kernel, and the host's count when threads last heard of it.
+    pub(super) changes: u64,
+    pub(super) host_changes: u64,
     pub(super) threads: BTreeMap<Id, Thread>,
     /// Those that have not ended.
     pub(super) processes: BTreeMap<Id, Process>,
@@ -136,6 +141,7 @@ impl Tracer {
         mut command: Command,
         clock: Clock,
         identity: Identity,
+        host: Option<Shared>,
         watch: Arc<Watch>,
     ) -> io::Result<Self> {
         let inexact = fix_addresses().is_err().then_some(Inexact::Addresses);
@@ -157,7 +163,10 @@ impl Tracer {
             next_id: id + 1,
             files: BTreeMap::new(),
             sockets: BTreeMap::new(),
-            is_entangled: false,
+            is_entangled: host.is_some(),
+            host,
+            changes: 0,
+            host_changes: 0,
             has_stepped: false,
             early: BTreeSet::new(),
             random: Xoshiro256PlusPlus::seed_from_u64(identity.seed),
@@ -242,6 +251,7 @@ impl Tracer {
             poll: None,
             ticket: self.ticket(),
             is_new: true,
+            is_hosted: false,
         };
         if self.signals == Signals::Blocked {
             self.signals = Signals::Unknown;
@@ -268,6 +278,11 @@ impl Tracer {
 
     /// Something has changed in the kernel that these threads may wait for.
     pub(super) fn stir_if(&mut self, is_concerned: impl Fn(&Thread) -> bool) {
+        self.changes += 1;
+        self.mark_stale(is_concerned);
+    }
+
+    pub(super) fn mark_stale(&mut self, is_concerned: impl Fn(&Thread) -> bool) {
         for thread in self.threads.values_mut().filter(|thread| is_concerned(thread)) {
             if let State::Waiting(Wait { awaited: Awaited::Kernel { is_stale, .. }, .. }) = &mut thread.state
             {
@@ -278,6 +293,12 @@ impl Tracer {
 
     pub(super) fn stir(&mut self) {
         self.stir_if(|_| true);
+    }
+
+    pub(super) fn tell_host(&self, tell: impl FnOnce(&mut (dyn Host + 'static))) {
+        if let Some(host) = &self.host {
+            tell(&mut *lock(host));
+        }
     }
 
     pub(super) fn note(&mut self, why: Inexact) {

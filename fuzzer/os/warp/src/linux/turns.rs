@@ -60,7 +60,7 @@ impl Tracer {
             }
             Err(error) => return Err(error),
         };
-        let is_closed = self.streams.drain() || self.threads.is_empty();
+        let is_closed = self.streams.drain() && self.host.is_none() || self.threads.is_empty();
         for thread in self.threads.values_mut() {
             thread.habits.naps = 0;
             thread.habits.calls = 0;
@@ -115,6 +115,7 @@ impl Tracer {
             if let Some(end) = end.or((self.streams.written.len() > BYTES_MAX).then_some(End::Flood)) {
                 return Ok(Some(end));
             }
+            self.hear_host();
             last = self.interrupted()?.or_else(|| self.pick(last, &mut order));
             match last {
                 Some(id) => self.turn(id, &mut hold)?,
@@ -161,7 +162,9 @@ impl Tracer {
             if holds(thread, hold) || !self.count_stop(id, true) {
                 return Ok(());
             }
-            self.call(id)?;
+            if !self.offer(id)? {
+                self.call(id)?;
+            }
             if let Some(thread) = self.threads.get_mut(&id) {
                 thread.earlier = None;
                 // Whom it has woken may run first.

@@ -97,7 +97,9 @@ impl Machine {
                 return Ok(self.with(|state| state.seek(id, to))? as usize);
             }
             OnDescriptor::Sync { with_metadata } => self.sync(id, with_metadata)?,
-            OnDescriptor::SetLen(len) | OnDescriptor::Extend(len) if len >= DISK_BYTES_MAX as u64 => {
+            OnDescriptor::SetLen(len) | OnDescriptor::Extend(len)
+                if len >= DISK_BYTES_MAX as u64 && !self.with(|state| state.files.is_for_processes) =>
+            {
                 return Err(Error::Unsupported("files that are set to 64 MiB or more"));
             }
             OnDescriptor::SetLen(len) => self.with(|state| state.set_len(id, len))?,

@@ -56,7 +56,7 @@ impl Machine {
                 Ok(0)
             }
             Call::SyncMappings(addresses) => {
-                let copies = misrule_interpose::kernel::memory_files_at(&addresses);
+                let copies = misrule_interpose::kernel::memory_files_at("/proc/self/maps", &addresses);
                 self.with(|state| state.sync_mappings(copies))?;
                 Ok(0)
             }

@@ -43,6 +43,7 @@ impl Epoll {
 impl Descriptors {
     /// Tells the epolls that watch an object.
     pub(crate) fn changed(&mut self, object: Object) {
+        self.changes += 1;
         self.epolls.values_mut().for_each(|epoll| epoll.touch(object));
     }
 
@@ -80,6 +81,7 @@ impl State {
                 event.events |= ERROR | HUNG_UP;
                 epoll.watched.insert(key, event);
                 epoll.touch(key.0);
+                self.descriptors.changes += 1;
             }
             _ => return fail(EINVAL),
         }

@@ -43,6 +43,8 @@ pub(crate) struct Descriptors {
     pub(crate) random: Rng,
     /// The last line on standard output, until it ends.
     output: Vec<u8>,
+    /// How often an object has changed.
+    changes: u64,
 }
 
 impl Descriptors {
@@ -56,6 +58,7 @@ impl Descriptors {
             of_runtime: None,
             random: Rng::new(seed.into()),
             output: Vec::new(),
+            changes: 0,
         }
     }
 
@@ -111,6 +114,16 @@ impl Descriptors {
 }
 
 impl State {
+    /// Grows whenever a descriptor may have become ready.
+    pub fn changes(&self) -> u64 {
+        self.descriptors.changes
+    }
+
+    /// Whether the descriptor is a file that syncs at each write.
+    pub fn syncs_writes(&mut self, fd: Fd) -> bool {
+        matches!(self.descriptors.object(fd), Ok(Object::File(id)) if self.mode(id).is_ok_and(|mode| mode.syncs))
+    }
+
     pub(crate) fn close(&mut self, fd: Fd) -> Result<()> {
         let table = &mut self.descriptors;
         let object = table.object(fd)?;

@@ -18,7 +18,7 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 pub(super) struct Mirror {
     file: DiskFile,
     memory: File,
-    /// The file as the disk has it. Where the copy differs, the node has stored something.
+    /// The file as the disk has it, if it is writable. Where the copy differs, the node has stored something.
     clean: Vec<u8>,
     /// Whether the node may store to the file.
     is_writable: bool,
@@ -26,17 +26,25 @@ pub(super) struct Mirror {
 
 impl Mirror {
     fn write(&mut self, start: usize, bytes: &[u8]) -> io::Result<()> {
-        let end = start + bytes.len();
-        if self.clean.len() < end {
-            self.clean.resize(end, 0);
+        if self.is_writable {
+            let end = start + bytes.len();
+            self.clean.resize(self.clean.len().max(end), 0);
+            self.clean[start..end].copy_from_slice(bytes);
         }
-        self.clean[start..end].copy_from_slice(bytes);
         self.memory.write_all_at(bytes, start as u64)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {
-        self.clean.resize(len as usize, 0);
+        if self.is_writable {
+            self.clean.resize(len as usize, 0);
+        }
         self.memory.set_len(len)
+    }
+
+    fn allow_stores(&mut self, len: u64) -> io::Result<()> {
+        self.is_writable = true;
+        self.clean = vec![0; len as usize];
+        self.memory.read_exact_at(&mut self.clean, 0)
     }
 
     /// For each page with a store, the place of its first changed byte, and the bytes up to its last.
@@ -71,17 +79,22 @@ impl State {
         }
         let inode = self.opened(id)?.inode;
         let file = self.content(id).or(fail(libc::ENODEV))?;
+        let len = self.file_status(id)?.len;
         if !self.files.mirrors.contains_key(&inode) {
-            let mut clean = vec![0; self.file_status(id)?.len as usize];
-            self.on_disk(|_| file.read_at(0, &mut clean))?;
-            let memory = new_memory().and_then(|memory| memory.write_all_at(&clean, 0).map(|()| memory));
-            let memory = self.on_machine(memory)?;
-            self.files.mirrors.insert(inode, Mirror { file, memory, clean, is_writable });
+            let mut stored = vec![0; self.on_disk(|_| file.stored_len())?];
+            self.on_disk(|_| file.read_at(0, &mut stored))?;
+            let memory = self.on_machine(new_memory())?;
+            self.on_machine(memory.write_all_at(&stored, 0).and_then(|()| memory.set_len(len)))?;
+            self.files.mirrors.insert(inode, Mirror { file, memory, clean: Vec::new(), is_writable: false });
         }
         let mirror = self.files.mirrors.get_mut(&inode).ok_or(Errno(libc::EIO))?;
+        let memory = mirror.memory.as_raw_fd();
         // `mprotect` can make a mapping writable later, if its file was opened so.
-        mirror.is_writable |= mode.writes;
-        Ok(mirror.memory.as_raw_fd())
+        if !mirror.is_writable && (is_writable || mode.writes && !self.files.is_for_processes) {
+            let allowed = mirror.allow_stores(len);
+            self.on_machine(allowed)?;
+        }
+        Ok(memory)
     }
 
     /// Writes what the node has stored to mapped files. What the disk refuses is tried again next time.

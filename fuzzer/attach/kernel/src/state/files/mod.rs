@@ -48,6 +48,7 @@ pub(crate) struct Files {
     syncs: Syncs,
     has_failed: bool,
     has_written: bool,
+    pub(crate) is_for_processes: bool,
     pretended: u32,
     /// The last path that was opened in this step and was not there.
     pub(crate) missing: Option<String>,
@@ -69,6 +70,7 @@ impl Files {
             syncs: Syncs::default(),
             has_failed: false,
             has_written: false,
+            is_for_processes: false,
             pretended: 0,
             missing: None,
         }
@@ -76,6 +78,12 @@ impl Files {
 }
 
 impl State {
+    /// The node's code runs in other processes. Their files may be long, and they cannot make a mapping writable later.
+    pub fn serve_processes(&mut self) {
+        self.files.is_for_processes = true;
+        self.files.disk.keep_holes();
+    }
+
     /// Whether a file operation has failed: a service that gives up after that does right.
     pub fn has_disk_failed(&self) -> bool {
         self.files.has_failed

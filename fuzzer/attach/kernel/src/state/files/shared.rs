@@ -23,6 +23,11 @@ impl Shared {
         Self { paths }
     }
 
+    /// No files at all.
+    pub fn none() -> Self {
+        Self { paths: Vec::new() }
+    }
+
     /// The real path that a node's path stands for.
     pub fn real(&self, path: &Path) -> Option<PathBuf> {
         let path = from_root(path);

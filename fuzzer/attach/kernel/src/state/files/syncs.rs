@@ -61,6 +61,16 @@ impl State {
         syncs.done.remove(&ticket).map_or(Poll::Pending, Poll::Ready)
     }
 
+    /// `sync`.
+    pub fn sync_all(&mut self) -> Result<()> {
+        for inode in 0..self.tree()?.items.len() {
+            if self.tree()?.items[inode].is_linked {
+                self.sync_inode(inode, true)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Whether a sync waits for its step.
     pub fn has_syncs(&self) -> bool {
         !self.files.syncs.waiting.is_empty()

@@ -7,6 +7,7 @@
 mod asking;
 mod clients;
 mod connections;
+mod episodes;
 mod held;
 mod messages;
 mod pace;
@@ -22,6 +23,7 @@ use crate::archive::Archive;
 use crate::disks::Disks;
 use clients::Clients;
 use connections::Connections;
+use episodes::Episodes;
 use messages::Messages;
 use misrule_engine::{Drawer, Execution, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Enabled, FaultProfile, FaultWeights, NodeId, Rng, Run};
@@ -114,6 +116,8 @@ pub(crate) struct Rounds {
     firing: Option<(Choice, Activity, u32)>,
     /// Takes the place of rounds in most executions of a system with its own clock, until a branch steers.
     timed: Option<Box<Timed>>,
+    /// Takes their place in all executions of servers.
+    episodes: Option<Box<Episodes>>,
 }
 
 impl Rounds {
@@ -144,6 +148,7 @@ impl Rounds {
             fragile: None,
             firing: None,
             timed: None,
+            episodes: None,
         }
     }
 
@@ -164,6 +169,9 @@ impl Rounds {
         self.disks.observe(enabled);
         if let Some(request) = self.granted.take() {
             return Some(self.interrupt(request, enabled, rng));
+        }
+        if let Some(episodes) = &mut self.episodes {
+            return episodes.next(&mut self.drawer, enabled, rng);
         }
         if let Some(timed) = &mut self.timed {
             return timed.next(&mut self.drawer, enabled, rng);
@@ -195,6 +203,7 @@ impl Rounds {
         self.drawer.reset(enabled, rng);
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
         self.patience = enabled.has_long_calls().then(|| Patience::draw(rng));
+        self.episodes = enabled.cluster().map(|_| Box::new(Episodes::draw(enabled, rng)));
         self.timed =
             (enabled.timing().is_some() && rng.chance(7, 8)).then(|| Box::new(Timed::draw(enabled, rng)));
         self.connections.open(false, enabled);

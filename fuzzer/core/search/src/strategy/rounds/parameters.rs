@@ -139,6 +139,6 @@ fn seldom(value: u32, rng: &mut Rng) -> u32 {
     one_of([0, 0, 0, 0, 0, 0, 0, value], rng)
 }
 
-pub(super) fn one_of<const N: usize>(values: [u32; N], rng: &mut Rng) -> u32 {
+pub(super) fn one_of<T: Copy, const N: usize>(values: [T; N], rng: &mut Rng) -> T {
     values[rng.below(N as u32) as usize]
 }

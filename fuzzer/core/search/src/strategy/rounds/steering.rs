@@ -155,6 +155,7 @@ impl Rounds {
         }
         self.more = 1_000;
         self.timed.iter_mut().for_each(|timed| timed.prolong());
+        self.episodes.iter_mut().for_each(|episodes| episodes.prolong());
     }
 
     /// Draws other parameters. The links, the late messages and what clients know stay.
@@ -176,6 +177,7 @@ impl Rounds {
     fn turn_to(&mut self, actor: NodeId, intent: Intent) {
         self.actor = actor;
         self.timed = None;
+        self.episodes.iter_mut().for_each(|episodes| episodes.turn_to(intent.spared.unwrap_or(actor)));
         self.quiet.iter_mut().for_each(|quiet| quiet.turn_to(intent));
     }
 

@@ -81,7 +81,7 @@ pub(super) struct Timed {
 }
 
 /// Whether a fault happens that has this chance in the default profile.
-fn happens(chance: Chance, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) -> bool {
+pub(super) fn happens(chance: Chance, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) -> bool {
     let usual = FaultWeights::default().of_choice(fault);
     rng.chance(chance.0 * drawer.faults().of_choice(fault), Chance::WHOLE * usual)
 }
@@ -187,7 +187,7 @@ impl Timed {
     ) -> Option<Choice> {
         let is_relay = happens(self.knobs.relay, ChoiceKind::Cut, drawer, rng);
         let quarters = if is_relay { 0 } else { one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng) };
-        let length = timing.timeout * u64::from(quarters) / 4;
+        let length = timing.timeout * quarters / 4;
         self.phase = Phase {
             until: timing.now + length,
             servers: if is_relay || rng.chance(3, 4) { enabled.all_nodes() } else { 0 },

@@ -6,7 +6,9 @@
 mod hpack;
 mod http1;
 mod http2;
+pub mod resp;
 
+use crate::state::net::{Body, Packet};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
@@ -21,7 +23,8 @@ const PARTS_MAX: usize = 3;
 
 /// Follows the connections of one execution.
 #[derive(Default)]
-pub(crate) struct Labels {
+pub struct Labels {
+    knows_resp: bool,
     /// By their ends, the lesser first.
     connections: BTreeMap<(SocketAddr, SocketAddr), Connection>,
 }
@@ -56,6 +59,7 @@ enum Protocol {
     Http1(http1::Reader),
     Http2(Box<http2::Reader>),
     Tls,
+    Resp,
     Other,
 }
 
@@ -77,20 +81,42 @@ enum About {
 }
 
 /// Why there is no piece.
-enum Unread {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unread {
+    /// More bytes must come.
     Incomplete,
+    /// They are of another protocol.
     Invalid,
 }
 
 impl Labels {
+    /// Labels that name RESP too.
+    pub fn with_resp() -> Self {
+        Self { knows_resp: true, ..Self::default() }
+    }
+
+    /// Gives a packet its label. It must see all packets of a connection, in order.
+    pub fn name(&mut self, packet: &mut Packet) {
+        match &packet.body {
+            Body::Connect => self.forget(packet.from, packet.to),
+            Body::Data(bytes) => packet.label = self.see(packet.from, packet.to, bytes),
+            _ => {}
+        }
+    }
+
     /// The label of the next packet from `from` to `to`, if its protocol is known.
-    pub(crate) fn see(&mut self, from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> Option<String> {
+    pub fn see(&mut self, from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> Option<String> {
         let Connection { sides, open } = self.connections.entry((from.min(to), from.max(to))).or_default();
-        label(&sides[usize::from(from > to)].read(bytes, open))
+        let side = &mut sides[usize::from(from > to)];
+        if self.knows_resp && matches!(side.protocol, Protocol::Unseen) && resp::take(&mut { bytes }).is_ok()
+        {
+            side.protocol = Protocol::Resp;
+        }
+        label(&side.read(bytes, open))
     }
 
     /// A new connection begins between these ends.
-    pub(crate) fn forget(&mut self, from: SocketAddr, to: SocketAddr) {
+    pub fn forget(&mut self, from: SocketAddr, to: SocketAddr) {
         self.connections.remove(&(from.min(to), from.max(to)));
     }
 }
@@ -145,6 +171,7 @@ impl Protocol {
             Self::Http1(reader) => reader.next(bytes, &mut open.in_order),
             Self::Http2(reader) => reader.next(bytes, &mut open.by_stream),
             Self::Tls => tls_record(bytes),
+            Self::Resp => resp::next(bytes),
             Self::Other => Err(Unread::Invalid),
         }
     }

@@ -1,0 +1,113 @@
+//! One system call, and how it can end.
+
+use libc::{EFAULT, c_int};
+use misrule_interpose::kernel;
+use misrule_warp::{Asked, Outcome, Stopped};
+use std::io;
+use std::ops::Deref;
+use syscalls::Sysno;
+
+#[derive(Debug)]
+pub(crate) enum Error {
+    /// It fails with this `errno`.
+    Code(c_int),
+    /// The text completes "misrule does not simulate".
+    Unsupported(&'static str),
+    /// The tracer has lost the thread.
+    Lost(io::Error),
+}
+
+impl From<kernel::Error> for Error {
+    fn from(error: kernel::Error) -> Self {
+        match error {
+            kernel::Error::Code(code) => Self::Code(code),
+            kernel::Error::Unsupported(what) => Self::Unsupported(what),
+            kernel::Error::Real(_) => Self::Code(libc::ENOENT),
+        }
+    }
+}
+
+pub(crate) type Result<T = Outcome> = std::result::Result<T, Error>;
+
+pub(crate) const DONE: Result = Ok(Outcome::Return(0));
+
+pub(crate) fn fail<T>(code: c_int) -> Result<T> {
+    Err(Error::Code(code))
+}
+
+pub(crate) fn count(count: usize) -> Outcome {
+    Outcome::Return(count as i64)
+}
+
+pub(crate) struct Call<'a> {
+    pub(crate) name: Sysno,
+    pub(crate) asked: Asked,
+    pub(crate) thread_at: &'a mut dyn Stopped,
+}
+
+impl Deref for Call<'_> {
+    type Target = Asked;
+
+    fn deref(&self) -> &Asked {
+        &self.asked
+    }
+}
+
+impl Call<'_> {
+    /// The argument at this position, which is an `int`.
+    pub(crate) fn int(&self, at: usize) -> c_int {
+        self.arguments[at] as c_int
+    }
+
+    /// Makes a real call in the thread.
+    pub(crate) fn real(&mut self, name: Sysno, arguments: &[u64]) -> Result<usize> {
+        let result = self.thread_at.make(name.id().into(), arguments).map_err(Error::Lost)?;
+        usize::try_from(result).map_err(|_| Error::Code(-result as c_int))
+    }
+
+    /// Makes the thread's own call, with these arguments replaced.
+    pub(crate) fn real_with(&mut self, changes: &[(usize, u64)]) -> Result<usize> {
+        let mut arguments = self.arguments;
+        for (at, value) in changes {
+            arguments[*at] = *value;
+        }
+        self.real(self.name, &arguments)
+    }
+
+    pub(crate) fn bytes(&self, address: u64, length: usize) -> Result<Vec<u8>> {
+        self.memory.bytes(address, length).ok_or(Error::Code(EFAULT))
+    }
+
+    pub(crate) fn array<const N: usize>(&self, address: u64) -> Result<[u8; N]> {
+        self.memory.array(address).ok_or(Error::Code(EFAULT))
+    }
+
+    pub(crate) fn words(&self, address: u64, count: usize) -> Result<Vec<u64>> {
+        Ok(self.bytes(address, 8 * count)?.as_chunks().0.iter().copied().map(u64::from_le_bytes).collect())
+    }
+
+    pub(crate) fn write(&self, address: u64, bytes: &[u8]) -> Result<()> {
+        self.memory.write(address, bytes).ok_or(Error::Code(EFAULT))
+    }
+
+    /// The address of a copy, for a real call.
+    pub(crate) fn put(&self, bytes: &[u8]) -> Result<u64> {
+        self.memory.put(bytes).ok_or(Error::Code(libc::ENAMETOOLONG))
+    }
+
+    /// Fills a buffer whose size is at `length`, and leaves the whole size of the value there.
+    pub(crate) fn write_sized(&self, address: u64, length: u64, value: &[u8]) -> Result<()> {
+        if address == 0 {
+            return Ok(());
+        }
+        let room = u32::from_le_bytes(self.array(length)?) as usize;
+        self.write(address, &value[..value.len().min(room)])?;
+        self.write(length, &(value.len() as u32).to_le_bytes())
+    }
+
+    /// Opens a descriptor of this process in the thread.
+    pub(crate) fn open_ours(&mut self, descriptor: c_int, flags: c_int) -> Result<usize> {
+        let path = self.put(format!("/proc/{}/fd/{descriptor}", std::process::id()).as_bytes())?;
+        self.real(Sysno::open, &[path, flags as u64])
+    }
+}

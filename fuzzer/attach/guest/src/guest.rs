@@ -1,0 +1,176 @@
+//! What is known of one program on a node: its processes, and their simulated descriptors.
+
+use crate::call::{Call, Result};
+use libc::c_int;
+use misrule_interpose::kernel::{self, Fd, Kernel, OnDescriptor, Status};
+use misrule_kernel::Machine;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
+use syscalls::Sysno;
+
+/// The directory of a node's own files, in which its programs start.
+pub const DATA: &str = "/node";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Socket,
+    File,
+    /// Its stand-in is a real epoll instance, which watches the real descriptors.
+    Epoll,
+}
+
+/// What copies of a descriptor share.
+pub(crate) struct Open {
+    pub(crate) kind: Kind,
+    copies: u32,
+    /// In the kernel, no socket blocks.
+    pub(crate) blocks: bool,
+    /// The entries of a directory that is being read, and the position among them.
+    pub(crate) listing: (Vec<(Vec<u8>, Status)>, usize),
+    /// The tracer's count of changes when a real epoll instance last had no event.
+    pub(crate) quiet_at: Option<u64>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Process {
+    pub(crate) directory: PathBuf,
+    /// The kernel's descriptor for each stand-in.
+    pub(crate) descriptors: BTreeMap<c_int, Fd>,
+}
+
+/// One program on a node, with the processes that it starts.
+pub struct Guest {
+    pub(crate) machine: Arc<Machine>,
+    pub(crate) processes: BTreeMap<u32, Process>,
+    pub(crate) open: BTreeMap<Fd, Open>,
+    /// For each thread that waits in a transfer: the address of its buffer, and the bytes that are done.
+    pub(crate) progress: BTreeMap<u32, (u64, usize)>,
+    /// For each thread that waits in a poll: the tracer's count of changes when it last asked Linux.
+    pub(crate) polled_at: BTreeMap<u32, u64>,
+    /// The process that has locked a range of each inode.
+    pub(crate) lockers: BTreeMap<u64, u32>,
+    /// Keeps its Unix sockets apart from all others on the machine.
+    pub(crate) prefix: String,
+    /// No sync finishes before this time.
+    pub stalled_until: Duration,
+    /// The first of its processes that a fault or `abort` has ended, as a status of `wait`.
+    pub crashed: Option<c_int>,
+    /// How its first process has ended.
+    pub status: Option<c_int>,
+    pub(crate) first: Option<u32>,
+}
+
+impl fmt::Debug for Guest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Guest").finish_non_exhaustive()
+    }
+}
+
+impl Guest {
+    /// A program that has yet to start.
+    pub fn new(machine: Arc<Machine>) -> Self {
+        static COUNT: AtomicU32 = AtomicU32::new(0);
+        Self {
+            machine,
+            processes: BTreeMap::new(),
+            open: BTreeMap::new(),
+            progress: BTreeMap::new(),
+            polled_at: BTreeMap::new(),
+            lockers: BTreeMap::new(),
+            prefix: format!(
+                "\0misrule{:06x}{:08x}",
+                std::process::id(),
+                COUNT.fetch_add(1, Ordering::Relaxed)
+            ),
+            stalled_until: Duration::ZERO,
+            crashed: None,
+            status: None,
+            first: None,
+        }
+    }
+
+    /// Closes its descriptors, as Linux does for a process that is killed.
+    pub fn close_all(&mut self) {
+        while let Some(process) = self.processes.keys().next().copied() {
+            self.end(process);
+        }
+    }
+
+    pub(crate) fn end(&mut self, process: u32) {
+        self.forget(process, |_| true);
+        self.processes.remove(&process);
+        self.lockers.retain(|_, locker| *locker != process);
+    }
+
+    pub(crate) fn kernel(&self, call: kernel::Call<'_>) -> Result<usize> {
+        Ok(self.machine.call(call)?)
+    }
+
+    pub(crate) fn on(&self, fd: Fd, call: OnDescriptor<'_>) -> Result<usize> {
+        self.kernel(kernel::Call::Descriptor(fd, call))
+    }
+
+    pub(crate) fn status_of(&self, fd: Fd) -> Result<Status> {
+        let mut status = Status::default();
+        self.on(fd, OnDescriptor::Status(&mut status)).map(|_| status)
+    }
+
+    pub(crate) fn process(&mut self, id: u32) -> &mut Process {
+        self.processes
+            .entry(id)
+            .or_insert_with(|| Process { directory: DATA.into(), descriptors: BTreeMap::new() })
+    }
+
+    pub(crate) fn opened(&mut self, fd: Fd) -> &mut Open {
+        self.open.get_mut(&fd).expect("a process has it open")
+    }
+
+    /// What a descriptor of the caller stands for, unless it is only real.
+    pub(crate) fn find(&self, call: &Call<'_>, number: c_int) -> Option<(Fd, Kind)> {
+        let fd = *self.processes.get(&call.process)?.descriptors.get(&number)?;
+        Some((fd, self.open[&fd].kind))
+    }
+
+    /// Gives the caller a stand-in for a new descriptor of the kernel. Sockets and files spell their flags alike.
+    pub(crate) fn add(&mut self, call: &mut Call<'_>, fd: usize, kind: Kind, flags: c_int) -> Result<usize> {
+        let fd = fd as Fd;
+        let closes = (flags & libc::O_CLOEXEC) as u64;
+        let made = match kind {
+            Kind::Epoll => call.real(Sysno::epoll_create1, &[closes]),
+            Kind::Socket | Kind::File => call.real(Sysno::eventfd2, &[0, closes]),
+        };
+        let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
+        let blocks = flags & libc::O_NONBLOCK == 0;
+        self.open.insert(fd, Open { kind, copies: 0, blocks, listing: (Vec::new(), 0), quiet_at: None });
+        self.copy(call.process, number as c_int, fd);
+        Ok(number)
+    }
+
+    pub(crate) fn copy(&mut self, process: u32, number: c_int, fd: Fd) {
+        self.opened(fd).copies += 1;
+        if let Some(replaced) = self.process(process).descriptors.insert(number, fd) {
+            self.release(replaced);
+        }
+    }
+
+    /// Linux has closed these stand-ins.
+    pub(crate) fn forget(&mut self, process: u32, is_closed: impl Fn(c_int) -> bool) {
+        let all = &mut self.process(process).descriptors;
+        for (_, fd) in all.extract_if(.., |number, _| is_closed(*number)).collect::<Vec<_>>() {
+            self.release(fd);
+        }
+    }
+
+    fn release(&mut self, fd: Fd) {
+        let open = self.opened(fd);
+        open.copies -= 1;
+        if open.copies == 0 {
+            self.open.remove(&fd);
+            _ = self.on(fd, OnDescriptor::Close);
+        }
+    }
+}

@@ -1,0 +1,279 @@
+//! Draws an execution of [servers](Cluster), episode by episode.
+//!
+//! Servers deliver their own packets while time passes, so what is left to choose is what a tester would do to a real cluster.
+//! An episode has one kind of fault, with requests before it, in it and after it. Unlike such a tester, it can strike between any
+//! two packets or disk operations.
+
+use super::connections::Connections;
+use super::parameters::{Chance, one_of};
+use super::timed::happens;
+use crate::recipe::Wish;
+use misrule_engine::{Drawer, draw_keep, draw_outcome, draw_power_loss};
+use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NO_CLIENT, NodeId, Rng, bits};
+use std::collections::VecDeque;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    Partition,
+    Delay,
+    Pause,
+    Kill,
+    /// One node loses power; or all do; or one does in the middle of its disk operations.
+    PowerLoss,
+    Outage,
+    CrashPoint,
+    /// A node's syncs hang. It may lose power before they finish.
+    Stall,
+    DiskError,
+}
+
+/// Each with the kind of choice whose weight in the profile scales its chance.
+const FAULTS: [(Fault, ChoiceKind); 10] = [
+    (Fault::Partition, ChoiceKind::Cut),
+    (Fault::Partition, ChoiceKind::Cut),
+    (Fault::Delay, ChoiceKind::Clog),
+    (Fault::Pause, ChoiceKind::Clog),
+    (Fault::Kill, ChoiceKind::Crash),
+    (Fault::PowerLoss, ChoiceKind::Crash),
+    (Fault::Outage, ChoiceKind::Crash),
+    (Fault::CrashPoint, ChoiceKind::Crash),
+    (Fault::Stall, ChoiceKind::Crash),
+    (Fault::DiskError, ChoiceKind::Disk),
+];
+
+/// A part of an episode. It becomes a choice when its turn comes, or nothing.
+#[derive(Clone, Copy, Debug)]
+enum Act {
+    /// Any request, at this node or any.
+    Ask(Option<NodeId>),
+    Read,
+    /// What an operator does, at this node.
+    Operate(NodeId),
+    Wait(u8),
+    Deliver,
+    Strike(Fault, NodeId),
+    Disorder(NodeId),
+    Heal,
+    Restart(NodeId),
+}
+
+const REPLIES: Act = Act::Wait(0);
+
+#[derive(Clone, Debug)]
+pub(super) struct Episodes {
+    /// Bit set of the [`FAULTS`] of this execution. Some bugs need one kind several times, and no other.
+    faults: u64,
+    /// An episode leaves its fault in place for the next.
+    lingers: Chance,
+    left: u32,
+    acts: VecDeque<Act>,
+    connections: Connections,
+    /// The node that a branch wants struck next.
+    victim: Option<NodeId>,
+}
+
+impl Episodes {
+    pub(super) fn draw(enabled: &Enabled, rng: &mut Rng) -> Self {
+        let mut connections = Connections::default();
+        connections.open(false, enabled);
+        Self {
+            faults: if rng.chance(1, 2) { u64::MAX } else { rng.next() },
+            lingers: Chance(one_of([0, 12, 24], rng)),
+            left: one_of([2, 4, 8], rng),
+            acts: VecDeque::new(),
+            connections,
+            victim: None,
+        }
+    }
+
+    /// So many more episodes that the branch's length ends the execution.
+    pub(super) fn prolong(&mut self) {
+        self.left = 1_000;
+    }
+
+    /// Begins a new episode, which strikes this node.
+    pub(super) fn turn_to(&mut self, node: NodeId) {
+        self.acts.clear();
+        self.victim = Some(node);
+    }
+
+    /// The next choice; `None` after the last episode.
+    pub(super) fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let cluster = enabled.cluster()?;
+        loop {
+            let choice = if let Some(link) = self.connections.next(&[], enabled) {
+                Some(link)
+            } else if let Some(act) = self.acts.pop_front() {
+                self.choice(act, drawer, enabled, rng)
+            } else {
+                self.left = self.left.checked_sub(1)?;
+                self.plan(cluster, drawer, enabled, rng);
+                None
+            };
+            if let Some(choice) = choice.filter(|choice| drawer.faults().draws(choice.kind())) {
+                return Some(choice);
+            }
+        }
+    }
+
+    fn draw_fault(&self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Fault> {
+        (0..8).find_map(|_| {
+            let (fault, kind) = FAULTS[usize::from(rng.bit_of(self.faults & ((1 << FAULTS.len()) - 1))?)];
+            let is_possible = enabled.contract.allows(kind)
+                && (enabled.nodes > 1 || !matches!(fault, Fault::Partition | Fault::Delay));
+            (is_possible && happens(Chance(24), kind, drawer, rng)).then_some(fault)
+        })
+    }
+
+    /// A few requests, one after another or at once.
+    fn ask(&mut self, node: Option<NodeId>, rng: &mut Rng) {
+        let are_apart = rng.chance(1, 3);
+        for at in 0..one_of([1, 2, 3, 5], rng) {
+            self.acts.extend((are_apart && at > 0).then_some(REPLIES));
+            self.acts.push_back(Act::Ask(node.filter(|_| rng.chance(2, 3))));
+        }
+    }
+
+    /// Lets requests get a part of their way.
+    fn interrupt(&mut self, rng: &mut Rng) {
+        let act = one_of([Act::Deliver, Act::Wait(1), Act::Wait(1), Act::Wait(2), Act::Wait(3)], rng);
+        self.acts.extend((0..rng.below(4)).map(|_| act));
+    }
+
+    /// From a tenth of a second, which no timeout notices, to nine.
+    fn pass_time(&mut self, rng: &mut Rng) {
+        let (longer, times) = one_of([(0, 1), (1, 1), (1, 2), (2, 1), (2, 1), (2, 2), (2, 3)], rng);
+        self.acts.extend((0..times).map(|_| Act::Wait(Cluster::SECOND - 1 + longer)));
+    }
+
+    fn plan(&mut self, cluster: &Cluster, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        let any = rng.below(enabled.nodes.into()) as NodeId;
+        let node = self.victim.take().unwrap_or(if rng.chance(1, 2) { cluster.busiest } else { any });
+        let fault = self.draw_fault(drawer, enabled, rng);
+        let strike = fault.map(|fault| Act::Strike(fault, node));
+        self.ask(None, rng);
+        self.acts.push_back(REPLIES);
+        // These wait for the disk operations that follow.
+        let is_trap = matches!(fault, Some(Fault::CrashPoint | Fault::Stall | Fault::DiskError));
+        self.acts.extend(strike.filter(|_| is_trap));
+        self.acts.extend(rng.chance(1, 6).then_some(Act::Disorder(node)));
+        if enabled.operations.iter().skip(cluster.kill.into()).any(|(weight, _)| *weight > 0)
+            && rng.chance(1, 2)
+        {
+            self.acts.extend([Act::Operate(node), Act::Wait(one_of([2, 3, 3, Cluster::SECOND], rng))]);
+        }
+        if is_trap || rng.chance(1, 2) {
+            self.ask(Some(node), rng);
+            self.interrupt(rng);
+        }
+        match fault {
+            Some(Fault::Outage) => {
+                self.acts.extend((0..enabled.nodes).map(|node| Act::Strike(Fault::PowerLoss, node)))
+            }
+            Some(Fault::Stall) if rng.chance(2, 3) => {
+                self.acts.extend([Act::Wait(3), Act::Strike(Fault::PowerLoss, node)])
+            }
+            _ => self.acts.extend(strike.filter(|_| !is_trap)),
+        }
+        // A node that has just lost its peers still takes requests.
+        if matches!(fault, Some(Fault::Partition | Fault::Delay)) && rng.chance(1, 2) {
+            self.ask(Some(node), rng);
+        }
+        if rng.chance(3, 4) {
+            self.pass_time(rng);
+            self.ask(None, rng);
+            self.acts.extend([REPLIES, Act::Read, Act::Read]);
+        }
+        if fault == Some(Fault::Outage) || !self.lingers.hits(rng) {
+            self.mend(node, drawer, enabled, rng);
+        }
+        self.acts.extend([Act::Read, REPLIES]);
+    }
+
+    fn mend(&mut self, victim: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        self.acts.extend([Act::Heal, Act::Ask(Some(victim))]);
+        // A node repairs its files when it starts.
+        if happens(Chance(8), ChoiceKind::Crash, drawer, rng) {
+            self.acts.extend([Act::Strike(Fault::CrashPoint, victim), Act::Restart(victim), Act::Wait(3)]);
+        }
+        self.acts.extend((0..enabled.nodes).map(Act::Restart));
+        self.acts.push_back(Act::Wait(Cluster::SECOND - 1 + rng.below(3) as u8));
+    }
+
+    fn choice(&mut self, act: Act, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        // A request would wake a paused node.
+        let awake: u64 =
+            bits(enabled.up).map(|node| u64::from(!enabled.links.get(node, node).clog.on) << node).sum();
+        match act {
+            Act::Ask(node) => {
+                let node = node.filter(|node| awake >> node & 1 != 0).or_else(|| rng.bit_of(awake))?;
+                drawer.ask(ChoiceKind::Request, node, enabled, rng)
+            }
+            Act::Read => {
+                let node =
+                    rng.bit_of(awake).filter(|_| Wish::Read.best_fit(enabled) == Some(Wish::PERFECT))?;
+                let (operation, argument) = Wish::Read.draw(None, node, enabled, rng)?;
+                Some(Choice::Request { node, operation, argument, client: enabled.asks(operation, |_| 0)? })
+            }
+            Act::Operate(node) => {
+                let all = (0..64).filter_map(|_| {
+                    enabled.is_up(node).then(|| drawer.ask(ChoiceKind::Request, node, enabled, rng))?
+                });
+                { all }.find(|choice| matches!(choice, Choice::Request { client: NO_CLIENT, .. }))
+            }
+            Act::Wait(0) if enabled.clients_waiting == 0 => None,
+            Act::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
+            Act::Deliver => drawer.of_kind(ChoiceKind::Deliver, enabled, rng),
+            Act::Strike(fault, node) => self.strike(fault, node, enabled, rng),
+            Act::Disorder(node) => Some(Choice::Draw {
+                node,
+                name: Cluster::DISORDER,
+                value: rng.below(enabled.draws[usize::from(Cluster::DISORDER)]),
+            }),
+            Act::Heal => {
+                self.connections.open(false, enabled);
+                None
+            }
+            Act::Restart(node) => (!enabled.is_up(node)).then_some(Choice::Restart { node }),
+        }
+    }
+
+    fn strike(&mut self, fault: Fault, node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let bound = 2 << rng.below(5);
+        let at = 1 + rng.below(bound) as u16;
+        match fault {
+            Fault::Partition | Fault::Delay => {
+                self.connections.open(fault == Fault::Delay, enabled);
+                let other = rng.bit_of(enabled.all_nodes() & !(1 << node))?;
+                match rng.below(5) {
+                    0 => self.connections.sever(node, other, enabled, rng),
+                    1 => self.connections.break_any(enabled, rng),
+                    _ => self.connections.majority(other, node, enabled, rng),
+                }
+                None
+            }
+            Fault::Pause => {
+                (!enabled.links.get(node, node).clog.on).then_some(Choice::Clog { from: node, to: node })
+            }
+            Fault::Stall => {
+                Some(Choice::Draw { node, name: Cluster::STALL, value: one_of([30, 500, 1_500, 4_000], rng) })
+            }
+            Fault::DiskError => Some(Choice::Disk { node, outcome: draw_outcome(enabled, rng)?, at }),
+            Fault::CrashPoint => {
+                enabled.has_crashes().then(|| Choice::CrashAt { node, at, keep: draw_keep(at.into(), rng) })
+            }
+            _ if !enabled.may_crash(node) => None,
+            Fault::Kill => Some(Choice::Request {
+                node,
+                operation: enabled.cluster()?.kill,
+                client: NO_CLIENT,
+                argument: 0,
+            }),
+            // Linux writes nothing back for half a minute, so this is what mostly happens.
+            Fault::PowerLoss | Fault::Outage if rng.chance(1, 2) => {
+                Some(Choice::Crash { node, keep: Keep::NONE })
+            }
+            Fault::PowerLoss | Fault::Outage => Some(draw_power_loss(node, enabled, rng)),
+        }
+    }
+}

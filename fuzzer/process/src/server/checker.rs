@@ -1,0 +1,136 @@
+//! Checks the steps of servers, and makes coverage of what they send and log.
+
+use super::plan::Plan;
+use super::recovery::Director;
+use super::session::Session;
+use super::system::Servers;
+use crate::counts::Executions;
+use misrule_history::specifications::Cell;
+use misrule_models::{Key, NodeId, stable_hash};
+use misrule_world::histories::{Linearizable, Listener};
+use misrule_world::{
+    Checker, Choice, Direction, Enabled, Recovering, Recovers, Recovery, Report, Seen, Setup, Tally, bits,
+    cancel,
+};
+use std::cell::RefCell;
+use std::mem::take;
+use std::rc::Rc;
+
+/// The lens: the views of all nodes, and the kinds of lines and packets of a step.
+pub(super) const LENS: &str = "activity@impl";
+
+pub(super) struct Watcher {
+    plan: Rc<Plan>,
+    session: Rc<RefCell<Session>>,
+    listener: Listener<Cell>,
+    /// The position of [`LENS`] among the lenses of this run.
+    lens: Option<u8>,
+    director: RefCell<Director>,
+    undecided: Executions,
+    unwatched: Executions,
+}
+
+impl Watcher {
+    pub(super) fn new(Servers { plan, session, .. }: &Servers, setup: &Setup) -> Self {
+        Self {
+            plan: Rc::clone(plan),
+            session: Rc::clone(session),
+            listener: Listener::new(
+                plan.entry.linearizable.then(|| Linearizable::new(&plan.vocabulary, Cell::key_value())),
+            ),
+            lens: setup.lenses.iter().position(|lens| lens == LENS).map(|at| at as u8),
+            director: RefCell::default(),
+            undecided: Executions::default(),
+            unwatched: Executions::default(),
+        }
+    }
+
+    fn look(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
+        let session = &mut *self.session.borrow_mut();
+        report.violation.clone_from(&session.violation);
+        session.counts.passed(session.now, session.is_disturbed, session.inexact);
+        // An execution that the end of a campaign cuts short does not count.
+        self.undecided.note(session.workload.is_undecided() && !cancel::requested());
+        self.unwatched.note(session.is_unwatched && session.violation.is_none() && !cancel::requested());
+        let shapes = take(&mut session.shapes);
+        let Some(lens) = self.lens.filter(|_| seen.watch.keys) else { return };
+        // A term or an index only grows, so what counts is how it compares with those of the others.
+        let values = || bits(seen.up).map(|node| &seen.views[usize::from(node)].values);
+        let abstracted = |(at, value): (usize, &String)| match value.parse::<i64>() {
+            Ok(own) => {
+                values().filter(|other| other[at].parse().is_ok_and(|other: i64| other > own)).count() as u64
+            }
+            Err(_) => stable_hash(value),
+        };
+        let mut views: Vec<Vec<u64>> =
+            values().map(|all| all.iter().enumerate().map(abstracted).collect()).collect();
+        views.sort_unstable();
+        let all = shapes.into_iter().chain([(0, stable_hash(&views))]);
+        report.keys.extend(all.map(|(facet, code)| Key { lens, facet, code }));
+    }
+}
+
+impl Checker<Servers> for Watcher {
+    fn reset(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
+        self.listener.reset();
+        self.undecided.begin();
+        self.unwatched.begin();
+        self.look(seen, report);
+    }
+
+    fn after(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
+        self.session.borrow_mut().is_disturbed |= seen.choice.kind().is_fault();
+        if let Choice::Recover { .. } = seen.choice {
+            self.director.replace(Director::new(self.session.borrow().now));
+        }
+        self.look(seen, report);
+        if report.violation.is_none() {
+            self.listener.after(seen.choice, seen.clients, report);
+        }
+    }
+
+    fn recovers(&self) -> Option<&dyn Recovers<Servers>> {
+        Some(self)
+    }
+
+    fn reads_input(&self) -> bool {
+        false
+    }
+
+    fn reads_io(&self) -> bool {
+        false
+    }
+
+    fn tally(&self) -> Tally {
+        let mut undecided = self.listener.undecided();
+        undecided.extend([("workload", self.undecided.count), ("node-settles", self.unwatched.count)]);
+        let mut tally = Tally { undecided, ..Tally::default() };
+        self.session.borrow().counts.add_to(self.plan.entry, &mut tally);
+        tally
+    }
+}
+
+impl Recovers<Servers> for Watcher {
+    fn policy(&self) -> Recovery {
+        // The director has its own limits.
+        Recovery {
+            operation: self.plan.read_operation(),
+            steps_max: u32::MAX,
+            sampled: 0,
+            ..Recovery::default()
+        }
+    }
+
+    fn progressed(&self, _now: &Recovering<'_, Servers>) -> bool {
+        self.session.borrow().serving != 0
+    }
+
+    fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {
+        let error = self.session.borrow_mut().seat(node).error.clone();
+        format!("a request that succeeds (its last got: {:.200})", error.unwrap_or_default())
+    }
+
+    fn direct(&self, _now: &Recovering<'_, Servers>, enabled: &Enabled) -> Option<Direction> {
+        Some(self.director.borrow_mut().next(&self.plan, &mut self.session.borrow_mut(), enabled))
+    }
+}

@@ -1,0 +1,54 @@
+//! The target `server`: unmodified binaries, on the sockets and files of a simulated kernel.
+//!
+//! A node is a machine with the server's processes, a client, and now and then an operator's command. A timer's step lets time
+//! pass for all nodes, and the [`System`](misrule_world::System) delivers their packets meanwhile as inner choices.
+
+mod calls;
+mod checker;
+mod client;
+mod node;
+mod patterns;
+mod plan;
+mod recovery;
+mod running;
+mod session;
+mod start;
+mod system;
+mod template;
+
+use checker::{LENS, Watcher};
+use misrule_history::specifications::Named;
+use misrule_world::{Control, SetupError, Target, outside, target};
+use plan::Plan;
+use system::Servers;
+
+pub(crate) fn server() -> Target {
+    let mut target = target("server", |setup| {
+        let plan = Plan::read(setup)?;
+        if !outside(misrule_warp::is_available).unwrap_or(true) {
+            return Err(SetupError(
+                "servers need `ptrace`, which this machine or a debugger forbids".to_owned(),
+            ));
+        }
+        let servers = Servers::new(plan);
+        let watcher = Watcher::new(&servers, setup);
+        Ok((servers, watcher))
+    })
+    .version("0.1.0")
+    .description("An unmodified server keeps the promises of a workload.")
+    .processes()
+    // A power loss on ext4 keeps at least this.
+    .contract("tcp,ordered,names=journalled")
+    .specification(Named::KeyValue)
+    .lenses(&[LENS])
+    .properties(&[node::RUNS, recovery::KEEPS])
+    .steps_max(120);
+    for property in plan::workloads().flat_map(|entry| entry.properties) {
+        if !target.properties.contains(property) {
+            target.properties.push(*property);
+        }
+    }
+    target.controls = vec![Control::Delivery, Control::Crash];
+    target.settings.extend(plan::settings());
+    target
+}

@@ -1,0 +1,261 @@
+//! A machine that runs: its kernel, and the programs on it.
+
+use super::client::Connections;
+use super::patterns::{shape, words};
+use super::plan::{Plan, Programs};
+use super::running::Running;
+use super::session::{Session, Stage, TICK};
+use crate::process::excerpt;
+use crate::process::fault::ending;
+use crate::process::traced::why_inexact;
+use misrule_kernel::net::Packet;
+use misrule_kernel::{Disorder, Machine, State};
+use misrule_warp::{Clock, End, Identity};
+use misrule_world::{Context, NodeId, Timing, Violation, log, machine, mix};
+use std::fmt;
+use std::process::ExitStatus;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) const RUNS: (&str, &str) =
+    ("node-runs", "A server ends by itself only after an error of its disk, or as `may-exit` allows.");
+
+/// The facets of the lens for the kinds of lines, and of packets.
+const LINES: u8 = 1;
+pub(super) const PACKETS: u8 = 2;
+/// A server that was right to exit is started again after this long, as a service manager would.
+const RESTART_AFTER: Duration = Duration::from_secs(1);
+/// Programs that only talk to each other must let time pass after so many turns.
+const TURNS_MAX: u32 = 64;
+
+/// A packet on a link.
+#[derive(Clone)]
+pub(super) struct Message {
+    pub(super) packet: Packet,
+    /// When it arrives, if time passes and its link is open.
+    pub(super) due: Duration,
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.packet.fmt(f)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Client,
+    Server,
+    /// The setup, or an operator's.
+    Command,
+}
+
+pub(super) struct Node {
+    pub(super) me: NodeId,
+    /// By role.
+    pub(super) programs: [Option<Running>; 3],
+    pub(super) machine: Arc<Machine>,
+    pub(super) clock: Clock,
+    pub(super) connections: Connections,
+    pub(super) fields: Vec<String>,
+    /// When the server is to start, and when its status is to be asked.
+    pub(super) starts_at: Option<Duration>,
+    pub(super) status_at: Option<Duration>,
+    pub(super) stalled_until: Duration,
+    /// The draw, and the count of waits at which it was made.
+    pub(super) disorder: Option<(u32, u32)>,
+}
+
+/// One call of the world into a node.
+pub(super) struct Turn<'a> {
+    pub(super) node: &'a mut Node,
+    pub(super) plan: &'a Plan,
+    pub(super) session: &'a mut Session,
+    pub(super) cx: &'a mut Context<Message>,
+}
+
+impl Turn<'_> {
+    pub(super) fn program(&mut self, role: Role) -> &mut Option<Running> {
+        &mut self.node.programs[role as usize]
+    }
+
+    pub(super) fn launch(&mut self, role: Role, programs: &Programs) {
+        let me = self.node.me;
+        let starts = &mut self.session.seat(me).starts[role as usize];
+        *starts += 1;
+        // So that a program draws the same, whichever others the minimizer takes away.
+        let number = (*starts * 3 + role as u32) * 16 + u32::from(me);
+        let lists_calls = self.plan.settings.word("calls") == "log";
+        let identity = Identity {
+            seed: mix(self.cx.seed() ^ mix(number.into())),
+            number,
+            lists_calls,
+            ..Identity::default()
+        };
+        let program = &programs[usize::from(me)];
+        match Running::start(program, &self.node.machine, &self.node.clock, identity) {
+            Ok(running) => *self.program(role) = Some(running),
+            Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
+        }
+    }
+
+    pub(super) fn kill(&mut self, role: Role) {
+        if let Some(running) = self.program(role).take() {
+            running.kill();
+        }
+        if role == Role::Server {
+            self.node.fields.fill(String::new());
+        }
+    }
+
+    /// The draw for this moment, if the node is disordered.
+    pub(super) fn disorder(&self) -> Option<u64> {
+        let (draw, _) = self.node.disorder.filter(|(_, waits)| *waits == self.session.waits)?;
+        Some(mix(u64::from(draw) << 48 ^ self.session.now.as_millis() as u64))
+    }
+
+    /// Brings the node's clocks to the cluster's time.
+    pub(super) fn begin(&mut self) {
+        let pattern = self.disorder().map_or(0, |drawn| Disorder::CALM + (drawn >> 40) as u32);
+        self.node.clock.advance_to(self.session.now);
+        self.node.machine.with(|state| {
+            state.begin(pattern);
+            if state.now() < self.session.now {
+                state.catch_up();
+                state.set_now(self.session.now);
+            }
+        });
+    }
+
+    /// Runs the node's programs until none can.
+    pub(super) fn settle(&mut self) {
+        if self.node.starts_at.take_if(|time| *time <= self.session.now).is_some() {
+            self.launch(Role::Server, &self.plan.server);
+        }
+        for _ in 0..TURNS_MAX {
+            self.prepare_cluster();
+            self.tend_requests();
+            let ran = [Role::Client, Role::Server, Role::Command].map(|role| self.run(role));
+            if !ran.contains(&true) || self.has_stopped() {
+                break;
+            }
+        }
+        self.node.machine.with(State::write_back);
+        if let Some(trouble) = self.node.machine.with(State::take_trouble) {
+            machine::fails(trouble);
+        }
+        // Short sleeps pass inside a step, and no node's clock may get ahead by them.
+        self.session.now =
+            self.session.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
+    }
+
+    fn has_stopped(&self) -> bool {
+        self.session.is_over() || self.cx.has_crashed()
+    }
+
+    /// Returns whether it has run.
+    fn run(&mut self, role: Role) -> bool {
+        let now = self.session.now;
+        let me = self.node.me;
+        let order = self.disorder();
+        let has_stopped = self.has_stopped();
+        let Some(running) =
+            self.node.programs[role as usize].as_mut().filter(|it| !has_stopped && it.can_run(now))
+        else {
+            return false;
+        };
+        running.guest().stalled_until = self.node.stalled_until;
+        let written = match running.step(now, order) {
+            Err(error) if misrule_warp::is_shortage(&error) => {
+                machine::fails(format_args!("a node cannot be watched: {error}"))
+            }
+            // What it has done after its crash point has not happened.
+            _ if self.cx.has_crashed() => return true,
+            written => written.ok(),
+        };
+        if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
+            self.session.give_up(format!("on n{}, {text}", me + 1));
+        }
+        self.session.is_unwatched |=
+            written.is_none() || !matches!(running.last.end, None | Some(End::Closed(_)));
+        self.session.inexact = self.session.inexact.or(running.last.inexact.map(why_inexact));
+        self.session.seat(me).has_disk_failed |= self.node.machine.with(|state| state.has_disk_failed());
+        let end = running.status().map(|status| (status, running.tail()));
+        let written = written.unwrap_or_default();
+        for call in written.calls {
+            log::line(format_args!("{}{call}", Timing::CALL));
+        }
+        for line in written.log {
+            self.logged(role, &line);
+        }
+        for line in written.output {
+            if role == Role::Client { self.hear_line(&line) } else { self.logged(role, &line) }
+        }
+        if let Some((status, tail)) = end.filter(|_| !self.session.is_over()) {
+            self.ended(role, status, &tail);
+        }
+        true
+    }
+
+    fn logged(&mut self, role: Role, line: &str) {
+        let from = ["client: ", "", "command: "][role as usize];
+        self.session.log(self.node.me, format_args!("{from}{line}"));
+        self.session.shapes.insert((LINES, shape(line)));
+        self.read(line);
+    }
+
+    /// Matches a line of a log or of a status against the patterns.
+    pub(super) fn read(&mut self, line: &str) {
+        self.plan.patterns.read(line, self.node.me, &mut self.node.fields);
+        if let Stage::Logging(nodes) = &mut self.session.stage
+            && self.plan.ready.as_ref().is_some_and(|ready| ready.is_match(line))
+        {
+            *nodes &= !(1 << self.node.me);
+        }
+    }
+
+    fn ended(&mut self, role: Role, status: ExitStatus, tail: &str) {
+        self.kill(role);
+        let me = self.node.me;
+        let how = format!("{}{}", ending(status), excerpt::of(tail));
+        let is_allowed = self
+            .plan
+            .may_exit
+            .as_ref()
+            .is_some_and(|pattern| tail.lines().any(|line| pattern.is_match(line)));
+        match role {
+            Role::Command => self.command_ended(status.success(), &how),
+            Role::Client => self.session.give_up(format!("the client on n{} {how}", me + 1)),
+            Role::Server if is_allowed || self.session.seat(me).has_disk_failed => {
+                self.session.log(me, format_args!("the server {}", ending(status)));
+                self.node.starts_at = Some(self.session.now + RESTART_AFTER);
+            }
+            Role::Server if self.session.stage != Stage::Ready => {
+                self.session
+                    .give_up(format!("before the cluster was ready, the server on n{} {how}", me + 1));
+            }
+            Role::Server => {
+                let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}", me + 1));
+                let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
+                violation.detail = words(reason).join(" ");
+                self.session.violation = Some(violation);
+            }
+        }
+    }
+
+    /// When the node has something to do by itself.
+    pub(super) fn due(&self) -> Option<Duration> {
+        let now = self.session.now;
+        let Node { programs, machine, starts_at, status_at, me, .. } = &*self.node;
+        let programs =
+            programs.iter().flatten().map(|it| if it.can_run(now) { Some(now) } else { it.last.due });
+        let kernel = machine.with(|state| if state.has_late() { Some(now) } else { state.deadline() });
+        let requests = self.session.open.values().filter(|open| open.node == *me).map(|open| open.until);
+        let due = programs
+            .chain([kernel, *starts_at, *status_at, self.next_preparation()])
+            .flatten()
+            .chain(requests)
+            .min()?;
+        Some(Duration::from_millis(due.as_nanos().div_ceil(TICK.as_nanos()) as u64).max(now + TICK))
+    }
+}

@@ -1,0 +1,77 @@
+//! What the lines of a log tell: goals, fields of a view, events, and what must never happen.
+
+use misrule_models::stable_hash;
+use misrule_world::NodeId;
+use misrule_world::goals::{Kind, Line};
+use misrule_world::observe::{self, Datum};
+use regex_lite::Regex;
+
+/// Regular expressions, in the order of their names.
+pub(super) type Named = Vec<(String, Regex)>;
+
+pub(super) struct Patterns {
+    pub(super) goals: Named,
+    pub(super) never: Named,
+    pub(super) view: Named,
+    pub(super) events: Named,
+}
+
+/// A number, if the text is one.
+pub(super) fn datum(text: &str) -> Datum {
+    text.parse().map_or_else(|_| Datum::Text(text.to_owned().into()), Datum::Int)
+}
+
+/// The first words of a line that are the same each time it is logged: no numbers, IDs or months.
+pub(super) fn words(line: &str) -> Vec<&str> {
+    let is_word = |word: &&str| {
+        word.len() > 3
+            && word.bytes().skip(1).all(|byte| byte.is_ascii_lowercase())
+            && !word.bytes().all(|byte| byte.is_ascii_hexdigit())
+    };
+    line.split(|c: char| !c.is_ascii_alphanumeric()).filter(is_word).take(12).collect()
+}
+
+pub(super) fn shape(line: &str) -> u64 {
+    stable_hash(&words(line))
+}
+
+impl Patterns {
+    /// So that a campaign can name the goals that it has not reached.
+    pub(super) fn declare(&self) {
+        for (name, _) in &self.goals {
+            Line { kind: Kind::Sometimes, name, holds: false }.tell(0);
+        }
+    }
+
+    /// `fields` has a value for each pattern of the view.
+    pub(super) fn read(&self, line: &str, node: NodeId, fields: &mut [String]) {
+        for (all, kind) in [(&self.goals, Kind::Sometimes), (&self.never, Kind::Always)] {
+            for (name, _) in all.iter().filter(|(_, pattern)| pattern.is_match(line)) {
+                Line { kind, name, holds: kind == Kind::Sometimes }.tell(node);
+            }
+        }
+        for ((_, pattern), field) in self.view.iter().zip(fields) {
+            // Finding groups is far slower than finding none.
+            if let Some(found) = pattern.is_match(line).then(|| pattern.captures(line)).flatten() {
+                found
+                    .iter()
+                    .skip(1)
+                    .flatten()
+                    .next()
+                    .map_or(&found[0], |group| group.as_str())
+                    .clone_into(field);
+            }
+        }
+        for (name, pattern) in self.events.iter().filter(|_| observe::is_followed()) {
+            if let Some(found) = pattern.captures(line) {
+                let groups = found
+                    .iter()
+                    .skip(1)
+                    .map(|group| group.map_or(Datum::None, |group| datum(group.as_str())));
+                observe::event(name, || {
+                    [Datum::Int(i64::from(node) + 1)].into_iter().chain(groups).collect()
+                });
+            }
+        }
+    }
+}

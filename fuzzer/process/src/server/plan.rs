@@ -1,0 +1,323 @@
+//! The settings of a cluster, read and checked before anything runs.
+
+use super::client::{Protocol, Template};
+use super::patterns::{Named, Patterns};
+use super::template::for_node;
+use crate::program::Program;
+use crate::workloads::{Asked, Entry, WORKLOADS};
+use misrule_kernel::Disorder;
+use misrule_world::{
+    Argument, Cluster, DrawName, NodeId, Numbering, Operation, Setting, Settings, Setup, SetupError,
+    Vocabulary,
+};
+use regex_lite::Regex;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::time::Duration;
+
+/// The request whose replies count as lines of the log.
+pub(super) const STATUS: &str = "status";
+/// Clients ask for each operation this many times as often as an operator does.
+const WEIGHT: u16 = 6;
+const OPERATORS_MAX: usize = 32;
+
+/// `broadcast` is `g-set` with a topology, and `echo` stores nothing.
+pub(super) fn workloads() -> impl Iterator<Item = &'static Entry> {
+    WORKLOADS.iter().filter(|entry| !matches!(entry.name, "broadcast" | "echo"))
+}
+
+pub(super) fn settings() -> Vec<Setting> {
+    let mut all = vec![
+        Setting::text("node", "command that starts the server; it may have {name}, {address} and more"),
+        Setting::integer("nodes", 1, 16, 3, "how many nodes"),
+        Setting::text("files", "table of the files that each node has at first"),
+        Setting::text("ready", "regular expression for the line that a node logs once it is ready"),
+        Setting::text("setup", "command that n1 runs then, until it succeeds"),
+        Setting::words(
+            "workload",
+            workloads().map(|entry| entry.name).collect(),
+            "lin-kv",
+            "what clients ask, and what must hold",
+        ),
+        Setting::text("client", "http:PORT, resp:PORT, or a command"),
+        Setting::text("requests", "table of what a built-in client sends for each operation"),
+        Setting::integer("clients", 1, 64, 8, "how many requests may be open"),
+        Setting::integer("timeout", 1, 600_000, 2_000, "milliseconds until a client gives up"),
+        Setting::integer(
+            "patience",
+            1,
+            3_600,
+            20,
+            "seconds that nodes get to catch up; they get five times that to start or serve again",
+        ),
+        Setting::text("operators", "table of commands that may run on any node at any time"),
+        Setting::integer("jumps", 0, 31_536_000, 0, "most seconds by which a node's time of day jumps"),
+        Setting::text("may-exit", "regular expression for the log of a server that is right to exit"),
+        Setting::text("goals", "table of regular expressions for lines that the search should reach"),
+        Setting::text("never", "the same for lines that are failures"),
+        Setting::text("view", "the same for fields of a node's view"),
+        Setting::text("events", "the same for events of a TLA+ specification"),
+        Setting::words("packets", vec!["quiet", "log"], "quiet", "with log, the log lists all packets"),
+        Setting::words(
+            "calls",
+            vec!["quiet", "log"],
+            "quiet",
+            "with log, it lists the system calls that Linux answers",
+        ),
+        Setting::integer("rules", 3, 3, 3, "the version of the workloads' rules"),
+    ];
+    for setting in workloads().flat_map(|entry| (entry.settings)()) {
+        if all.iter().all(|known| known.name != setting.name) {
+            all.push(setting);
+        }
+    }
+    all
+}
+
+/// One program for each node.
+pub(super) type Programs = Vec<Program>;
+
+pub(super) enum Client {
+    Program(Programs),
+    BuiltIn { protocol: Protocol, port: u16, templates: BTreeMap<String, Template> },
+}
+
+/// What an operator does to a node.
+pub(super) enum Act {
+    Kill,
+    /// By its argument in seconds, times this.
+    ShiftDate(i64),
+    Run(Programs),
+}
+
+pub(super) struct Plan {
+    pub(super) settings: Settings,
+    pub(super) vocabulary: Vocabulary,
+    pub(super) entry: &'static Entry,
+    pub(super) server: Programs,
+    pub(super) setup: Option<Programs>,
+    /// Each path, with its content on each node.
+    pub(super) files: Vec<(String, Vec<String>)>,
+    pub(super) client: Client,
+    /// For the operations after those of the workload.
+    pub(super) acts: Vec<Act>,
+    pub(super) ready: Option<Regex>,
+    pub(super) may_exit: Option<Regex>,
+    pub(super) patterns: Patterns,
+    pub(super) timeout: Duration,
+    pub(super) patience: Duration,
+}
+
+fn wrong(name: &str, why: impl Display) -> SetupError {
+    SetupError(format!("setting `{name}`: {why}"))
+}
+
+/// Reads the settings that are texts.
+struct Reader<'a> {
+    settings: &'a Settings,
+    nodes: NodeId,
+}
+
+impl Reader<'_> {
+    fn text(&self, name: &str) -> Option<&str> {
+        Some(self.settings.word(name)).filter(|text| !text.is_empty())
+    }
+
+    fn table<T: DeserializeOwned>(&self, name: &str) -> Result<BTreeMap<String, T>, SetupError> {
+        let all: BTreeMap<String, Value> = serde_json::from_str(self.text(name).unwrap_or("{}"))
+            .map_err(|error| wrong(name, format_args!("it must be a table, or a JSON object: {error}")))?;
+        let read = |(key, value)| match serde_json::from_value(value) {
+            Ok(value) => Ok((key, value)),
+            Err(error) => Err(wrong(&format!("{name}.{key}"), error)),
+        };
+        all.into_iter().map(read).collect()
+    }
+
+    /// A table whose keys become words of schedules and reports.
+    fn named(&self, name: &str) -> Result<BTreeMap<String, String>, SetupError> {
+        let table = self.table(name)?;
+        let is_word = |key: &str| {
+            (1..=40).contains(&key.len())
+                && key.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+        };
+        match table.keys().find(|key| !is_word(key)) {
+            Some(key) => {
+                Err(wrong(name, format_args!("`{key}` must be up to 40 letters, digits, `-` and `_`")))
+            }
+            None => Ok(table),
+        }
+    }
+
+    fn pattern(&self, name: &str) -> Result<Option<Regex>, SetupError> {
+        self.text(name).map(Regex::new).transpose().map_err(|error| wrong(name, error))
+    }
+
+    fn patterns(&self, name: &str) -> Result<Named, SetupError> {
+        let read = |(key, text): (String, String)| match Regex::new(&text) {
+            Ok(pattern) => Ok((key, pattern)),
+            Err(error) => Err(wrong(&format!("{name}.{key}"), error)),
+        };
+        self.named(name)?.into_iter().map(read).collect()
+    }
+
+    fn filled(&self, name: &str, text: &str) -> Result<Vec<String>, SetupError> {
+        (0..self.nodes).map(|node| for_node(text, node, self.nodes).map_err(|why| wrong(name, why))).collect()
+    }
+
+    fn programs(&self, name: &str, text: &str) -> Result<Programs, SetupError> {
+        let files = self.table::<String>("files")?;
+        let is_own = |word: &str| {
+            word.starts_with(misrule_guest::DATA)
+                || word == "."
+                || files.contains_key(word.trim_start_matches("./"))
+        };
+        self.filled(name, text)?
+            .iter()
+            .map(|command| Program::read(command, &is_own).map_err(|why| wrong(name, why)))
+            .collect()
+    }
+
+    fn files(&self) -> Result<Vec<(String, Vec<String>)>, SetupError> {
+        let read = |(path, text): (String, String)| {
+            let name = format!("files.{path}");
+            if path.split('/').any(|part| matches!(part, "" | "." | "..")) {
+                return Err(wrong(&name, "the path must be relative, and lead below the node's directory"));
+            }
+            Ok((path, self.filled(&name, &text)?))
+        };
+        self.table("files")?.into_iter().map(read).collect()
+    }
+
+    fn client(&self, entry: &Entry) -> Result<Client, SetupError> {
+        let text = self.text("client").ok_or_else(|| {
+            wrong("client", "say how to ask the server: http:PORT, resp:PORT, or a command")
+        })?;
+        let templates = self.table::<Template>("requests")?;
+        let (protocol, port) = match text.split_once(':') {
+            Some(("http", port)) => (Protocol::Http, port),
+            Some(("resp", port)) => (Protocol::Resp, port),
+            _ if templates.is_empty() => return self.programs("client", text).map(Client::Program),
+            _ => return Err(wrong("requests", "only the clients http:PORT and resp:PORT send these")),
+        };
+        let port = port.parse().map_err(|_| wrong("client", format_args!("`{port}` is no port")))?;
+        if entry.name == "kafka" || entry.name.starts_with("txn") {
+            return Err(wrong("client", format_args!("the workload {} needs a program", entry.name)));
+        }
+        let names: Vec<&str> = entry.operations.iter().map(|operation| operation.name).collect();
+        for (name, template) in &templates {
+            let body = match names.iter().position(|known| known == name) {
+                Some(operation) => sample(entry, self.settings, operation as u8),
+                None if name == STATUS => json!({}),
+                None => {
+                    return Err(wrong(
+                        "requests",
+                        format_args!("{} has no `{name}`, only {}", entry.name, names.join(", ")),
+                    ));
+                }
+            };
+            template.encode(protocol, &body, 0).map_err(|why| wrong(&format!("requests.{name}"), why))?;
+        }
+        // Without the first two, nothing would be checked.
+        match names.iter().take(2).find(|name| !templates.contains_key(**name)) {
+            Some(name) => Err(wrong("requests", format_args!("`{name}` is missing"))),
+            None => Ok(Client::BuiltIn { protocol, port, templates }),
+        }
+    }
+
+    /// Adds the operators' operations to those of the workload.
+    fn acts(&self, operations: &mut Vec<Operation>) -> Result<Vec<Act>, SetupError> {
+        let jumps = self.settings.integer("jumps") as u32;
+        let jump =
+            |name| Operation { name, argument: Argument::Below(jumps + 1), weight: u16::from(jumps > 0) };
+        // A kill is a fault, so the search draws it by the weight of crashes.
+        operations.extend([
+            Operation { name: "kill", argument: Argument::None, weight: 0 },
+            jump("clock-ahead"),
+            jump("clock-back"),
+        ]);
+        let mut acts = vec![Act::Kill, Act::ShiftDate(1), Act::ShiftDate(-1)];
+        for (count, (name, command)) in self.named("operators")?.into_iter().enumerate() {
+            if count == OPERATORS_MAX || operations.iter().any(|known| known.name == name) {
+                return Err(wrong(
+                    "operators",
+                    format_args!("`{name}` is taken, or there are more than {OPERATORS_MAX}"),
+                ));
+            }
+            acts.push(Act::Run(self.programs(&format!("operators.{name}"), &command)?));
+            operations.push(Operation::new(misrule_world::kept(&name), Argument::None));
+        }
+        Ok(acts)
+    }
+}
+
+/// A request that is no part of any execution's history.
+pub(super) fn sample(entry: &Entry, settings: &Settings, operation: u8) -> Value {
+    let asked = Asked { call: 0, client: 0, node: 0, operation, argument: 0, names: Numbering::FromOne };
+    (entry.make)(settings).ask(asked).unwrap_or_default()
+}
+
+impl Plan {
+    pub(super) fn read(Setup { settings, contract, .. }: &Setup) -> Result<Self, SetupError> {
+        if !contract.connections || contract.loss || contract.duplication || contract.clock.within.is_some() {
+            return Err(SetupError("servers need the links `tcp`, and have a clock of their own".to_owned()));
+        }
+        let nodes = settings.integer("nodes") as NodeId;
+        let reader = Reader { settings, nodes };
+        let entry = workloads()
+            .find(|entry| entry.name == settings.word("workload"))
+            .expect("the setting is checked");
+        let command = reader.text("node").ok_or_else(|| {
+            wrong("node", "say how to start the server; `misrule new --kind server` has an example")
+        })?;
+        let server = reader.programs("node", command)?;
+        let client = reader.client(entry)?;
+        let is_offered =
+            |name| !matches!(&client, Client::BuiltIn { templates, .. } if !templates.contains_key(name));
+        let weighed =
+            |it: &Operation| Operation { weight: it.weight * WEIGHT * u16::from(is_offered(it.name)), ..*it };
+        let mut operations = entry.operations.iter().map(weighed).collect();
+        let acts = reader.acts(&mut operations)?;
+        let vocabulary = Vocabulary {
+            nodes,
+            timers: Cluster::WAITS.map(|(name, _)| name).into(),
+            operators: ((1 << acts.len()) - 1) << entry.operations.len(),
+            operations,
+            draws: vec![
+                DrawName { name: "stall", below: 4_096 },
+                DrawName { name: "disorder", below: Disorder::BELOW - Disorder::CALM },
+            ],
+            clients: settings.integer("clients") as u8,
+            asks_once: true,
+            ..Vocabulary::default()
+        };
+        let [goals, never, view, events] =
+            ["goals", "never", "view", "events"].map(|name| reader.patterns(name));
+        Ok(Self {
+            settings: settings.clone(),
+            vocabulary: vocabulary.open_with(Numbering::FromOne),
+            entry,
+            server,
+            setup: reader.text("setup").map(|text| reader.programs("setup", text)).transpose()?,
+            files: reader.files()?,
+            client,
+            acts,
+            ready: reader.pattern("ready")?,
+            may_exit: reader.pattern("may-exit")?,
+            patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },
+            timeout: Duration::from_millis(settings.integer("timeout")),
+            patience: Duration::from_secs(settings.integer("patience")),
+        })
+    }
+
+    /// The operation that shows a node's state and changes nothing.
+    pub(super) fn read_operation(&self) -> Option<u8> {
+        self.entry.converges.or(self.entry.linearizable.then_some(0))
+    }
+
+    /// How long nodes may take to serve, at the start and after faults.
+    pub(super) fn outage_max(&self) -> Duration {
+        5 * self.patience
+    }
+}

@@ -1,0 +1,95 @@
+//! The end of each execution: faults stop, and clients ask all nodes in rounds.
+//!
+//! Some node must serve again. Where the workload keeps a set or a sum, each node that serves must also show all of it.
+
+use super::plan::Plan;
+use super::session::Session;
+use misrule_world::{Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits};
+use std::time::Duration;
+
+pub(super) const KEEPS: (&str, &str) =
+    ("writes-survive", "After faults, each node that serves shows every acknowledged write.");
+
+/// The timers for the pause between rounds: at first, and later.
+const PAUSES: [u8; 2] = [Cluster::SECOND, Cluster::SECOND + 1];
+
+#[derive(Default)]
+pub(super) struct Director {
+    begun: Duration,
+    /// The nodes that this round has yet to ask, each with a key.
+    left: Vec<(NodeId, u8)>,
+    rounds: u32,
+    /// What a node that serves has lacked, and since when.
+    lacking: Option<(String, Duration)>,
+}
+
+fn wait(timer: u8) -> Direction {
+    Direction::Step(Choice::Timer { node: 0, timer })
+}
+
+impl Director {
+    pub(super) fn new(begun: Duration) -> Self {
+        Self { begun, ..Self::default() }
+    }
+
+    pub(super) fn next(&mut self, plan: &Plan, session: &mut Session, enabled: &Enabled) -> Direction {
+        if session.is_unwatched {
+            return Direction::Inconclusive;
+        }
+        let operation = plan.read_operation().unwrap_or(0);
+        if let Some(client) = bits(enabled.clients_free()).next()
+            && let Some((node, key)) = self.left.pop()
+        {
+            let argument = Keyed { key, ..Keyed::default() }.argument();
+            return if plan.entry.linearizable {
+                Direction::Step(Choice::Request { node, operation, client, argument })
+            } else {
+                Direction::Request { node, operation, client }
+            };
+        }
+        if enabled.clients_waiting != 0 {
+            return wait(0);
+        }
+        if self.rounds == 0 {
+            session.workload.recovers();
+        } else if let Some(end) = self.verdict(plan, session) {
+            return session.workload.conclude().map_or(end, Direction::Failed);
+        }
+        let keys =
+            if let Argument::Keyed { keys, .. } = plan.entry.operations[usize::from(operation)].argument {
+                keys
+            } else {
+                1
+            };
+        self.left = (0..enabled.nodes).flat_map(|node| (0..keys).map(move |key| (node, key))).rev().collect();
+        self.rounds += 1;
+        session.serving = 0;
+        wait(PAUSES[usize::from(self.rounds > 3)])
+    }
+
+    fn verdict(&mut self, plan: &Plan, session: &Session) -> Option<Direction> {
+        let now = session.now;
+        let lacks = bits(session.serving)
+            .find_map(|node| Some(format!("n{} lacks {}", node + 1, session.workload.lacks(node)?)));
+        match (lacks, &self.lacking) {
+            (Some(lacks), Some((known, since))) if lacks == *known => {
+                let time = now.saturating_sub(*since);
+                let text =
+                    format!("{lacks}, after {} s without faults", now.saturating_sub(self.begun).as_secs());
+                return (time >= plan.patience)
+                    .then(|| Direction::Failed(Violation::new("workload", KEEPS.0, text)));
+            }
+            (Some(lacks), _) => self.lacking = Some((lacks, now)),
+            (None, _) if session.serving != 0 => return Some(Direction::Progressed),
+            (None, _) => {}
+        }
+        // A server may refuse to serve from a disk that has failed.
+        let is_excused = self.lacking.is_some() || session.seats.iter().any(|seat| seat.has_disk_failed);
+        let end = if is_excused {
+            Direction::Inconclusive
+        } else {
+            Direction::Stalled(format!("{} s", plan.outage_max().as_secs()))
+        };
+        (now >= self.begun + plan.outage_max()).then_some(end)
+    }
+}

@@ -1,0 +1,163 @@
+//! One program on a node, with all processes that it starts.
+
+use crate::lines::Lines;
+use crate::program::Program;
+use misrule_guest::Guest;
+use misrule_interpose::kernel::Kernel;
+use misrule_kernel::Machine;
+use misrule_warp::{Cause, Clock, End, Identity, Step, Stepped, Traced};
+use misrule_world::{cancel, outside};
+use std::collections::VecDeque;
+use std::io;
+use std::mem::take;
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::process::ExitStatus;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// Programs get only the variables that find their code, so that a replay does not depend on the shell.
+const KEPT: [&str; 10] = [
+    "PATH",
+    "HOME",
+    "LD_LIBRARY_PATH",
+    "PYTHONPATH",
+    "NODE_PATH",
+    "GEM_HOME",
+    "GEM_PATH",
+    "JAVA_HOME",
+    "CLASSPATH",
+    "PYENV_VERSION",
+];
+const FIXED: [(&str, &str); 6] = [
+    // One thread runs at a time anyway, and waking a second costs several stops.
+    ("GOMAXPROCS", "1"),
+    // A goroutine has not run for long only because its thread was not let run.
+    ("GODEBUG", "asyncpreemptoff=1"),
+    ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"),
+    ("LANG", "C.UTF-8"),
+    ("TZ", "UTC"),
+    ("USER", "nobody"),
+];
+/// So many of the last lines explain an end: those of so long before the very last.
+const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
+
+pub(super) struct Running {
+    traced: Option<Traced>,
+    guest: Arc<Mutex<Guest>>,
+    machine: Arc<Machine>,
+    /// Its last step, without what it wrote.
+    pub(super) last: Stepped,
+    /// The kernel's count of changes after that.
+    seen: Option<u64>,
+    pub(super) input: Vec<u8>,
+    streams: [Lines; 2],
+    tail: VecDeque<(Duration, String)>,
+    pub(super) started: Duration,
+}
+
+/// The whole lines of a step.
+#[derive(Default)]
+pub(super) struct Written {
+    pub(super) output: Vec<String>,
+    pub(super) log: Vec<String>,
+    pub(super) calls: Vec<String>,
+}
+
+impl Running {
+    pub(super) fn start(
+        program: &Program,
+        machine: &Arc<Machine>,
+        clock: &Clock,
+        identity: Identity,
+    ) -> io::Result<Self> {
+        let mut command = program.command(true);
+        let kept = KEPT.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
+        command.env_clear().envs(kept).envs(FIXED).current_dir("/").process_group(0);
+        let guest = Arc::new(Mutex::new(Guest::new(Arc::clone(machine))));
+        Ok(Self {
+            traced: Some(Traced::start_with(command, clock, identity, Some(guest.clone()))?),
+            guest,
+            machine: Arc::clone(machine),
+            last: Stepped::default(),
+            seen: None,
+            input: Vec::new(),
+            streams: Default::default(),
+            tail: VecDeque::new(),
+            started: clock.now(),
+        })
+    }
+
+    pub(super) fn guest(&self) -> MutexGuard<'_, Guest> {
+        self.guest.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn can_run(&self, now: Duration) -> bool {
+        let has_news =
+            self.seen != Some(self.machine.with(|state| state.changes())) || !self.input.is_empty();
+        self.last.end.is_none() && (has_news || self.last.due.is_some_and(|due| due <= now))
+    }
+
+    /// Runs it until none of its threads can.
+    pub(super) fn step(&mut self, now: Duration, order: Option<u64>) -> io::Result<Written> {
+        let cause = if self.input.is_empty() { Cause::Time } else { Cause::Input(take(&mut self.input)) };
+        // Once it has spun, replay is not exact anyway.
+        let slice = Duration::from_millis(if self.last.inexact >= Some(misrule_warp::Inexact::Spin) {
+            10
+        } else {
+            1_000
+        });
+        let traced = self.traced.as_mut().ok_or(io::ErrorKind::NotFound)?;
+        // The tracer's thread has the node's disk meanwhile.
+        self.machine.swap_locals();
+        let stepped = traced.step(Step { order, slice, ..Step::of(cause) }, &cancel::requested);
+        self.machine.swap_locals();
+        self.last = stepped?;
+        self.seen = Some(self.machine.with(|state| state.changes()));
+        let mut written = Written { calls: take(&mut self.last.calls), ..Written::default() };
+        let streams = [
+            (take(&mut self.last.output), &mut written.output),
+            (take(&mut self.last.log), &mut written.log),
+        ];
+        for ((mut bytes, out), lines) in streams.into_iter().zip(&mut self.streams) {
+            bytes.extend(self.last.end.map(|_| b'\n'));
+            lines.read(&bytes, |line| out.push(String::from_utf8_lossy(line).trim_end().to_owned()));
+            out.retain(|line| !line.is_empty());
+            for line in out {
+                while self.tail.len() >= TAIL.0
+                    || self.tail.front().is_some_and(|(time, _)| *time + TAIL.1 < now)
+                {
+                    self.tail.pop_front();
+                }
+                self.tail.push_back((now, line.clone()));
+            }
+        }
+        Ok(written)
+    }
+
+    /// Set once all its processes have ended, one has crashed, or the first has failed. A daemon's first process ends well.
+    pub(super) fn status(&self) -> Option<ExitStatus> {
+        let guest = self.guest();
+        let is_over = matches!(self.last.end, Some(End::Closed(_)));
+        guest
+            .crashed
+            .or(guest.status.filter(|status| *status != 0))
+            .or(is_over.then_some(0))
+            .map(ExitStatus::from_raw)
+    }
+
+    pub(super) fn tail(&self) -> String {
+        self.tail.iter().flat_map(|(_, line)| [line, "\n"]).collect()
+    }
+
+    /// Kills it while its machine goes on.
+    pub(super) fn kill(self) {
+        self.guest().close_all();
+    }
+}
+
+impl Drop for Running {
+    /// The world drops its nodes on simulated time, and this waits for the tracer.
+    fn drop(&mut self) {
+        outside(|| self.traced = None);
+    }
+}

@@ -1,0 +1,145 @@
+//! What all nodes of one execution share.
+
+use super::plan::Plan;
+use crate::counts::Counts;
+use crate::workloads::{Asked, Workload};
+use misrule_kernel::Machine;
+use misrule_kernel::labels::Labels;
+use misrule_models::stable_hash;
+use misrule_world::{Call, NodeId, Violation, log, observe};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::hash::Hash;
+use std::sync::Weak;
+use std::time::Duration;
+
+/// Timers fire and packets arrive at whole multiples of this, so that a node runs once for all of them.
+pub(super) const TICK: Duration = Duration::from_millis(1);
+
+/// How far the cluster has come in step 0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// Bit set of the nodes that have yet to log that they are ready.
+    Logging(u64),
+    /// n1 runs the setup, from this time on.
+    Setup(Duration),
+    /// This node tries a read, from this time on.
+    Probing(NodeId, Duration),
+    Ready,
+}
+
+/// Why a request is made.
+#[derive(Clone, Copy)]
+pub(super) enum Purpose {
+    Workload(Call, Asked),
+    Probe,
+    Status,
+}
+
+/// A request without a reply.
+pub(super) struct Open {
+    pub(super) purpose: Purpose,
+    pub(super) node: NodeId,
+    /// Its type.
+    pub(super) kind: String,
+    pub(super) until: Duration,
+}
+
+/// What outlasts the starts of a node, and what others must know of it.
+#[derive(Clone, Default)]
+pub(super) struct Seat {
+    pub(super) machine: Weak<Machine>,
+    pub(super) due: Option<Duration>,
+    /// How many programs it has started in each role.
+    pub(super) starts: [u32; 3],
+    pub(super) has_disk_failed: bool,
+    /// The packets that it has sent, of which older ones count less.
+    pub(super) sent: u32,
+    /// What has gone wrong with its last request.
+    pub(super) error: Option<String>,
+}
+
+pub(super) struct Session {
+    pub(super) now: Duration,
+    pub(super) stage: Stage,
+    /// The time that the step lets pass, and whether it ends once no client waits.
+    pub(super) wait: Option<(Duration, bool)>,
+    /// How many steps have let time pass.
+    pub(super) waits: u32,
+    /// Whether the choice that runs is an inner one.
+    pub(super) is_inner: bool,
+    pub(super) seats: Vec<Seat>,
+    pub(super) open: BTreeMap<u64, Open>,
+    pub(super) last_id: u64,
+    /// The last request of each client.
+    pub(super) asked: BTreeMap<u8, u64>,
+    /// Bit set of the nodes whose last request has succeeded.
+    pub(super) serving: u64,
+    pub(super) workload: Box<dyn Workload>,
+    pub(super) violation: Option<Violation>,
+    /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
+    pub(super) is_unwatched: bool,
+    pub(super) is_disturbed: bool,
+    pub(super) inexact: Option<&'static str>,
+    pub(super) digest: u64,
+    pub(super) labels: Labels,
+    /// The kinds of packets and of lines in this step, each with its facet of the lens.
+    pub(super) shapes: BTreeSet<(u8, u64)>,
+    /// Over all executions.
+    pub(super) counts: Counts,
+}
+
+impl Session {
+    pub(super) fn new(plan: &Plan, mut counts: Counts) -> Self {
+        counts.reset();
+        let nodes = plan.vocabulary.nodes;
+        Self {
+            now: Duration::ZERO,
+            stage: Stage::Logging(if plan.ready.is_some() { (1 << nodes) - 1 } else { 0 }),
+            wait: None,
+            waits: 0,
+            is_inner: false,
+            seats: vec![Seat::default(); nodes.into()],
+            open: BTreeMap::new(),
+            last_id: 0,
+            asked: BTreeMap::new(),
+            serving: 0,
+            workload: (plan.entry.make)(&plan.settings),
+            violation: None,
+            is_unwatched: false,
+            is_disturbed: false,
+            inexact: None,
+            digest: 0,
+            labels: Labels::with_resp(),
+            shapes: BTreeSet::new(),
+            counts,
+        }
+    }
+
+    pub(super) fn seat(&mut self, node: NodeId) -> &mut Seat {
+        &mut self.seats[usize::from(node)]
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.is_unwatched || self.violation.is_some()
+    }
+
+    /// Ends the command: something is wrong that is no failure of the server.
+    pub(super) fn give_up(&mut self, text: String) {
+        self.violation.get_or_insert_with(|| observe::unsupported(text));
+    }
+
+    /// Makes the trace hash depend on it.
+    pub(super) fn note(&mut self, value: impl Hash) {
+        self.digest = stable_hash(&(self.digest, self.now, value));
+    }
+
+    pub(super) fn log(&self, node: NodeId, text: impl Display) {
+        log::line(format_args!(
+            "n{} {}.{:03} {text}",
+            node + 1,
+            self.now.as_secs(),
+            self.now.subsec_millis()
+        ));
+    }
+}

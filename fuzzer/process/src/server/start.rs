@@ -1,0 +1,151 @@
+//! The start of a node, and step 0: the cluster runs without faults until it serves a read.
+
+use super::client::Connections;
+use super::node::{Message, Node, Role, Turn};
+use super::plan::{Client, Plan, STATUS, sample};
+use super::session::{Purpose, Stage};
+use crate::process::excerpt;
+use misrule_guest::DATA;
+use misrule_kernel::files::{Mode, Place, Shared};
+use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
+use misrule_warp::Clock;
+use misrule_world::{Context, machine, mix};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The pause after a probe that has failed, and after a setup.
+const RETRY: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(1));
+
+/// No thread of this process belongs to a node.
+struct NoRuntime;
+
+impl Hooks for NoRuntime {
+    fn polls(&self, _: Option<Duration>) {}
+
+    fn on_thread(&self, run: &mut dyn FnMut()) {
+        run();
+    }
+}
+
+fn install(state: &mut State, path: &str, content: &str) -> Result<(), Errno> {
+    let place = |end: usize| Place { at: None, path: &path.as_bytes()[..end] };
+    for (end, _) in path.match_indices('/') {
+        _ = state.make_directory(place(end));
+    }
+    let file = state.open(place(path.len()), Mode { writes: true, creates: true, ..Mode::default() })?;
+    state.write(file, content.as_bytes(), None)?;
+    state.close_file(file);
+    Ok(())
+}
+
+impl Node {
+    pub(super) fn new(plan: &Plan, now: Duration, cx: &Context<Message>) -> Self {
+        let me = cx.me();
+        let seed = mix(cx.seed() ^ now.as_nanos() as u64 ^ u64::from(me)) as u32;
+        let shared = Arc::new(Shared::none());
+        let setup = Setup { me, nodes: cx.nodes(), rules: Rules::V3, disk: cx.disk(), shared, seed, now };
+        let machine = Machine::new(setup, Box::new(NoRuntime));
+        machine.with(State::serve_processes);
+        let has_status =
+            matches!(&plan.client, Client::BuiltIn { templates, .. } if templates.contains_key(STATUS));
+        Self {
+            me,
+            programs: Default::default(),
+            machine,
+            clock: Clock::new(cx.seed())
+                .unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}"))),
+            connections: Connections::default(),
+            fields: vec![String::new(); plan.patterns.view.len()],
+            starts_at: Some(now),
+            status_at: has_status.then_some(now),
+            stalled_until: Duration::ZERO,
+            disorder: None,
+        }
+    }
+}
+
+impl Turn<'_> {
+    /// Fills the empty disk of a node.
+    pub(super) fn install_files(&mut self) {
+        self.node.machine.with(|state| {
+            _ = state.make_directory(Place { at: None, path: DATA.as_bytes() });
+            for (path, contents) in &self.plan.files {
+                if let Err(error) =
+                    install(state, &format!("{DATA}/{path}"), &contents[usize::from(self.node.me)])
+                {
+                    self.session.give_up(format!("setting `files.{path}`: {}", std::io::Error::from(error)));
+                }
+            }
+            _ = state.sync_all();
+        });
+    }
+
+    pub(super) fn next_preparation(&self) -> Option<Duration> {
+        (self.session.stage != Stage::Ready).then(|| self.session.now + RETRY.0)
+    }
+
+    /// Does the node's part of the stage.
+    pub(super) fn prepare_cluster(&mut self) {
+        let now = self.session.now;
+        let me = self.node.me;
+        let plan = self.plan;
+        self.session.stage = match (self.session.stage, &plan.setup, plan.read_operation()) {
+            (Stage::Ready, ..) => return,
+            (stage, ..) if now > plan.outage_max() => return self.give_up_start(stage),
+            (Stage::Logging(0), Some(_), _) => Stage::Setup(now),
+            (Stage::Logging(0), None, _) => Stage::Probing(0, now),
+            (Stage::Setup(time), Some(setup), _) if me == 0 && time <= now => {
+                self.launch(Role::Command, setup);
+                Stage::Setup(Duration::MAX)
+            }
+            (Stage::Probing(..), _, None) => Stage::Ready,
+            (Stage::Probing(node, time), _, Some(read)) if node == me && time <= now => {
+                self.session.stage = Stage::Probing(me, Duration::MAX);
+                return self.send(
+                    Purpose::Probe,
+                    plan.entry.operations[usize::from(read)].name,
+                    sample(plan.entry, &plan.settings, read),
+                );
+            }
+            (stage, ..) => stage,
+        };
+    }
+
+    pub(super) fn command_ended(&mut self, is_success: bool, how: &str) {
+        let now = self.session.now;
+        if let Stage::Setup(_) = self.session.stage {
+            self.session.stage =
+                if is_success { Stage::Probing(0, now) } else { Stage::Setup(now + RETRY.1) };
+            self.session.seat(0).error = Some(how.to_owned());
+        }
+    }
+
+    pub(super) fn probed(&mut self, is_served: bool, text: &str) {
+        let next = (self.node.me + 1) % self.cx.nodes();
+        self.session.stage =
+            if is_served { Stage::Ready } else { Stage::Probing(next, self.session.now + RETRY.0) };
+        self.session.seat(self.node.me).error = Some(text.to_owned());
+    }
+
+    fn give_up_start(&mut self, stage: Stage) {
+        let me = self.node.me;
+        let error = self.session.seat(me).error.clone();
+        let log = excerpt::of(
+            &self.program(Role::Server).as_ref().map(super::running::Running::tail).unwrap_or_default(),
+        );
+        let why = match stage {
+            Stage::Logging(nodes) if nodes == 0 || nodes >> me & 1 != 0 => {
+                format!("n{} has logged no line that matches `ready`{log}", me + 1)
+            }
+            Stage::Setup(_) if me == 0 => format!("`setup` {}", error.as_deref().unwrap_or("has not ended")),
+            Stage::Probing(..) if me == 0 => {
+                format!("no read succeeds; n1 answers: {}{log}", error.unwrap_or_default())
+            }
+            _ => return,
+        };
+        self.session.give_up(format!(
+            "the cluster is not ready after {} simulated seconds: {why}",
+            self.plan.outage_max().as_secs()
+        ));
+    }
+}
