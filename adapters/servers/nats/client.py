@@ -1,4 +1,5 @@
 """Keeps a set in a JetStream stream: `add` publishes a message, and `read` fetches them all.
+For the workload `unique-ids`, `generate` claims the place after the last message, which only one client may get.
 
     client.py ADDRESS            answers the requests on standard input
     client.py ADDRESS --create   makes the stream
@@ -21,6 +22,10 @@ async def perform(stream: JetStreamContext, request: dict[str, Any]) -> dict[str
     if request["type"] == "add":
         await stream.publish(STREAM, str(request["element"]).encode())
         return {"type": "add_ok"}
+    if request["type"] == "generate":
+        last = (await stream.stream_info(STREAM)).state.last_seq
+        await stream.publish(STREAM, headers={"Nats-Expected-Last-Subject-Sequence": str(last)})
+        return {"type": "generate_ok", "id": last}
     elements = []
     state = (await stream.stream_info(STREAM)).state
     for number in range(1, state.last_seq + 1):

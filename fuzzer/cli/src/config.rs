@@ -27,6 +27,7 @@ const FILE: &str = "misrule.toml";
 
 /// The command that runs campaigns.
 const FUZZ: &str = "fuzz";
+const CHECK: &str = "check";
 
 /// The flag whose value may hold a password.
 const JOIN: &str = "join";
@@ -51,6 +52,9 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
     let mut command = Cli::command();
     // The caller parses the arguments too, and reports what is wrong with them.
     let Ok(mut matches) = command.try_get_matches_from_mut(arguments.iter()) else { return Ok(false) };
+    if let Some(given) = matches.subcommand_matches(CHECK) {
+        return expand_check(session, &command, given, arguments).map(|()| false);
+    }
     let Some(mut given) = matches.subcommand_matches(FUZZ).cloned() else { return Ok(false) };
     let folder = given.get_one::<PathBuf>("resume");
     let path = folder.map_or_else(|| PathBuf::from(FILE), |folder| folder.join(CAMPAIGN));
@@ -84,6 +88,30 @@ fn expand_or_print(session: &mut Session<'_>, arguments: &mut Vec<OsString>) -> 
     };
     print(session, header, flags(&command), result, origin)?;
     Ok(true)
+}
+
+/// `check` takes from a campaign what decides how its nodes behave.
+fn expand_check(
+    session: &Session<'_>,
+    command: &Command,
+    given: &ArgMatches,
+    arguments: &mut Vec<OsString>,
+) -> Result<(), Error> {
+    let name = given.get_one::<String>("target").filter(|name| session.target(name).is_err());
+    let Some(name) = name.filter(|_| session.at(FILE.as_ref()).exists()) else { return Ok(()) };
+    let text = read_text(session, FILE.as_ref())?;
+    let source = Source { name: FILE, text: &text };
+    let file = parse(&source)?;
+    let Some(campaign) = Campaign::find(session, &source, &file, name)? else { return Ok(()) };
+    let mut items = campaign.items(command)?;
+    items.retain(|item| {
+        item.arg.is_positional()
+            || [SET, "contract", "faults"].contains(&key(item.arg)) && item.applies(given)
+    });
+    if let Some(at) = arguments.iter().position(|argument| argument == name.as_str()) {
+        arguments.splice(at..=at, items.iter().map(|item| argument(item.arg, item.value.as_ref())));
+    }
+    Ok(())
 }
 
 /// The campaigns of a file.
@@ -150,6 +178,16 @@ struct Item<'a> {
     is_of_table: bool,
 }
 
+impl Item<'_> {
+    /// Whether the command line leaves it in force.
+    fn applies(&self, given: &ArgMatches) -> bool {
+        let mut values = given.get_raw(self.arg.get_id().as_str()).into_iter().flatten();
+        !is_given(given, self.arg)
+            || self.is_of_table
+                && !values.any(|value| settings::are_of_one(&value.to_string_lossy(), &self.value))
+    }
+}
+
 impl<'a> Campaign<'a> {
     /// The one campaign of a run directory.
     fn only(source: &'a Source<'a>, file: &'a DeTable<'a>) -> Option<Self> {
@@ -213,12 +251,7 @@ impl<'a> Campaign<'a> {
             let values = given.get_raw(arg.get_id().as_str()).into_iter().flatten();
             arguments.extend(values.map(|value| argument(arg, value)));
         }
-        let others = items.iter().filter(|item| {
-            let mut values = given.get_raw(item.arg.get_id().as_str()).into_iter().flatten();
-            !is_given(given, item.arg)
-                || item.is_of_table
-                    && !values.any(|value| settings::are_of_one(&value.to_string_lossy(), &item.value))
-        });
+        let others = items.iter().filter(|item| item.applies(given));
         arguments.extend(others.map(|item| argument(item.arg, item.value.as_ref())));
         let matches = command.clone().try_get_matches_from(arguments.iter());
         matches.map_err(|error| self.refused(&items, &error))

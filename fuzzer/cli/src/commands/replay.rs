@@ -100,7 +100,11 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
                 misrule_break();
             }
         });
-        let checked = checked.evaluated()?;
+        // The log tells why a node has made a call that is not simulated, or has not become ready.
+        let log = (arguments.log && !arguments.json)
+            .then(|| log_lines(&shown::steps(&checked.replay.trace, loaded.run.vocabulary())));
+        let checked =
+            checked.evaluated().inspect_err(|_| _ = write!(session.out, "{}", log.unwrap_or_default()))?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
         check_steps(arguments, &loaded.path, checked.replay.steps())?;
         failed += u32::from(checked.code == FOUND);

@@ -127,7 +127,21 @@ impl Explorer<'_> {
     /// Crashes the node of a call after each of its disk operations, and after the call. Leaves `before` as
     /// it was.
     fn call(&mut self, before: &mut Vec<Choice>, call: Choice, rest: &[Choice], crashes: u32) {
-        let Some(node) = call.caller() else { return };
+        // All servers run in a timer's step.
+        let is_wait = self.run.vocabulary().is_of_servers() && matches!(call, Choice::Timer { .. });
+        for node in (0..self.run.enabled().nodes).filter(|node| is_wait || call.caller() == Some(*node)) {
+            self.call_of(node, before, call, rest, crashes);
+        }
+    }
+
+    fn call_of(
+        &mut self,
+        node: NodeId,
+        before: &mut Vec<Choice>,
+        call: Choice,
+        rest: &[Choice],
+        crashes: u32,
+    ) {
         let start = before.len();
         // The number of operations is not known in advance. The node survives the first point beyond the last
         // one.

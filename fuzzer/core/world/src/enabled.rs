@@ -223,6 +223,10 @@ impl Enabled {
             Choice::Crash { node, keep } if node < self.nodes => {
                 Choice::Crash { node, keep: keep.within(self.unsynced[usize::from(node)]) }
             }
+            // Among servers, any node's timer does the same.
+            Choice::Timer { node, timer } if self.cluster().is_some() => {
+                Choice::Timer { node: nth_bit(self.up, 0).unwrap_or(node), timer }
+            }
             Choice::Request { node, operation, argument, .. } if self.is_of_operator(operation) => {
                 Choice::Request { node, operation, argument, client: NO_CLIENT }
             }

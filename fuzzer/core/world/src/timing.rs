@@ -33,6 +33,8 @@ pub struct Cluster {
     pub busiest: NodeId,
     /// The operation that kills a node's processes.
     pub kill: u8,
+    /// The operation that only reads.
+    pub read: Option<u8>,
 }
 
 impl Cluster {

@@ -61,6 +61,8 @@ pub(super) struct Node {
     /// When the server is to start, and when its status is to be asked.
     pub(super) starts_at: Option<Duration>,
     pub(super) status_at: Option<Duration>,
+    /// Whether the server has logged a reason to.
+    pub(super) may_exit: bool,
     pub(super) stalled_until: Duration,
     /// The draw, and the count of waits at which it was made.
     pub(super) disorder: Option<(u32, u32)>,
@@ -105,6 +107,7 @@ impl Turn<'_> {
         }
         if role == Role::Server {
             self.node.fields.fill(String::new());
+            self.node.may_exit = false;
         }
     }
 
@@ -201,6 +204,8 @@ impl Turn<'_> {
         let from = ["client: ", "", "command: "][role as usize];
         self.session.log(self.node.me, format_args!("{from}{line}"));
         self.session.shapes.insert((LINES, shape(line)));
+        self.node.may_exit |=
+            role == Role::Server && self.plan.may_exit.as_ref().is_some_and(|pattern| pattern.is_match(line));
         self.read(line);
     }
 
@@ -215,14 +220,10 @@ impl Turn<'_> {
     }
 
     fn ended(&mut self, role: Role, status: ExitStatus, tail: &str) {
+        let is_allowed = self.node.may_exit;
         self.kill(role);
         let me = self.node.me;
         let how = format!("{}{}", ending(status), excerpt::of(tail));
-        let is_allowed = self
-            .plan
-            .may_exit
-            .as_ref()
-            .is_some_and(|pattern| tail.lines().any(|line| pattern.is_match(line)));
         match role {
             Role::Command => self.command_ended(status.success(), &how),
             Role::Client => self.session.give_up(format!("the client on n{} {how}", me + 1)),

@@ -31,6 +31,7 @@ pub(super) fn workloads() -> impl Iterator<Item = &'static Entry> {
 pub(super) fn settings() -> Vec<Setting> {
     let mut all = vec![
         Setting::text("node", "command that starts the server; it may have {name}, {address} and more"),
+        Setting::text("flags", "more arguments for that command"),
         Setting::integer("nodes", 1, 16, 3, "how many nodes"),
         Setting::text("files", "table of the files that each node has at first"),
         Setting::text("ready", "regular expression for the line that a node logs once it is ready"),
@@ -54,7 +55,7 @@ pub(super) fn settings() -> Vec<Setting> {
         ),
         Setting::text("operators", "table of commands that may run on any node at any time"),
         Setting::integer("jumps", 0, 31_536_000, 0, "most seconds by which a node's time of day jumps"),
-        Setting::text("may-exit", "regular expression for the log of a server that is right to exit"),
+        Setting::text("may-exit", "regular expression for a line after which a server is right to exit"),
         Setting::text("goals", "table of regular expressions for lines that the search should reach"),
         Setting::text("never", "the same for lines that are failures"),
         Setting::text("view", "the same for fields of a node's view"),
@@ -271,7 +272,7 @@ impl Plan {
         let command = reader.text("node").ok_or_else(|| {
             wrong("node", "say how to start the server; `misrule new --kind server` has an example")
         })?;
-        let server = reader.programs("node", command)?;
+        let server = reader.programs("node", &format!("{command} {}", settings.word("flags")))?;
         let client = reader.client(entry)?;
         let is_offered =
             |name| !matches!(&client, Client::BuiltIn { templates, .. } if !templates.contains_key(name));

@@ -123,9 +123,7 @@ impl Running {
             lines.read(&bytes, |line| out.push(String::from_utf8_lossy(line).trim_end().to_owned()));
             out.retain(|line| !line.is_empty());
             for line in out {
-                while self.tail.len() >= TAIL.0
-                    || self.tail.front().is_some_and(|(time, _)| *time + TAIL.1 < now)
-                {
+                if self.tail.len() == TAIL.0 {
                     self.tail.pop_front();
                 }
                 self.tail.push_back((now, line.clone()));
@@ -146,7 +144,16 @@ impl Running {
     }
 
     pub(super) fn tail(&self) -> String {
-        self.tail.iter().flat_map(|(_, line)| [line, "\n"]).collect()
+        let last = self.tail.back().map(|(time, _)| *time).unwrap_or_default();
+        self.lines_from(self.tail.partition_point(|(time, _)| *time + TAIL.1 < last))
+    }
+
+    pub(super) fn last_lines(&self) -> String {
+        self.lines_from(self.tail.len().saturating_sub(20))
+    }
+
+    fn lines_from(&self, first: usize) -> String {
+        self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
     }
 
     /// Kills it while its machine goes on.

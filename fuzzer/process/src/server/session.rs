@@ -25,6 +25,8 @@ pub(super) enum Stage {
     Setup(Duration),
     /// This node tries a read, from this time on.
     Probing(NodeId, Duration),
+    /// Bit set of the nodes that have yet to sync their disks, as Linux would have long before a fault.
+    Syncing(u64),
     Ready,
 }
 

@@ -3,8 +3,8 @@
 use super::client::Connections;
 use super::node::{Message, Node, Role, Turn};
 use super::plan::{Client, Plan, STATUS, sample};
+use super::running::Running;
 use super::session::{Purpose, Stage};
-use crate::process::excerpt;
 use misrule_guest::DATA;
 use misrule_kernel::files::{Mode, Place, Shared};
 use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
@@ -56,7 +56,9 @@ impl Node {
                 .unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}"))),
             connections: Connections::default(),
             fields: vec![String::new(); plan.patterns.view.len()],
-            starts_at: Some(now),
+            // Machines that start in the same millisecond would stay in step.
+            starts_at: Some(if cx.restarts() { now } else { Duration::from_millis((seed % 64).into()) }),
+            may_exit: false,
             status_at: has_status.then_some(now),
             stalled_until: Duration::ZERO,
             disorder: None,
@@ -91,6 +93,10 @@ impl Turn<'_> {
         let plan = self.plan;
         self.session.stage = match (self.session.stage, &plan.setup, plan.read_operation()) {
             (Stage::Ready, ..) => return,
+            (Stage::Syncing(nodes), ..) => {
+                _ = self.node.machine.with(State::sync_all);
+                if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
+            }
             (stage, ..) if now > plan.outage_max() => return self.give_up_start(stage),
             (Stage::Logging(0), Some(_), _) => Stage::Setup(now),
             (Stage::Logging(0), None, _) => Stage::Probing(0, now),
@@ -98,7 +104,7 @@ impl Turn<'_> {
                 self.launch(Role::Command, setup);
                 Stage::Setup(Duration::MAX)
             }
-            (Stage::Probing(..), _, None) => Stage::Ready,
+            (Stage::Probing(..), _, None) => Stage::Syncing((1 << self.cx.nodes()) - 1),
             (Stage::Probing(node, time), _, Some(read)) if node == me && time <= now => {
                 self.session.stage = Stage::Probing(me, Duration::MAX);
                 return self.send(
@@ -122,17 +128,19 @@ impl Turn<'_> {
 
     pub(super) fn probed(&mut self, is_served: bool, text: &str) {
         let next = (self.node.me + 1) % self.cx.nodes();
-        self.session.stage =
-            if is_served { Stage::Ready } else { Stage::Probing(next, self.session.now + RETRY.0) };
+        self.session.stage = if is_served {
+            Stage::Syncing((1 << self.cx.nodes()) - 1)
+        } else {
+            Stage::Probing(next, self.session.now + RETRY.0)
+        };
         self.session.seat(self.node.me).error = Some(text.to_owned());
     }
 
     fn give_up_start(&mut self, stage: Stage) {
         let me = self.node.me;
         let error = self.session.seat(me).error.clone();
-        let log = excerpt::of(
-            &self.program(Role::Server).as_ref().map(super::running::Running::tail).unwrap_or_default(),
-        );
+        let lines = self.program(Role::Server).as_ref().map(Running::last_lines).unwrap_or_default();
+        let log = format!("; the end of its log:\n{lines}");
         let why = match stage {
             Stage::Logging(nodes) if nodes == 0 || nodes >> me & 1 != 0 => {
                 format!("n{} has logged no line that matches `ready`{log}", me + 1)

@@ -126,7 +126,12 @@ impl Turn<'_> {
         (0..Cluster::WAITS.len() as u8).for_each(|timer| self.cx.set_timer(timer));
         let Session { now, digest, inexact, ref seats, .. } = *self.session;
         let busiest = (0..).zip(seats).max_by_key(|(_, seat)| seat.sent).map_or(0, |(node, _)| node);
-        let cluster = Some(Cluster { digest, busiest, kill: self.plan.entry.operations.len() as u8 });
+        let cluster = Some(Cluster {
+            digest,
+            busiest,
+            read: self.plan.read_operation(),
+            kill: self.plan.entry.operations.len() as u8,
+        });
         self.cx.tell_timing(Timing { now: now.as_micros() as u64, inexact, cluster, ..Timing::default() });
     }
 

@@ -255,8 +255,11 @@ impl<'a> Plan<'a> {
         let is_shown = |it: &&(String, String)| {
             !varies(&it.0) && (!self.target.processes || it.0 == "nodes" || changed.contains(it))
         };
-        let settings: Vec<String> =
-            options.set.iter().filter(is_shown).map(|(name, value)| format!("{name}={value}")).collect();
+        let shown = |(name, value): &(String, String)| {
+            let is_table = self.target.processes && value.starts_with('{');
+            format!("{name}={}", if is_table { "{...}" } else { value })
+        };
+        let settings: Vec<String> = options.set.iter().filter(is_shown).map(shown).collect();
         let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
         let least = vary::least_modelled(self.target, &self.setup, &search.varied);
         let unfollowed = match resolve::is_unfollowed(self.target, &least) {

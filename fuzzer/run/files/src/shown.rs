@@ -19,12 +19,15 @@ pub fn one(number: usize, step: &misrule_engine::Step, vocabulary: &Vocabulary) 
     let told = &step.told;
     let numbering = vocabulary.numbering();
     let changes = match told.node {
+        // Their fields name their nodes.
+        _ if vocabulary.is_of_servers() => told.changes.iter().map(|change| field(None, change)).collect(),
         Some(node) => told.changes.iter().map(|change| field(Some(numbering.name(node)), change)).collect(),
         None => start(&told.changes, numbering),
     };
+    let is_wait = vocabulary.is_of_servers() && matches!(step.choice, Some(Choice::Timer { .. }));
     Step {
         number,
-        node: told.node.or(step.choice.and_then(|choice| choice.node())),
+        node: told.node.or(step.choice.and_then(|choice| choice.node())).filter(|_| !is_wait),
         choice: step.choice.map_or_else(|| "start".to_owned(), |made| choice(made, step.sent_at, vocabulary)),
         typed: step.choice.map(|made| misrule_host::choices::named(made, step.sent_at, vocabulary)),
         label: None,

@@ -15,6 +15,9 @@ pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> N
         Choice::Deliver(id) => Named::Deliver(sent(id)),
         Choice::Drop(id) => Named::Drop(sent(id)),
         Choice::Duplicate(id) => Named::Duplicate(sent(id)),
+        Choice::Timer { timer, .. } if vocabulary.is_of_servers() => {
+            Named::Wait { time: (timer > 0).then(|| among(&vocabulary.timers, timer)) }
+        }
         Choice::Timer { node, timer } => Named::Timer { node, name: among(&vocabulary.timers, timer) },
         Choice::Local { node, step } => Named::Local { node, name: among(&vocabulary.locals, step) },
         Choice::Request { node, operation: at, client, argument } => Named::Request {

@@ -12,6 +12,8 @@ pub enum Choice {
     Duplicate(Sent),
     /// A timer fires.
     Timer { node: u8, name: String },
+    /// Servers run for this long, or until no client waits.
+    Wait { time: Option<String> },
     /// A node runs an internal action.
     Local { node: u8, name: String },
     /// A node gets an operation with its argument, `put k0=7`, from a client or from outside.
@@ -94,7 +96,7 @@ impl Choice {
             Self::Deliver(sent) => ("deliver", Role::Protocol, On::Message(sent)),
             Self::Drop(sent) => ("drop", Role::Fault, On::Message(sent)),
             Self::Duplicate(sent) => ("duplicate", Role::Fault, On::Message(sent)),
-            Self::Timer { .. } => ("timer", Role::Protocol, On::Other),
+            Self::Timer { .. } | Self::Wait { .. } => ("timer", Role::Protocol, On::Other),
             Self::Local { .. } => ("local", Role::Protocol, On::Other),
             Self::Request { .. } => ("request", Role::Client, On::Other),
             Self::Retry { .. } => ("retry", Role::Client, On::Other),

@@ -116,6 +116,11 @@ fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
         |name: &str| name.ends_with("hash") || name.ends_with("digest") || has_log && name == "length";
     let changes: Vec<&Field> = step.changes.iter().filter(|field| !repeats(within(&field.name))).collect();
     let change = if failure.has_processes { exchange } else { change };
+    // A step of no node may change several.
+    let change = |field: &Field| match (step.node, field.name.split_once('.')) {
+        (None, Some((node, _))) if failure.has_processes => format!("{node} {}", change(field)),
+        _ => change(field),
+    };
     let mut told: Vec<String> =
         changes.iter().filter(|field| matters(within(&field.name))).map(|field| change(field)).collect();
     told.extend(sends(step, matter));
@@ -131,6 +136,7 @@ fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
         })
     };
     told.extend(step.effects.iter().filter_map(answer));
+    told.extend(step.effects.iter().filter(|line| line.ends_with("passes its crash point")).cloned());
     clean(&told.join(", "))
 }
 

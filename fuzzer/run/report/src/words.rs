@@ -19,6 +19,7 @@ pub fn event(step: &Step) -> String {
         Choice::Drop(sent) => format!("{} is lost", route(step, sent)),
         Choice::Duplicate(sent) => format!("{} is copied", route(step, sent)),
         Choice::Timer { name, .. } => format!("{name} (timer)"),
+        Choice::Wait { time } => format!("all run {}", span(time.as_deref())),
         Choice::Local { name, .. } => name.clone(),
         Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
         Choice::Request { operation, client: None, .. } => format!("asked: {operation}"),
@@ -53,6 +54,7 @@ pub fn sentence(step: &Step) -> String {
         Choice::Deliver(sent) => format!("{} {}", node(sent.link.to), event(step)),
         Choice::Drop(_) | Choice::Duplicate(_) | Choice::Abandon { .. } => event(step),
         Choice::Timer { node: at, name } => format!("Timer `{name}` fires at {}", node(*at)),
+        Choice::Wait { time } => format!("All nodes run {}", span(time.as_deref())),
         Choice::Local { node: at, name } => format!("{} does `{name}`", node(*at)),
         Choice::Request { node: at, operation, client: Some(by) } => {
             format!("{} asks {}: `{operation}`", client(*by), node(*at))
@@ -81,6 +83,10 @@ pub fn sentence(step: &Step) -> String {
 fn route(step: &Step, sent: &Sent) -> String {
     let node = |node| step.name_of(node);
     format!("{} from {} to {}", sent.name(), node(sent.link.from), node(sent.link.to))
+}
+
+fn span(time: Option<&str>) -> String {
+    time.map_or_else(|| "for replies".to_owned(), |time| format!("for {time}"))
 }
 
 fn disk(outcome: &str, at: u16) -> String {

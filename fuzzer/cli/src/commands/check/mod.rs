@@ -33,7 +33,7 @@ use std::time::Duration;
     after_help = "Examples:\n  misrule check omnipaxos\n  misrule check mine --executions 1000 --steps 3000"
 )]
 pub(super) struct Arguments {
-    /// The target; optional if only one is registered
+    /// The target, or a campaign of misrule.toml; optional if only one is registered
     #[arg(help_heading = TARGET)]
     target: Option<String>,
     /// Number of schedules

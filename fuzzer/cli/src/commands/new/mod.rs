@@ -56,6 +56,8 @@ enum Kind {
     Model,
     /// A program in any language that speaks JSON lines, as Maelstrom's nodes do: here in Python, without Rust
     Process,
+    /// An unmodified server with a built-in client: here etcd, without Rust
+    Server,
 }
 
 impl Kind {
@@ -67,7 +69,7 @@ impl Kind {
             Self::Tokio => Some(template::TOKIO),
             Self::Tonic => Some(template::TONIC),
             Self::Model => Some(template::MODEL),
-            Self::Process => None,
+            Self::Process | Self::Server => None,
         }
     }
 }
@@ -84,6 +86,7 @@ const FUNCTIONS: [&str; 3] = ["main", "replicated", "target"];
 pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
     let shown = arguments.folder.display();
     let source = Source::find(session, arguments.misrule.as_deref());
+    let is_server = matches!(arguments.kind, Kind::Server);
     let (example, fuzz) = if let Some(template) = arguments.kind.template() {
         let name = name(&arguments.folder)?;
         let source = source?;
@@ -91,17 +94,23 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (template.name, "cargo run --release -- fuzz".to_owned())
     } else {
         let source = if arguments.misrule.is_some() { Some(source?) } else { source.ok() };
-        create(arguments, session, |folder| process::project(source.as_ref(), folder))?;
-        (process::CAMPAIGN, format!("misrule fuzz {}", process::CAMPAIGN))
+        let project = if is_server { process::SERVER } else { process::NODES };
+        create(arguments, session, |folder| project.write(source.as_ref(), folder))?;
+        (project.campaign, format!("misrule fuzz {}", project.campaign))
     };
     if arguments.json {
         write_json(session, &json!({ "folder": shown.to_string(), "example": example }))?;
         return Ok(OK);
     }
+    let first = if is_server {
+        format!("{shown} tests etcd, which must be installed. Run it")
+    } else {
+        format!("The code in {shown} has a planted bug. Find it")
+    };
     let cd = quoted(&arguments.folder.to_string_lossy());
     writeln!(
         session.out,
-        "The code in {shown} has a planted bug. Find it:\n\n  cd {cd}\n  {fuzz}\n\n\
+        "{first}:\n\n  cd {cd}\n  {fuzz}\n\n\
          README.md there says what to do next.\nfolder={} example={example}",
         word(&shown.to_string())
     )?;

@@ -1,26 +1,52 @@
-//! A project for nodes in any language: the installed `misrule` runs them, so there is nothing to compile.
+//! Projects for nodes in any language, and for servers: the installed `misrule` runs them, so there is nothing to compile.
 
 use super::source::{Source, install_step};
 use super::write;
 use crate::exit::Error;
 use std::path::Path;
 
-/// The campaign in its `misrule.toml`.
-pub(super) const CAMPAIGN: &str = "store";
+pub(super) struct Project {
+    /// The one in its `misrule.toml`.
+    pub(super) campaign: &'static str,
+    files: &'static [(&'static str, &'static str)],
+    /// The steps of its CI job that install what nodes need.
+    prepare: &'static str,
+}
 
-const FILES: [(&str, &str); 5] = [
-    (".gitignore", "/runs\n"),
-    ("README.md", include_str!("process/README.md")),
-    ("corpus/lin-kv/write-by-way-of-n2.schedule", include_str!("process/write-by-way-of-n2.schedule")),
-    ("misrule.toml", include_str!("process/misrule.toml")),
-    ("store.py", include_str!("process/store.py")),
-];
+pub(super) const NODES: Project = Project {
+    campaign: "store",
+    files: &[
+        ("README.md", include_str!("process/README.md")),
+        ("corpus/lin-kv/write-by-way-of-n2.schedule", include_str!("process/write-by-way-of-n2.schedule")),
+        ("misrule.toml", include_str!("process/misrule.toml")),
+        ("store.py", include_str!("process/store.py")),
+    ],
+    prepare: "",
+};
 
-/// Writes the project into an empty directory. Only its CI file needs a `source`.
-pub(super) fn project(source: Option<&Source>, folder: &Path) -> Result<(), Error> {
-    let (key, step) = install_step(source);
-    let workflow =
-        include_str!("process/misrule.yml").replace("@key@", &key).replace("      # @install@\n", &step);
-    write(&folder.join(".github/workflows/misrule.yml"), &workflow)?;
-    FILES.iter().try_for_each(|(path, text)| write(&folder.join(path), text))
+pub(super) const SERVER: Project = Project {
+    campaign: "etcd",
+    files: &[
+        ("README.md", include_str!("server/README.md")),
+        ("misrule.toml", include_str!("server/misrule.toml")),
+        (
+            "corpus/server/write-survives-a-power-loss.schedule",
+            include_str!("server/write-survives-a-power-loss.schedule"),
+        ),
+    ],
+    prepare: "      - run: sudo apt-get update && sudo apt-get install -y etcd-server\n",
+};
+
+impl Project {
+    /// Writes it into an empty directory. Only its CI file needs a `source`.
+    pub(super) fn write(&self, source: Option<&Source>, folder: &Path) -> Result<(), Error> {
+        let (key, step) = install_step(source);
+        let workflow = include_str!("process/misrule.yml")
+            .replace("@key@", &key)
+            .replace("@campaign@", self.campaign)
+            .replace("      # @install@\n", &(step + self.prepare));
+        write(&folder.join(".github/workflows/misrule.yml"), &workflow)?;
+        write(&folder.join(".gitignore"), "/runs\n")?;
+        self.files.iter().try_for_each(|(path, text)| write(&folder.join(path), text))
+    }
 }

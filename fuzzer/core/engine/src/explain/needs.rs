@@ -8,7 +8,7 @@ use crate::target::has_processes;
 use crate::watch::{FULL, watches};
 use misrule_history::sort::sort_by_number;
 use misrule_world::{
-    Choice, ChoiceKind, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Timing, Watch, bits,
+    Choice, ChoiceKind, Cluster, LinkOrder, MessageId, NodeId, Numbering, Role, Run, Timing, Watch, bits,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,8 +22,11 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     for choice in replay.choices.iter().filter(|choice| choice.kind().row().role == Role::Fault) {
         places.entry(phrase(choice.kind())).or_default().insert(place(*choice, numbering));
     }
-    for (phrase, node) in
-        replay.choices.iter().filter(|_| has_processes(run)).filter_map(|choice| race(*choice))
+    for (phrase, node) in replay
+        .choices
+        .iter()
+        .filter(|_| has_processes(run))
+        .filter_map(|choice| race(*choice, run.enabled().cluster()))
     {
         places.entry(phrase).or_default().insert(numbering.name(node));
     }
@@ -103,8 +106,10 @@ fn fails_in_order(run: &mut dyn Run, seed: u64, watch: Watch, replay: &Replay, o
 }
 
 /// What a draw of a process lets race, and at which node.
-fn race(choice: Choice) -> Option<(&'static str, NodeId)> {
+fn race(choice: Choice, cluster: Option<&Cluster>) -> Option<(&'static str, NodeId)> {
     match choice {
+        Choice::Draw { node, name: Cluster::STALL, .. } if cluster.is_some() => Some(("a slow sync", node)),
+        Choice::Request { node, operation, .. } if operation == cluster?.kill => Some(("a kill", node)),
         Choice::Draw { node, name: Timing::HOLD | Timing::ORDER, .. } => Some(("threads that race", node)),
         Choice::Draw { node, name: Timing::OVERTAKE, .. } => {
             Some(("a link to a service that reorders", node))

@@ -8,11 +8,15 @@ impl Search<'_> {
     /// go.
     pub(super) fn reduce_processes(&mut self) -> bool {
         self.widen_core();
-        self.keep_end();
-        if !self.exhausted() {
-            self.attempt_cone(None);
+        if self.run.vocabulary().is_of_servers() {
+            self.delete_episodes();
+        } else {
+            self.keep_end();
+            if !self.exhausted() {
+                self.attempt_cone(None);
+            }
+            self.delete_between_faults();
         }
-        self.delete_between_faults();
         if !self.reduce_briefly() {
             return false;
         }
@@ -20,6 +24,21 @@ impl Search<'_> {
         self.simplify();
         // A simpler choice may make another one unnecessary.
         self.choices() == before || self.delete_singly()
+    }
+
+    /// Servers run for most of a second per candidate. So this first deletes what takes their time, and then what takes steps.
+    fn delete_episodes(&mut self) {
+        for parts in [2, 4] {
+            self.sweep(
+                &|choice| !matches!(choice, Choice::Recover { .. }),
+                self.current.len().div_ceil(parts).max(1),
+            );
+        }
+        for operation in 0..self.run.enabled().operations.len() as u8 {
+            let is_meant =
+                |choice| matches!(choice, Choice::Request { operation: own, .. } if own == operation);
+            self.delete(is_meant, self.selected(&is_meant) / 3);
+        }
     }
 
     /// Keeps only the last 1, 4, 16 or more choices: many failures need little of what came before.

@@ -163,8 +163,10 @@ impl Environment {
             }
         }
         let timers = if timers.is_empty() { "none".to_owned() } else { timers.join(", ") };
-        parts.push(self.waiting_text(core));
-        parts.push(format!("timers set: {timers}"));
+        if self.enabled.cluster().is_none() {
+            parts.push(self.waiting_text(core));
+            parts.push(format!("timers set: {timers}"));
+        }
         parts.join("; ")
     }
 

@@ -7,8 +7,7 @@
 use super::connections::Connections;
 use super::parameters::{Chance, one_of};
 use super::timed::happens;
-use crate::recipe::Wish;
-use misrule_engine::{Drawer, draw_keep, draw_outcome, draw_power_loss};
+use misrule_engine::{Drawer, draw_argument, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NO_CLIENT, NodeId, Rng, bits};
 use std::collections::VecDeque;
 
@@ -210,9 +209,10 @@ impl Episodes {
                 drawer.ask(ChoiceKind::Request, node, enabled, rng)
             }
             Act::Read => {
-                let node =
-                    rng.bit_of(awake).filter(|_| Wish::Read.best_fit(enabled) == Some(Wish::PERFECT))?;
-                let (operation, argument) = Wish::Read.draw(None, node, enabled, rng)?;
+                let node = rng.bit_of(awake)?;
+                let operation = enabled.cluster()?.read?;
+                let argument =
+                    draw_argument(enabled.operations[usize::from(operation)].1, node, enabled, rng);
                 Some(Choice::Request { node, operation, argument, client: enabled.asks(operation, |_| 0)? })
             }
             Act::Operate(node) => {

@@ -1,0 +1,161 @@
+"""Measures the target `server` on the cases of cases.toml. Linux only; give it a core of its own.
+
+    servers.py find MISRULE RELEASES CASE... --minimize     the time to each bug, its steps, and ten replays
+    servers.py find MISRULE RELEASES CASE... --fixed        the same on the release that has the fix
+    servers.py repeat MISRULE RELEASES CASE...              trace hashes: idle, beside two busy loops, and as `nobody`
+
+RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
+Rows go to standard output. Times are wall seconds of one worker on one core: the CPU time of a killed server's children is not ours to read.
+`memory` is the highest sum of the proportional set sizes of misrule and all its processes, in MiB.
+"""
+
+import argparse
+import contextlib
+import csv
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+CASES = tomllib.loads((HERE / "cases.toml").read_text())
+REPLAYS = 10
+RUNS = 5
+Row = dict[str, object]
+
+
+class Project:
+    """A case in a directory of its own."""
+
+    def __init__(self, name: str, directory: Path, options: argparse.Namespace) -> None:
+        self.case = CASES[name]
+        self.directory = directory
+        self.misrule = options.misrule
+        self.release = self.case["fixed" if options.fixed else "release"]
+        programs = (options.releases / self.release / "bin").resolve(strict=True)
+        self.environment = {"PATH": f"{programs}:/usr/bin:/bin", "HOME": "/nonexistent"}
+        directory.mkdir(parents=True)
+        (directory / ".venv").symlink_to(options.releases / "venv")
+        settings = {}
+        if base := self.case.get("base"):
+            source = ROOT / ("fuzzer/cli/src/commands/new/server" if base == "new" else f"adapters/servers/{base}")
+            [campaign] = tomllib.loads((source / "misrule.toml").read_text()).values()
+            settings = campaign["set"]
+            for script in source.glob("*.py"):
+                shutil.copy(script, directory)
+        settings |= self.case.get("set", {})
+        self.settings = [f"{key}={json.dumps(value) if isinstance(value, dict) else ' '.join(str(value).split())}" for key, value in settings.items()]
+
+    def start(self, arguments: list[str], user: str | None = None) -> subprocess.Popen[str]:
+        command = [self.misrule, *arguments, "--json"]
+        return subprocess.Popen(command, cwd=self.directory, env=self.environment, user=user, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+
+    def fuzz(self, *arguments: str) -> subprocess.Popen[str]:
+        flags = [f"--{key}={self.case[key]}" for key in ("contract", "faults") if key in self.case]
+        return self.start(["fuzz", "server", "--workers=1", *flags, *(f"--set={it}" for it in self.settings), *arguments])
+
+    def run(self, *arguments: str, user: str | None = None) -> Any:
+        return json.loads(self.start(list(arguments), user).communicate()[0])
+
+
+def memory(process: int) -> int:
+    """Of a process and all below it, in KiB."""
+    try:
+        lines = Path(f"/proc/{process}/smaps_rollup").read_text().splitlines()
+        children = [int(child) for file in Path(f"/proc/{process}/task").glob("*/children") for child in file.read_text().split()]
+    except OSError:
+        return 0
+    return sum(int(line.split()[1]) for line in lines if line.startswith("Pss:")) + sum(map(memory, children))
+
+
+def find(project: Project, seed: int, options: argparse.Namespace) -> Row:
+    until = project.case.get("until")
+    flags = [f"--seed={seed}", f"--time={options.time}s", f"--strategy={options.strategy}", f"--out=runs/{seed}", "--no-minimize"]
+    campaign = project.fuzz(*flags, f"--until={until}" if until else "--stop-after=0")
+    sizes = [0]
+
+    def sample() -> None:
+        while campaign.returncode is None:
+            sizes.append(memory(campaign.pid))
+            time.sleep(1)
+
+    threading.Thread(target=sample, daemon=True).start()
+    output, errors = campaign.communicate()
+    if campaign.returncode > 2:
+        sys.exit(output + errors)
+    summary = json.loads(output)
+    wanted = [failure for failure in summary["failures"] if failure["property"] == until]
+    row: Row = {"strategy": options.strategy, "found": bool(wanted), **{key: summary[key] for key in ("verdict", "seconds", "executions")}}
+    row |= {"simulated": round(summary["simulated"]["seconds"]), "memory": max(sizes) // 1024, "inexact": len(summary["inexact"])}
+    row |= {"others": " ".join(it["property"] for it in summary["failures"] if it not in wanted), "minimizing": "", "steps": "", "replayed": ""}
+    if wanted and options.minimize:
+        begun = time.monotonic()
+        short = f"runs/{seed}/short.schedule"
+        project.run("minimize", wanted[0]["path"], "--out", short, "--time=60s")
+        row["minimizing"] = round(time.monotonic() - begun, 1)
+        replays = [project.run("replay", short) for _ in range(REPLAYS)]
+        row |= {"steps": replays[0]["steps"], "replayed": sum(it["fingerprint"] == wanted[0]["fingerprint"] for it in replays)}
+    return row
+
+
+@contextlib.contextmanager
+def busy() -> Iterator[None]:
+    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(2)]
+    try:
+        yield
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+
+
+def repeat(project: Project, seed: int, _: argparse.Namespace) -> Row:
+    header = ["misrule schedule 2", "target server 0.1.0", *(f"set {it}" for it in project.settings), "contract tcp,ordered,names=journalled"]
+    (project.directory / "random.schedule").write_text("\n".join([*header, f"seed {seed}", "", f"tail 60 seed={seed} profile=heavy", ""]))
+    replays = [project.run("replay", "random.schedule") for _ in range(RUNS - 2)]
+    with busy():
+        replays.append(project.run("replay", "random.schedule"))
+    replays.append(project.run("replay", "random.schedule", user="nobody" if os.geteuid() == 0 else None))
+    hashes = {replay["trace_hash"] for replay in replays}
+    return {"steps": replays[0]["steps"], "runs": len(replays), "hashes": len(hashes), "hash": min(hashes)}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("mode", choices=["find", "repeat"])
+    for name in ("misrule", "releases"):
+        parser.add_argument(name, type=lambda text: Path(text).resolve(strict=True))
+    parser.add_argument("cases", nargs="+", choices=CASES)
+    parser.add_argument("--seeds", type=int, nargs=2, default=[1, 20], metavar=("FIRST", "LAST"))
+    parser.add_argument("--time", type=int, default=300, help="seconds of a campaign")
+    parser.add_argument("--strategy", default="mixed")
+    parser.add_argument("--minimize", action="store_true")
+    parser.add_argument("--fixed", action="store_true")
+    parser.add_argument("--out", type=Path, help="a new directory that keeps the runs")
+    options = parser.parse_args()
+    os.sched_setaffinity(0, [max(os.sched_getaffinity(0))])
+    writer = None
+    with tempfile.TemporaryDirectory() as scratch:
+        os.chmod(scratch, 0o755)
+        for name in options.cases:
+            project = Project(name, (options.out or Path(scratch)) / name, options)
+            for seed in range(options.seeds[0], options.seeds[1] + 1):
+                row = {"case": name, "release": project.release, "seed": seed} | {"find": find, "repeat": repeat}[options.mode](project, seed, options)
+                if writer is None:
+                    writer = csv.DictWriter(sys.stdout, row, lineterminator="\n")
+                    writer.writeheader()
+                writer.writerow(row)
+                sys.stdout.flush()
+
+
+if __name__ == "__main__":
+    main()
