@@ -95,7 +95,7 @@ def find(project: Project, seed: int, options: argparse.Namespace) -> Row:
     summary = json.loads(output)
     wanted = [failure for failure in summary["failures"] if failure["property"] == until]
     row: Row = {"strategy": options.strategy, "found": bool(wanted), **{key: summary[key] for key in ("verdict", "seconds", "executions")}}
-    row |= {"simulated": round(summary["simulated"]["seconds"]), "memory": max(sizes) // 1024, "inexact": len(summary["inexact"])}
+    row |= {"simulated": summary["simulated"]["ms"] // 1000, "memory": max(sizes) // 1024, "inexact": len(summary["inexact"])}
     row |= {"others": " ".join(it["property"] for it in summary["failures"] if it not in wanted), "minimizing": "", "steps": "", "replayed": ""}
     if wanted and options.minimize:
         begun = time.monotonic()
@@ -120,7 +120,7 @@ def busy() -> Iterator[None]:
 
 def repeat(project: Project, seed: int, _: argparse.Namespace) -> Row:
     header = ["misrule schedule 2", "target server 0.1.0", *(f"set {it}" for it in project.settings), "contract tcp,ordered,names=journalled"]
-    (project.directory / "random.schedule").write_text("\n".join([*header, f"seed {seed}", "", f"tail 60 seed={seed} profile=heavy", ""]))
+    (project.directory / "random.schedule").write_text("\n".join([*header, f"seed {seed}", "", f"tail seed={seed} steps=60 faults=heavy", ""]))
     replays = [project.run("replay", "random.schedule") for _ in range(RUNS - 2)]
     with busy():
         replays.append(project.run("replay", "random.schedule"))

@@ -30,6 +30,7 @@ mod process;
 mod program;
 mod regress;
 mod seeds;
+mod servers;
 mod sessions;
 mod slow_replays;
 mod snapshots;

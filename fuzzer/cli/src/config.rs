@@ -351,7 +351,12 @@ fn print<'a>(
     if matches.get_flag("json") {
         return write_json(session, &Value::Object(object));
     }
-    let width = rows.iter().map(|(row, _)| row.chars().count()).max().unwrap_or_default();
+    let width = rows
+        .iter()
+        .map(|(row, _)| row.chars().count())
+        .filter(|width| *width <= 100)
+        .max()
+        .unwrap_or_default();
     let rows: Vec<String> = rows.iter().map(|(row, from)| format!("{row:width$}  # {from}\n")).collect();
     let text = format!("[{header}]\n{}# not set: {}\n", rows.concat(), unset.join(", "));
     Ok(write!(session.out, "{}", plain(&text))?)

@@ -3,9 +3,11 @@
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::Guest;
 use crate::layout::NOBODY;
+use crate::made_up;
 use libc::c_int;
 use misrule_interpose::kernel::Kernel;
 use misrule_warp::{Host, Memory, Outcome, Stopped};
+use misrule_world::DiskHandle;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{fs, io};
 use syscalls::Sysno as S;
@@ -37,6 +39,9 @@ impl Guest {
             S::openat | S::newfstatat | S::statx | S::faccessat | S::faccessat2 | S::readlinkat | S::mkdirat | S::unlinkat
             | S::renameat | S::renameat2 | S::fchmodat | S::fchownat | S::utimensat | S::futimesat | S::execveat
             | S::fchdir => self.on_path(call, 1),
+            S::shmget => self.find_segment(call),
+            S::shmat | S::shmdt | S::shmctl => self.on_segment(call),
+            S::getrlimit | S::setrlimit | S::prlimit64 => made_up::limit(call),
             S::getcwd => self.tell_directory(call),
             S::uname => self.tell_system(call),
             S::getuid | S::geteuid | S::getgid | S::getegid => Ok(count(NOBODY as usize)),
@@ -71,7 +76,7 @@ impl Host for Guest {
         let too_much = Error::Unsupported("over 100,000 file calls or 64 MiB of writes without a pause");
         Ok(match answer.unwrap_or(Err(too_much)) {
             Err(Error::Lost(error)) => return Err(error),
-            _ if self.machine.with(|state| state.is_dead()) => Outcome::Halt,
+            _ if !self.outlives_disk && DiskHandle::default().has_crashed() => Outcome::Halt,
             Ok(outcome) => outcome,
             Err(Error::Code(libc::EAGAIN)) => Outcome::InVain((-libc::EAGAIN).into()),
             Err(Error::Code(code)) => Outcome::Return((-code).into()),

@@ -6,6 +6,7 @@ use misrule_interpose::kernel::{self, Fd, Kernel, OnDescriptor, Status};
 use misrule_kernel::Machine;
 use std::collections::BTreeMap;
 use std::fmt;
+use std::fs::File;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -18,6 +19,7 @@ pub const DATA: &str = "/node";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Socket,
+    Netlink,
     File,
     /// Its stand-in is a real epoll instance, which watches the real descriptors.
     Epoll,
@@ -42,6 +44,15 @@ pub(crate) struct Process {
     pub(crate) descriptors: BTreeMap<c_int, Fd>,
 }
 
+/// Shared memory of System V.
+pub(crate) struct Segment {
+    pub(crate) key: c_int,
+    pub(crate) size: u64,
+    pub(crate) memory: File,
+    /// The addresses at which it was attached.
+    pub(crate) places: Vec<u64>,
+}
+
 /// One program on a node, with the processes that it starts.
 pub struct Guest {
     pub(crate) machine: Arc<Machine>,
@@ -53,8 +64,11 @@ pub struct Guest {
     pub(crate) polled_at: BTreeMap<u32, u64>,
     /// The process that has locked a range of each inode.
     pub(crate) lockers: BTreeMap<u64, u32>,
+    pub(crate) segments: Vec<Segment>,
     /// Keeps its Unix sockets apart from all others on the machine.
     pub(crate) prefix: String,
+    /// Whether it goes on after a crash point. A client stands for one on another machine, which hears what was said before.
+    pub outlives_disk: bool,
     /// No sync finishes before this time.
     pub stalled_until: Duration,
     /// The first of its processes that a fault or `abort` has ended, as a status of `wait`.
@@ -81,11 +95,13 @@ impl Guest {
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
             lockers: BTreeMap::new(),
+            segments: Vec::new(),
             prefix: format!(
                 "\0misrule{:06x}{:08x}",
                 std::process::id(),
                 COUNT.fetch_add(1, Ordering::Relaxed)
             ),
+            outlives_disk: false,
             stalled_until: Duration::ZERO,
             crashed: None,
             status: None,
@@ -141,7 +157,7 @@ impl Guest {
         let closes = (flags & libc::O_CLOEXEC) as u64;
         let made = match kind {
             Kind::Epoll => call.real(Sysno::epoll_create1, &[closes]),
-            Kind::Socket | Kind::File => call.real(Sysno::eventfd2, &[0, closes]),
+            Kind::Socket | Kind::Netlink | Kind::File => call.real(Sysno::eventfd2, &[0, closes]),
         };
         let number = made.inspect_err(|_| _ = self.on(fd, OnDescriptor::Close))?;
         let blocks = flags & libc::O_NONBLOCK == 0;

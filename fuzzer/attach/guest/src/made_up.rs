@@ -4,14 +4,17 @@ use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::Guest;
 use libc::c_int;
 use misrule_interpose::kernel;
+use misrule_warp::Outcome;
 use misrule_world::mix;
 use std::fmt::Write as _;
 use std::io::Write;
 use std::os::fd::AsRawFd;
 use std::path::Path;
+use syscalls::Sysno as S;
 
 /// Below these, files are missing unless they are made up here.
-const HIDDEN: [&str; 6] = ["/proc", "/sys/fs/cgroup", "/sys/class", "/sys/block", "/run", "/var/run"];
+const HIDDEN: [&str; 7] =
+    ["/sys/kernel", "/proc", "/sys/fs/cgroup", "/sys/class", "/sys/block", "/run", "/var/run"];
 /// What stays real of a process's directory in `/proc`.
 const STEADY: [&str; 10] =
     ["exe", "maps", "auxv", "cmdline", "comm", "environ", "limits", "fd", "cwd", "coredump_filter"];
@@ -42,6 +45,21 @@ fn of_process(path: &str) -> Option<&str> {
     let rest =
         rest.strip_prefix("task/").and_then(|rest| rest.split_once('/')).map_or(rest, |(_, rest)| rest);
     rest.split('/').next().filter(|_| who.ends_with("self") || who.parse::<u32>().is_ok())
+}
+
+/// Servers size their tables by the limits on descriptors and processes, so those are the same on all machines.
+pub(crate) fn limit(call: &Call<'_>) -> Result {
+    let (resource, old) = match (call.name, call.arguments) {
+        (S::getrlimit, [resource, old, ..]) | (S::prlimit64, [_, resource, _, old, ..]) => (resource, old),
+        (_, [resource, ..]) => (resource, 0),
+    };
+    match (resource as _, old) {
+        (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC, 0) => DONE,
+        (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC, _) => {
+            call.write(old, &16_384_u64.to_le_bytes().repeat(2)).and(DONE)
+        }
+        _ => Ok(Outcome::Usual),
+    }
 }
 
 impl Guest {

@@ -36,8 +36,10 @@ impl Guest {
         let [domain, kind, protocol] = [0, 1, 2].map(|at| call.int(at));
         match (domain, protocol) {
             (libc::AF_UNIX, _) => Ok(Outcome::Pass),
-            (libc::AF_NETLINK, _) => fail(libc::EAFNOSUPPORT),
-            (_, libc::IPPROTO_MPTCP | libc::IPPROTO_SCTP) => fail(libc::EPROTONOSUPPORT),
+            (libc::AF_NETLINK, libc::NETLINK_ROUTE) => self.new_netlink(call),
+            (libc::AF_NETLINK, _) | (_, libc::IPPROTO_MPTCP | libc::IPPROTO_SCTP) => {
+                fail(libc::EPROTONOSUPPORT)
+            }
             _ => {
                 let fd =
                     self.kernel(kernel::Call::NewSocket { domain, kind: kind | SOCK_NONBLOCK, protocol })?;
@@ -49,6 +51,7 @@ impl Guest {
     pub(crate) fn on_socket(&mut self, call: &mut Call<'_>) -> Result {
         let fd = match self.find(call, call.int(0)) {
             Some((fd, Kind::Socket)) => fd,
+            Some((_, Kind::Netlink)) => return self.on_netlink(call),
             Some(_) => return fail(libc::ENOTSOCK),
             None => return self.on_unix_socket(call),
         };

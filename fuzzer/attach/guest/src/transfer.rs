@@ -2,8 +2,8 @@
 
 use crate::call::{Call, Error, Result, count, fail};
 use crate::guest::{Guest, Kind};
-use crate::layout;
 use crate::sockets::address_at;
+use crate::{layout, netlink};
 use libc::{EAGAIN, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, c_int};
 use misrule_interpose::kernel::{Fd, OnDescriptor, OnSocket};
 use misrule_warp::Outcome;
@@ -109,7 +109,7 @@ impl Guest {
             return Ok(if call.thread_at.is_known() { Outcome::Usual } else { Outcome::Pass });
         };
         let transfer @ Transfer { position: at, .. } = Transfer::of(call)?;
-        if kind == Kind::Socket && at.is_none() {
+        if matches!(kind, Kind::Socket | Kind::Netlink) && at.is_none() {
             return match (self.exchange(call, fd, transfer)?, call.name) {
                 // These may do fewer messages than they are given.
                 (Outcome::Return(length), S::sendmmsg | S::recvmmsg) => call
@@ -164,6 +164,9 @@ impl Guest {
 
     /// Returns a count of bytes, and whether the call goes on for the rest. So does the next.
     fn send(&self, call: &Call<'_>, fd: Fd, transfer: &Transfer) -> Result<(usize, bool)> {
+        if self.open[&fd].kind == Kind::Netlink {
+            return Ok((self.ask_netlink(call, fd, &transfer.gather(call)?)?, false));
+        }
         let (address, length) = transfer.peer;
         let to =
             (address != 0 && length as u32 != 0).then(|| address_at(call, address, length)).transpose()?;
@@ -182,7 +185,9 @@ impl Guest {
         let whole = self.socket(fd, OnSocket::Receive { out: &mut out, from: &mut from, flags })?;
         out.truncate(whole);
         transfer.scatter(call, &out)?;
-        call.write_sized(transfer.peer.0, transfer.peer.1, &layout::of_address(from))?;
+        let sender =
+            if self.open[&fd].kind == Kind::Netlink { netlink::address(0) } else { layout::of_address(from) };
+        call.write_sized(transfer.peer.0, transfer.peer.1, &sender)?;
         if let Some(header) = transfer.header {
             let flags = if out.len() < whole { MSG_TRUNC } else { 0 };
             call.write(header + CONTROL_LENGTH, &layout::record(12, &[(8, 4, flags as u64)]))?;

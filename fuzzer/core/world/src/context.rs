@@ -83,10 +83,10 @@ impl<M> Context<M> {
         self.turn.draws.seed
     }
 
-    /// Whether the node has passed its crash point.
+    /// An [answer](Self::answer) that left the node before any crash point.
     #[doc(hidden)]
-    pub fn has_crashed(&self) -> bool {
-        self.turn.has_crashed()
+    pub fn answer_in_time(&mut self, call: Call, answer: Answer) {
+        self.turn.answers.push((call, answer));
     }
 
     /// Tells the search of a clock that the system has of its own.

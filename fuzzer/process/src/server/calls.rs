@@ -135,7 +135,7 @@ impl Turn<'_> {
             Reply::Malformed => Err(wrong_type(asked, &kind, &reply)),
         };
         match heard {
-            Ok(answer) => self.cx.answer(call, answer),
+            Ok(answer) => self.cx.answer_in_time(call, answer),
             // The form of a reply is the client's work.
             Err(violation) if violation.property == WELL_FORMED.0 => {
                 self.session.give_up(format!("the client on {}", violation.message))

@@ -41,14 +41,14 @@ pub(crate) fn server() -> Target {
     .contract("tcp,ordered,names=journalled")
     .specification(Named::KeyValue)
     .lenses(&[LENS])
-    .properties(&[node::RUNS, recovery::KEEPS])
+    .properties(&[node::RUNS, patterns::CLEAN, recovery::KEEPS])
     .steps_max(120);
     for property in plan::workloads().flat_map(|entry| entry.properties) {
         if !target.properties.contains(property) {
             target.properties.push(*property);
         }
     }
-    target.controls = vec![Control::Delivery, Control::Crash];
+    target.controls = vec![Control::Delivery, Control::Time, Control::Crash, Control::Disk, Control::Draws];
     target.settings.extend(plan::settings());
     target
 }

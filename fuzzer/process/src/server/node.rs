@@ -63,6 +63,8 @@ pub(super) struct Node {
     pub(super) status_at: Option<Duration>,
     /// Whether the server has logged a reason to.
     pub(super) may_exit: bool,
+    /// The name of the last command.
+    pub(super) operator: &'static str,
     pub(super) stalled_until: Duration,
     /// The draw, and the count of waits at which it was made.
     pub(super) disorder: Option<(u32, u32)>,
@@ -96,7 +98,7 @@ impl Turn<'_> {
         };
         let program = &programs[usize::from(me)];
         match Running::start(program, &self.node.machine, &self.node.clock, identity) {
-            Ok(running) => *self.program(role) = Some(running),
+            Ok(running) => self.program(role).insert(running).guest().outlives_disk = role == Role::Client,
             Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
         }
     }
@@ -139,7 +141,7 @@ impl Turn<'_> {
             self.prepare_cluster();
             self.tend_requests();
             let ran = [Role::Client, Role::Server, Role::Command].map(|role| self.run(role));
-            if !ran.contains(&true) || self.has_stopped() {
+            if !ran.contains(&true) || self.session.is_over() {
                 break;
             }
         }
@@ -152,16 +154,12 @@ impl Turn<'_> {
             self.session.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
     }
 
-    fn has_stopped(&self) -> bool {
-        self.session.is_over() || self.cx.has_crashed()
-    }
-
     /// Returns whether it has run.
     fn run(&mut self, role: Role) -> bool {
         let now = self.session.now;
         let me = self.node.me;
         let order = self.disorder();
-        let has_stopped = self.has_stopped();
+        let has_stopped = self.session.is_over() || role != Role::Client && self.cx.disk().has_crashed();
         let Some(running) =
             self.node.programs[role as usize].as_mut().filter(|it| !has_stopped && it.can_run(now))
         else {
@@ -172,18 +170,18 @@ impl Turn<'_> {
             Err(error) if misrule_warp::is_shortage(&error) => {
                 machine::fails(format_args!("a node cannot be watched: {error}"))
             }
-            // What it has done after its crash point has not happened.
-            _ if self.cx.has_crashed() => return true,
             written => written.ok(),
         };
         if let Some(text) = self.node.machine.with(|state| state.refused().map(str::to_owned)) {
-            self.session.give_up(format!("on n{}, {text}", me + 1));
+            self.session.give_up(format!("on n{}, {text}{}", me + 1, running.last_lines()));
         }
+        let has_crashed = self.cx.disk().has_crashed();
         self.session.is_unwatched |=
-            written.is_none() || !matches!(running.last.end, None | Some(End::Closed(_)));
+            !has_crashed && (written.is_none() || !matches!(running.last.end, None | Some(End::Closed(_))));
         self.session.inexact = self.session.inexact.or(running.last.inexact.map(why_inexact));
-        self.session.seat(me).has_disk_failed |= self.node.machine.with(|state| state.has_disk_failed());
-        let end = running.status().map(|status| (status, running.tail()));
+        self.session.seat(me).has_disk_failed |=
+            self.node.machine.with(|state| state.has_disk_failed()) && !has_crashed;
+        let end = running.status().map(|status| (status, running.tail(), running.last_lines()));
         let written = written.unwrap_or_default();
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
@@ -194,8 +192,8 @@ impl Turn<'_> {
         for line in written.output {
             if role == Role::Client { self.hear_line(&line) } else { self.logged(role, &line) }
         }
-        if let Some((status, tail)) = end.filter(|_| !self.session.is_over()) {
-            self.ended(role, status, &tail);
+        if let Some((status, tail, log)) = end.filter(|_| !self.session.is_over() && !has_crashed) {
+            self.ended(role, status, &tail, &log);
         }
         true
     }
@@ -212,6 +210,9 @@ impl Turn<'_> {
     /// Matches a line of a log or of a status against the patterns.
     pub(super) fn read(&mut self, line: &str) {
         self.plan.patterns.read(line, self.node.me, &mut self.node.fields);
+        if self.session.violation.is_none() {
+            self.session.violation = self.plan.patterns.violation(line, self.node.me);
+        }
         if let Stage::Logging(nodes) = &mut self.session.stage
             && self.plan.ready.as_ref().is_some_and(|ready| ready.is_match(line))
         {
@@ -219,11 +220,11 @@ impl Turn<'_> {
         }
     }
 
-    fn ended(&mut self, role: Role, status: ExitStatus, tail: &str) {
+    fn ended(&mut self, role: Role, status: ExitStatus, tail: &str, log: &str) {
         let is_allowed = self.node.may_exit;
         self.kill(role);
         let me = self.node.me;
-        let how = format!("{}{}", ending(status), excerpt::of(tail));
+        let how = format!("{}{log}", ending(status));
         match role {
             Role::Command => self.command_ended(status.success(), &how),
             Role::Client => self.session.give_up(format!("the client on n{} {how}", me + 1)),
@@ -236,6 +237,7 @@ impl Turn<'_> {
                     .give_up(format!("before the cluster was ready, the server on n{} {how}", me + 1));
             }
             Role::Server => {
+                let how = format!("{}{}", ending(status), excerpt::of(tail));
                 let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}", me + 1));
                 let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
                 violation.detail = words(reason).join(" ");

@@ -1,10 +1,12 @@
 //! What the lines of a log tell: goals, fields of a view, events, and what must never happen.
 
 use misrule_models::stable_hash;
-use misrule_world::NodeId;
 use misrule_world::goals::{Kind, Line};
 use misrule_world::observe::{self, Datum};
+use misrule_world::{NodeId, Violation};
 use regex_lite::Regex;
+
+pub(super) const CLEAN: (&str, &str) = ("log-is-clean", "No line of a log matches an expression of `never`.");
 
 /// Regular expressions, in the order of their names.
 pub(super) type Named = Vec<(String, Regex)>;
@@ -35,6 +37,11 @@ pub(super) fn shape(line: &str) -> u64 {
     stable_hash(&words(line))
 }
 
+/// A goal, so that the summary names an operator's command that never works.
+pub(super) fn tell_operator(name: &str, has_succeeded: bool) {
+    Line { kind: Kind::Sometimes, name: &format!("{name} succeeds"), holds: has_succeeded }.tell(0);
+}
+
 impl Patterns {
     /// So that a campaign can name the goals that it has not reached.
     pub(super) fn declare(&self) {
@@ -43,12 +50,16 @@ impl Patterns {
         }
     }
 
+    pub(super) fn violation(&self, line: &str, node: NodeId) -> Option<Violation> {
+        let (name, _) = self.never.iter().find(|(_, pattern)| pattern.is_match(line))?;
+        let violation = Violation::new("node", CLEAN.0, format!("{name} at n{}: {line:.300}", node + 1));
+        Some(Violation { detail: name.clone(), ..violation })
+    }
+
     /// `fields` has a value for each pattern of the view.
     pub(super) fn read(&self, line: &str, node: NodeId, fields: &mut [String]) {
-        for (all, kind) in [(&self.goals, Kind::Sometimes), (&self.never, Kind::Always)] {
-            for (name, _) in all.iter().filter(|(_, pattern)| pattern.is_match(line)) {
-                Line { kind, name, holds: kind == Kind::Sometimes }.tell(node);
-            }
+        for (name, _) in self.goals.iter().filter(|(_, pattern)| pattern.is_match(line)) {
+            Line { kind: Kind::Sometimes, name, holds: true }.tell(node);
         }
         for ((_, pattern), field) in self.view.iter().zip(fields) {
             // Finding groups is far slower than finding none.

@@ -44,6 +44,7 @@ pub(super) fn settings() -> Vec<Setting> {
         ),
         Setting::text("client", "http:PORT, resp:PORT, or a command"),
         Setting::text("requests", "table of what a built-in client sends for each operation"),
+        Setting::switch("cas", true, "whether the clients of lin-kv compare and set"),
         Setting::integer("clients", 1, 64, 8, "how many requests may be open"),
         Setting::integer("timeout", 1, 600_000, 2_000, "milliseconds until a client gives up"),
         Setting::integer(
@@ -90,7 +91,7 @@ pub(super) enum Act {
     Kill,
     /// By its argument in seconds, times this.
     ShiftDate(i64),
-    Run(Programs),
+    Run(&'static str, Programs),
 }
 
 pub(super) struct Plan {
@@ -129,8 +130,11 @@ impl Reader<'_> {
     fn table<T: DeserializeOwned>(&self, name: &str) -> Result<BTreeMap<String, T>, SetupError> {
         let all: BTreeMap<String, Value> = serde_json::from_str(self.text(name).unwrap_or("{}"))
             .map_err(|error| wrong(name, format_args!("it must be a table, or a JSON object: {error}")))?;
-        let read = |(key, value)| match serde_json::from_value(value) {
+        let read = |(key, value): (String, Value)| match T::deserialize(&value) {
             Ok(value) => Ok((key, value)),
+            Err(_) if name == "files" && value.is_object() => {
+                Err(wrong(name, format_args!("the name that begins with `{key}.` needs quotes")))
+            }
             Err(error) => Err(wrong(&format!("{name}.{key}"), error)),
         };
         all.into_iter().map(read).collect()
@@ -169,6 +173,15 @@ impl Reader<'_> {
 
     fn programs(&self, name: &str, text: &str) -> Result<Programs, SetupError> {
         let files = self.table::<String>("files")?;
+        let words = shlex::split(text).unwrap_or_default();
+        let is_script = |word: &&String| files.contains_key(word.trim_start_matches("./"));
+        let is_operator = |word: &&String| [">", ">>", "2>&1", "|", "&&", "&"].contains(&word.as_str());
+        if let Some(word) = words.first().filter(is_script).or(words.iter().find(is_operator)) {
+            return Err(wrong(
+                name,
+                format_args!("`{word}` needs a shell, as in `sh -c '...'` or `sh FILE`"),
+            ));
+        }
         let is_own = |word: &str| {
             word.starts_with(misrule_guest::DATA)
                 || word == "."
@@ -246,8 +259,9 @@ impl Reader<'_> {
                     format_args!("`{name}` is taken, or there are more than {OPERATORS_MAX}"),
                 ));
             }
-            acts.push(Act::Run(self.programs(&format!("operators.{name}"), &command)?));
-            operations.push(Operation::new(misrule_world::kept(&name), Argument::None));
+            let name = misrule_world::kept(&name);
+            acts.push(Act::Run(name, self.programs(&format!("operators.{name}"), &command)?));
+            operations.push(Operation::new(name, Argument::None));
         }
         Ok(acts)
     }
@@ -276,8 +290,12 @@ impl Plan {
         let client = reader.client(entry)?;
         let is_offered =
             |name| !matches!(&client, Client::BuiltIn { templates, .. } if !templates.contains_key(name));
-        let weighed =
-            |it: &Operation| Operation { weight: it.weight * WEIGHT * u16::from(is_offered(it.name)), ..*it };
+        let weighed = |it: &Operation| Operation {
+            weight: it.weight
+                * WEIGHT
+                * u16::from(is_offered(it.name) && (it.name != "cas" || settings.is_on("cas"))),
+            ..*it
+        };
         let mut operations = entry.operations.iter().map(weighed).collect();
         let acts = reader.acts(&mut operations)?;
         let vocabulary = Vocabulary {

@@ -33,7 +33,8 @@ const FIXED: [(&str, &str); 6] = [
     ("GOMAXPROCS", "1"),
     // A goroutine has not run for long only because its thread was not let run.
     ("GODEBUG", "asyncpreemptoff=1"),
-    ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"),
+    // No node lives long enough to repay the optimizing compiler.
+    ("JAVA_TOOL_OPTIONS", "-XX:-UsePerfData -XX:TieredStopAtLevel=1"),
     ("LANG", "C.UTF-8"),
     ("TZ", "UTC"),
     ("USER", "nobody"),
@@ -148,8 +149,12 @@ impl Running {
         self.lines_from(self.tail.partition_point(|(time, _)| *time + TAIL.1 < last))
     }
 
+    /// The end of an error's text.
     pub(super) fn last_lines(&self) -> String {
-        self.lines_from(self.tail.len().saturating_sub(20))
+        if self.tail.is_empty() {
+            return "; it has logged nothing".to_owned();
+        }
+        format!("; the end of its log:\n{}", self.lines_from(self.tail.len().saturating_sub(100)))
     }
 
     fn lines_from(&self, first: usize) -> String {

@@ -2,6 +2,7 @@
 
 use super::client::Connections;
 use super::node::{Message, Node, Role, Turn};
+use super::patterns::tell_operator;
 use super::plan::{Client, Plan, STATUS, sample};
 use super::running::Running;
 use super::session::{Purpose, Stage};
@@ -59,6 +60,7 @@ impl Node {
             // Machines that start in the same millisecond would stay in step.
             starts_at: Some(if cx.restarts() { now } else { Duration::from_millis((seed % 64).into()) }),
             may_exit: false,
+            operator: "",
             status_at: has_status.then_some(now),
             stalled_until: Duration::ZERO,
             disorder: None,
@@ -123,6 +125,8 @@ impl Turn<'_> {
             self.session.stage =
                 if is_success { Stage::Probing(0, now) } else { Stage::Setup(now + RETRY.1) };
             self.session.seat(0).error = Some(how.to_owned());
+        } else if is_success {
+            tell_operator(self.node.operator, true);
         }
     }
 
@@ -139,8 +143,7 @@ impl Turn<'_> {
     fn give_up_start(&mut self, stage: Stage) {
         let me = self.node.me;
         let error = self.session.seat(me).error.clone();
-        let lines = self.program(Role::Server).as_ref().map(Running::last_lines).unwrap_or_default();
-        let log = format!("; the end of its log:\n{lines}");
+        let log = self.program(Role::Server).as_ref().map(Running::last_lines).unwrap_or_default();
         let why = match stage {
             Stage::Logging(nodes) if nodes == 0 || nodes >> me & 1 != 0 => {
                 format!("n{} has logged no line that matches `ready`{log}", me + 1)

@@ -1,7 +1,7 @@
 //! The servers as the world knows them.
 
 use super::node::{Message, Node, PACKETS, Role, Turn};
-use super::patterns::{datum, shape};
+use super::patterns::{datum, shape, tell_operator};
 use super::plan::{Act, Plan};
 use super::session::{Session, Stage, TICK};
 use crate::counts::Counts;
@@ -80,11 +80,12 @@ impl Turn<'_> {
             Act::ShiftDate(sign) => {
                 _ = self.node.clock.shift_date(sign * i64::from(argument) * 1_000_000_000)
             }
-            Act::Run(programs) => {
+            Act::Run(name, programs) => {
                 let patience = self.plan.patience;
                 if self.program(Role::Command).as_ref().is_none_or(|last| last.started + patience < now) {
                     self.kill(Role::Command);
                     self.launch(Role::Command, programs);
+                    self.node.operator = name;
                 }
             }
         }
@@ -217,6 +218,11 @@ impl System for Servers {
         if me == 0 && !cx.restarts() {
             *session = Session::new(plan, take(&mut session.counts));
             plan.patterns.declare();
+            for act in &plan.acts {
+                if let Act::Run(name, _) = act {
+                    tell_operator(name, false);
+                }
+            }
         }
         Ok(outside(|| {
             let mut node = Node::new(plan, session.now, cx);

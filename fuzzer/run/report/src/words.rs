@@ -86,7 +86,7 @@ fn route(step: &Step, sent: &Sent) -> String {
 }
 
 fn span(time: Option<&str>) -> String {
-    time.map_or_else(|| "for replies".to_owned(), |time| format!("for {time}"))
+    time.map_or_else(|| "until replies".to_owned(), |time| format!("for {time}"))
 }
 
 fn disk(outcome: &str, at: u16) -> String {

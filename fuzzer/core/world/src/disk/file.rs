@@ -151,13 +151,14 @@ impl DiskFile {
 
     fn write(self, offset: Option<u64>, bytes: &[u8]) -> Result<u64, DiskError> {
         operate(Class::Write, |disk, outcome| {
-            let content = disk.files.content(self.place)?;
+            let len = disk.files.content(self.place)?.len();
             let offset = match offset {
-                None => content.len(),
+                None => len,
                 Some(offset) => usize::try_from(offset).unwrap_or(usize::MAX),
             };
             // This comes before the write, because a wild offset could exhaust real memory.
-            within_quota(disk, offset.saturating_add(bytes.len()).saturating_sub(content.bytes.len()));
+            let growth = offset.saturating_add(bytes.len()).saturating_sub(len);
+            within_quota(disk, if disk.files.is_sparse { bytes.len() } else { growth });
             let landing = match outcome {
                 None | Some(DiskOutcome::ShortWrite) => Landing::InPlace,
                 Some(DiskOutcome::PhantomWrite) => Landing::Nowhere,

@@ -40,7 +40,7 @@ pub(super) struct Files {
     bytes: usize,
     /// Units that are pending.
     pub(super) units: usize,
-    /// Whether a longer length takes no memory.
+    /// Whether holes take no memory.
     pub(super) is_sparse: bool,
 }
 
@@ -244,9 +244,9 @@ impl Files {
         contract: &StorageContract,
     ) {
         let file = &mut self.inodes[inode as usize];
-        let before = file.cached.bytes.len();
-        file.cached.write(offset, bytes);
-        self.bytes += file.cached.bytes.len() - before;
+        let before = file.cached.size();
+        file.cached.write(offset, bytes, self.is_sparse);
+        self.bytes += file.cached.size() - before;
         // The cache has the write in the right place. A fault shows only after a restart.
         let offset = match landing {
             Landing::InPlace => offset,
@@ -257,7 +257,7 @@ impl Files {
             return;
         }
         if contract.completion == Completion::Sync {
-            file.durable.write(offset, bytes);
+            file.durable.write(offset, bytes, self.is_sparse);
         } else {
             let kind = OpKind::Write { offset, from: self.data.len(), len: bytes.len() };
             self.data.extend_from_slice(bytes);
@@ -270,9 +270,9 @@ impl Files {
 
     pub(super) fn set_len(&mut self, (inode, _): Place, len: usize, number: u64, contract: &StorageContract) {
         let file = &mut self.inodes[inode as usize];
-        self.bytes -= file.cached.bytes.len();
+        self.bytes -= file.cached.size();
         file.cached.set_len(len, self.is_sparse);
-        self.bytes += file.cached.bytes.len();
+        self.bytes += file.cached.size();
         if contract.completion == Completion::Sync {
             file.durable.set_len(len, self.is_sparse);
         } else {
@@ -341,7 +341,7 @@ impl Files {
         let file = &mut self.inodes[op.inode as usize];
         match &op.kind {
             OpKind::Write { offset, from, len } => {
-                file.durable.write(*offset, &self.data[*from..*from + *len]);
+                file.durable.write(*offset, &self.data[*from..*from + *len], self.is_sparse);
             }
             OpKind::SetLen(len) => file.durable.set_len(*len, self.is_sparse),
             OpKind::Create(name) => enter(&mut self.durable_names, name, op.inode),
@@ -378,9 +378,9 @@ impl Files {
                 continue;
             }
             let file = &mut self.inodes[inode as usize];
-            self.bytes -= file.cached.bytes.len();
-            file.cached.set_len(0, false);
-            file.durable.set_len(0, false);
+            self.bytes -= file.cached.size();
+            file.cached.set_len(0, self.is_sparse);
+            file.durable.set_len(0, self.is_sparse);
             file.generation = 0;
             self.free.push(inode);
             let mut ops = std::mem::take(&mut self.ops);
@@ -423,7 +423,7 @@ impl Files {
                 (What::Block { from, to }, true) => {
                     let OpKind::Write { offset, from: data, .. } = op.kind else { continue };
                     let piece = &self.data[data + from - offset..data + to - offset];
-                    self.inodes[op.inode as usize].durable.write(from, piece);
+                    self.inodes[op.inode as usize].durable.write(from, piece, self.is_sparse);
                 }
                 (What::Garbage { from, to }, true) if !kept[at - 1] => {
                     self.spoil(op.inode, from, to, contract);
@@ -442,7 +442,7 @@ impl Files {
             self.generation += 1;
             file.generation = self.generation;
             file.cached.clone_from(&file.durable);
-            self.bytes += file.cached.bytes.len();
+            self.bytes += file.cached.size();
         }
     }
 
@@ -451,9 +451,12 @@ impl Files {
         debug_assert_eq!(contract.tear.mode, TearMode::AnySubsetGarbage);
         let content = &mut self.inodes[inode as usize].durable;
         let (first, end) = contract.tear.spoilt(from, to, content.len());
-        for (at, byte) in content.up_to(end).iter_mut().enumerate().skip(first) {
+        let mut block = vec![0; end - first];
+        content.read(first, &mut block);
+        for (at, byte) in (first..).zip(&mut block) {
             *byte ^= 1 + (mix(at as u64) % 255) as u8;
         }
+        content.write(first, &block, self.is_sparse);
     }
 
     /// The files as they are durable: names with contents.

@@ -128,8 +128,7 @@ impl Disk {
         for (name, content) in files.durable_files() {
             hash.update(name.as_bytes());
             hash.update(&[0]);
-            hash.update(&(content.len() as u64).to_le_bytes());
-            hash.update(&content.bytes);
+            content.hash(|bytes| hash.update(bytes));
         }
         let (bytes, ends) = self.log.image(records);
         hash.update(&[1]);

@@ -17,7 +17,12 @@ impl DiskHandle {
         Self { takes_any_name: true }
     }
 
-    /// From now on, setting the length of a file takes no memory, and has no limit.
+    /// Whether the node has passed its crash point.
+    pub fn has_crashed(self) -> bool {
+        super::has_crashed()
+    }
+
+    /// From now on, the holes in files take no memory. Call it before the first file is made.
     pub fn keep_holes(self) {
         CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.is_sparse = true));
     }
@@ -66,7 +71,7 @@ impl DiskFile {
     /// # Errors
     /// As for [`len`](Self::len).
     pub fn stored_len(self) -> Result<usize, DiskError> {
-        operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.bytes.len()))
+        operate(Class::Look, |disk, _| Ok(disk.files.content(self.place)?.stored_len()))
     }
 
     /// Says whether the file outlives its names, until the node stops.

@@ -171,7 +171,7 @@ impl Environment {
     ) {
         self.faults[ChoiceKind::Crash as usize].applied += 1;
         self.died = true;
-        if self.is_inner && self.watch.trace {
+        if self.watch.trace && self.enabled.cluster().is_some() {
             self.tell(format!("{} passes its crash point", self.vocabulary.numbering().name(node)));
         }
         // A node that is dropped in the middle of a call may panic. A dead process would not.

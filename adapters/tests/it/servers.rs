@@ -1,0 +1,325 @@
+//! The target `server`: on the programs of `tests/servers`, and on the examples.
+
+#![cfg(target_arch = "x86_64")]
+#![expect(clippy::unwrap_used, reason = "helpers of tests")]
+
+use crate::common::{Folder, json, text};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::fs;
+use std::process::{Command, Output};
+
+const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+const PUT: &str = "request 1 put k0=7 client=1";
+
+/// One node of `store.py`.
+struct Store {
+    folder: Folder,
+    /// The interpreter itself: a shim takes far longer.
+    python: String,
+    settings: BTreeMap<&'static str, String>,
+}
+
+impl Store {
+    fn new(how: &str) -> Self {
+        let python =
+            Command::new("python3").args(["-c", "import sys; print(sys.executable, end=' -S')"]).output();
+        let python = text(&python.unwrap().stdout);
+        let node = format!("{python} {ROOT}/tests/servers/store.py {how}");
+        let requests = json!({ "get": { "send": "GET /{key}" }, "put": { "send": "PUT /{key}/{value}" } });
+        let store = Self { folder: Folder::new("store"), python, settings: BTreeMap::new() };
+        store.with("nodes", &1).with("node", &node).with("client", &"http:80").with("requests", &requests)
+    }
+
+    fn with(mut self, name: &'static str, value: &dyn ToString) -> Self {
+        self.settings.insert(name, value.to_string());
+        self
+    }
+
+    /// The operator `run` runs this program.
+    fn running(self, program: &str) -> Self {
+        let command = format!("{} run.py", self.python);
+        self.with("files", &json!({ "run.py": program })).with("operators", &json!({ "run": command }))
+    }
+
+    fn on_steps(&self, command: &str, steps: &str) -> Output {
+        let mut schedule = "misrule schedule 2\ntarget server 0.1.0\n".to_owned();
+        for (name, value) in &self.settings {
+            writeln!(schedule, "set {name}={value}").unwrap();
+        }
+        writeln!(schedule, "contract tcp,ordered,media=no-space\nseed 1\n\n{}", steps.replace("; ", "\n"))
+            .unwrap();
+        fs::write(self.folder.path().join("steps.schedule"), schedule).unwrap();
+        self.folder.run(&format!("{command} steps.schedule"))
+    }
+
+    /// The property that fails, or the verdict.
+    fn verdict(&self, steps: &str) -> String {
+        let told = json(&self.on_steps("replay --json", steps));
+        told["property"].as_str().or(told["verdict"].as_str()).map_or_else(|| told.to_string(), str::to_owned)
+    }
+
+    /// What operators have printed.
+    fn printed(&self, steps: &str) -> Vec<String> {
+        let output = self.on_steps("replay --log", steps);
+        assert!(output.status.success(), "{output:?}");
+        text(&output.stdout)
+            .lines()
+            .filter_map(|line| Some(line.split_once(" command: ")?.1.to_owned()))
+            .collect()
+    }
+
+    fn fuzz(&self, flags: &str) -> Output {
+        let settings = self.settings.iter().map(|(name, value)| format!("--set={name}={value}"));
+        self.folder.command(&format!("fuzz server --seed 1 --json {flags}")).args(settings).output().unwrap()
+    }
+}
+
+#[test]
+fn calls_return_what_they_return_on_linux() {
+    let program = format!("{ROOT}/tests/servers/calls.py");
+    let store = Store::new("syncs");
+    let real = text(
+        &Command::new("python3").arg(&program).current_dir(store.folder.path()).output().unwrap().stdout,
+    );
+    assert!(real.ends_with("= polls None\n") && real.contains("= streams None"), "{real}");
+    let operators = json!({ "run": format!("{} {program}", store.python) });
+    let simulated = store.with("operators", &operators).printed("request 1 run; timer 1 3s");
+    for (at, line) in real.lines().enumerate() {
+        assert_eq!(
+            simulated.get(at).map(String::as_str),
+            Some(line),
+            "{:#?}",
+            simulated.get(at.saturating_sub(3)..)
+        );
+    }
+}
+
+#[test]
+fn a_node_reaches_other_nodes_and_nothing_of_the_machine() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let store = Store::new("syncs").with("nodes", &2);
+    let real = store.folder.path().join("real");
+    fs::write(&real, "kept").unwrap();
+    let unix = store.folder.path().join("unix");
+    let _listens = std::os::unix::net::UnixListener::bind(&unix).unwrap();
+    let program = format!(
+        "import os, socket
+real = '{}'
+def ask():
+    peer = socket.create_connection(('n2', 80))
+    peer.send(b'GET /0')
+    return peer.recv(4)
+for act in (ask, lambda: open(real).read(), lambda: open(real, 'w'), lambda: os.unlink(real), lambda: os.rename('0', real),
+        lambda: open('/proc/self/root' + real, 'w'), lambda: os.fchmod(os.open(real, 0), 0), lambda: os.kill({}, 0),
+        lambda: socket.create_connection(('127.0.0.1', {})), lambda: socket.socket(socket.AF_UNIX).connect('{}')):
+    try: print(act())
+    except OSError: print('no')",
+        real.display(),
+        std::process::id(),
+        listener.local_addr().unwrap().port(),
+        unix.display()
+    );
+    let store = store.running(&program);
+    assert_eq!(
+        store.printed("request 1 run; timer 1 1s").join(" "),
+        format!("b'HTTP' kept{}", " no".repeat(8))
+    );
+    assert_eq!(fs::read_to_string(real).unwrap(), "kept");
+    for fault in ["cut 1->2", "clog 2->2"] {
+        assert!(store.printed(&format!("{fault}; request 1 run; timer 1 3s")).is_empty(), "{fault}");
+    }
+}
+
+#[test]
+fn only_a_power_loss_takes_what_is_not_synced() {
+    for (how, faults, verdict) in [
+        ("lazy", "request 1 kill", "pass"),
+        ("lazy", "request 1 kill; crash 1", "linearizable"),
+        ("lazy", "crash 1 keep=all", "pass"),
+        ("syncs", "crash 1", "pass"),
+        ("maps", "crash 1", "pass"),
+    ] {
+        assert_eq!(
+            Store::new(how).verdict(&format!("{PUT}; {faults}; recover 1")),
+            verdict,
+            "{how}: {faults}"
+        );
+    }
+}
+
+#[test]
+fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
+    for (how, steps, is_answered) in [
+        ("lazy", format!("crash 1 at=1; timer 1 1s; {PUT}"), false),
+        ("syncs", format!("draw 1 stall 500; {PUT}; timer 1 100ms"), false),
+        ("syncs", format!("draw 1 stall 500; {PUT}; timer 1 replies"), true),
+    ] {
+        let trace = text(&Store::new(how).on_steps("replay --full", &steps).stdout);
+        assert_eq!(
+            (trace.contains("verdict=pass"), trace.contains("answered")),
+            (true, is_answered),
+            "{trace}"
+        );
+    }
+}
+
+#[test]
+fn a_jump_moves_only_the_time_of_day() {
+    let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\nprint(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
+    let store = Store::new("syncs").with("jumps", &60).running(program);
+    assert_eq!(store.printed("request 1 run; request 1 clock-back 60; timer 1 3s"), ["-58 2"]);
+}
+
+#[test]
+fn a_server_may_end_only_with_a_reason() {
+    let unlucky = "request 1 put k0=13 client=1; recover 1";
+    assert_eq!(Store::new("syncs").verdict(unlucky), "node-runs");
+    assert_eq!(Store::new("syncs").with("may-exit", &"unlucky").verdict(unlucky), "pass");
+    assert_eq!(Store::new("syncs").verdict(&format!("disk 1 no-space; {PUT}; recover 1")), "pass");
+    assert_eq!(
+        Store::new("syncs").with("never", &json!({ "seven": "stored 7" })).verdict(PUT),
+        "log-is-clean"
+    );
+}
+
+#[test]
+fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
+    for (name, value, code, words) in [
+        ("node", "sh -c 'echo no such flag; exit 2'", 65, "exit code 2; the end of its log:\nno such flag"),
+        ("node", "mkfifo pipe", 65, "`mkfifo` called mknodat("),
+        ("node", "sleep {nmae}", 64, "setting `node`: nothing here is called {nmae}"),
+        ("node", "sleep 1 2>&1", 64, "needs a shell"),
+        ("client", "http:81", 65, "port 81: connection refused"),
+        ("ready", "never", 65, "matches `ready`"),
+        ("ready", "(", 64, "setting `ready`"),
+        ("setup", "false", 65, "`setup` ended by itself with exit code 1"),
+        ("files", r#"{"../x": ""}"#, 64, "setting `files.../x`"),
+        ("requests", r#"{"put": {"send": "PUT /"}}"#, 64, "`get` is missing"),
+        ("requests", r#"{"get": {"sned": "GET /"}}"#, 64, "`requests.get`: unknown field `sned`"),
+    ] {
+        let output =
+            Store::new("syncs").with("patience", &1).with(name, &value).fuzz("--executions 1 --workers 1");
+        assert!(
+            output.status.code() == Some(code) && text(&output.stderr).contains(words),
+            "{value}: {output:?}"
+        );
+    }
+}
+
+#[test]
+fn lines_of_the_log_are_events_of_a_specification() {
+    let store = Store::new("syncs").with("events", &json!({ "Store": r"stored (\d+)" }));
+    let module = "---- MODULE Grows ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nStore(n, v) == n = 1 /\\ v > x /\\ x' = v\nNext == \\E v \\in 1..9 : Store(1, v)\n====\n";
+    fs::write(store.folder.path().join("Grows.tla"), module).unwrap();
+    fs::write(store.folder.path().join("Grows.cfg"), "INIT Init\nNEXT Next\n").unwrap();
+    for (value, code) in [(8, 0), (6, 1)] {
+        let steps = format!("{PUT}; draw 1 stall 50; request 1 put k0={value} client=1; timer 1 1s");
+        let output = store.on_steps("replay --spec Grows.tla", &steps);
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn crash_states_cover_the_operations_inside_a_wait() {
+    let steps = format!("draw 1 stall 50; {PUT}; request 1 put k0=8 client=2; timer 1 replies; recover 1");
+    for (how, code) in [("syncs", 0), ("empties", 1)] {
+        let output = Store::new(how).on_steps("crash-states server --schedule", &steps);
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_finds_a_missing_sync_with_any_strategy_and_any_number_of_workers() {
+    let store = Store::new("lazy")
+        .with("may-exit", &"unlucky")
+        .with("goals", &json!({ "stores": "stored", "sings": "la la" }));
+    let [one, two] = [1, 2]
+        .map(|workers| json(&store.fuzz(&format!("--executions 16 --steps-max 30 --workers {workers}"))));
+    assert_eq!(
+        (&one["failures"][0]["minimal"], &one["unreached"]),
+        (&json!(true), &json!(["sings"])),
+        "{one:#}"
+    );
+    assert_eq!((&one["steps"], &one["corpus_digest"]), (&two["steps"], &two["corpus_digest"]));
+    for strategy in ["mallory", "modelfuzz"] {
+        let told = json(&store.fuzz(&format!(
+            "--executions 200 --no-minimize --workers 1 --faults heavy --strategy {strategy}"
+        )));
+        assert_eq!(told["failures"][0]["property"], "linearizable", "{told:#}");
+    }
+}
+
+/// Runs a campaign of an example until it fails so, and replays that twice.
+fn example_fails(folder: &Folder, name: &str, flags: &str, property: &str) -> String {
+    for file in
+        fs::read_dir(format!("{ROOT}/servers/{name}")).unwrap().flatten().filter(|file| file.path().is_file())
+    {
+        fs::copy(file.path(), folder.path().join(file.file_name())).unwrap();
+    }
+    let path = format!("{}:/usr/sbin", std::env::var("PATH").unwrap());
+    let run = |line: &str| folder.command(line).env("PATH", &path).output().unwrap();
+    let flags = format!("{flags} --set packets=log --until {property} --executions 200 --seed 1 --workers 1");
+    let told = json(&run(&format!("fuzz {name} {flags} --no-minimize --json")));
+    let is_meant = |failure: &&Value| failure["property"] == property;
+    let failure = told["failures"]
+        .as_array()
+        .and_then(|all| all.iter().find(is_meant))
+        .unwrap_or_else(|| panic!("{told:#}"));
+    let [log, again] =
+        [0; 2].map(|_| text(&run(&format!("replay --log {}", failure["path"].as_str().unwrap())).stdout));
+    assert!(
+        log.contains("verdict=fail") && log == again,
+        "{:?}",
+        log.lines().zip(again.lines()).find(|(a, b)| a != b)
+    );
+    log
+}
+
+#[test]
+#[ignore = "needs etcd"]
+fn a_new_project_passes_and_etcd_fails_without_its_syncs() {
+    let folder = Folder::new("etcd");
+    assert!(folder.run("new cluster --kind server").status.success());
+    for line in ["regress", "check etcd --executions 1 --steps 10 --set nodes=1"] {
+        let output = folder.command(line).current_dir(folder.path().join("cluster")).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+    assert!(
+        example_fails(
+            &folder,
+            "etcd",
+            "--set flags=--unsafe-no-fsync --faults cut=0,isolate=0,clog=0,swizzle=0",
+            "node-runs"
+        )
+        .contains("GET /raft/stream")
+    );
+}
+
+#[test]
+#[ignore = "needs redis-server"]
+fn sentinel_loses_a_write_at_a_failover() {
+    let log = example_fails(&Folder::new("sentinel"), "sentinel", "--faults crash=0", "linearizable");
+    assert!(log.contains("+switch-master") && log.contains("RESP PUBLISH"));
+}
+
+#[test]
+#[ignore = "needs nats-server and pip"]
+fn nats_loses_a_message_at_its_default_sync_interval() {
+    let folder = Folder::new("nats");
+    let install =
+        "python3 -m venv --without-pip .venv && python3 -m pip --python .venv/bin/python install -q nats-py";
+    assert!(Command::new("sh").args(["-c", install]).current_dir(folder.path()).status().unwrap().success());
+    assert!(
+        example_fails(
+            &folder,
+            "nats",
+            "--set patience=5 --faults cut=0,isolate=0,clog=0,swizzle=0",
+            "writes-survive"
+        )
+        .contains("lacks element")
+    );
+}

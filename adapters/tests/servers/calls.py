@@ -1,0 +1,143 @@
+"""Makes system calls in its working directory and on loopback, and prints what they return. Linux and misrule must agree."""
+
+import contextlib
+import ctypes
+import errno
+import fcntl
+import mmap
+import os
+import random
+import select
+import signal
+import socket
+import struct
+import subprocess
+import termios
+import threading
+import time
+
+
+def tell(call, *arguments):
+    try:
+        result = call(*arguments)
+    except OSError as error:
+        result = errno.errorcode[error.errno]
+    print("=", call.__name__, result, flush=True)
+
+
+def pair():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        one = socket.create_connection(listener.getsockname())
+        return one, listener.accept()[0]
+
+
+def later(call, *arguments):
+    threading.Timer(0.01, call, arguments).start()
+
+
+def names():
+    draw = random.Random(1)
+    paths = ["a", "b", "a/c", "./a/d", "b/c", os.getcwd() + "/b"]
+
+    def append(path):
+        with open(path, "a+") as file:
+            file.write("x")
+            file.seek(0)
+            return file.read()
+
+    for _ in range(300):
+        path, other = draw.choices(paths, k=2)
+        calls = [(os.mkdir,), (os.rmdir,), (os.unlink,), (append,), (os.rename, other), (os.truncate, 1), (os.path.isdir,)]
+        call, *more = draw.choice([*calls, (lambda path: sorted(os.listdir(path)),)])
+        tell(call, path, *more)
+    script = "mkdir -p x/y; cd x; echo 1 >y/f; cp -r y z; (cd z; cat f f >g); ls z; rm -r y; cat ../x/z/g; find . | sort"
+    tell(subprocess.check_output, ["sh", "-c", script])
+
+
+def files():
+    file = os.open("file", os.O_RDWR | os.O_CREAT)
+    tell(os.writev, file, [b"ab", b"", b"cd"])
+    copy = os.dup(file)
+    os.close(file)
+    tell(os.lseek, copy, 0, os.SEEK_CUR)
+    tell(os.read, file, 1)
+    os.ftruncate(copy, 1 << 30)
+    os.pwrite(copy, b"e", (1 << 30) - 1)
+    tell(os.pread, copy, 4, (1 << 30) - 2)
+    os.ftruncate(copy, 8)
+    with mmap.mmap(copy, 8, prot=mmap.PROT_READ) as seen, mmap.mmap(copy, 8) as stored:
+        stored[0] = 65
+        os.pwrite(copy, b"B", 1)
+        tell(seen.read)
+    tell(os.pread, copy, 9, 0)
+    other = os.open("file", os.O_RDWR)
+    for each in (copy, other):
+        tell(fcntl.fcntl, each, fcntl.F_OFD_SETLK, struct.pack("hhqqq", fcntl.F_WRLCK, 0, 0, 0, 0))
+
+
+def streams():
+    one, other = pair()
+    later(one.sendall, bytes(5_000_000))
+    tell(len, other.recv(5_000_000, socket.MSG_WAITALL))
+    other.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack("qq", 0, 10_000))
+    tell(other.recv, 1)
+    tell(other.sendmsg, [b"a", b"bc"])
+    tell(one.recv, 1, socket.MSG_PEEK)
+    tell(fcntl.ioctl, one, termios.FIONREAD, bytes(4))
+    tell(one.recvmsg, 9)
+    # The child has the last copy, and no program that it starts has one.
+    child = subprocess.Popen(["sh", "-c", "sleep 0.01; echo child"], stdout=other)
+    sleeper = subprocess.Popen(["sleep", "99"], close_fds=False)
+    other.close()
+    tell(one.makefile("rb").read)
+    sleeper.kill()
+    child.wait()
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        tell(socket.socket().connect, closed.getsockname())
+    with socket.socket(type=socket.SOCK_DGRAM) as datagrams:
+        datagrams.bind(("localhost", 0))
+        datagrams.sendto(b"long", datagrams.getsockname())
+        tell(tuple, datagrams.recvmsg(2)[:3])
+    with socket.create_server("unix", family=socket.AF_UNIX) as listener, socket.socket(socket.AF_UNIX) as client:
+        tell(client.connect, "missing")
+        later(client.connect, "unix")
+        listener.accept()[0].send(b"unix")
+        tell(client.recv, 9)
+
+
+def polls():
+    one, other = pair()
+    reader, writer = os.pipe()
+    both = {reader: "pipe", other.fileno(): "socket"}
+    poll, epoll = select.poll(), select.epoll()
+    for each in both:
+        poll.register(each, select.POLLIN)
+        epoll.register(each, select.EPOLLIN)
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    for wait in (lambda s: select.select(both, [], [], s)[0], lambda s: dict(poll.poll(s * 1000)), lambda s: dict(epoll.poll(s))):
+        begun = time.monotonic()
+        tell(list, wait(0.02))
+        tell(bool, time.monotonic() - begun >= 0.02)
+        for end in (writer, one.fileno()):
+            later(os.write, end, b"x")
+            tell(list, [(both[ready], os.read(ready, 9)) for ready in wait(60)])
+        with contextlib.suppress(KeyboardInterrupt):
+            signal.setitimer(signal.ITIMER_REAL, 0.01)
+            tell(wait, 60)
+
+
+def machine():
+    tell(min, socket.if_nameindex())
+    libc = ctypes.CDLL(None)
+    libc.shmat.restype = ctypes.POINTER(ctypes.c_int)
+    segment = libc.shmget(0, 4, 0o600)
+    one, other = libc.shmat(segment, None, 0), libc.shmat(segment, None, 0)
+    one[0] = 7
+    tell(libc.shmctl, segment, 0, None)
+    tell(libc.shmdt, one)
+    tell(int, other[0])
+
+
+for part in (machine, names, files, streams, polls):
+    tell(part)

@@ -1,0 +1,33 @@
+"""A register in files, over HTTP: GET /KEY and PUT /KEY/VALUE. The argument says how it writes."""
+
+import mmap
+import os
+import socket
+import sys
+
+how = sys.argv[1]
+files = {}
+for key in "01":
+    files[key] = os.open(key, os.O_RDWR | os.O_CREAT)
+    os.ftruncate(files[key], 4)
+listener = socket.create_server(("", 80))
+print("state: listens", flush=True)
+while True:
+    with listener.accept()[0] as connection:
+        _, key, *value = connection.recv(999).decode().split()[1].split("/")
+        for text in value:
+            data = text.rjust(4).encode()
+            if how == "maps":
+                with mmap.mmap(files[key], 4) as memory:
+                    memory[:] = data
+                    memory.flush()
+                continue
+            if how == "empties":
+                os.ftruncate(files[key], 0)
+            os.pwrite(files[key], data, 0)
+            if how != "lazy":
+                os.fsync(files[key])
+            print("stored", text, flush=True)
+            if text == "13":
+                sys.exit("fatal: unlucky")
+        connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n" + os.pread(files[key], 4, 0).strip(b"\0"))
