@@ -71,6 +71,17 @@ pub(super) struct Episodes {
     victim: Option<NodeId>,
 }
 
+/// A request for one of these operations. Other samplers leave some out of an execution, which servers are too slow for.
+fn request(node: NodeId, is_meant: impl Fn(u8) -> bool, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+    let all = (0..).zip(&enabled.operations).filter(|(operation, _)| is_meant(*operation));
+    let mut lots = all.flat_map(|(operation, (weight, argument))| {
+        std::iter::repeat_n((operation, *argument), (*weight).into())
+    });
+    let (operation, argument) = lots.nth(rng.below(lots.clone().count().max(1) as u32) as usize)?;
+    let argument = draw_argument(argument, node, enabled, rng);
+    Some(Choice::Request { node, operation, argument, client: enabled.asks(operation, |_| 0)? })
+}
+
 impl Episodes {
     pub(super) fn draw(enabled: &Enabled, rng: &mut Rng) -> Self {
         let mut connections = Connections::default();
@@ -203,24 +214,15 @@ impl Episodes {
         // A request would wake a paused node.
         let awake: u64 =
             bits(enabled.up).map(|node| u64::from(!enabled.links.get(node, node).clog.on) << node).sum();
+        let read = enabled.cluster()?.read;
         match act {
             Act::Ask(node) => {
                 let node = node.filter(|node| awake >> node & 1 != 0).or_else(|| rng.bit_of(awake))?;
-                drawer.ask(ChoiceKind::Request, node, enabled, rng)
+                request(node, |operation| !enabled.is_of_operator(operation), enabled, rng)
             }
-            Act::Read => {
-                let node = rng.bit_of(awake)?;
-                let operation = enabled.cluster()?.read?;
-                let argument =
-                    draw_argument(enabled.operations[usize::from(operation)].1, node, enabled, rng);
-                Some(Choice::Request { node, operation, argument, client: enabled.asks(operation, |_| 0)? })
-            }
-            Act::Operate(node) => {
-                let all = (0..64).filter_map(|_| {
-                    enabled.is_up(node).then(|| drawer.ask(ChoiceKind::Request, node, enabled, rng))?
-                });
-                { all }.find(|choice| matches!(choice, Choice::Request { client: NO_CLIENT, .. }))
-            }
+            Act::Read => request(rng.bit_of(awake)?, |operation| Some(operation) == read, enabled, rng),
+            Act::Operate(node) if awake >> node & 1 == 0 => None,
+            Act::Operate(node) => request(node, |operation| enabled.is_of_operator(operation), enabled, rng),
             Act::Wait(0) if enabled.clients_waiting == 0 => None,
             Act::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
             Act::Deliver => drawer.of_kind(ChoiceKind::Deliver, enabled, rng),
