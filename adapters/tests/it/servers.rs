@@ -166,6 +166,14 @@ fn nothing_is_acknowledged_after_a_crash_point_or_before_a_stall_ends() {
 }
 
 #[test]
+fn a_recovery_waits_for_the_node_that_has_crashed() {
+    let store = Store::new("sleeps").with("nodes", &2);
+    let steps = format!("timer 1 1s; {PUT}; request 2 put k0=7 client=1; crash 2; recover 1,2");
+    assert_eq!(store.verdict(&steps), "linearizable");
+    assert_eq!(store.with("patience", &1).verdict(&steps), "unknown");
+}
+
+#[test]
 fn a_jump_moves_only_the_time_of_day() {
     let program = "import time\nbefore = time.time(), time.monotonic()\ntime.sleep(2)\nprint(round(time.time() - before[0]), round(time.monotonic() - before[1]))";
     let store = Store::new("syncs").with("jumps", &60).running(program);
@@ -192,6 +200,12 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
         ("node", "sleep {nmae}", 64, "setting `node`: nothing here is called {nmae}"),
         ("node", "sleep 1 2>&1", 64, "needs a shell"),
         ("client", "http:81", 65, "port 81: connection refused"),
+        (
+            "requests",
+            r#"{"get": {"send": "GET /{key}", "value": "/typo"}, "put": {"send": "PUT /{key}/{value}"}}"#,
+            65,
+            "`get` gives null",
+        ),
         ("ready", "never", 65, "matches `ready`"),
         ("ready", "(", 64, "setting `ready`"),
         ("setup", "false", 65, "`setup` ended by itself with exit code 1"),

@@ -254,7 +254,9 @@ fn crates_depend_only_on_those_below_them_in_the_architecture() {
     for (name, (row, directory)) in &rows {
         let manifest =
             std::fs::read_to_string(root().join("fuzzer").join(directory).join("Cargo.toml")).unwrap();
-        let dependencies = manifest.split("\n[").filter(|section| section.starts_with("dependencies]"));
+        let dependencies = manifest
+            .split("\n[")
+            .filter(|section| section.starts_with("dependencies]") || section.contains(".dependencies]"));
         for line in dependencies.flat_map(str::lines).filter_map(|line| line.strip_prefix("misrule-")) {
             let other = line.split(['.', ' ']).next().unwrap();
             let is_excluded = only.get(name).is_some_and(|only| only.split(' ').all(|name| name != other));

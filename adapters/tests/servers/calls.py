@@ -51,6 +51,7 @@ def names():
         call, *more = draw.choice([*calls, (lambda path: sorted(os.listdir(path)),)])
         tell(call, path, *more)
     script = "mkdir -p x/y; cd x; echo 1 >y/f; cp -r y z; (cd z; cat f f >g); ls z; rm -r y; cat ../x/z/g; find . | sort"
+    script += "; (echo 2 >>/dev/stdout) >out; cat /dev/stdin <out >/dev/fd/1"
     tell(subprocess.check_output, ["sh", "-c", script])
 
 
@@ -73,6 +74,19 @@ def files():
     other = os.open("file", os.O_RDWR)
     for each in (copy, other):
         tell(fcntl.fcntl, each, fcntl.F_OFD_SETLK, struct.pack("hhqqq", fcntl.F_WRLCK, 0, 0, 0, 0))
+
+
+def locks():
+    def other():
+        if os.fork() == 0:
+            tell(fcntl.lockf, os.open("locked", os.O_RDWR), fcntl.LOCK_EX | fcntl.LOCK_NB)
+            os._exit(0)
+        os.wait()
+
+    with open("locked", "w") as file:
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        other()
+    other()
 
 
 def streams():
@@ -139,5 +153,5 @@ def machine():
     tell(int, other[0])
 
 
-for part in (machine, names, files, streams, polls):
+for part in (machine, names, files, locks, streams, polls):
     tell(part)

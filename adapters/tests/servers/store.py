@@ -4,12 +4,15 @@ import mmap
 import os
 import socket
 import sys
+import time
 
 how = sys.argv[1]
 files = {}
-for key in "01":
+for key in "012":
     files[key] = os.open(key, os.O_RDWR | os.O_CREAT)
     os.ftruncate(files[key], 4)
+if how == "sleeps":
+    time.sleep(3)
 listener = socket.create_server(("", 80))
 print("state: listens", flush=True)
 while True:
@@ -25,9 +28,10 @@ while True:
             if how == "empties":
                 os.ftruncate(files[key], 0)
             os.pwrite(files[key], data, 0)
-            if how != "lazy":
+            if how not in ("lazy", "sleeps"):
                 os.fsync(files[key])
-            print("stored", text, flush=True)
+            if key != "2":
+                print("stored", text, flush=True)
             if text == "13":
                 sys.exit("fatal: unlucky")
         connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n" + os.pread(files[key], 4, 0).strip(b"\0"))

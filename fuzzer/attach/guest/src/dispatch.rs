@@ -8,6 +8,7 @@ use libc::c_int;
 use misrule_interpose::kernel::Kernel;
 use misrule_warp::{Host, Memory, Outcome, Stopped};
 use misrule_world::DiskHandle;
+use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{fs, io};
 use syscalls::Sysno as S;
@@ -51,7 +52,8 @@ impl Guest {
             | S::mlock | S::mlock2 | S::munlock | S::mlockall | S::munlockall | S::mbind | S::set_mempolicy | S::ioprio_set
             | S::setpriority | S::sched_setscheduler => DONE,
             // Programs expect that a kernel or a file system lacks these.
-            S::copy_file_range | S::openat2 | S::fchmodat2 | S::perf_event_open | S::io_setup => fail(libc::ENOSYS),
+            S::copy_file_range | S::openat2 | S::fchmodat2 | S::perf_event_open | S::io_setup | S::inotify_init
+            | S::inotify_init1 => fail(libc::ENOSYS),
             S::getxattr | S::lgetxattr | S::fgetxattr | S::listxattr | S::llistxattr | S::flistxattr | S::setxattr
             | S::lsetxattr | S::fsetxattr => fail(libc::EOPNOTSUPP),
             S::link | S::linkat | S::symlink | S::symlinkat => Err(Error::Unsupported("links")),
@@ -73,8 +75,15 @@ impl Host for Guest {
         };
         // A disk unwinds at the end of a step's budget.
         let answer = catch_unwind(AssertUnwindSafe(|| self.answer(&mut Call { name, asked, thread_at })));
-        let too_much = Error::Unsupported("over 100,000 file calls or 64 MiB of writes without a pause");
-        Ok(match answer.unwrap_or(Err(too_much)) {
+        let unwound = |payload: Box<dyn Any + Send>| {
+            let is_panic = payload.is::<String>() || payload.is::<&str>();
+            Err(Error::Unsupported(if is_panic {
+                "it with these arguments: it has panicked, so please report that"
+            } else {
+                "over 100,000 file calls or 64 MiB of writes without a pause"
+            }))
+        };
+        Ok(match answer.unwrap_or_else(unwound) {
             Err(Error::Lost(error)) => return Err(error),
             _ if !self.outlives_disk && DiskHandle::default().has_crashed() => Outcome::Halt,
             Ok(outcome) => outcome,

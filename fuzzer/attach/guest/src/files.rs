@@ -3,6 +3,7 @@
 use crate::call::{Call, DONE, Error, Result, count, fail};
 use crate::guest::{Guest, Kind};
 use crate::layout;
+use crate::locks::Owner;
 use libc::{EAGAIN, EINVAL, c_int};
 use misrule_interpose::kernel::{self, Fd, OnDescriptor};
 use misrule_kernel::State;
@@ -100,16 +101,31 @@ impl Guest {
             _ => libc::LOCK_UN,
         };
         let inode = self.status_of(fd)?.inode;
-        let is_alone = self.lockers.get(&inode).is_none_or(|locker| *locker == call.process);
+        let mut owners = self.locks.owners();
+        let rival = owners.get(&inode).copied().filter(|owner| owner.process != call.process);
+        let is_alone = rival.is_none();
+        let conflicts = rival.is_some_and(|owner| owner.has_all);
         match (call.int(1), &lock[1..]) {
             (libc::F_OFD_SETLK, [0, 0]) => self.lock(call, fd, operation | libc::LOCK_NB),
             (libc::F_OFD_SETLKW, [0, 0]) => self.lock(call, fd, operation),
             (libc::F_GETLK, _) if is_alone => {
                 call.write(call.arguments[2], &[libc::F_UNLCK as u8, 0]).and(DONE)
             }
-            (libc::F_SETLK | libc::F_SETLKW, _) if is_alone => {
-                self.lockers.insert(inode, call.process);
+            (libc::F_SETLK | libc::F_SETLKW, [0, 0]) if is_alone && operation == libc::LOCK_UN => {
+                owners.remove(&inode);
                 DONE
+            }
+            (libc::F_SETLK | libc::F_SETLKW, range) if is_alone => {
+                owners.insert(
+                    inode,
+                    Owner { process: call.process, has_all: range == [0, 0] && operation == libc::LOCK_EX },
+                );
+                DONE
+            }
+            (libc::F_SETLK | libc::F_SETLKW, _) if operation == libc::LOCK_UN => DONE,
+            (libc::F_SETLK, _) if conflicts => fail(EAGAIN),
+            (libc::F_SETLKW, _) if conflicts => {
+                Ok(Outcome::Wait(Some(call.now + POLL_INTERVAL), OnSignal::MayRestart))
             }
             _ => Err(Error::Unsupported("locks on a range with several owners")),
         }

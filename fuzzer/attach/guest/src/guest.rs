@@ -1,6 +1,7 @@
 //! What is known of one program on a node: its processes, and their simulated descriptors.
 
 use crate::call::{Call, Result};
+use crate::locks::Locks;
 use libc::c_int;
 use misrule_interpose::kernel::{self, Fd, Kernel, OnDescriptor, Status};
 use misrule_kernel::Machine;
@@ -62,8 +63,7 @@ pub struct Guest {
     pub(crate) progress: BTreeMap<u32, (u64, usize)>,
     /// For each thread that waits in a poll: the tracer's count of changes when it last asked Linux.
     pub(crate) polled_at: BTreeMap<u32, u64>,
-    /// The process that has locked a range of each inode.
-    pub(crate) lockers: BTreeMap<u64, u32>,
+    pub(crate) locks: Locks,
     pub(crate) segments: Vec<Segment>,
     /// Keeps its Unix sockets apart from all others on the machine.
     pub(crate) prefix: String,
@@ -86,7 +86,7 @@ impl fmt::Debug for Guest {
 
 impl Guest {
     /// A program that has yet to start.
-    pub fn new(machine: Arc<Machine>) -> Self {
+    pub fn new(machine: Arc<Machine>, locks: Locks) -> Self {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         Self {
             machine,
@@ -94,7 +94,7 @@ impl Guest {
             open: BTreeMap::new(),
             progress: BTreeMap::new(),
             polled_at: BTreeMap::new(),
-            lockers: BTreeMap::new(),
+            locks,
             segments: Vec::new(),
             prefix: format!(
                 "\0misrule{:06x}{:08x}",
@@ -119,7 +119,6 @@ impl Guest {
     pub(crate) fn end(&mut self, process: u32) {
         self.forget(process, |_| true);
         self.processes.remove(&process);
-        self.lockers.retain(|_, locker| *locker != process);
     }
 
     pub(crate) fn kernel(&self, call: kernel::Call<'_>) -> Result<usize> {
@@ -177,6 +176,9 @@ impl Guest {
     pub(crate) fn forget(&mut self, process: u32, is_closed: impl Fn(c_int) -> bool) {
         let all = &mut self.process(process).descriptors;
         for (_, fd) in all.extract_if(.., |number, _| is_closed(*number)).collect::<Vec<_>>() {
+            // Closing any descriptor of a file gives up the locks of the process.
+            let is_closed = |inode| self.status_of(fd).is_ok_and(|status| status.inode == inode);
+            self.locks.owners().retain(|inode, owner| owner.process != process || !is_closed(*inode));
             self.release(fd);
         }
     }

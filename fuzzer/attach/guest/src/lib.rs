@@ -17,6 +17,7 @@ mod dispatch;
 mod files;
 mod guest;
 mod layout;
+mod locks;
 mod made_up;
 mod netlink;
 mod paths;
@@ -27,3 +28,4 @@ mod transfer;
 mod unix;
 
 pub use guest::{DATA, Guest};
+pub use locks::Locks;

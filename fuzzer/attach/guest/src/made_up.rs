@@ -19,7 +19,10 @@ const HIDDEN: [&str; 7] =
 const STEADY: [&str; 10] =
     ["exe", "maps", "auxv", "cmdline", "comm", "environ", "limits", "fd", "cwd", "coredump_filter"];
 
-const FIXED: [(&str, &str); 11] = [
+const FIXED: [(&str, &str); 14] = [
+    ("/proc/sys/vm/max_map_count", "262144\n"),
+    ("/proc/sys/kernel/osrelease", "6.1.0\n"),
+    ("/proc/sys/net/ipv4/ip_local_port_range", "32768\t65535\n"),
     ("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n"),
     ("/etc/resolv.conf", "nameserver 127.0.0.1\n"),
     ("/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"),
@@ -54,10 +57,11 @@ pub(crate) fn limit(call: &Call<'_>) -> Result {
         (_, [resource, ..]) => (resource, 0),
     };
     match (resource as _, old) {
-        (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC, 0) => DONE,
+        (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC | libc::RLIMIT_CORE, 0) => DONE,
         (libc::RLIMIT_NOFILE | libc::RLIMIT_NPROC, _) => {
             call.write(old, &16_384_u64.to_le_bytes().repeat(2)).and(DONE)
         }
+        (libc::RLIMIT_CORE, _) => call.write(old, &[0; 16]).and(DONE),
         _ => Ok(Outcome::Usual),
     }
 }
@@ -107,8 +111,7 @@ impl Guest {
     pub(crate) fn open_made_up(&self, call: &mut Call<'_>, path: &Path, flags: c_int) -> Option<Result> {
         let text = path.to_str()?;
         let Some(content) = self.content(call, text) else {
-            let is_steady =
-                path.starts_with("/proc/sys") || of_process(text).is_some_and(|name| STEADY.contains(&name));
+            let is_steady = of_process(text).is_some_and(|name| STEADY.contains(&name));
             return (!is_steady && HIDDEN.iter().any(|start| path.starts_with(start)))
                 .then_some(fail(libc::ENOENT));
         };

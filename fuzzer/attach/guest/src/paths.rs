@@ -16,18 +16,7 @@ use syscalls::Sysno as S;
 /// All of these are the node's `/tmp`.
 const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
 /// Writing there changes nothing on the machine.
-const SINKS: [&str; 10] = [
-    "/dev/null",
-    "/dev/zero",
-    "/dev/stdout",
-    "/dev/stderr",
-    "/dev/fd/1",
-    "/dev/fd/2",
-    "/proc/self/fd/1",
-    "/proc/self/fd/2",
-    "/dev/urandom",
-    "/proc/self/coredump_filter",
-];
+const SINKS: [&str; 4] = ["/dev/null", "/dev/zero", "/dev/urandom", "/proc/self/coredump_filter"];
 
 /// Where a path leads.
 enum Found {
@@ -59,6 +48,15 @@ fn open_flags(call: &Call<'_>, at: usize) -> c_int {
     if call.name == S::creat { O_CREAT | O_WRONLY | O_TRUNC } else { call.int(at + 1) }
 }
 
+/// The descriptor that a path such as `/dev/stdout` names.
+fn descriptor_at(path: &Path) -> Option<c_int> {
+    let path = path.to_str()?;
+    let standard = (0..).zip(["/dev/stdin", "/dev/stdout", "/dev/stderr"]).find(|(_, known)| *known == path);
+    standard
+        .map(|(number, _)| number)
+        .or_else(|| path.strip_prefix("/dev/fd/").or(path.strip_prefix("/proc/self/fd/"))?.parse().ok())
+}
+
 fn only_reads(call: &Call<'_>, at: usize) -> bool {
     match call.name {
         S::open | S::openat => open_flags(call, at) & (O_ACCMODE | O_CREAT | O_TRUNC) == 0,
@@ -85,8 +83,7 @@ impl Guest {
         }
         let rest = TEMPORARY.iter().find_map(|start| path.strip_prefix(start).ok())?;
         let own = Path::new(TEMPORARY[0]).join(rest);
-        let top = || Path::new(TEMPORARY[0]).join(rest.iter().next().unwrap_or_default());
-        (!only_reads || self.status_at(&top()).is_ok()).then_some(own)
+        (!only_reads || self.status_at(&own).is_ok() || !path.exists()).then_some(own)
     }
 
     /// Follows the path at this position. With `has_start`, the argument before it is a directory.
@@ -170,7 +167,7 @@ impl Guest {
     fn describe(call: &Call<'_>, at: usize, status: Status) -> Result {
         match call.name {
             S::stat | S::lstat | S::newfstatat => {
-                call.write(call.arguments[at + 1], &layout::stat(status))?
+                call.write(call.arguments[at + 1], &layout::stat(status))?;
             }
             S::statx => call.write(call.arguments[4], &layout::statx(status))?,
             S::statfs => call.write(call.arguments[1], &layout::statfs())?,
@@ -185,10 +182,12 @@ impl Guest {
     }
 
     fn on_real_path(&mut self, call: &mut Call<'_>, at: usize, path: PathBuf, is_rewritten: bool) -> Result {
-        if !only_reads(call, at)
-            && !(matches!(call.name, S::open | S::openat | S::creat)
-                && SINKS.iter().any(|sink| path == **sink))
-        {
+        if let (S::open | S::openat | S::creat, Some(number)) = (call.name, descriptor_at(&path)) {
+            return self.reopen(call, number, open_flags(call, at));
+        }
+        let is_sink =
+            matches!(call.name, S::open | S::openat | S::creat) && SINKS.iter().any(|sink| path == **sink);
+        if !only_reads(call, at) && !is_sink {
             return match (call.name, path.exists()) {
                 (S::mkdir | S::mkdirat, true) => fail(libc::EEXIST),
                 (S::unlink | S::unlinkat, false) => fail(ENOENT),
@@ -218,6 +217,16 @@ impl Guest {
             _ if call.thread_at.is_known() => Ok(Outcome::Usual),
             _ => Ok(Outcome::Pass),
         }
+    }
+
+    /// Linux would open the file anew. A copy of the descriptor cannot gain the right to write to a real one.
+    fn reopen(&mut self, call: &mut Call<'_>, number: c_int, flags: c_int) -> Result {
+        let command = if flags & libc::O_CLOEXEC == 0 { libc::F_DUPFD } else { libc::F_DUPFD_CLOEXEC };
+        let copy = call.real(S::fcntl, &[number as u64, command as u64, 0])?;
+        if let Some((fd, _)) = self.find(call, number) {
+            self.copy(call.process, copy as c_int, fd);
+        }
+        Ok(count(copy))
     }
 
     pub(crate) fn tell_directory(&mut self, call: &Call<'_>) -> Result {

@@ -20,20 +20,21 @@ const SETS: [(i16, i16); 3] = [(POLLIN, POLLHUP | POLLERR), (POLLOUT, POLLERR), 
 
 /// When the call gives up.
 fn deadline(call: &Call<'_>) -> Result<Option<Duration>> {
-    let (at, fraction): (_, Option<fn(u64) -> Duration>) = match call.name {
+    // The position of the timeout; if that is a struct, the nanoseconds in a unit of its fraction.
+    let (at, unit) = match call.name {
         S::poll => (2, None),
-        S::ppoll => (2, Some(Duration::from_nanos)),
-        S::epoll_pwait2 => (3, Some(Duration::from_nanos)),
-        S::select => (4, Some(Duration::from_micros)),
-        S::pselect6 => (4, Some(Duration::from_nanos)),
+        S::ppoll => (2, Some(1)),
+        S::epoll_pwait2 => (3, Some(1)),
+        S::select => (4, Some(1_000)),
+        S::pselect6 => (4, Some(1)),
         _ => (3, None),
     };
-    let timeout = match fraction {
+    let timeout = match unit {
         None => u64::try_from(call.int(at)).ok().map(Duration::from_millis),
         Some(_) if call.arguments[at] == 0 => None,
-        Some(fraction) => {
+        Some(unit) => {
             let time = call.words(call.arguments[at], 2)?;
-            Some(Duration::from_secs(time[0]).saturating_add(fraction(time[1])))
+            Some(Duration::from_secs(time[0]).saturating_add(Duration::from_nanos(time[1]) * unit))
         }
     };
     Ok(timeout.map(|timeout| call.since.unwrap_or(call.now).saturating_add(timeout)))

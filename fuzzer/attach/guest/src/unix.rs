@@ -2,6 +2,7 @@
 
 use crate::call::{Call, DONE, Error, Result, fail};
 use crate::guest::Guest;
+use crate::layout::NOBODY;
 use crate::paths::plain;
 use crate::sockets::value_at;
 use libc::c_int;
@@ -36,6 +37,11 @@ impl Guest {
                 _ => Ok(Outcome::Usual),
             },
             S::sendmmsg => fail(libc::ENOSYS),
+            // The peer is a process of the same program.
+            S::getsockopt if [call.int(1), call.int(2)] == [libc::SOL_SOCKET, libc::SO_PEERCRED] => {
+                let peer = [self.first.unwrap_or_default(), NOBODY, NOBODY].map(u32::to_le_bytes);
+                call.write_sized(call.arguments[3], fifth, peer.as_flattened()).and(DONE)
+            }
             S::listen | S::getsockopt | S::setsockopt => Ok(Outcome::Pass),
             _ => Ok(Outcome::Usual),
         }

@@ -13,6 +13,7 @@ use misrule_engine::Recovered;
 use misrule_files::commands;
 use misrule_report::terminal::{self, Detail};
 use misrule_report::{self as report, Step};
+use misrule_world::observe::error_of;
 use misrule_world::text::choice_line;
 use misrule_world::{Core, Expectation, Numbering};
 use serde_json::{Value, json};
@@ -100,11 +101,7 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
                 misrule_break();
             }
         });
-        // The log tells why a node has made a call that is not simulated, or has not become ready.
-        let log = (arguments.log && !arguments.json)
-            .then(|| log_lines(&shown::steps(&checked.replay.trace, loaded.run.vocabulary())));
-        let checked =
-            checked.evaluated().inspect_err(|_| _ = write!(session.out, "{}", log.unwrap_or_default()))?;
+        let checked = evaluated(checked, arguments, &loaded, session)?;
         let goals = reached(&before, &loaded.run.about().tally.sometimes);
         check_steps(arguments, &loaded.path, checked.replay.steps())?;
         failed += u32::from(checked.code == FOUND);
@@ -142,6 +139,20 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
         (0, _, _) => DIVERGED,
         _ => FOUND,
     })
+}
+
+/// Prints the log before an error: it tells why a node has made a call that is not simulated, or has not become ready.
+fn evaluated(
+    checked: Checked,
+    arguments: &Arguments,
+    loaded: &Loaded<'_>,
+    session: &mut Session<'_>,
+) -> Result<Checked, Error> {
+    let is_error = checked.replay.violation.as_ref().and_then(error_of).is_some();
+    if is_error && arguments.log && !arguments.json {
+        write!(session.out, "{}", log_lines(&shown::steps(&checked.replay.trace, loaded.run.vocabulary())))?;
+    }
+    checked.evaluated()
 }
 
 /// Refuses options that name a step beyond the `last`.

@@ -61,6 +61,17 @@ fn a_campaign_runs_with_its_options_unless_flags_replace_them() {
 }
 
 #[test]
+fn the_command_line_replaces_single_settings_of_a_table() {
+    let sandbox = with(
+        "[one]\ntarget = 'toy'\n[one.set]\nsafe = 'on'\nbound = 7\n[two]\ntarget = 'toy'\nset.bonud = 7\n",
+    );
+    let ran = sandbox.run("fuzz one --set bound=6 --print-config --json");
+    assert_eq!(ran.json()["set"]["value"], json!(["bound=6", "safe=on"]));
+    let ran = sandbox.run("fuzz two");
+    assert!(ran.code == 65 && ran.err.contains("misrule.toml:8:5") && ran.err.contains("`bound`"), "{ran:?}");
+}
+
+#[test]
 fn each_value_is_printed_with_its_origin() {
     let sandbox = with(NIGHTLY);
     let line = "fuzz nightly --print-config --set bound=9 --set safe=on --time 5s";

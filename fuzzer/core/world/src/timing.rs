@@ -41,6 +41,8 @@ impl Cluster {
     /// The timers, with the milliseconds that they let pass. The first ends early, once no client waits.
     pub const WAITS: [(&str, u64); 6] =
         [("replies", 1_000), ("1ms", 1), ("10ms", 10), ("100ms", 100), ("1s", 1_000), ("3s", 3_000)];
+    /// The timer `replies`.
+    pub const REPLIES: u8 = 0;
     /// The timer `1s`.
     pub const SECOND: u8 = 4;
     /// The draw that keeps a node's syncs from finishing, for so many milliseconds.

@@ -4,6 +4,7 @@ use super::client::error;
 use super::node::{Role, Turn};
 use super::plan::{Client, STATUS};
 use super::session::{Open, Purpose};
+use crate::workloads::lin_kv::{NO_KEY, OTHER_VALUE};
 use crate::workloads::{Asked, Reply, WELL_FORMED, wrong_type};
 use misrule_world::{Answer, Call, Numbering};
 use serde_json::{Value, json};
@@ -26,7 +27,6 @@ impl Turn<'_> {
             return self.cx.answer(call, Answer::Failed);
         };
         self.session.counts.asked(operation);
-        self.session.serving &= !(1 << self.node.me);
         self.send(
             Purpose::Workload(call, asked),
             self.plan.entry.operations[usize::from(operation)].name,
@@ -54,6 +54,10 @@ impl Turn<'_> {
                     .for_each(|client| client.input.extend(format!("{request}\n").bytes()));
             }
             Client::BuiltIn { protocol, port, templates } => {
+                // The protocol has only `add`, with a negative delta.
+                if let Some(delta) = request["delta"].as_i64() {
+                    request["delta"] = delta.abs().into();
+                }
                 let sent = templates.get(operation).ok_or_else(|| "no such request".to_owned()).and_then(
                     |template| {
                         let bytes = template.encode(*protocol, &request, node)?;
@@ -108,18 +112,17 @@ impl Turn<'_> {
         let Some(Open { purpose, node, kind, .. }) = self.session.open.remove(&id) else { return };
         let text = reply["text"].as_str().map_or_else(|| reply.to_string(), str::to_owned);
         let class = Reply::of(&kind, &reply);
-        // These two tell of the value: there is none, or it is another.
-        let is_served = matches!(class, Reply::Ok | Reply::Definite(20 | 22));
+        let is_served = matches!(class, Reply::Ok | Reply::Definite(NO_KEY | OTHER_VALUE));
         let (call, asked) = match purpose {
             Purpose::Status => return text.lines().for_each(|line| self.read(line)),
-            Purpose::Probe => return self.probed(is_served, &text),
+            Purpose::Probe => return self.probed(is_served, &reply["value"], &text),
             Purpose::Workload(call, asked) => (call, asked),
         };
         self.session.log(node, format_args!("{call} got {text:.400}"));
         self.session.note((id, reply["value"].to_string()));
         self.session.seat(node).error = (!is_served).then_some(text);
+        self.session.failing |= u64::from(!is_served) << node;
         if is_served {
-            self.session.serving |= 1 << node;
             self.session.counts.succeeded(asked.operation, self.session.is_disturbed);
         }
         // Servers keep no counter before its first change.
@@ -138,7 +141,7 @@ impl Turn<'_> {
             Ok(answer) => self.cx.answer_in_time(call, answer),
             // The form of a reply is the client's work.
             Err(violation) if violation.property == WELL_FORMED.0 => {
-                self.session.give_up(format!("the client on {}", violation.message))
+                self.session.give_up(format!("the client on {}", violation.message));
             }
             Err(violation) => _ = self.session.violation.get_or_insert(violation),
         }

@@ -80,8 +80,12 @@ impl Checker<Servers> for Watcher {
 
     fn after(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
         self.session.borrow_mut().is_disturbed |= seen.choice.kind().is_fault();
-        if let Choice::Recover { .. } = seen.choice {
-            self.director.replace(Director::new(self.session.borrow().now));
+        match seen.choice {
+            Choice::Recover { core } => {
+                _ = self.director.replace(Director::new(self.session.borrow().now, core))
+            }
+            Choice::Disk { node, .. } => self.session.borrow_mut().seat(node).has_disk_failed = true,
+            _ => {}
         }
         self.look(seen, report);
         if report.violation.is_none() {
@@ -122,7 +126,7 @@ impl Recovers<Servers> for Watcher {
     }
 
     fn progressed(&self, _now: &Recovering<'_, Servers>) -> bool {
-        self.session.borrow().serving != 0
+        self.session.borrow().failing == 0
     }
 
     fn waits_for(&self, _now: &Recovering<'_, Servers>, node: NodeId) -> String {

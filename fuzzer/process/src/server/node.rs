@@ -55,6 +55,7 @@ pub(super) struct Node {
     /// By role.
     pub(super) programs: [Option<Running>; 3],
     pub(super) machine: Arc<Machine>,
+    pub(super) locks: misrule_guest::Locks,
     pub(super) clock: Clock,
     pub(super) connections: Connections,
     pub(super) fields: Vec<String>,
@@ -97,7 +98,7 @@ impl Turn<'_> {
             ..Identity::default()
         };
         let program = &programs[usize::from(me)];
-        match Running::start(program, &self.node.machine, &self.node.clock, identity) {
+        match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
             Ok(running) => self.program(role).insert(running).guest().outlives_disk = role == Role::Client,
             Err(error) => machine::fails(format_args!("`{program}` cannot be started: {error}")),
         }
@@ -179,8 +180,6 @@ impl Turn<'_> {
         self.session.is_unwatched |=
             !has_crashed && (written.is_none() || !matches!(running.last.end, None | Some(End::Closed(_))));
         self.session.inexact = self.session.inexact.or(running.last.inexact.map(why_inexact));
-        self.session.seat(me).has_disk_failed |=
-            self.node.machine.with(|state| state.has_disk_failed()) && !has_crashed;
         let end = running.status().map(|status| (status, running.tail(), running.last_lines()));
         let written = written.unwrap_or_default();
         for call in written.calls {

@@ -1,10 +1,11 @@
 //! The end of each execution: faults stop, and clients ask all nodes in rounds.
 //!
-//! Some node must serve again. Where the workload keeps a set or a sum, each node that serves must also show all of it.
+//! Some node must serve again, and a pass needs all. Where the workload keeps a set or a sum, each node that serves must also show all of it.
 
 use super::plan::Plan;
 use super::session::Session;
 use misrule_world::{Argument, Choice, Cluster, Direction, Enabled, Keyed, NodeId, Violation, bits};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 pub(super) const KEEPS: (&str, &str) =
@@ -16,29 +17,28 @@ const PAUSES: [u8; 2] = [Cluster::SECOND, Cluster::SECOND + 1];
 #[derive(Default)]
 pub(super) struct Director {
     begun: Duration,
+    core: u64,
     /// The nodes that this round has yet to ask, each with a key.
-    left: Vec<(NodeId, u8)>,
+    left: VecDeque<(NodeId, u8)>,
     rounds: u32,
     /// What a node that serves has lacked, and since when.
     lacking: Option<(String, Duration)>,
 }
 
-fn wait(timer: u8) -> Direction {
-    Direction::Step(Choice::Timer { node: 0, timer })
-}
-
 impl Director {
-    pub(super) fn new(begun: Duration) -> Self {
-        Self { begun, ..Self::default() }
+    pub(super) fn new(begun: Duration, core: u32) -> Self {
+        Self { begun, core: core.into(), ..Self::default() }
     }
 
     pub(super) fn next(&mut self, plan: &Plan, session: &mut Session, enabled: &Enabled) -> Direction {
         if session.is_unwatched {
             return Direction::Inconclusive;
         }
+        let first = self.core.trailing_zeros() as NodeId;
+        let wait = |timer| Direction::Step(Choice::Timer { node: first, timer });
         let operation = plan.read_operation().unwrap_or(0);
         if let Some(client) = bits(enabled.clients_free()).next()
-            && let Some((node, key)) = self.left.pop()
+            && let Some((node, key)) = self.left.pop_front()
         {
             let argument = Keyed { key, ..Keyed::default() }.argument();
             return if plan.entry.linearizable {
@@ -48,7 +48,7 @@ impl Director {
             };
         }
         if enabled.clients_waiting != 0 {
-            return wait(0);
+            return wait(Cluster::REPLIES);
         }
         if self.rounds == 0 {
             session.workload.recovers();
@@ -61,16 +61,21 @@ impl Director {
             } else {
                 1
             };
-        self.left = (0..enabled.nodes).flat_map(|node| (0..keys).map(move |key| (node, key))).rev().collect();
+        self.left = bits(self.core).flat_map(|node| (0..keys).map(move |key| (node, key))).collect();
         self.rounds += 1;
-        session.serving = 0;
+        session.failing = 0;
         wait(PAUSES[usize::from(self.rounds > 3)])
     }
 
     fn verdict(&mut self, plan: &Plan, session: &Session) -> Option<Direction> {
         let now = session.now;
-        let lacks = bits(session.serving)
+        let serving = self.core & !session.failing;
+        let lacks = bits(serving)
             .find_map(|node| Some(format!("n{} lacks {}", node + 1, session.workload.lacks(node)?)));
+        let wanted = match plan.settings.integer("serving") as u32 {
+            0 => self.core.count_ones(),
+            count => count.min(self.core.count_ones()),
+        };
         match (lacks, &self.lacking) {
             (Some(lacks), Some((known, since))) if lacks == *known => {
                 let time = now.saturating_sub(*since);
@@ -80,7 +85,11 @@ impl Director {
                     .then(|| Direction::Failed(Violation::new("workload", KEEPS.0, text)));
             }
             (Some(lacks), _) => self.lacking = Some((lacks, now)),
-            (None, _) if session.serving != 0 => return Some(Direction::Progressed),
+            (None, _) if serving.count_ones() >= wanted => return Some(Direction::Progressed),
+            // Nothing is known of what the others hold.
+            (None, _) if serving != 0 => {
+                return (now >= self.begun + plan.patience).then_some(Direction::Inconclusive);
+            }
             (None, _) => {}
         }
         // A server may refuse to serve from a disk that has failed.

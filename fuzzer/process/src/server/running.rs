@@ -2,11 +2,12 @@
 
 use crate::lines::Lines;
 use crate::program::Program;
-use misrule_guest::Guest;
+use misrule_guest::{Guest, Locks};
 use misrule_interpose::kernel::Kernel;
 use misrule_kernel::Machine;
 use misrule_warp::{Cause, Clock, End, Identity, Step, Stepped, Traced};
 use misrule_world::{cancel, outside};
+use rustix::process::{Pid, Resource, Rlimit, prlimit};
 use std::collections::VecDeque;
 use std::io;
 use std::mem::take;
@@ -68,15 +69,23 @@ impl Running {
     pub(super) fn start(
         program: &Program,
         machine: &Arc<Machine>,
+        locks: &Locks,
         clock: &Clock,
         identity: Identity,
     ) -> io::Result<Self> {
         let mut command = program.command(true);
         let kept = KEPT.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?)));
         command.env_clear().envs(kept).envs(FIXED).current_dir("/").process_group(0);
-        let guest = Arc::new(Mutex::new(Guest::new(Arc::clone(machine))));
+        let guest = Arc::new(Mutex::new(Guest::new(Arc::clone(machine), locks.clone())));
+        let traced = Traced::start_with(command, clock, identity, Some(guest.clone()))?;
+        // Linux would write a core dump to the real disk.
+        _ = prlimit(
+            Pid::from_raw(traced.id().cast_signed()),
+            Resource::Core,
+            Rlimit { current: Some(0), maximum: Some(0) },
+        );
         Ok(Self {
-            traced: Some(Traced::start_with(command, clock, identity, Some(guest.clone()))?),
+            traced: Some(traced),
             guest,
             machine: Arc::clone(machine),
             last: Stepped::default(),

@@ -23,7 +23,7 @@ pub(super) enum Stage {
     Logging(u64),
     /// n1 runs the setup, from this time on.
     Setup(Duration),
-    /// This node tries a read, from this time on.
+    /// This node makes the next of the probes, from this time on.
     Probing(NodeId, Duration),
     /// Bit set of the nodes that have yet to sync their disks, as Linux would have long before a fault.
     Syncing(u64),
@@ -54,6 +54,8 @@ pub(super) struct Seat {
     pub(super) due: Option<Duration>,
     /// How many programs it has started in each role.
     pub(super) starts: [u32; 3],
+    /// The sum of its clock's jumps, in nanoseconds.
+    pub(super) jumped: i64,
     pub(super) has_disk_failed: bool,
     /// The packets that it has sent, of which older ones count less.
     pub(super) sent: u32,
@@ -64,6 +66,8 @@ pub(super) struct Seat {
 pub(super) struct Session {
     pub(super) now: Duration,
     pub(super) stage: Stage,
+    /// Those that have yet to succeed.
+    pub(super) probes: Vec<(&'static str, serde_json::Value)>,
     /// The time that the step lets pass, and whether it ends once no client waits.
     pub(super) wait: Option<(Duration, bool)>,
     /// How many steps have let time pass.
@@ -75,8 +79,8 @@ pub(super) struct Session {
     pub(super) last_id: u64,
     /// The last request of each client.
     pub(super) asked: BTreeMap<u8, u64>,
-    /// Bit set of the nodes whose last request has succeeded.
-    pub(super) serving: u64,
+    /// Bit set of the nodes at which a request has failed in this round of a recovery.
+    pub(super) failing: u64,
     pub(super) workload: Box<dyn Workload>,
     pub(super) violation: Option<Violation>,
     /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
@@ -98,6 +102,7 @@ impl Session {
         Self {
             now: Duration::ZERO,
             stage: Stage::Logging(if plan.ready.is_some() { (1 << nodes) - 1 } else { 0 }),
+            probes: plan.probes(),
             wait: None,
             waits: 0,
             is_inner: false,
@@ -105,7 +110,7 @@ impl Session {
             open: BTreeMap::new(),
             last_id: 0,
             asked: BTreeMap::new(),
-            serving: 0,
+            failing: 0,
             workload: (plan.entry.make)(&plan.settings),
             violation: None,
             is_unwatched: false,

@@ -1,16 +1,17 @@
-//! The start of a node, and step 0: the cluster runs without faults until it serves a read.
+//! The start of a node, and step 0: the cluster runs without faults until it serves.
 
 use super::client::Connections;
 use super::node::{Message, Node, Role, Turn};
 use super::patterns::tell_operator;
-use super::plan::{Client, Plan, STATUS, sample};
+use super::plan::{Client, PROBED, Plan, STATUS};
 use super::running::Running;
 use super::session::{Purpose, Stage};
-use misrule_guest::DATA;
+use misrule_guest::{DATA, Locks};
 use misrule_kernel::files::{Mode, Place, Shared};
 use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
 use misrule_warp::Clock;
 use misrule_world::{Context, machine, mix};
+use serde_json::Value;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -60,6 +61,7 @@ impl Node {
             // Machines that start in the same millisecond would stay in step.
             starts_at: Some(if cx.restarts() { now } else { Duration::from_millis((seed % 64).into()) }),
             may_exit: false,
+            locks: Locks::default(),
             operator: "",
             status_at: has_status.then_some(now),
             stalled_until: Duration::ZERO,
@@ -93,27 +95,23 @@ impl Turn<'_> {
         let now = self.session.now;
         let me = self.node.me;
         let plan = self.plan;
-        self.session.stage = match (self.session.stage, &plan.setup, plan.read_operation()) {
+        self.session.stage = match (self.session.stage, &plan.setup) {
             (Stage::Ready, ..) => return,
             (Stage::Syncing(nodes), ..) => {
                 _ = self.node.machine.with(State::sync_all);
                 if nodes == 1 << me { Stage::Ready } else { Stage::Syncing(nodes & !(1 << me)) }
             }
             (stage, ..) if now > plan.outage_max() => return self.give_up_start(stage),
-            (Stage::Logging(0), Some(_), _) => Stage::Setup(now),
-            (Stage::Logging(0), None, _) => Stage::Probing(0, now),
-            (Stage::Setup(time), Some(setup), _) if me == 0 && time <= now => {
+            (Stage::Logging(0), Some(_)) => Stage::Setup(now),
+            (Stage::Logging(0), None) => Stage::Probing(0, now),
+            (Stage::Setup(time), Some(setup)) if me == 0 && time <= now => {
                 self.launch(Role::Command, setup);
                 Stage::Setup(Duration::MAX)
             }
-            (Stage::Probing(..), _, None) => Stage::Syncing((1 << self.cx.nodes()) - 1),
-            (Stage::Probing(node, time), _, Some(read)) if node == me && time <= now => {
+            (Stage::Probing(node, time), _) if node == me && time <= now => {
                 self.session.stage = Stage::Probing(me, Duration::MAX);
-                return self.send(
-                    Purpose::Probe,
-                    plan.entry.operations[usize::from(read)].name,
-                    sample(plan.entry, &plan.settings, read),
-                );
+                let (operation, request) = self.session.probes[0].clone();
+                return self.send(Purpose::Probe, operation, request);
             }
             (stage, ..) => stage,
         };
@@ -130,14 +128,23 @@ impl Turn<'_> {
         }
     }
 
-    pub(super) fn probed(&mut self, is_served: bool, text: &str) {
-        let next = (self.node.me + 1) % self.cx.nodes();
-        self.session.stage = if is_served {
-            Stage::Syncing((1 << self.cx.nodes()) - 1)
+    pub(super) fn probed(&mut self, is_served: bool, value: &Value, text: &str) {
+        let me = self.node.me;
+        let (operation, _) = self.session.probes[0];
+        let is_wrong = is_served && operation == "get" && *value != PROBED.1;
+        self.session.seat(me).error = Some(if is_wrong {
+            format!("`get` gives {value} after a `put` of {}, from the reply {text}", PROBED.1)
         } else {
-            Stage::Probing(next, self.session.now + RETRY.0)
+            format!("`{operation}` gets {text}")
+        });
+        self.session.stage = if is_wrong || !is_served {
+            Stage::Probing((me + 1) % self.cx.nodes(), self.session.now + RETRY.0)
+        } else if self.session.probes.len() > 1 {
+            self.session.probes.remove(0);
+            Stage::Probing(me, self.session.now)
+        } else {
+            Stage::Syncing((1 << self.cx.nodes()) - 1)
         };
-        self.session.seat(self.node.me).error = Some(text.to_owned());
     }
 
     fn give_up_start(&mut self, stage: Stage) {
@@ -150,7 +157,7 @@ impl Turn<'_> {
             }
             Stage::Setup(_) if me == 0 => format!("`setup` {}", error.as_deref().unwrap_or("has not ended")),
             Stage::Probing(..) if me == 0 => {
-                format!("no read succeeds; n1 answers: {}{log}", error.unwrap_or_default())
+                format!("no node serves; on n1, {}{log}", error.unwrap_or_default())
             }
             _ => return,
         };

@@ -78,7 +78,9 @@ impl Turn<'_> {
                 self.session.is_disturbed = true;
             }
             Act::ShiftDate(sign) => {
-                _ = self.node.clock.shift_date(sign * i64::from(argument) * 1_000_000_000)
+                let by = sign * i64::from(argument) * 1_000_000_000;
+                self.session.seat(self.node.me).jumped += by;
+                _ = self.node.clock.shift_date(by);
             }
             Act::Run(name, programs) => {
                 let patience = self.plan.patience;
@@ -158,7 +160,8 @@ impl Turn<'_> {
             }
             Input::Timer(timer) => {
                 let (_, time) = Cluster::WAITS[usize::from(timer)];
-                self.session.wait = Some((self.session.now + Duration::from_millis(time), timer == 0));
+                self.session.wait =
+                    Some((self.session.now + Duration::from_millis(time), timer == Cluster::REPLIES));
                 self.session.seats.iter_mut().for_each(|seat| seat.sent >>= time / 500);
                 return self.cx.set_timer(timer);
             }
@@ -174,11 +177,6 @@ impl Turn<'_> {
         self.settle();
         self.end();
     }
-}
-
-/// A node whose link to itself is clogged is paused.
-fn awake(enabled: &Enabled) -> impl Iterator<Item = NodeId> {
-    bits(enabled.up).filter(|node| !enabled.links.get(*node, *node).clog.on)
 }
 
 /// The packet that arrives next or the node that runs next, and when.
@@ -197,7 +195,7 @@ fn next_event(
         let id = enabled.links.message(from, to, 0)?;
         Some((links.get(id)?.due, Choice::Deliver(id)))
     });
-    let timers = awake(enabled)
+    let timers = bits(enabled.awake())
         .filter_map(|node| Some((session.seats[usize::from(node)].due?, Choice::Timer { node, timer: 0 })));
     packets.chain(timers).min_by_key(|(time, _)| *time)
 }
@@ -226,6 +224,7 @@ impl System for Servers {
         }
         Ok(outside(|| {
             let mut node = Node::new(plan, session.now, cx);
+            _ = node.clock.shift_date(session.seat(me).jumped);
             session.seat(me).machine = Arc::downgrade(&node.machine);
             let mut turn = Turn { node: &mut node, plan, session, cx };
             if turn.cx.restarts() {
@@ -272,7 +271,7 @@ impl System for Servers {
         };
         // Only a node's call can tell the world the time at the end.
         let last = || {
-            awake(enabled)
+            bits(enabled.awake())
                 .next()
                 .filter(|_| session.now < until)
                 .map(|node| (until, Choice::Timer { node, timer: 0 }))

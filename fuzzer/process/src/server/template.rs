@@ -4,11 +4,11 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use misrule_guest::DATA;
 use misrule_world::NodeId;
 
+/// `None` for a name that it does not know.
+type Values<'a> = dyn Fn(&str, Option<&str>) -> Result<Option<String>, String> + 'a;
+
 /// Replaces each `{NAME}`, `{NAME|base64}` and `{NAME:TEXT}` by what `value` gives for the name and the text.
-pub(super) fn fill(
-    text: &str,
-    value: &dyn Fn(&str, Option<&str>) -> Result<Option<String>, String>,
-) -> Result<String, String> {
+pub(super) fn fill(text: &str, value: &Values<'_>) -> Result<String, String> {
     let mut filled = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('{') {

@@ -9,8 +9,8 @@ const GET: u8 = 0;
 const CAS: u8 = 2;
 
 /// The errors that tell something of the value: there is none, or it is another.
-const NO_KEY: u64 = 20;
-const OTHER_VALUE: u64 = 22;
+pub(crate) const NO_KEY: u64 = 20;
+pub(crate) const OTHER_VALUE: u64 = 22;
 
 const COMPARES: (&str, &str) =
     ("cas-compares", "A compare-and-set from a value that nobody has written fails.");

@@ -4,7 +4,7 @@ mod counter;
 mod echo;
 mod kafka;
 mod keys;
-mod lin_kv;
+pub(crate) mod lin_kv;
 mod set;
 mod topology;
 mod txn;

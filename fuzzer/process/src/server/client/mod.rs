@@ -100,9 +100,9 @@ impl Connections {
                 ),
             };
             if is_reusable {
-                self.idle.push(*socket)
+                self.idle.push(*socket);
             } else {
-                state.close_socket(*socket)
+                state.close_socket(*socket);
             }
             replies.push((*id, reply));
             false

@@ -2,6 +2,7 @@
 
 use super::http;
 use crate::server::template::{fill, of_node};
+use crate::workloads::lin_kv::OTHER_VALUE;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use misrule_kernel::labels::{Unread, resp};
 use misrule_world::NodeId;
@@ -82,9 +83,13 @@ pub(in crate::server) struct Template {
     refused: Option<Pattern>,
 }
 
+/// Maelstrom's codes.
+const UNAVAILABLE: u8 = 11;
+const CRASH: u8 = 13;
+
 /// A reply that is an error. If it `is_definite`, the request has had no effect.
 pub(in crate::server) fn error(is_definite: bool, text: impl Display) -> Value {
-    json!({ "type": "error", "code": if is_definite { 11 } else { 13 }, "text": text.to_string() })
+    json!({ "type": "error", "code": if is_definite { UNAVAILABLE } else { CRASH }, "text": text.to_string() })
 }
 
 /// What the server has said.
@@ -166,6 +171,9 @@ impl Template {
     ) -> Result<(Value, bool), Unread> {
         let Heard { text, value, is_ok, is_reusable } = self.hear(protocol, bytes, has_ended)?;
         let says = |pattern: &Option<Pattern>| pattern.as_ref().map(|pattern| pattern.0.is_match(&text));
+        // That is how a transaction or a conditional write says that it has not happened.
+        let ends_in_nil = protocol == Protocol::Resp
+            && value.as_array().and_then(|all| all.last()).unwrap_or(&value).is_null();
         let pointer = self.value.clone().unwrap_or_default();
         let is_absent = says(&self.absent) == Some(true);
         let value = if is_absent { Value::Null } else { pointer.find(&pointer.path, &value) };
@@ -179,8 +187,9 @@ impl Template {
                 error(false, &text)
             }
             "cas" if is_absent || is_null || value == false || value == 0 => {
-                json!({ "type": "error", "code": 22, "text": text })
+                json!({ "type": "error", "code": OTHER_VALUE, "text": text })
             }
+            "write" | "add" if ends_in_nil && self.ok.is_none() => error(false, &text),
             "generate" => json!({ "type": "generate_ok", "id": value, "text": text }),
             kind => json!({ "type": format!("{kind}_ok"), "value": value, "text": text }),
         };
@@ -227,6 +236,7 @@ mod tests {
             (json!({ "value": "/done" }), "cas", &http(200, "{}"), json!("22")),
             (json!({ "value": "/done" }), "cas", &http(503, "{}"), json!("13")),
             (json!({}), "cas", "HTTP/1.1 204 X\r\n\r\n", json!(null)),
+            (json!({}), "write", "*-1\r\n", json!("13")),
             (json!({}), "cas", ":0\r\n", json!("22")),
             (json!({}), "read", "*2\r\n$1\r\n5\r\n:6\r\n", json!([5, 6])),
             (json!({}), "write", "*1\r\n-ERR\r\n", json!("13")),

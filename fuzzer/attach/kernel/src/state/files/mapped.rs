@@ -24,11 +24,16 @@ pub(super) struct Mirror {
     is_writable: bool,
 }
 
+/// A copy has its holes in memory. Only a file with holes can be this long.
+fn bounded(len: usize) -> io::Result<usize> {
+    if len > 256 << 20 { Err(io::Error::other("it has over 256 MiB")) } else { Ok(len) }
+}
+
 impl Mirror {
     fn write(&mut self, start: usize, bytes: &[u8]) -> io::Result<()> {
         if self.is_writable {
             let end = start + bytes.len();
-            self.clean.resize(self.clean.len().max(end), 0);
+            self.clean.resize(bounded(self.clean.len().max(end))?, 0);
             self.clean[start..end].copy_from_slice(bytes);
         }
         self.memory.write_all_at(bytes, start as u64)
@@ -36,7 +41,7 @@ impl Mirror {
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {
         if self.is_writable {
-            self.clean.resize(len as usize, 0);
+            self.clean.resize(bounded(len as usize)?, 0);
         }
         self.memory.set_len(len)
     }
@@ -81,7 +86,8 @@ impl State {
         let file = self.content(id).or(fail(libc::ENODEV))?;
         let len = self.file_status(id)?.len;
         if !self.files.mirrors.contains_key(&inode) {
-            let mut stored = vec![0; self.on_disk(|_| file.stored_len())?];
+            let stored = self.on_disk(|_| file.stored_len())?;
+            let mut stored = vec![0; self.on_machine(bounded(stored))?];
             self.on_disk(|_| file.read_at(0, &mut stored))?;
             let memory = self.on_machine(new_memory())?;
             self.on_machine(memory.write_all_at(&stored, 0).and_then(|()| memory.set_len(len)))?;

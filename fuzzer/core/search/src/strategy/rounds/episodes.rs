@@ -56,7 +56,13 @@ enum Act {
     Restart(NodeId),
 }
 
-const REPLIES: Act = Act::Wait(0);
+// In the order of `Cluster::WAITS`.
+const REPLIES: Act = Act::Wait(Cluster::REPLIES);
+const MS_1: Act = Act::Wait(1);
+const MS_10: Act = Act::Wait(2);
+const MS_100: Act = Act::Wait(3);
+const S_1: Act = Act::Wait(4);
+const S_3: Act = Act::Wait(5);
 
 #[derive(Clone, Debug)]
 pub(super) struct Episodes {
@@ -146,14 +152,15 @@ impl Episodes {
 
     /// Lets requests get a part of their way.
     fn interrupt(&mut self, rng: &mut Rng) {
-        let act = one_of([Act::Deliver, Act::Wait(1), Act::Wait(1), Act::Wait(2), Act::Wait(3)], rng);
+        let act = one_of([Act::Deliver, MS_1, MS_1, MS_10, MS_100], rng);
         self.acts.extend((0..rng.below(4)).map(|_| act));
     }
 
     /// From a tenth of a second, which no timeout notices, to nine.
     fn pass_time(&mut self, rng: &mut Rng) {
-        let (longer, times) = one_of([(0, 1), (1, 1), (1, 2), (2, 1), (2, 1), (2, 2), (2, 3)], rng);
-        self.acts.extend((0..times).map(|_| Act::Wait(Cluster::SECOND - 1 + longer)));
+        let (wait, times) =
+            one_of([(MS_100, 1), (S_1, 1), (S_1, 2), (S_3, 1), (S_3, 1), (S_3, 2), (S_3, 3)], rng);
+        self.acts.extend((0..times).map(|_| wait));
     }
 
     fn plan(&mut self, cluster: &Cluster, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
@@ -170,7 +177,7 @@ impl Episodes {
         if enabled.operations.iter().skip(cluster.kill.into()).any(|(weight, _)| *weight > 0)
             && rng.chance(1, 2)
         {
-            self.acts.extend([Act::Operate(node), Act::Wait(one_of([2, 3, 3, Cluster::SECOND], rng))]);
+            self.acts.extend([Act::Operate(node), one_of([MS_10, MS_100, MS_100, S_1], rng)]);
         }
         if is_trap || rng.chance(1, 2) {
             self.ask(Some(node), rng);
@@ -178,10 +185,10 @@ impl Episodes {
         }
         match fault {
             Some(Fault::Outage) => {
-                self.acts.extend((0..enabled.nodes).map(|node| Act::Strike(Fault::PowerLoss, node)))
+                self.acts.extend((0..enabled.nodes).map(|node| Act::Strike(Fault::PowerLoss, node)));
             }
             Some(Fault::Stall) if rng.chance(2, 3) => {
-                self.acts.extend([Act::Wait(3), Act::Strike(Fault::PowerLoss, node)])
+                self.acts.extend([MS_100, Act::Strike(Fault::PowerLoss, node)]);
             }
             _ => self.acts.extend(strike.filter(|_| !is_trap)),
         }
@@ -204,16 +211,15 @@ impl Episodes {
         self.acts.extend([Act::Heal, Act::Ask(Some(victim))]);
         // A node repairs its files when it starts.
         if happens(Chance(8), ChoiceKind::Crash, drawer, rng) {
-            self.acts.extend([Act::Strike(Fault::CrashPoint, victim), Act::Restart(victim), Act::Wait(3)]);
+            self.acts.extend([Act::Strike(Fault::CrashPoint, victim), Act::Restart(victim), MS_100]);
         }
         self.acts.extend((0..enabled.nodes).map(Act::Restart));
-        self.acts.push_back(Act::Wait(Cluster::SECOND - 1 + rng.below(3) as u8));
+        self.acts.push_back(one_of([MS_100, S_1, S_3], rng));
     }
 
     fn choice(&mut self, act: Act, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         // A request would wake a paused node.
-        let awake: u64 =
-            bits(enabled.up).map(|node| u64::from(!enabled.links.get(node, node).clog.on) << node).sum();
+        let awake = enabled.awake();
         let read = enabled.cluster()?.read;
         match act {
             Act::Ask(node) => {
@@ -223,7 +229,7 @@ impl Episodes {
             Act::Read => request(rng.bit_of(awake)?, |operation| Some(operation) == read, enabled, rng),
             Act::Operate(node) if awake >> node & 1 == 0 => None,
             Act::Operate(node) => request(node, |operation| enabled.is_of_operator(operation), enabled, rng),
-            Act::Wait(0) if enabled.clients_waiting == 0 => None,
+            Act::Wait(Cluster::REPLIES) if enabled.clients_waiting == 0 => None,
             Act::Wait(timer) => Some(Choice::Timer { node: bits(enabled.up).next()?, timer }),
             Act::Deliver => drawer.of_kind(ChoiceKind::Deliver, enabled, rng),
             Act::Strike(fault, node) => self.strike(fault, node, enabled, rng),

@@ -49,7 +49,7 @@ pub(super) struct Patience {
 impl Patience {
     pub(super) fn draw(rng: &mut Rng) -> Self {
         Self {
-            rounds: one_of([4, 8, 8, 16], rng) as u8,
+            rounds: one_of([4, 8, 8, 16], rng),
             finish: Chance(one_of([16, 56, 64, 64], rng)),
             go_on: Chance(one_of([0, 40, 48, 56], rng)),
             faithful: Chance(one_of([0, 48, 56, 56], rng)),
