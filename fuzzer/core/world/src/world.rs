@@ -141,16 +141,17 @@ impl<S: System, J: Checker<S>> World<S, J> {
     #[inline]
     fn run_inside(&mut self, report: &mut Report) {
         let mut outer = None;
-        while let Some(choice) = self.system.inner_choice(
-            &self.env.enabled,
-            &Messages { links: &self.env.enabled.links, contents: &self.cx.contents },
-        ) && report.violation.is_none()
+        while report.violation.is_none()
+            && let Some(choice) = self.system.inner_choice(
+                &self.env.enabled,
+                &Messages { links: &self.env.enabled.links, contents: &self.cx.contents },
+            )
         {
             outer.get_or_insert_with(|| self.env.begin_inner(report));
             match self.env.act_inside(choice, &mut self.cx.turn, &mut self.cx.contents, report) {
                 Next::Give(node, input) => self.give(node, input, report),
                 Next::Done => {}
-                _ => break,
+                _ => unreachable!("an inner choice is enabled"),
             }
         }
         if let Some(outer) = outer {

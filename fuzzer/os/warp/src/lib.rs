@@ -18,7 +18,7 @@ mod portable;
 mod step;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable)))]
-pub use linux::{Asked, Clock, Host, Image, Memory, OnSignal, Outcome, Stopped, Traced};
+pub use linux::{Asked, Clock, Host, Image, Memory, OnSignal, Outcome, Series, Stopped, Traced};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", not(misrule_portable))))]
 pub use portable::{Clock, Image, Traced};
 pub use step::{BYTES_MAX, Cause, End, Identity, Inexact, POLL_INTERVAL, Reading, Step, Stepped};

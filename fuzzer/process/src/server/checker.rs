@@ -82,7 +82,7 @@ impl Checker<Servers> for Watcher {
         self.session.borrow_mut().is_disturbed |= seen.choice.kind().is_fault();
         match seen.choice {
             Choice::Recover { core } => {
-                _ = self.director.replace(Director::new(self.session.borrow().now, core))
+                _ = self.director.replace(Director::new(self.session.borrow().now, core));
             }
             Choice::Disk { node, .. } => self.session.borrow_mut().seat(node).has_disk_failed = true,
             _ => {}

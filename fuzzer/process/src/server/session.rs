@@ -74,6 +74,7 @@ pub(super) struct Session {
     pub(super) waits: u32,
     /// Whether the choice that runs is an inner one.
     pub(super) is_inner: bool,
+    pub(super) series: Option<misrule_warp::Series>,
     pub(super) seats: Vec<Seat>,
     pub(super) open: BTreeMap<u64, Open>,
     pub(super) last_id: u64,
@@ -106,6 +107,7 @@ impl Session {
             wait: None,
             waits: 0,
             is_inner: false,
+            series: None,
             seats: vec![Seat::default(); nodes.into()],
             open: BTreeMap::new(),
             last_id: 0,

@@ -8,6 +8,7 @@ use crate::counts::Counts;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_models::stable_hash;
+use misrule_warp::Series;
 use misrule_world::observe::Datum;
 use misrule_world::{
     BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, System, Timing,
@@ -200,6 +201,41 @@ fn next_event(
     packets.chain(timers).min_by_key(|(time, _)| *time)
 }
 
+fn inner_choice(session: &mut Session, enabled: &Enabled, links: &Messages<'_, Message>) -> Option<Choice> {
+    session.is_unwatched |= cancel::requested();
+    if session.is_over() {
+        return None;
+    }
+    session.open.retain(|_, open| enabled.is_up(open.node));
+    let is_lost = |client: &u8| session.asked.get(client).is_none_or(|id| !session.open.contains_key(id));
+    if let Some(client) = bits(enabled.clients_waiting).find(is_lost) {
+        return Some(Choice::Abandon { client });
+    }
+    let until = match session.wait {
+        _ if session.stage != Stage::Ready => Duration::MAX,
+        Some((_, true)) if enabled.clients_waiting == 0 => session.now,
+        wait => wait?.0,
+    };
+    // Only a node's call can tell the world the time at the end.
+    let last = || {
+        bits(enabled.awake())
+            .next()
+            .filter(|_| session.now < until)
+            .map(|node| (until, Choice::Timer { node, timer: 0 }))
+    };
+    let Some((time, choice)) =
+        next_event(session, enabled, links).filter(|(time, _)| *time <= until).or_else(last)
+    else {
+        session.now = session.now.max(until);
+        session.wait = None;
+        session.waits += 1;
+        return None;
+    };
+    session.now = session.now.max(time);
+    session.is_inner = true;
+    Some(choice)
+}
+
 impl System for Servers {
     type Node = Node;
     type Message = Message;
@@ -247,46 +283,20 @@ impl System for Servers {
     fn handle(&self, node: &mut Node, input: Input<Message>, cx: &mut Context<Message>) {
         let mut turn = Turn { node, plan: &self.plan, session: &mut self.session.borrow_mut(), cx };
         outside(|| {
+            // If the call unwinds, that ends the series.
+            let series = turn.session.series.take();
             turn.take_draws();
             turn.begin();
             turn.take_in(input);
+            turn.session.series = series;
         });
     }
 
     fn inner_choice(&self, enabled: &Enabled, links: &Messages<'_, Message>) -> Option<Choice> {
         let session = &mut *self.session.borrow_mut();
-        session.is_unwatched |= cancel::requested();
-        if session.is_over() {
-            return None;
-        }
-        session.open.retain(|_, open| enabled.is_up(open.node));
-        let is_lost = |client: &u8| session.asked.get(client).is_none_or(|id| !session.open.contains_key(id));
-        if let Some(client) = bits(enabled.clients_waiting).find(is_lost) {
-            return Some(Choice::Abandon { client });
-        }
-        let until = match session.wait {
-            _ if session.stage != Stage::Ready => Duration::MAX,
-            Some((_, true)) if enabled.clients_waiting == 0 => session.now,
-            wait => wait?.0,
-        };
-        // Only a node's call can tell the world the time at the end.
-        let last = || {
-            bits(enabled.awake())
-                .next()
-                .filter(|_| session.now < until)
-                .map(|node| (until, Choice::Timer { node, timer: 0 }))
-        };
-        let Some((time, choice)) =
-            next_event(session, enabled, links).filter(|(time, _)| *time <= until).or_else(last)
-        else {
-            session.now = session.now.max(until);
-            session.wait = None;
-            session.waits += 1;
-            return None;
-        };
-        session.now = session.now.max(time);
-        session.is_inner = true;
-        Some(choice)
+        let choice = inner_choice(session, enabled, links);
+        session.series = choice.map(|_| session.series.take().unwrap_or_else(Series::begin));
+        choice
     }
 
     fn view(&self, node: &Node, out: &mut View) {

@@ -32,6 +32,7 @@ mod watch;
 
 pub use clock::Clock;
 pub use host::{Asked, Host, Memory, OnSignal, Outcome, Stopped};
+pub use seat::Series;
 
 use crate::step::{Cause, Identity, Reading, Step, Stepped};
 use seat::{Order, Seat};

@@ -4,11 +4,13 @@ use super::chance::trap_cpuid;
 use super::clock::Clock;
 use super::host::{Host, Shared};
 use super::image::Frozen;
-use super::sys::{Tid, processor};
+use super::sys::{Processors, Tid, allow_cpuid, processor};
 use super::tracer::Tracer;
 use super::watch::{Watch, Watched, Watcher};
 use crate::step::{Identity, Step, Stepped};
+use std::cell::Cell;
 use std::io::{self, ErrorKind};
+use std::marker::PhantomData;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
@@ -89,6 +91,55 @@ impl Programs {
     }
 }
 
+/// Keeps the calling thread on its processor.
+#[derive(Debug)]
+struct Pin {
+    allowed: Option<Processors>,
+    is_not_send: PhantomData<*const ()>,
+}
+
+impl Pin {
+    fn new() -> Self {
+        let allowed = Tid::OWN.processors();
+        Tid::OWN.stay_on(processor().filter(|_| allowed.is_some()));
+        Self { allowed, is_not_send: PhantomData }
+    }
+}
+
+impl Drop for Pin {
+    fn drop(&mut self) {
+        self.allowed.inspect(|allowed| Tid::OWN.allow(allowed));
+    }
+}
+
+thread_local! {
+    static IS_IN_SERIES: Cell<bool> = const { Cell::new(false) };
+}
+
+/// While this lives, short steps take a fifth less time. But `cpuid` traps on the calling thread, as on the tracer's, so it must
+/// run no code of a user.
+#[derive(Debug)]
+pub struct Series {
+    _pin: Pin,
+}
+
+impl Series {
+    /// A thread can have one at a time.
+    pub fn begin() -> Self {
+        debug_assert!(!IS_IN_SERIES.get());
+        IS_IN_SERIES.set(true);
+        trap_cpuid();
+        Self { _pin: Pin::new() }
+    }
+}
+
+impl Drop for Series {
+    fn drop(&mut self) {
+        allow_cpuid(true);
+        IS_IN_SERIES.set(false);
+    }
+}
+
 /// The caller's side of that thread.
 #[derive(Debug)]
 pub(super) struct Seat {
@@ -117,18 +168,13 @@ impl Seat {
 
     /// Sends the order, and stays on this processor while it waits. In between, Linux is free to move the caller to an idle one.
     fn ask(&self, order: Order, wait: impl FnMut()) -> Answer {
+        let _pin = (!IS_IN_SERIES.get()).then(Pin::new);
         let processor = processor();
-        let allowed = Tid::OWN.processors();
-        Tid::OWN.stay_on(processor.filter(|_| allowed.is_some()));
         if let Some((orders, tracer)) = self.orders.as_ref().zip(self.thread.as_ref()) {
             _ = orders.send((order, Caller { thread: thread::current(), processor }));
             tracer.thread().unpark();
         }
-        let answer = receive(&self.answers, wait).unwrap_or(Err(ErrorKind::BrokenPipe.into()));
-        if let Some(allowed) = allowed {
-            Tid::OWN.allow(&allowed);
-        }
-        answer
+        receive(&self.answers, wait).unwrap_or(Err(ErrorKind::BrokenPipe.into()))
     }
 
     /// For orders that run none of the program's code.

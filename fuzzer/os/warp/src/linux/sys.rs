@@ -20,7 +20,7 @@ pub(super) const SET_CPUID: u64 = 0x1012;
 const VECTORS: (u64, usize) = (0x202, 1 << 15);
 
 /// A bit set.
-type Processors = [u64; 16];
+pub(super) type Processors = [u64; 16];
 
 /// A `siginfo_t`.
 #[repr(C)]
