@@ -5,7 +5,7 @@
 
 use crate::common::{Folder, json, text};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::fs;
 use std::process::{Command, Output};
@@ -171,6 +171,16 @@ fn a_recovery_waits_for_the_node_that_has_crashed() {
     let steps = format!("timer 1 1s; {PUT}; request 2 put k0=7 client=1; crash 2; recover 1,2");
     assert_eq!(store.verdict(&steps), "linearizable");
     assert_eq!(store.with("patience", &1).verdict(&steps), "unknown");
+}
+
+#[test]
+fn servers_that_start_together_read_different_times() {
+    let store = Store::new("syncs").with("nodes", &2);
+    let node = format!("sh -c 'date +began=%s%3N; exec {}'", store.settings["node"]);
+    let steps = "crash 1; crash 2; restart 1; restart 2; request 1 kill; request 2 kill";
+    let log = text(&store.with("node", &node).on_steps("replay --log", steps).stdout);
+    let times: BTreeSet<_> = log.split_whitespace().filter(|word| word.starts_with("began=")).collect();
+    assert_eq!(times.len(), 6, "{log}");
 }
 
 #[test]

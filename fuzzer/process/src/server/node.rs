@@ -97,6 +97,11 @@ impl Turn<'_> {
             lists_calls,
             ..Identity::default()
         };
+        // Servers seed their timeouts with the time. Two that started at once would tie in every election.
+        if role == Role::Server {
+            self.session.now += TICK * (3 + (identity.seed % 16) as u32);
+            self.begin();
+        }
         let program = &programs[usize::from(me)];
         match Running::start(program, &self.node.machine, &self.node.locks, &self.node.clock, identity) {
             Ok(running) => self.program(role).insert(running).guest().outlives_disk = role == Role::Client,
@@ -123,7 +128,9 @@ impl Turn<'_> {
     /// Brings the node's clocks to the cluster's time.
     pub(super) fn begin(&mut self) {
         let pattern = self.disorder().map_or(0, |drawn| Disorder::CALM + (drawn >> 40) as u32);
-        self.node.clock.advance_to(self.session.now);
+        // No two nodes read the same nanosecond.
+        let lag = mix(self.cx.seed() ^ self.session.now.as_nanos() as u64 ^ u64::from(self.node.me)) % 50_000;
+        self.node.clock.advance_to(self.session.now + Duration::from_nanos(lag));
         self.node.machine.with(|state| {
             state.begin(pattern);
             if state.now() < self.session.now {

@@ -58,8 +58,7 @@ impl Node {
                 .unwrap_or_else(|error| machine::fails(format_args!("a node has no clock: {error}"))),
             connections: Connections::default(),
             fields: vec![String::new(); plan.patterns.view.len()],
-            // Machines that start in the same millisecond would stay in step.
-            starts_at: Some(if cx.restarts() { now } else { Duration::from_millis((seed % 64).into()) }),
+            starts_at: Some(now),
             may_exit: false,
             locks: Locks::default(),
             operator: "",
