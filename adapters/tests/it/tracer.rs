@@ -167,7 +167,7 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
     assert!(output.contains("replay is not exact: a node called `connect`"), "{output}");
     assert_eq!(output.matches("a node called `connect`").count(), 2, "{output}");
     let schedule = format!(
-        "misrule schedule 2\ntarget unique-ids 0.2.0\nset {}\ncontract reorder\nseed 1\n\nrequest 1 generate\n",
+        "misrule schedule 2\ntarget unique-ids 0.2.0\nset {}\nset rules=3\ncontract reorder\nseed 1\n\nrequest 1 generate client=1\n",
         node("habits.py connects")
     );
     fs::write(folder.path().join("passes.schedule"), schedule).unwrap();
