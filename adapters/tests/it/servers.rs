@@ -174,6 +174,19 @@ fn a_recovery_waits_for_the_node_that_has_crashed() {
 }
 
 #[test]
+fn the_writes_of_a_recovery_do_not_overlap() {
+    let program = "import json, sys, time
+for line in sys.stdin:
+    time.sleep(1)
+    print(json.dumps(dict(type='generate_ok', id=int(time.monotonic()), in_reply_to=json.loads(line)['msg_id'])), flush=True)";
+    let store = Store::new("syncs").with("nodes", &3).with("workload", &"unique-ids").running(program);
+    let client = format!("{} run.py", store.python);
+    let store = store.with("requests", &"{}").with("client", &client);
+    let at_once = "request 1 generate client=1; request 2 generate client=2; timer 1 3s";
+    assert_eq!([store.verdict(at_once), store.verdict("recover 1,2,3")], ["ids-are-unique", "pass"]);
+}
+
+#[test]
 fn servers_that_start_together_read_different_times() {
     let store = Store::new("syncs").with("nodes", &2);
     let node = format!("sh -c 'date +began=%s%3N; exec {}'", store.settings["node"]);

@@ -37,7 +37,9 @@ impl Director {
         let first = self.core.trailing_zeros() as NodeId;
         let wait = |timer| Direction::Step(Choice::Timer { node: first, timer });
         let operation = plan.read_operation().unwrap_or(0);
-        if let Some(client) = bits(enabled.clients_free()).next()
+        // Requests that write could conflict in every round, so they take turns.
+        let may_ask = plan.read_operation().is_some() || enabled.clients_waiting == 0;
+        if let Some(client) = bits(enabled.clients_free()).next().filter(|_| may_ask)
             && let Some((node, key)) = self.left.pop_front()
         {
             let argument = Keyed { key, ..Keyed::default() }.argument();
