@@ -134,6 +134,21 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_failover_is_minimized_although_a_waiting_message_holds_time_back() {
+    let folder = Folder::new("paced");
+    let arguments = "lin-kv --set delay=10 --strategy rounds --executions 50 --steps-max 500";
+    let told = fuzz(&folder, "failover.py lost-write 1", arguments);
+    let found = told["failures"][0]["path"].as_str().unwrap();
+    let told = json(&folder.run(&format!("minimize {found} --json")));
+    assert_eq!(told["minimal"], true, "{told:#}");
+    assert!(
+        told["steps_before"].as_u64() > Some(100) && told["steps_minimized"].as_u64() < Some(40),
+        "{told:#}"
+    );
+}
+
+#[test]
 fn pauses_and_delays_outlast_the_timeouts_unless_faults_are_off() {
     for (faults, unreached) in [("default", 0), ("none", 2)] {
         let arguments = format!(

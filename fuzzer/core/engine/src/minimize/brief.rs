@@ -1,7 +1,9 @@
 //! Minimizes in few executions, for targets where each one starts processes.
 
 use super::Search;
+use super::item::Item;
 use misrule_world::{Choice, Role};
+use std::collections::BTreeSet;
 
 impl Search<'_> {
     /// Tries the largest cuts first, since time may end it after a few. Returns whether no single choice can
@@ -15,15 +17,81 @@ impl Search<'_> {
             if !self.exhausted() {
                 self.attempt_cone(None);
             }
+            if self.is_exact() {
+                self.reduce_paced(true);
+                self.reduce_paced(false);
+                self.delete_alike(|item| item.is_idle);
+            }
             self.delete_between_faults();
         }
-        if !self.reduce_briefly() {
-            return false;
-        }
+        self.drop_kinds();
+        self.drop_nodes();
+        self.halve();
+        self.delete_each();
         let before = self.choices();
         self.simplify();
         // A simpler choice may make another one unnecessary.
-        self.choices() == before || self.delete_singly()
+        if self.choices() != before {
+            self.delete_each();
+        }
+        !self.exhausted()
+    }
+
+    /// Leaves out all steps of one node at a time: a majority is often enough.
+    fn drop_nodes(&mut self) {
+        for node in 0..self.run.enabled().nodes {
+            self.sweep(&|choice| choice.node() == Some(node), self.current.len().max(1));
+        }
+    }
+
+    /// Deletes chunks that halve, down to pairs. After a large gain it starts over, since large chunks cost little.
+    fn halve(&mut self) {
+        let mut length = self.current.len();
+        let mut chunk = length / 2;
+        while chunk >= 2 {
+            self.sweep(&|_| true, chunk);
+            if self.current.len() * 3 < length * 2 {
+                length = self.current.len();
+                chunk = length;
+            }
+            chunk = chunk.div_ceil(2);
+        }
+    }
+
+    /// Deletes until no single choice can go.
+    fn delete_each(&mut self) {
+        let mut before = usize::MAX;
+        while self.current.len() < before {
+            before = self.current.len();
+            self.delete_alike(|_| true);
+        }
+    }
+
+    /// Tries to delete each selected choice, kind by kind. Where one can go its neighbours often can, so each
+    /// success doubles the chunk.
+    fn delete_alike(&mut self, is_selected: fn(&Item) -> bool) {
+        let class = |item: &Item| (item.choice.kind(), item.is_idle);
+        let classes: BTreeSet<_> = self.current.iter().filter(|item| is_selected(item)).map(class).collect();
+        for wanted in classes.into_iter().rev() {
+            // From the end, since a step is needed as long as a later one builds on it.
+            let mut end = self.current.len();
+            let mut chunk = 1;
+            while !self.exhausted() {
+                let alike =
+                    (0..end.min(self.current.len())).rev().filter(|at| class(&self.current[*at]) == wanted);
+                let gone: BTreeSet<usize> = alike.take(chunk).collect();
+                let Some(&first) = gone.first() else { break };
+                let kept = self.current.iter().enumerate().filter(|(at, _)| !gone.contains(at));
+                if self.attempt_shorter(kept.map(|(_, item)| *item).collect()) {
+                    end = first;
+                    chunk *= 2;
+                } else if gone.len() > 1 {
+                    chunk = 1;
+                } else {
+                    end = first;
+                }
+            }
+        }
     }
 
     /// Servers run for most of a second per candidate. So this first deletes what takes their time, and then what takes steps.

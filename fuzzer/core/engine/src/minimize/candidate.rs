@@ -6,6 +6,7 @@
 
 use super::Wanted;
 use super::item::Item;
+use super::paced::{Pacer, milliseconds};
 use super::pull::{Effort, is_ready, lacking};
 use crate::capture::Capturing;
 use crate::execute::start;
@@ -41,13 +42,15 @@ pub(super) struct Candidate<'a> {
     pub(super) efforts: u64,
     /// The gaps to fill with picked choices, in order: the position of the next item, and the most choices.
     pub(super) gaps: &'a [(usize, usize)],
+    /// Whether the protocol [runs by itself](super::paced) until each item's time, and after the last.
+    pub(super) is_paced: bool,
 }
 
 impl<'a> Candidate<'a> {
     pub(super) fn of(items: &'a [Item], repair: Repair, limit: usize) -> Self {
         // `Pull` has had its try by then, and the timers that it repeats would move the timeouts.
         let efforts = if repair == Repair::Retime { Effort::NEVER } else { Effort::ALWAYS_REPEAT };
-        Self { items, repair, limit, efforts, gaps: &[] }
+        Self { items, repair, limit, efforts, gaps: &[], is_paced: false }
     }
 }
 
@@ -101,7 +104,7 @@ impl ItemRun {
         &mut self,
         run: &mut dyn Run,
         wanted: Wanted,
-        &Candidate { items, repair, limit, efforts, gaps }: &Candidate<'_>,
+        &Candidate { items, repair, limit, efforts, gaps, is_paced }: &Candidate<'_>,
         pick: &mut Pick<'_>,
     ) -> Option<Violation> {
         debug_assert!(gaps.is_sorted_by_key(|(before, _)| *before), "gaps are filled in one pass");
@@ -121,10 +124,15 @@ impl ItemRun {
         self.locals.clear();
         self.locals.extend(run.enabled().locals.iter().map(|set| (*set, None)));
         let mut gaps = gaps.iter().peekable();
+        let mut pacer = Pacer::default();
         // The last gap may come after the last item.
         for at in 0..=items.len() {
             while let Some((_, steps)) = gaps.next_if(|(before, _)| *before <= at) {
                 self.fill(run, *steps, pick);
+            }
+            if is_paced {
+                pacer.aim(items[..at].last(), items.get(at));
+                self.fill(run, limit, &mut |enabled| pacer.next(enabled));
             }
             match items.get(at).filter(|_| !self.is_over()) {
                 Some(Item { choice: Choice::Recover { core }, .. }) => return self.recover(run, *core),
@@ -154,6 +162,7 @@ impl ItemRun {
         if self.is_over() {
             return false;
         }
+        let time = milliseconds(run.enabled());
         run.step(choice, &mut self.report);
         if self.report.effect != Effect::Applied {
             self.is_cut = self.report.effect == Effect::DISK_FULL;
@@ -175,7 +184,7 @@ impl ItemRun {
             *before = now;
         }
         let is_idle = matches!(choice, Choice::Timer { .. }) && self.report.sent.is_empty();
-        self.executed.push(Item { choice: self.report.choice, step, sent_at, cause, is_idle });
+        self.executed.push(Item { choice: self.report.choice, step, sent_at, cause, is_idle, time });
         self.capturing.record(step, &self.report, false);
         self.is_cut = self.executed.len() > self.limit;
         true
@@ -291,12 +300,13 @@ impl ItemRun {
         if violation.is_some() || self.executed.len() >= self.limit {
             return violation;
         }
+        let time = milliseconds(run.enabled());
         let execution = &mut self.execution;
         execution.clear();
         recover(run, core, &mut self.capturing, &mut self.report, execution);
         self.recovering = execution.recovery.map_or(0, |recovered| recovered.steps);
         let step = self.executed.len() as u32 + 1;
-        self.executed.push(Item { step, ..Item::new(Choice::Recover { core }) });
+        self.executed.push(Item { step, time, ..Item::new(Choice::Recover { core }) });
         execution.violation.take().filter(|_| self.report.effect != Effect::DISK_FULL)
     }
 

@@ -1,6 +1,7 @@
 //! The choices of a schedule that is being minimized, each with its origin.
 
 use misrule_world::{Choice, Role};
+use std::collections::BTreeMap;
 
 /// One choice of a schedule, with what is known from the execution that it comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,12 +15,14 @@ pub(super) struct Item {
     pub(super) cause: Option<Choice>,
     /// Whether it is a timer that sent nothing in that execution.
     pub(super) is_idle: bool,
+    /// When it began there, in milliseconds of the system's own clock.
+    pub(super) time: u32,
 }
 
 impl Item {
     /// A choice that comes from no execution.
     pub(super) fn new(choice: Choice) -> Self {
-        Self { choice, step: 0, sent_at: None, cause: None, is_idle: false }
+        Self { choice, step: 0, sent_at: None, cause: None, is_idle: false, time: 0 }
     }
 }
 
@@ -30,6 +33,16 @@ pub(super) fn unnamed(choices: &[Choice]) -> Vec<Item> {
 
 pub(super) fn choices_of(items: &[Item]) -> Vec<Choice> {
     items.iter().map(|item| item.choice).collect()
+}
+
+/// For each message with a known sender, that step's number among the items; the largest if it is gone.
+pub(super) fn senders(items: &[Item]) -> Vec<Option<u64>> {
+    let steps = std::iter::once(0).chain(items.iter().map(|item| item.step));
+    let numbers: BTreeMap<u32, u64> = steps.zip(0..).collect();
+    items
+        .iter()
+        .map(|item| item.sent_at.map(|step| numbers.get(&step).copied().unwrap_or(u64::MAX)))
+        .collect()
 }
 
 /// The kinds of faults among choices, as a bit set.

@@ -19,6 +19,7 @@ mod mutate;
 mod nearby;
 mod nodes;
 mod order;
+mod paced;
 mod pins;
 mod pull;
 mod settings;
@@ -33,7 +34,7 @@ use crate::target::has_processes;
 use candidate::{Candidate, ItemRun, Pick, Repair};
 use item::{Item, choices_of, unnamed};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Run, Violation, Watch};
+use misrule_world::{Choice, Run, Timing, Violation, Watch};
 use simpler::is_simpler;
 use std::collections::BTreeSet;
 
@@ -304,7 +305,9 @@ impl<'a> Search<'a> {
         let fails = match &mut self.executor {
             Executor::Here(wanted) => {
                 self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
-                self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint)
+                let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint);
+                // No shorter schedule is worth the exact replay.
+                is_same && (!self.is_exact() || self.run.enabled().timing().is_some_and(Timing::is_exact))
             }
             Executor::Elsewhere(attempt) => {
                 let executed = attempt(&choices_of(candidate.items));
@@ -334,12 +337,18 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Whether those processes do the same twice after all.
+    fn is_exact(&self) -> bool {
+        self.captured.as_ref().is_some_and(|(_, capture)| capture.is_exact())
+    }
+
     /// Executes a candidate with each repair that makes a difference. Keeps what was executed if that fails
     /// the same way and `better` says so.
     fn attempt(&mut self, items: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
         let is_slow = self.is_slow();
-        let key = stable_hash(&(choices_of(items), self.is_pinned));
-        if !is_slow && self.tried.contains(&key) {
+        // A slow candidate is never tried again, not even to show that the schedule is minimal.
+        let key = stable_hash(&(choices_of(items), self.is_pinned, is_slow.then(|| item::senders(items))));
+        if (!is_slow || self.is_exact()) && self.tried.contains(&key) {
             return false;
         }
         // A candidate that grows beyond the current schedule cannot be better, so it may end there.

@@ -159,7 +159,7 @@ impl Search<'_> {
     fn mutant_fails(&mut self, mutant: &Mutant, limit: usize, picker: &mut Picker, rng: &mut Rng) -> bool {
         picker.reset(mutant, self.run.enabled());
         let Mutant { items, gaps, repair, efforts } = mutant;
-        let candidate = Candidate { items, repair: *repair, limit, efforts: *efforts, gaps };
+        let candidate = Candidate { items, repair: *repair, limit, efforts: *efforts, gaps, is_paced: false };
         self.fails_with(&candidate, &mut |enabled| picker.pick(enabled, rng))
     }
 

@@ -1,0 +1,144 @@
+//! Minimizes the requests and faults of a system with [a clock of its own](misrule_world::Timing).
+//!
+//! There a message that waits holds time back. A deleted request shifts later messages, the schedule leaves one
+//! waiting, and no timeout fires again. So these candidates have only what comes from outside, each at its time.
+//! In between, the protocol runs by itself.
+
+use super::Search;
+use super::candidate::{Candidate, Repair};
+use super::item::Item;
+use misrule_models::stable_hash;
+use misrule_world::{Choice, Enabled, NodeId, Role, bits};
+
+/// Shorter schedules are minimized quickly as they are.
+const STEPS_MIN: usize = 40;
+/// The pass ends after this many candidates in a row that gain nothing. The failure may need a race.
+const MISSES_MAX: u32 = 40;
+/// Time stands still if it has not passed in this many steps.
+const TRIES_MAX: u32 = 4;
+
+/// Picks the steps of a protocol that nobody disturbs.
+#[derive(Default)]
+pub(super) struct Pacer {
+    /// The node that has last acted by itself. If it does so again, its own timer saves a step.
+    talker: NodeId,
+    /// When time was last to pass, and how often it was to pass from there.
+    waited: (u64, u32),
+    /// The time of the next item, and how many more steps came before it.
+    until: u32,
+    steps: u32,
+}
+
+impl Pacer {
+    /// Begins the gap between two items.
+    pub(super) fn aim(&mut self, last: Option<&Item>, next: Option<&Item>) {
+        self.until = next.map_or(u32::MAX, |next| next.time);
+        self.steps = next.map_or(0, |next| next.step - last.map_or(0, |last| last.step) - 1);
+    }
+
+    /// `None` once the time has come, and nothing is in flight or the gap has had its steps.
+    pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
+        let timing = enabled.timing()?;
+        // Inputs take microseconds, which must not cost a whole timer.
+        let is_due = milliseconds(enabled).saturating_add(1) >= self.until;
+        if is_due && self.steps == 0 {
+            return None;
+        }
+        self.steps = self.steps.saturating_sub(1);
+        let timer = |node: NodeId| {
+            (enabled.timers[usize::from(node)] != 0).then_some(Choice::Timer { node, timer: 0 })
+        };
+        if timing.acted != 0 {
+            self.talker = timing.acted.trailing_zeros() as NodeId;
+            return timer(self.talker);
+        }
+        if let Some(link) = enabled.deliverable.iter().position(|count| *count > 0) {
+            let (from, to) = enabled.ends(link);
+            return enabled.links.message(from, to, 0).map(Choice::Deliver);
+        }
+        let mut locals = (0..).zip(&enabled.locals);
+        if let Some(local) =
+            locals.find_map(|(node, set)| Some(Choice::Local { node, step: bits(*set).next()? }))
+        {
+            return Some(local);
+        }
+        if is_due {
+            return None;
+        }
+        let tries = if self.waited.0 == timing.now { self.waited.1 + 1 } else { 1 };
+        self.waited = (timing.now, tries);
+        timer(self.talker).or_else(|| timer(timing.next?)).filter(|_| tries <= TRIES_MAX)
+    }
+}
+
+/// The time on the system's own clock; 0 without one.
+pub(super) fn milliseconds(enabled: &Enabled) -> u32 {
+    enabled.timing().map_or(0, |timing| (timing.now / 1_000).try_into().unwrap_or(u32::MAX))
+}
+
+fn is_fault(item: &Item) -> bool {
+    matches!(item.choice.kind().row().role, Role::Fault | Role::Undoes(_))
+}
+
+/// What comes from outside, in groups that go together: the cuts of one partition are one.
+fn outline(items: &[Item]) -> Vec<Vec<Item>> {
+    let is_outside = |item: &&Item| match item.choice {
+        Choice::Timer { .. } | Choice::Local { .. } | Choice::Draw { .. } => false,
+        choice => choice.message().is_none(),
+    };
+    let outside: Vec<Item> = items.iter().filter(is_outside).copied().collect();
+    let groups = outside.chunk_by(|a, b| is_fault(a) && is_fault(b) && a.step + 1 == b.step);
+    groups.map(<[Item]>::to_vec).collect()
+}
+
+impl Search<'_> {
+    /// Deletes chunks of the outline: first with the time that they took, then only their requests.
+    /// `keeps_start` leaves all steps before a chunk as they are, and with them the random timeouts that they drew.
+    pub(super) fn reduce_paced(&mut self, keeps_start: bool) {
+        let mut chunk = outline(&self.current).len();
+        let mut misses = 0;
+        while chunk > 1 {
+            chunk = chunk.div_ceil(2);
+            let mut from = 0;
+            loop {
+                let groups = outline(&self.current);
+                // The pass pays only where most steps are the protocol's.
+                if self.current.len() < STEPS_MIN.max(2 * groups.len()) || misses > MISSES_MAX {
+                    return;
+                }
+                if from >= groups.len() {
+                    break;
+                }
+                let (before, rest) = groups.split_at(from);
+                let (gone, after) = rest.split_at(chunk.min(rest.len()));
+                let [before, gone, after] = [before, gone, after].map(<[_]>::concat);
+                let before =
+                    if keeps_start { self.current[..gone[0].step as usize - 1].to_vec() } else { before };
+                let saved = after.first().map_or(0, |next| next.time - gone[0].time);
+                let sooner = after.iter().map(|item| Item { time: item.time - saved, ..*item }).collect();
+                let faults = gone.into_iter().filter(is_fault).collect();
+                let candidates = [[before.clone(), sooner].concat(), [before, faults, after].concat()];
+                if candidates.iter().any(|items| self.attempt_paced(items)) {
+                    misses = 0;
+                } else {
+                    misses += 2;
+                    from += chunk;
+                }
+            }
+        }
+    }
+
+    fn attempt_paced(&mut self, items: &[Item]) -> bool {
+        let key: Vec<_> = items.iter().map(|item| (item.choice, item.time)).collect();
+        if self.exhausted() || !self.tried.insert(stable_hash(&key)) {
+            return false;
+        }
+        let candidate =
+            Candidate { is_paced: true, ..Candidate::of(items, Repair::Similar, self.current.len()) };
+        let is_shorter = self.fails(&candidate) && self.items.executed.len() < self.current.len();
+        if is_shorter {
+            self.accept();
+        }
+        is_shorter
+    }
+}
