@@ -85,6 +85,8 @@ fn a_failure_that_only_the_steady_execution_has_is_saved_too() {
     let schedule =
         fs::read_to_string(folder.path().join(told["failures"][1]["path"].as_str().unwrap())).unwrap();
     assert!(schedule.contains("set load=100\n"), "{schedule}");
+    let manifest = fs::read_to_string(folder.path().join("run/manifest.json")).unwrap();
+    assert!(manifest.contains("\"stop_after_seconds\": 100"), "minimizing keeps its time: {manifest}");
 }
 
 #[test]

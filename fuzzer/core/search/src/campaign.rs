@@ -233,6 +233,11 @@ impl Campaign<'_> {
         found.violation.is_one_of(&found.fingerprint.to_string(), &self.options.until)
     }
 
+    /// Whether the search may go on after the failure, so that minimizing it takes time from that.
+    pub fn goes_on_after(&self, found: &Found) -> bool {
+        self.options.stop_after_failures != 1 || !self.ends_with(found)
+    }
+
     /// Whether the failure ends the campaign, as far as that is known before minimizing.
     pub(crate) fn ends_with(&self, found: &Found) -> bool {
         !self.knows(found.fingerprint) && self.waits_for(found)

@@ -11,7 +11,7 @@ use misrule_engine::{Attempts, Budget, Drawn, Failure, Opened};
 use misrule_world::mix;
 use serde::{Deserialize, Serialize};
 
-/// The most that a campaign spends on a failure of processes.
+/// The most that a campaign spends on a failure of processes, if its search goes on.
 const BUDGET_OF_PROCESSES: Budget = Budget { stop_after_steps: 300_000, stop_after_executions: 1_000 };
 
 /// Names a job.
@@ -74,6 +74,7 @@ fn minimize(
     found: Found,
     observer: &mut dyn Observer,
 ) -> Result<Failure, CampaignError> {
+    let is_capped = campaign.target.processes && campaign.goes_on_after(&found);
     let Found { violation, choices, captured, seed: own_seed, combination, .. } = found;
     let setup = campaign.setup_of(combination)?;
     let mut run = open(campaign.target, &setup)?;
@@ -82,7 +83,7 @@ fn minimize(
     let opened = Opened { target: campaign.target, setup: &setup, run: &mut *run, drawn };
     let seed = own_seed.unwrap_or(mix(campaign.options.seed));
     let mut budget = campaign.options.minimize;
-    if campaign.target.processes {
+    if is_capped {
         budget.stop_after_steps = budget.stop_after_steps.min(BUDGET_OF_PROCESSES.stop_after_steps);
         budget.stop_after_executions =
             budget.stop_after_executions.min(BUDGET_OF_PROCESSES.stop_after_executions);

@@ -46,6 +46,8 @@ pub struct Plan<'a> {
     pub workers: usize,
     /// Whether `--vary` was given, even if there is nothing to draw.
     pub(crate) wants_to_vary: bool,
+    /// For how long it searches. The rest of its `--time`, if any, is for minimizing.
+    pub(crate) search_time: Option<Duration>,
     /// The fault profile as it was asked for, perhaps by its file.
     faults: String,
     started: String,
@@ -108,7 +110,6 @@ impl<'a> Plan<'a> {
             ..asked.clone()
         };
         setup.lenses = lenses;
-        let faults = asked.faults.clone();
         let skipped = options.spec_text.as_ref().map(Spec::skipped).unwrap_or_default();
         let brake = Brake::default();
         let attached = brake.on(&attached);
@@ -122,8 +123,9 @@ impl<'a> Plan<'a> {
             search,
             workers,
             wants_to_vary: !asked.vary.is_empty(),
-            faults,
+            faults: asked.faults.clone(),
             started: clock::utc(now),
+            search_time: asked.time,
         })
     }
 
@@ -228,7 +230,7 @@ impl<'a> Plan<'a> {
         let parts: Vec<String> = [
             options.executions.map(|n| format!("{n} executions")),
             options.steps.map(|n| format!("{n} steps")),
-            options.time.map(|time| format!("{} s", time.as_secs_f64())),
+            self.search_time.map(|time| format!("{} s", time.as_secs_f64())),
             (options.stop_after > 0 && options.until.is_empty() == of.is_empty())
                 .then(|| format!("{} new failure(s){of}", options.stop_after)),
             self.search.stop_at_goal.then(|| "the goal".to_owned()),

@@ -111,7 +111,7 @@ pub fn run_after_steady<'a>(
         writeln!(session.out, "{}", steady.in_words())?;
     }
     if steady.has_failed() {
-        plan.options.time = plan.options.time.map(|time| time.min(SEARCH_AFTER_FAILURE));
+        plan.search_time = plan.options.time.map(|time| time.min(SEARCH_AFTER_FAILURE));
     }
     run_plan(session, plan, Some(steady), Purpose::Search)
 }

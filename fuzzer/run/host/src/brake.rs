@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// How long a failure of processes is minimized, unless a campaign knows that it repeats itself.
 pub const MINIMIZE_FOR: Duration = Duration::from_secs(5);
-/// The same if it does, unless the campaign has a budget and must not depend on the clock.
+/// The same if it does and the search goes on, unless the campaign has a budget and must not depend on the clock.
 pub const MINIMIZE_EXACT_FOR: Duration = Duration::from_mins(1);
 /// How long such a failure is replayed to confirm and explain it.
 pub const EXPLAIN_FOR: Duration = Duration::from_secs(3);

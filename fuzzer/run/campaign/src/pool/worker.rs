@@ -53,7 +53,7 @@ impl Worker<'_> {
     /// How long a failure of processes may be minimized. Only an execution that repeats itself is sure to repay the work.
     fn minimizes_for(&self, found: &Found) -> Duration {
         let is_exact = found.captured.as_ref().is_some_and(misrule_engine::Capture::is_exact);
-        match (is_exact, self.campaign.counts_on_arrival()) {
+        match (is_exact, self.campaign.counts_on_arrival() && self.campaign.goes_on_after(found)) {
             (false, _) => MINIMIZE_FOR,
             (true, true) => MINIMIZE_EXACT_FOR,
             (true, false) => Duration::MAX,

@@ -13,6 +13,8 @@ use std::time::Duration;
 
 /// After the time of a campaign, minimizing may continue for this long.
 pub(super) const GRACE: Duration = Duration::from_secs(3);
+/// Processes leave the rest of that for the replay that gives their trace hash.
+pub(super) const GRACE_OF_PROCESSES: Duration = Duration::from_millis(1_500);
 /// This long after the end, failures are saved without a replay.
 const REPLAY_UNTIL: Duration = Duration::from_millis(3_500);
 /// This long after the time of a campaign without workers, a replay is cut short.
@@ -38,9 +40,14 @@ impl Supervisor<'_, '_> {
             .map_or(Duration::MAX, |time| time.saturating_add(after).saturating_sub(self.elapsed()))
     }
 
+    /// The time left for tasks.
+    pub(super) fn time_to_search(&self) -> Duration {
+        self.plan.search_time.map_or(Duration::MAX, |time| time.saturating_sub(self.elapsed()))
+    }
+
     /// Whether no task is wanted any more.
-    pub(super) fn is_ending(&self) -> bool {
-        self.wants_end() || self.time_until(Duration::ZERO).is_zero()
+    pub(super) fn is_done_searching(&self) -> bool {
+        self.wants_end() || self.time_to_search().is_zero()
     }
 
     /// Whether there is no time left to minimize.
@@ -64,18 +71,22 @@ impl Supervisor<'_, '_> {
     }
 
     pub(super) fn note_ending(&mut self) {
-        self.ending = self.ending.or_else(|| self.is_ending().then(Stopwatch::start));
+        let is_ending = self.wants_end() || self.time_until(Duration::ZERO).is_zero();
+        self.ending = self.ending.or_else(|| is_ending.then(Stopwatch::start));
     }
 
     /// Whether the campaign has no use for an order, or no time.
     pub(super) fn is_needless(&self, asked: &Asked) -> bool {
         match asked {
             Asked::Job(Work::Task(place), Attempt::First) => {
-                self.is_ending() || self.tasks.is_needless(*place)
+                self.is_done_searching() || self.tasks.is_needless(*place)
             }
             // A task that runs again after a death gets some time to reach it.
             Asked::Job(Work::Task(place), _) => self.is_done_minimizing() || self.tasks.is_needless(*place),
             Asked::Save(failure, _) if failure.capture().is_none() => self.is_done_replaying(),
+            Asked::Job(Work::Minimize(_), _) if self.campaign.target.processes => {
+                self.wants_end() || self.time_until(GRACE_OF_PROCESSES).is_zero()
+            }
             Asked::Job(Work::Minimize(_), _) | Asked::Save(..) | Asked::Witness(_) => {
                 self.is_done_minimizing()
             }

@@ -127,7 +127,7 @@ impl<'m, 's> Supervisor<'m, 's> {
         self.admit_settled();
         loop {
             self.hand_out()?;
-            let is_done = self.is_ending() || self.tasks.has_enough();
+            let is_done = self.is_done_searching() || self.tasks.has_enough();
             if self.asked.is_empty() && (is_done || !self.store.waits_for_others()) {
                 break;
             }
@@ -360,10 +360,11 @@ impl Supervision for Supervisor<'_, '_> {
     }
 
     fn time_left(&self) -> Duration {
-        self.time_until(match self.asked.get(&0) {
-            Some(Asked::Job(Work::Task(_), _)) => Duration::ZERO,
-            _ if self.campaign.target.processes => ending::GRACE,
-            _ => ending::CUT_AFTER,
-        })
+        match self.asked.get(&0) {
+            Some(Asked::Job(Work::Task(_), _)) => self.time_to_search(),
+            _ if !self.campaign.target.processes => self.time_until(ending::CUT_AFTER),
+            Some(Asked::Job(Work::Minimize(_), _)) => self.time_until(ending::GRACE_OF_PROCESSES),
+            _ => self.time_until(ending::GRACE),
+        }
     }
 }

@@ -46,7 +46,7 @@ impl Supervisor<'_, '_> {
             if self.save_next()? {
                 continue;
             }
-            if self.is_ending() {
+            if self.is_done_searching() {
                 self.tasks.end();
             }
             let Some(work) = (!self.is_done_minimizing()).then(|| self.tasks.next_work()).flatten() else {
