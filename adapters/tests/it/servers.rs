@@ -246,6 +246,40 @@ fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
 }
 
 #[test]
+fn a_wrong_setting_has_its_line_if_it_is_from_the_file() {
+    let folder = Folder::new("line");
+    for (line, command, code, words) in [
+        ("view.b = '('", "fuzz one", 65, "misrule.toml:7:6: setting `view.b`"),
+        ("may_exit = '('", "check one", 65, "misrule.toml:7:1: setting `may-exit`"),
+        ("files.'a.conf' = '{nmae}'", "fuzz one", 65, "misrule.toml:7:7: setting `files.a.conf`"),
+        ("", "fuzz one --set flags={nmae}", 64, "error: setting `flags`"),
+        ("ready = 'a'", "fuzz one --set ready=(", 64, "error: setting `ready`"),
+    ] {
+        let file = format!(
+            "[one]\ntarget = 'server'\n[one.set]\nnode = 'cat'\nclient = 'cat'\nview.a = 'a'\n{line}\n"
+        );
+        fs::write(folder.path().join("misrule.toml"), file).unwrap();
+        let output = folder.run(command);
+        assert!(output.status.code() == Some(code) && text(&output.stderr).contains(words), "{output:?}");
+    }
+}
+
+#[test]
+fn reports_have_words_for_stalls_pauses_and_replies() {
+    let store = Store::new("syncs").with("never", &json!({ "eight": "stored 8" }));
+    let steps = format!(
+        "draw 1 stall 5; {PUT}; timer 1 replies; request 1 get k0 client=1; clog 1->1; request 1 put k0=8 client=1"
+    );
+    let shown = text(&store.on_steps("show --trust", &steps).stdout);
+    assert!(shown.contains("c1#2 is answered 7"), "{shown}");
+    let replay = store.on_steps("replay", &steps);
+    let report = text(&replay.stdout);
+    assert!(report.contains("syncs hang for 5ms") && report.contains("a pause (n1)"), "{report}");
+    let announced = text(&replay.stderr);
+    assert!(announced.contains("store.py") && !announced.contains("stored 8"), "{announced}");
+}
+
+#[test]
 fn lines_of_the_log_are_events_of_a_specification() {
     let store = Store::new("syncs").with("events", &json!({ "Store": r"stored (\d+)" }));
     let module = "---- MODULE Grows ----\nEXTENDS Naturals\nVARIABLE x\nInit == x = 0\nStore(n, v) == n = 1 /\\ v > x /\\ x' = v\nNext == \\E v \\in 1..9 : Store(1, v)\n====\n";

@@ -114,6 +114,25 @@ fn expand_check(
     Ok(())
 }
 
+/// A target's error about a setting, with its position, if the value came from a table of the campaign that was `typed`.
+pub(crate) fn placed(session: &Session<'_>, typed: &[OsString], error: &Error) -> Option<Error> {
+    let Error::Usage(problem) = error else { return None };
+    // The error of a target is only text.
+    let (path, _) = problem.strip_prefix("setting `")?.split_once("`: ")?;
+    let matches = Cli::command().try_get_matches_from(typed).ok()?;
+    let given = matches.subcommand_matches(FUZZ).or(matches.subcommand_matches(CHECK))?;
+    let name = path.split('.').next()?;
+    if given.get_raw(SET).into_iter().flatten().any(|it| settings::are_of_one(&it.to_string_lossy(), name)) {
+        return None;
+    }
+    let text = read_text(session, FILE.as_ref()).ok()?;
+    let source = Source { name: FILE, text: &text };
+    let file = parse(&source).ok()?;
+    let campaign = Campaign::find(session, &source, &file, given.get_one::<String>("target")?).ok()??;
+    let (_, table) = campaign.options.iter().find(|(key, _)| toml_file::key(key.get_ref()) == SET)?;
+    Some(source.error(&settings::place_of(table.get_ref().as_table()?, path)?, problem))
+}
+
 /// The campaigns of a file.
 fn parse<'a>(source: &Source<'a>) -> Result<DeTable<'a>, Error> {
     let file = source.parse()?;

@@ -104,13 +104,14 @@ fn in_session(targets: &[Target], command: impl FnOnce(&mut Session<'_>) -> u8) 
 }
 
 /// Runs one command line and returns its exit code.
-fn run(session: &mut Session<'_>, arguments: &[OsString]) -> u8 {
-    let mut arguments = arguments.to_vec();
+fn run(session: &mut Session<'_>, typed: &[OsString]) -> u8 {
+    let mut arguments = typed.to_vec();
     let result = match legacy::rewrite(session, &mut arguments)
         .and_then(|()| config::expand(session, &mut arguments))
     {
         Ok(true) => Ok(exit::OK),
-        Ok(false) => command(session, &arguments),
+        Ok(false) => command(session, &arguments)
+            .map_err(|error| config::placed(session, typed, &error).unwrap_or(error)),
         Err(error) => Err(error),
     };
     let result = result.and_then(|code| Ok(session.out.flush().map(|()| code)?));

@@ -46,3 +46,11 @@ pub(super) fn are_of_one(one: &str, other: &str) -> bool {
     let name = |text: &str| toml_file::key(text.split('=').next().unwrap_or_default().trim());
     name(one) == name(other)
 }
+
+/// Where `NAME` or `NAME.KEY` stands.
+pub(super) fn place_of(table: &DeTable<'_>, path: &str) -> Option<Range<usize>> {
+    let (name, inner) = path.split_once('.').unwrap_or((path, ""));
+    let (key, value) = table.iter().find(|(key, _)| toml_file::key(key.get_ref()) == name)?;
+    let inner = value.get_ref().as_table().and_then(|table| table.keys().find(|key| key.get_ref() == inner));
+    Some(inner.unwrap_or(key).span())
+}

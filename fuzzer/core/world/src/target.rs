@@ -373,6 +373,12 @@ impl Target {
         (is_exact || !self.processes).then(|| trace_hash.to_owned())
     }
 
+    /// Whether it is the target for servers.
+    #[doc(hidden)]
+    pub fn is_of_servers(&self) -> bool {
+        self.processes && self.name == "server"
+    }
+
     /// Makes a setup. `settings` are names with values, `contract` overrides the target's default, and
     /// `lenses` are full names.
     ///

@@ -111,10 +111,12 @@ pub(super) struct Plan {
     pub(super) ready: Option<Regex>,
     pub(super) may_exit: Option<Regex>,
     pub(super) patterns: Patterns,
+    pub(super) logs_packets: bool,
     pub(super) timeout: Duration,
     pub(super) patience: Duration,
 }
 
+/// The command line finds the setting's place in `misrule.toml` by this form.
 fn wrong(name: &str, why: impl Display) -> SetupError {
     SetupError(format!("setting `{name}`: {why}"))
 }
@@ -123,6 +125,7 @@ fn wrong(name: &str, why: impl Display) -> SetupError {
 struct Reader<'a> {
     settings: &'a Settings,
     nodes: NodeId,
+    files: BTreeMap<String, String>,
 }
 
 impl Reader<'_> {
@@ -175,7 +178,7 @@ impl Reader<'_> {
     }
 
     fn programs(&self, name: &str, text: &str) -> Result<Programs, SetupError> {
-        let files = self.table::<String>("files")?;
+        let files = &self.files;
         let words = shlex::split(text).unwrap_or_default();
         let is_script = |word: &&String| files.contains_key(word.trim_start_matches("./"));
         let is_operator = |word: &&String| [">", ">>", "2>&1", "|", "&&", "&"].contains(&word.as_str());
@@ -204,7 +207,7 @@ impl Reader<'_> {
             }
             Ok((path, self.filled(&name, &text)?))
         };
-        self.table("files")?.into_iter().map(read).collect()
+        self.files.clone().into_iter().map(read).collect()
     }
 
     fn client(&self, entry: &Entry) -> Result<Client, SetupError> {
@@ -282,14 +285,17 @@ impl Plan {
             return Err(SetupError("servers need the links `tcp`, and have a clock of their own".to_owned()));
         }
         let nodes = settings.integer("nodes") as NodeId;
-        let reader = Reader { settings, nodes };
+        let mut reader = Reader { settings, nodes, files: BTreeMap::new() };
+        reader.files = reader.table("files")?;
         let entry = workloads()
             .find(|entry| entry.name == settings.word("workload"))
             .expect("the setting is checked");
         let command = reader.text("node").ok_or_else(|| {
             wrong("node", "say how to start the server; `misrule new --kind server` has an example")
         })?;
-        let server = reader.programs("node", &format!("{command} {}", settings.word("flags")))?;
+        reader.programs("node", command)?;
+        // Whatever is wrong now is in the flags.
+        let server = reader.programs("flags", &format!("{command} {}", settings.word("flags")))?;
         let client = reader.client(entry)?;
         let is_offered =
             |name| !matches!(&client, Client::BuiltIn { templates, .. } if !templates.contains_key(name));
@@ -328,6 +334,7 @@ impl Plan {
             ready: reader.pattern("ready")?,
             may_exit: reader.pattern("may-exit")?,
             patterns: Patterns { goals: goals?, never: never?, view: view?, events: events? },
+            logs_packets: settings.word("packets") == "log",
             timeout: Duration::from_millis(settings.integer("timeout")),
             patience: Duration::from_secs(settings.integer("patience")),
         })

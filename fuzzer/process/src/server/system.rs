@@ -109,7 +109,7 @@ impl Turn<'_> {
         session.shapes.insert((PACKETS, stable_hash(&kind)));
         session.seat(me).sent += u32::from(!bytes.is_empty());
         session.counts.sent(true);
-        if self.plan.settings.word("packets") == "log" {
+        if self.plan.logs_packets {
             session.log(me, format_args!("sends n{} {packet:?}", to + 1));
         }
         // Each link has its latency for the whole execution, so packets keep their order.

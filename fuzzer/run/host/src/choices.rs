@@ -1,7 +1,7 @@
 //! Converts the simulator's choices into those of reports, which have names in place of numbers.
 
 use misrule_report::{Choice as Named, Link, Sent};
-use misrule_world::{Argument, Choice, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary};
+use misrule_world::{Argument, Choice, Cluster, Keep, Keyed, KeyedValues, MessageId, NO_CLIENT, Vocabulary};
 
 /// The choice with the target's names. `sent_at` is the step that sent its message, if it has one.
 pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> Named {
@@ -37,6 +37,9 @@ pub fn named(choice: Choice, sent_at: Option<u32>, vocabulary: &Vocabulary) -> N
         Choice::Clog { from, to } => Named::Clog(Link { from, to }),
         Choice::Unclog { from, to } => Named::Unclog(Link { from, to }),
         Choice::Disk { node, outcome, at } => Named::Disk { node, outcome: outcome.word().to_owned(), at },
+        Choice::Draw { node, name: Cluster::STALL, value } if vocabulary.is_of_servers() => {
+            Named::Stall { node, milliseconds: value }
+        }
         Choice::Draw { node, name, value } => {
             let draw = vocabulary.draws.get(usize::from(name));
             Named::Draw { node, name: or_number(draw.map(|draw| draw.name), name), value }

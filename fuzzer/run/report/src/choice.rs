@@ -14,6 +14,8 @@ pub enum Choice {
     Timer { node: u8, name: String },
     /// Servers run for this long, or until no client waits.
     Wait { time: Option<String> },
+    /// The syncs of a server hang for this long.
+    Stall { node: u8, milliseconds: u32 },
     /// A node runs an internal action.
     Local { node: u8, name: String },
     /// A node gets an operation with its argument, `put k0=7`, from a client or from outside.
@@ -108,7 +110,7 @@ impl Choice {
             Self::Clog(link) => ("clog", Role::Fault, On::Link(*link)),
             Self::Unclog(link) => ("unclog", Role::EndOfFault, On::Link(*link)),
             Self::Disk { .. } => ("disk", Role::Fault, On::Other),
-            Self::Draw { .. } => ("draw", Role::Protocol, On::Other),
+            Self::Draw { .. } | Self::Stall { .. } => ("draw", Role::Protocol, On::Other),
             Self::Jump { .. } => ("jump", Role::Fault, On::Other),
             Self::Recover { .. } => ("recover", Role::Protocol, On::Other),
         }

@@ -4,7 +4,7 @@
 use crate::clauses;
 use crate::terminal::{DIM, RED, Style, clean, grouped, reasons};
 use crate::values::{Failure, Field, Late, Step};
-use crate::words::{change, event, exchange, sentence, value, within, wrap};
+use crate::words::{answers, change, event, exchange, sentence, value, within, wrap};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
@@ -127,15 +127,7 @@ fn effect(step: &Step, failure: &Failure, matter: &[&Step]) -> String {
     if told.is_empty() {
         told.extend(changes.iter().take(2).map(|field| change(field)));
     }
-    let answer = |line: &String| {
-        let (call, answer) = line.split_once(" answered ")?;
-        Some(if answer == "nothing" {
-            format!("{call} is answered")
-        } else {
-            format!("{call} is answered {answer}")
-        })
-    };
-    told.extend(step.effects.iter().filter_map(answer));
+    told.extend(answers(step));
     told.extend(step.effects.iter().filter(|line| line.ends_with("passes its crash point")).cloned());
     clean(&told.join(", "))
 }

@@ -1,8 +1,9 @@
 //! Text for terminals. Escape sequences are written only with [`Style::Color`]; control characters of the
 //! target never reach the terminal.
 
+use crate::choice::Choice;
 use crate::values::{Field, Step};
-use crate::words::wrap;
+use crate::words::{answers, wrap};
 use std::fmt::Write;
 
 /// Whether to write escape sequences.
@@ -92,6 +93,8 @@ pub fn steps(steps: &[Step], violates: Option<usize>, detail: Detail, style: Sty
         width: widest.min(CHOICE_WIDTH_MAX),
         number_width: largest.to_string().len().max(2),
         violates,
+        tells_answers: detail == Detail::Short
+            && steps.iter().any(|step| matches!(step.typed, Some(Choice::Wait { .. }))),
         detail,
         style,
     };
@@ -142,6 +145,8 @@ struct Table {
     width: usize,
     number_width: usize,
     violates: Option<usize>,
+    /// No field of a server shows its replies.
+    tells_answers: bool,
     detail: Detail,
     style: Style,
 }
@@ -173,6 +178,9 @@ impl Table {
                 }
                 line.item(if at == 0 { 2 } else { 1 }, text, &self.style.paint(CYAN, text));
             }
+        }
+        for answer in answers(step).map(|answer| clean(&answer)).filter(|_| self.tells_answers) {
+            line.item(2, &answer, &answer);
         }
         if bad {
             line.item(2, "<- violates", &self.style.paint(RED, "<- violates"));

@@ -20,6 +20,7 @@ pub fn event(step: &Step) -> String {
         Choice::Duplicate(sent) => format!("{} is copied", route(step, sent)),
         Choice::Timer { name, .. } => format!("{name} (timer)"),
         Choice::Wait { time } => format!("all run {}", span(time.as_deref())),
+        Choice::Stall { milliseconds, .. } => format!("syncs hang for {milliseconds}ms"),
         Choice::Local { name, .. } => name.clone(),
         Choice::Request { operation, client: Some(by), .. } => format!("{} asks: {operation}", client(*by)),
         Choice::Request { operation, client: None, .. } => format!("asked: {operation}"),
@@ -55,6 +56,9 @@ pub fn sentence(step: &Step) -> String {
         Choice::Drop(_) | Choice::Duplicate(_) | Choice::Abandon { .. } => event(step),
         Choice::Timer { node: at, name } => format!("Timer `{name}` fires at {}", node(*at)),
         Choice::Wait { time } => format!("All nodes run {}", span(time.as_deref())),
+        Choice::Stall { node: at, milliseconds } => {
+            format!("The syncs of {} hang for {milliseconds}ms", node(*at))
+        }
         Choice::Local { node: at, name } => format!("{} does `{name}`", node(*at)),
         Choice::Request { node: at, operation, client: Some(by) } => {
             format!("{} asks {}: `{operation}`", client(*by), node(*at))
@@ -68,6 +72,7 @@ pub fn sentence(step: &Step) -> String {
         Choice::Restart { node: at } => format!("{} restarts", node(*at)),
         Choice::Cut(link) => format!("{} is cut", the(link)),
         Choice::Heal(link) => format!("{} works again", the(link)),
+        Choice::Clog(link) | Choice::Unclog(link) if link.from == link.to => event(step),
         Choice::Clog(link) => format!("{} holds its messages back", the(link)),
         Choice::Unclog(link) => format!("{} delivers again", the(link)),
         Choice::Disk { node: of, outcome, at } => {
@@ -77,6 +82,14 @@ pub fn sentence(step: &Step) -> String {
         Choice::Jump { node: at, ticks } => format!("The clock of {} jumps by {ticks:+} ticks", node(*at)),
         Choice::Recover { core } => format!("Faults stop. {} must make progress", nodes(step, core)),
     }
+}
+
+/// The replies that clients got in a step: `c1#2 is answered 7`.
+pub(crate) fn answers(step: &Step) -> impl Iterator<Item = String> {
+    step.effects.iter().filter_map(|line| line.split_once(" answered ")).map(|(call, answer)| match answer {
+        "nothing" => format!("{call} is answered"),
+        _ => format!("{call} is answered {answer}"),
+    })
 }
 
 /// `Vote@8 from n1 to n2`.

@@ -38,7 +38,7 @@ pub(super) fn compare(
 ) -> Result<Option<Difference>, Error> {
     let ask = |execution| ask(arguments, session, target, execution);
     let Some(hashes) = ask(0)? else { return Ok(None) };
-    for execution in 1..=arguments.executions {
+    for execution in 1..=arguments.executions(target) {
         if hashes.get(execution as usize - 1) == Some(&schedules.hash(run, execution)) {
             continue;
         }
@@ -61,8 +61,8 @@ fn ask(
     let Some(program) = session.program.clone() else { return Ok(None) };
     let mut command = Command::new(program);
     command.args(["check", target.name, "--fresh", &execution.to_string()]);
-    command.args(["--executions", &arguments.executions.to_string()]);
-    command.args(["--steps", &arguments.steps.to_string(), "--seed", &arguments.seed.to_string()]);
+    command.args(["--executions", &arguments.executions(target).to_string()]);
+    command.args(["--steps", &arguments.steps(target).to_string(), "--seed", &arguments.seed.to_string()]);
     command.args(["--faults", &arguments.faults]);
     command.args(arguments.contract.iter().map(|words| format!("--contract={words}")));
     command.args(arguments.set.iter().map(|(name, value)| format!("--set={name}={value}")));

@@ -36,14 +36,14 @@ pub(super) struct Arguments {
     /// The target, or a campaign of misrule.toml; optional if only one is registered
     #[arg(help_heading = TARGET)]
     target: Option<String>,
-    /// Number of schedules
-    #[arg(long, value_name = "N", value_parser = numbers::some_count, default_value = "100")]
+    /// Number of schedules [default: 100; 5 for servers]
+    #[arg(long, value_name = "N", value_parser = numbers::some_count)]
     #[arg(help_heading = BUDGET)]
-    executions: u64,
-    /// Steps per schedule
-    #[arg(long, value_name = "N", value_parser = numbers::length, default_value = "1000")]
+    executions: Option<u64>,
+    /// Steps per schedule [default: 1000; 60 for servers]
+    #[arg(long, value_name = "N", value_parser = numbers::length)]
     #[arg(help_heading = BUDGET)]
-    steps: u32,
+    steps: Option<u32>,
     /// Random seed: a number or a commit hash
     #[arg(long, value_parser = numbers::seed, default_value = "1", help_heading = SEARCH)]
     seed: u64,
@@ -70,6 +70,16 @@ pub(super) struct Arguments {
     /// For the new process: print the hash of each execution, or the steps of this one
     #[arg(long, hide = true, value_name = "EXECUTION")]
     fresh: Option<u64>,
+}
+
+impl Arguments {
+    fn executions(&self, target: &Target) -> u64 {
+        self.executions.unwrap_or(if target.is_of_servers() { 5 } else { 100 })
+    }
+
+    fn steps(&self, target: &Target) -> u32 {
+        self.steps.unwrap_or(if target.is_of_servers() { 60 } else { 1_000 })
+    }
 }
 
 /// Says now and then how far a slow check is.
@@ -125,8 +135,8 @@ pub(super) fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8
     let setup = Setup { settings, contract, lenses };
     let mut one = open(target, &setup)?;
     let seed = arguments.seed;
-    let executions = arguments.executions;
-    let steps = arguments.steps;
+    let executions = arguments.executions(target);
+    let steps = arguments.steps(target);
     let schedules = Schedules { seed, steps, faults };
     if let Some(execution) = arguments.fresh {
         return fresh::answer(execution, executions, &schedules, &mut *one, session);
@@ -199,8 +209,8 @@ fn report(
         let object = json!({
             "target": target.name,
             "verdict": verdict,
-            "executions": arguments.executions,
-            "steps": arguments.steps,
+            "executions": arguments.executions(target),
+            "steps": arguments.steps(target),
             "seed": arguments.seed,
             "processes": processes,
             "digest": digest,
@@ -220,8 +230,8 @@ fn report(
             session.out,
             "target={} verdict={verdict} executions={} steps={} seed={} processes={processes} digest={}",
             word(target.name),
-            arguments.executions,
-            arguments.steps,
+            arguments.executions(target),
+            arguments.steps(target),
             arguments.seed,
             digest.unwrap_or("none")
         )?;

@@ -321,7 +321,10 @@ impl Done<'_> {
             ["node-starts", "node-runs", "requests-are-answered", "recovers-after-heal"];
         let plan = &self.0.plan;
         let is_from_n1 = plan.target.processes && plan.setup.settings.iter().any(|it| it == ("names", "n1"));
-        let may_be_why = self.0.saved.iter().any(|saved| SYMPTOMS.contains(&saved.record.property.as_str()));
+        let may_be_why = self.0.saved.iter().map(|saved| &saved.record).any(|record| {
+            let needs_a_fault = record.minimal && !record.faults.is_empty();
+            SYMPTOMS.contains(&record.property.as_str()) && !needs_a_fault
+        });
         (is_from_n1 && may_be_why).then(|| {
             format!("hint       if the program expects a node n0, use `--set names=n0` or `{program} maelstrom test --node-count N`\n")
         })

@@ -20,7 +20,11 @@ pub(super) fn needs(run: &mut dyn Run, seed: u64, replay: &Replay) -> Vec<String
     let numbering = run.vocabulary().numbering();
     let mut places: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
     for choice in replay.choices.iter().filter(|choice| choice.kind().row().role == Role::Fault) {
-        places.entry(phrase(choice.kind())).or_default().insert(place(*choice, numbering));
+        let (phrase, place) = match *choice {
+            Choice::Clog { from, to } if from == to && has_processes(run) => ("a pause", numbering.name(to)),
+            _ => (phrase(choice.kind()), place(*choice, numbering)),
+        };
+        places.entry(phrase).or_default().insert(place);
     }
     for (phrase, node) in replay
         .choices

@@ -204,8 +204,8 @@ impl Rounds {
         self.parameters = Parameters::draw(enabled.contract.clock.within.is_some(), rng);
         self.patience = enabled.has_long_calls().then(|| Patience::draw(rng));
         self.episodes = enabled.cluster().map(|_| Box::new(Episodes::draw(enabled, rng)));
-        self.timed =
-            (enabled.timing().is_some() && rng.chance(7, 8)).then(|| Box::new(Timed::draw(enabled, rng)));
+        let is_timed = enabled.timing().is_some() && self.episodes.is_none();
+        self.timed = (is_timed && rng.chance(7, 8)).then(|| Box::new(Timed::draw(enabled, rng)));
         self.connections.open(false, enabled);
         self.messages.begin(enabled);
         self.disks.begin();
