@@ -9,7 +9,8 @@ Each runs once as `misrule maelstrom test`, with one worker and otherwise at def
 `--time-limit 10`. Unset PYTHONUNBUFFERED, which makes a system call of each piece of a message.
 
 `found` is the time until misrule announces a failure, and `cpu` that of the whole command, with minimizing. `replayed` counts the replays that fail
-with the same fingerprint. The column `judgement` is left for whoever reads the failure and the program's source.
+with the same fingerprint. If the time limit has ended the minimizer, `misrule minimize` goes on to its end, in `finishing` seconds.
+The column `judgement` is left for whoever reads the failure and the program's source.
 """
 
 import argparse
@@ -19,12 +20,13 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from speed import Row, watch
 
-COLUMNS = ["name", "verdict", "property", "executions", "found", "wall", "cpu", "steps_minimized", "minimal", "replayed", "inexact", "judgement"]
+COLUMNS = ["name", "verdict", "property", "executions", "found", "wall", "cpu", "steps_minimized", "minimal", "finishing", "steps_finished", "replayed", "inexact", "judgement"]
 REPLAYS = 10
 
 
@@ -33,6 +35,13 @@ def replayed(misrule: Path, directory: Path, failure: dict[str, str]) -> int:
     command = [str(misrule), "replay", failure["path"], "--json"]
     outputs = (subprocess.run(command, cwd=directory, capture_output=True, check=False).stdout for _ in range(REPLAYS))
     return sum(json.loads(output).get("fingerprint") == failure["fingerprint"] for output in outputs)
+
+
+def finished(misrule: Path, directory: Path, failure: dict[str, str]) -> dict[str, object]:
+    """Minimizes the failure's own schedule further."""
+    begun = time.monotonic()
+    told = json.loads(subprocess.run([misrule, "minimize", failure["path"], "--json"], cwd=directory, capture_output=True, check=False).stdout)
+    return {"finishing": round(time.monotonic() - begun), "steps_finished": told["steps_minimized"] if told.get("minimal") else "unfinished"}
 
 
 def measure(program: dict[str, str], out: Path, options: argparse.Namespace) -> dict[str, object]:
@@ -50,6 +59,8 @@ def measure(program: dict[str, str], out: Path, options: argparse.Namespace) -> 
         return row
     for failure in summary["failures"][:1]:
         row |= {key: failure[key] for key in ("property", "steps_minimized", "minimal")}
+        if not failure["minimal"]:
+            row |= finished(options.misrule, directory, failure)
         row["replayed"] = replayed(options.misrule, directory, failure)
     return row
 

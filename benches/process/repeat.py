@@ -10,13 +10,14 @@ and from fresh starts. The script exits with 1 if any traces differ.
 """
 
 import argparse
-import contextlib
 import json
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from load import busy_loops
 
 SOURCES = Path(__file__).resolve().parent / "repeat"
 STEPS = 200
@@ -30,17 +31,6 @@ LANGUAGES = {
     "ruby": ([], f"ruby {SOURCES}/unique.rb"),
     "node": ([], f"node {SOURCES}/unique.js"),
 }
-
-
-@contextlib.contextmanager
-def busy_loops(count: int) -> Iterator[None]:
-    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(count)]
-    try:
-        yield
-    finally:
-        for loop in loops:
-            loop.kill()
-            loop.wait()
 
 
 def trace_hash(misrule: Path, directory: str, node: str, seed: int) -> str:

@@ -4,13 +4,15 @@
     servers.py find MISRULE RELEASES CASE... --fixed        the same on the release that has the fix
     servers.py repeat MISRULE RELEASES CASE...              trace hashes: idle, beside two busy loops, and as `nobody`
 
+results/strategies.csv has the nine bugs that bugs.csv found, with --seeds 101 120 --time 10, for each --strategy of mixed, rounds and mallory.
+results/soak.csv has the cases etcd, nats-always and sentinel-waits, with --seeds 1 12 --time 600.
+
 RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
 Rows go to standard output. Times are wall seconds of one worker on one core: the CPU time of a killed server's children is not ours to read.
 `memory` is the highest sum of the proportional set sizes of misrule and all its processes, in MiB.
 """
 
 import argparse
-import contextlib
 import csv
 import json
 import os
@@ -21,9 +23,11 @@ import tempfile
 import threading
 import time
 import tomllib
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from load import busy_loops
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -96,6 +100,7 @@ def find(project: Project, seed: int, options: argparse.Namespace) -> Row:
     wanted = [failure for failure in summary["failures"] if failure["property"] == until]
     row: Row = {"strategy": options.strategy, "found": bool(wanted), **{key: summary[key] for key in ("verdict", "seconds", "executions")}}
     row |= {"simulated": summary["simulated"]["ms"] // 1000, "memory": max(sizes) // 1024, "inexact": len(summary["inexact"])}
+    row |= {"succeeded": sum(it["succeeded"] for it in summary["requests"]), "inconclusive": summary["recovery"]["inconclusive"]}
     row |= {"others": " ".join(it["property"] for it in summary["failures"] if it not in wanted), "minimizing": "", "steps": "", "replayed": ""}
     if wanted and options.minimize:
         begun = time.monotonic()
@@ -107,22 +112,11 @@ def find(project: Project, seed: int, options: argparse.Namespace) -> Row:
     return row
 
 
-@contextlib.contextmanager
-def busy() -> Iterator[None]:
-    loops = [subprocess.Popen(["sh", "-c", "while :; do :; done"]) for _ in range(2)]
-    try:
-        yield
-    finally:
-        for loop in loops:
-            loop.kill()
-            loop.wait()
-
-
 def repeat(project: Project, seed: int, _: argparse.Namespace) -> Row:
     header = ["misrule schedule 2", "target server 0.1.0", *(f"set {it}" for it in project.settings), "contract tcp,ordered,names=journalled"]
     (project.directory / "random.schedule").write_text("\n".join([*header, f"seed {seed}", "", f"tail seed={seed} steps=60 faults=heavy", ""]))
     replays = [project.run("replay", "random.schedule") for _ in range(RUNS - 2)]
-    with busy():
+    with busy_loops(2):
         replays.append(project.run("replay", "random.schedule"))
     replays.append(project.run("replay", "random.schedule", user="nobody" if os.geteuid() == 0 else None))
     hashes = {replay["trace_hash"] for replay in replays}
