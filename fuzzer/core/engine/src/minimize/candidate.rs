@@ -6,7 +6,7 @@
 
 use super::Wanted;
 use super::item::Item;
-use super::paced::{Pacer, milliseconds};
+use super::pacer::{Pacer, milliseconds};
 use super::pull::{Effort, is_ready, lacking};
 use crate::capture::Capturing;
 use crate::execute::start;
@@ -42,7 +42,7 @@ pub(super) struct Candidate<'a> {
     pub(super) efforts: u64,
     /// The gaps to fill with picked choices, in order: the position of the next item, and the most choices.
     pub(super) gaps: &'a [(usize, usize)],
-    /// Whether the protocol [runs by itself](super::paced) until each item's time, and after the last.
+    /// Whether the protocol [runs by itself](Pacer) until each item's time, and after the last.
     pub(super) is_paced: bool,
 }
 

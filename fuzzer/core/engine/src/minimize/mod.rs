@@ -20,6 +20,7 @@ mod nearby;
 mod nodes;
 mod order;
 mod paced;
+mod pacer;
 mod pins;
 mod pull;
 mod settings;
@@ -346,7 +347,7 @@ impl<'a> Search<'a> {
     /// the same way and `better` says so.
     fn attempt(&mut self, items: &[Item], better: fn(&[Item], &[Item]) -> bool) -> bool {
         let is_slow = self.is_slow();
-        // A slow candidate is never tried again, not even to show that the schedule is minimal.
+        // Exact processes try no candidate twice, not even to show that the schedule is minimal.
         let key = stable_hash(&(choices_of(items), self.is_pinned, is_slow.then(|| item::senders(items))));
         if (!is_slow || self.is_exact()) && self.tried.contains(&key) {
             return false;

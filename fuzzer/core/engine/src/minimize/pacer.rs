@@ -1,0 +1,66 @@
+//! Fills the gaps of a candidate whose items each have a time.
+
+use super::item::Item;
+use misrule_world::{Choice, Enabled, NodeId, bits};
+
+/// Time stands still if it has not passed in this many steps.
+const TRIES_MAX: u32 = 4;
+
+/// Picks the steps of a protocol that nobody disturbs.
+#[derive(Default)]
+pub(super) struct Pacer {
+    /// The node that has last acted by itself. If it does so again, its own timer saves a step.
+    talker: NodeId,
+    /// When time was last to pass, and how often it was to pass from there.
+    waited: (u64, u32),
+    /// The time of the next item, and how many more steps came before it.
+    until: u32,
+    steps: u32,
+}
+
+impl Pacer {
+    /// Begins the gap between two items.
+    pub(super) fn aim(&mut self, last: Option<&Item>, next: Option<&Item>) {
+        self.until = next.map_or(u32::MAX, |next| next.time);
+        self.steps = next.map_or(0, |next| next.step - last.map_or(0, |last| last.step) - 1);
+    }
+
+    /// `None` once the time has come, and nothing is in flight or the gap has had its steps.
+    pub(super) fn next(&mut self, enabled: &Enabled) -> Option<Choice> {
+        let timing = enabled.timing()?;
+        // Inputs take microseconds, which must not cost a whole timer.
+        let is_due = milliseconds(enabled).saturating_add(1) >= self.until;
+        if is_due && self.steps == 0 {
+            return None;
+        }
+        self.steps = self.steps.saturating_sub(1);
+        let timer = |node: NodeId| {
+            (enabled.timers[usize::from(node)] != 0).then_some(Choice::Timer { node, timer: 0 })
+        };
+        if timing.acted != 0 {
+            self.talker = timing.acted.trailing_zeros() as NodeId;
+            return timer(self.talker);
+        }
+        if let Some(link) = enabled.deliverable.iter().position(|count| *count > 0) {
+            let (from, to) = enabled.ends(link);
+            return enabled.links.message(from, to, 0).map(Choice::Deliver);
+        }
+        let mut locals = (0..).zip(&enabled.locals);
+        if let Some(local) =
+            locals.find_map(|(node, set)| Some(Choice::Local { node, step: bits(*set).next()? }))
+        {
+            return Some(local);
+        }
+        if is_due {
+            return None;
+        }
+        let tries = if self.waited.0 == timing.now { self.waited.1 + 1 } else { 1 };
+        self.waited = (timing.now, tries);
+        timer(self.talker).or_else(|| timer(timing.next?)).filter(|_| tries <= TRIES_MAX)
+    }
+}
+
+/// The time on the system's own clock; 0 without one.
+pub(super) fn milliseconds(enabled: &Enabled) -> u32 {
+    enabled.timing().map_or(0, |timing| (timing.now / 1_000).try_into().unwrap_or(u32::MAX))
+}
