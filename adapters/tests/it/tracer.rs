@@ -134,18 +134,19 @@ fn most_executions_fail_over_whatever_the_timeouts_are() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_failover_is_minimized_although_a_waiting_message_holds_time_back() {
+fn requests_are_deleted_although_that_changes_the_messages_that_time_waits_for() {
     let folder = Folder::new("paced");
-    let arguments = "lin-kv --set delay=10 --strategy rounds --executions 50 --steps-max 500";
-    let told = fuzz(&folder, "failover.py lost-write 1", arguments);
-    let found = told["failures"][0]["path"].as_str().unwrap();
-    let told = json(&folder.run(&format!("minimize {found} --json")));
-    assert_eq!(told["minimal"], true, "{told:#}");
-    assert!(
-        told["steps_before"].as_u64() > Some(100) && told["steps_minimized"].as_u64() < Some(40),
-        "{told:#}"
-    );
+    let mut lines = vec![format!(
+        "misrule schedule 2\ntarget echo 0.2.0\nset delay=10\nset nodes=2\nset rules=3\nset {}\ncontract reorder\nseed 1\n",
+        node("ticks-tell-requests.py")
+    )];
+    for request in 1..=5 {
+        lines.push(format!("request 1 echo {request} client=1"));
+        lines.extend((1..=5).map(|count| format!("timer 1 wait\ndeliver 1->2 tick{request} {count}")));
+    }
+    fs::write(folder.path().join("ticks.schedule"), lines.join("\n") + "\n").unwrap();
+    let told = json(&folder.run("minimize ticks.schedule --json"));
+    assert_eq!((&told["minimal"], &told["steps_minimized"]), (&true.into(), &50.into()), "{told:#}");
 }
 
 #[test]
