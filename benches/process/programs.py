@@ -6,7 +6,7 @@
 
 The list names each program's repository and its flags for Maelstrom. Build the programs yourself: DIRECTORY has an executable for each name.
 Each runs once as `misrule maelstrom test`, with one worker and otherwise at default settings. In results/, the controls had
-`--time-limit 10`. Unset PYTHONUNBUFFERED, which makes a system call of each piece of a message.
+`--time-limit 10`, and the rows of bugs.csv tell nothing of today's minimizer. Unset PYTHONUNBUFFERED, which makes a system call of each piece of a message.
 
 `found` is the time until misrule announces a failure, and `cpu` that of the whole command, with minimizing. `replayed` counts the replays that fail
 with the same fingerprint. If the time limit has ended the minimizer, `misrule minimize` goes on to its end, in `finishing` seconds.
