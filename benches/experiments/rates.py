@@ -4,6 +4,7 @@
     rates.py results/NAME.csv ARM [odd|even|TARGET]    each arm against ARM, on all bugs of NAME.toml, every second one, or a target's
     rates.py blind ARM    the same on the sixteen bugs of blind.toml and held-out.toml that nothing is tuned on
     rates.py costs ARM    the arms of costs.toml beside those of blind.toml, on the bugs of both
+    rates.py servers ARM    the strategies of benches/servers against ARM
     rates.py pairs results/settings.csv    each bug with varied settings against the same with its setting given
 
 A rate is the finds of an arm over the CPU time of its campaigns. The ratio of two arms is the Mantel-Haenszel estimate with one stratum
@@ -98,6 +99,14 @@ def costs() -> Cells:
     return cells
 
 
+def servers() -> Cells:
+    rows = Path(__file__).resolve().parents[1] / "servers/results/strategies.csv"
+    cells: Cells = defaultdict(lambda: defaultdict(list))
+    for row in csv.DictReader(rows.read_text().splitlines()):
+        cells[row["strategy"]][row["case"]].append((row["found"] == "True", float(row["seconds"])))
+    return cells
+
+
 def compare(cells: Cells, against: str) -> None:
     if against not in cells:
         sys.exit(f"`{against}` is none of: {', '.join(cells)}")
@@ -134,6 +143,8 @@ def main() -> None:
             compare(blind(), against)
         case ["costs", against]:
             compare(costs(), against)
+        case ["servers", against]:
+            compare(servers(), against)
         case [rows, against]:
             compare(read(Path(rows), "all"), against)
         case [rows, against, part]:
