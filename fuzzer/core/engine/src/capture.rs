@@ -3,7 +3,7 @@
 
 use crate::execution::{Recovered, RecoveryEnd, Watcher};
 use crate::replay::{Replay, Step, Trace};
-use misrule_world::{Choice, Report, Run, Timing, Violation, Vocabulary};
+use misrule_world::{Choice, Report, Run, Violation, Vocabulary};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -78,7 +78,7 @@ impl Capturing {
     /// The execution so far; none if it is not traced.
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
         (!self.trace.steps.is_empty()).then(|| Capture {
-            is_exact: run.enabled().timing().is_some_and(Timing::is_exact),
+            is_exact: run.enabled().is_exact(),
             ..Capture::new(self.trace.clone(), run.vocabulary())
         })
     }

@@ -228,6 +228,14 @@ pub enum Role {
     Undoes(ChoiceKind),
 }
 
+impl Role {
+    /// Whether a fault begins or ends.
+    #[doc(hidden)]
+    pub fn is_of_fault(self) -> bool {
+        matches!(self, Self::Fault | Self::Undoes(_))
+    }
+}
+
 /// When a choice takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {

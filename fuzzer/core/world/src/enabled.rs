@@ -184,6 +184,12 @@ impl Enabled {
         self.links.timing.as_ref()
     }
 
+    /// Whether the system has a clock of its own, and a replay repeats the execution so far.
+    #[doc(hidden)]
+    pub fn is_exact(&self) -> bool {
+        self.timing().is_some_and(Timing::is_exact)
+    }
+
     /// Bit set of the servers that are up and not paused. A clog of a node's link to itself pauses it.
     #[doc(hidden)]
     pub fn awake(&self) -> u64 {

@@ -116,7 +116,7 @@ pub use system::{BootError, Input, System};
 pub use tally::{Repeats, Tally};
 pub use target::{Control, MakeModel, Target, target};
 #[doc(hidden)]
-pub use timing::{Cluster, Timing};
+pub use timing::{Cluster, Standstill, Timing};
 pub use trace::TraceHash;
 #[doc(hidden)]
 pub use traffic::{Requests, Traffic};

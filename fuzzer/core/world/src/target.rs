@@ -369,8 +369,7 @@ impl Target {
     /// The same for the execution that `run` has just made. Processes have one if they ran under the tracer's full control.
     #[doc(hidden)]
     pub fn recorded_of(&self, run: &dyn Run, trace_hash: &str) -> Option<String> {
-        let is_exact = run.enabled().timing().is_some_and(crate::Timing::is_exact);
-        (is_exact || !self.processes).then(|| trace_hash.to_owned())
+        (run.enabled().is_exact() || !self.processes).then(|| trace_hash.to_owned())
     }
 
     /// Whether it is the target for servers.

@@ -68,3 +68,23 @@ impl Timing {
         self.inexact.is_none()
     }
 }
+
+/// Notices that timers let no time pass, as when a message holds the clock back.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Standstill {
+    since: u64,
+    tries: u32,
+}
+
+impl Standstill {
+    const TRIES_MAX: u32 = 4;
+
+    /// Counts a try to let time pass from `now`. False once that has been tried in vain.
+    pub fn may_try(&mut self, now: u64) -> bool {
+        if self.since != now {
+            *self = Self { since: now, tries: 0 };
+        }
+        self.tries += 1;
+        self.tries <= Self::TRIES_MAX
+    }
+}

@@ -4,7 +4,7 @@ use super::fields::{is_digest, is_role};
 use super::{FieldOf, Late};
 use crate::replay::{Step, Trace};
 use crate::source::Source;
-use misrule_world::{Choice, NodeId, Role, Timing, Violation};
+use misrule_world::{Choice, NodeId, Timing, Violation};
 use std::collections::BTreeSet;
 
 /// If the violation names no field, this many of the node's last state changes are shown.
@@ -104,7 +104,7 @@ pub(super) fn of_races(trace: &Trace) -> Vec<usize> {
 }
 
 fn is_fault(step: &Step) -> bool {
-    step.choice.is_some_and(|choice| matches!(choice.kind().row().role, Role::Fault | Role::Undoes(_)))
+    step.choice.is_some_and(|choice| choice.kind().row().role.is_of_fault())
 }
 
 /// If step `at` is a crash point or a disk fault: the node's next call, in which it takes effect.

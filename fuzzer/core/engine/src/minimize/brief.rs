@@ -2,7 +2,7 @@
 
 use super::Search;
 use super::item::Item;
-use misrule_world::{Choice, Role};
+use misrule_world::Choice;
 use std::collections::BTreeSet;
 
 impl Search<'_> {
@@ -121,7 +121,7 @@ impl Search<'_> {
 
     /// Deletes large chunks but for their faults, which shape all later steps. Also deletes requests alone, which keeps the timing.
     fn delete_between_faults(&mut self) {
-        let is_no_fault = |choice: Choice| !matches!(choice.kind().row().role, Role::Fault | Role::Undoes(_));
+        let is_no_fault = |choice: Choice| !choice.kind().row().role.is_of_fault();
         let is_request = |choice| matches!(choice, Choice::Request { .. });
         for parts in [2, 4, 8, 16] {
             for among in [is_no_fault, is_request] {

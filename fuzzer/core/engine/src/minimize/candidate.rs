@@ -6,7 +6,7 @@
 
 use super::Wanted;
 use super::item::Item;
-use super::pacer::{Pacer, milliseconds};
+use super::pacer::{Pacer, first_delivery, milliseconds};
 use super::pull::{Effort, is_ready, lacking};
 use crate::capture::Capturing;
 use crate::execute::start;
@@ -279,11 +279,7 @@ impl ItemRun {
         let timers =
             timers.flat_map(|(node, set)| bits(*set).map(move |timer| Choice::Timer { node, timer }));
         let fired = |timer: &Choice| self.executed.iter().rposition(|item| item.choice == *timer);
-        timers.min_by_key(fired).or_else(|| {
-            let link = enabled.deliverable.iter().position(|count| *count > 0)?;
-            let (from, to) = enabled.ends(link);
-            enabled.links.message(from, to, 0).map(Choice::Deliver)
-        })
+        timers.min_by_key(fired).or_else(|| first_delivery(enabled))
     }
 
     /// The violation of the last step, or of a check that was put off.

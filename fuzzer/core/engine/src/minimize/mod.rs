@@ -35,7 +35,7 @@ use crate::target::has_processes;
 use candidate::{Candidate, ItemRun, Pick, Repair};
 use item::{Item, choices_of, unnamed};
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Run, Timing, Violation, Watch};
+use misrule_world::{Choice, Run, Violation, Watch};
 use simpler::is_simpler;
 use std::collections::BTreeSet;
 
@@ -308,7 +308,7 @@ impl<'a> Search<'a> {
                 self.violation = apart(self.run, |run| self.items.execute(run, *wanted, candidate, pick));
                 let is_same = self.violation.as_ref().map(Fingerprint::of) == Some(wanted.fingerprint);
                 // No shorter schedule is worth the exact replay.
-                is_same && (!self.is_exact() || self.run.enabled().timing().is_some_and(Timing::is_exact))
+                is_same && (!self.is_exact() || self.run.enabled().is_exact())
             }
             Executor::Elsewhere(attempt) => {
                 let executed = attempt(&choices_of(candidate.items));

@@ -8,7 +8,7 @@ use super::Search;
 use super::candidate::{Candidate, Repair};
 use super::item::Item;
 use misrule_models::stable_hash;
-use misrule_world::{Choice, Role};
+use misrule_world::Choice;
 
 /// Shorter schedules are minimized quickly as they are.
 const STEPS_MIN: usize = 40;
@@ -16,7 +16,7 @@ const STEPS_MIN: usize = 40;
 const MISSES_MAX: u32 = 40;
 
 fn is_fault(item: &Item) -> bool {
-    matches!(item.choice.kind().row().role, Role::Fault | Role::Undoes(_))
+    item.choice.kind().row().role.is_of_fault()
 }
 
 /// What comes from outside, in groups that go together: the cuts of one partition are one.

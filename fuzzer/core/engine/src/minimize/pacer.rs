@@ -1,18 +1,14 @@
 //! Fills the gaps of a candidate whose items each have a time.
 
 use super::item::Item;
-use misrule_world::{Choice, Enabled, NodeId, bits};
-
-/// Time stands still if it has not passed in this many steps.
-const TRIES_MAX: u32 = 4;
+use misrule_world::{Choice, Enabled, NodeId, Standstill, bits};
 
 /// Picks the steps of a protocol that nobody disturbs.
 #[derive(Default)]
 pub(super) struct Pacer {
     /// The node that has last acted by itself. If it does so again, its own timer saves a step.
     talker: NodeId,
-    /// When time was last to pass, and how often it was to pass from there.
-    waited: (u64, u32),
+    standstill: Standstill,
     /// The time of the next item, and how many more steps came before it.
     until: u32,
     steps: u32,
@@ -41,9 +37,8 @@ impl Pacer {
             self.talker = timing.acted.trailing_zeros() as NodeId;
             return timer(self.talker);
         }
-        if let Some(link) = enabled.deliverable.iter().position(|count| *count > 0) {
-            let (from, to) = enabled.ends(link);
-            return enabled.links.message(from, to, 0).map(Choice::Deliver);
+        if let Some(delivery) = first_delivery(enabled) {
+            return Some(delivery);
         }
         let mut locals = (0..).zip(&enabled.locals);
         if let Some(local) =
@@ -51,13 +46,18 @@ impl Pacer {
         {
             return Some(local);
         }
-        if is_due {
+        if is_due || !self.standstill.may_try(timing.now) {
             return None;
         }
-        let tries = if self.waited.0 == timing.now { self.waited.1 + 1 } else { 1 };
-        self.waited = (timing.now, tries);
-        timer(self.talker).or_else(|| timer(timing.next?)).filter(|_| tries <= TRIES_MAX)
+        timer(self.talker).or_else(|| timer(timing.next?))
     }
+}
+
+/// Delivers the oldest message of the first link that can deliver one.
+pub(super) fn first_delivery(enabled: &Enabled) -> Option<Choice> {
+    let link = enabled.deliverable.iter().position(|count| *count > 0)?;
+    let (from, to) = enabled.ends(link);
+    enabled.links.message(from, to, 0).map(Choice::Deliver)
 }
 
 /// The time on the system's own clock; 0 without one.

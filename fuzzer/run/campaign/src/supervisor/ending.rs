@@ -40,6 +40,11 @@ impl Supervisor<'_, '_> {
             .map_or(Duration::MAX, |time| time.saturating_add(after).saturating_sub(self.elapsed()))
     }
 
+    /// Whether work must end that may run for `grace` past the campaign's `--time`.
+    fn must_end(&self, grace: Duration) -> bool {
+        self.wants_end() || self.time_until(grace).is_zero()
+    }
+
     /// The time left for tasks.
     pub(super) fn time_to_search(&self) -> Duration {
         self.plan.search_time.map_or(Duration::MAX, |time| time.saturating_sub(self.elapsed()))
@@ -52,7 +57,7 @@ impl Supervisor<'_, '_> {
 
     /// Whether there is no time left to minimize.
     pub(super) fn is_done_minimizing(&self) -> bool {
-        self.wants_end() || self.time_until(GRACE).is_zero()
+        self.must_end(GRACE)
     }
 
     /// Whether there is no time left to replay a failure.
@@ -71,7 +76,7 @@ impl Supervisor<'_, '_> {
     }
 
     pub(super) fn note_ending(&mut self) {
-        let is_ending = self.wants_end() || self.time_until(Duration::ZERO).is_zero();
+        let is_ending = self.must_end(Duration::ZERO);
         self.ending = self.ending.or_else(|| is_ending.then(Stopwatch::start));
     }
 
@@ -85,7 +90,7 @@ impl Supervisor<'_, '_> {
             Asked::Job(Work::Task(place), _) => self.is_done_minimizing() || self.tasks.is_needless(*place),
             Asked::Save(failure, _) if failure.capture().is_none() => self.is_done_replaying(),
             Asked::Job(Work::Minimize(_), _) if self.campaign.target.processes => {
-                self.wants_end() || self.time_until(GRACE_OF_PROCESSES).is_zero()
+                self.must_end(GRACE_OF_PROCESSES)
             }
             Asked::Job(Work::Minimize(_), _) | Asked::Save(..) | Asked::Witness(_) => {
                 self.is_done_minimizing()

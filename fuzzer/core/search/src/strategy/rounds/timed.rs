@@ -10,12 +10,10 @@ use super::few;
 use super::parameters::{Chance, one_of};
 use crate::recipe::Wish;
 use misrule_engine::Drawer;
-use misrule_world::{Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Timing};
+use misrule_world::{Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Standstill, Timing};
 
 /// No phase has more steps: some protocols never fall quiet.
 const PHASE_STEPS: u32 = 400;
-/// Time stands still if it has not passed in this many tries.
-const TRIES_MAX: u32 = 4;
 
 /// The parameters of one execution.
 #[derive(Clone, Copy, Debug)]
@@ -72,8 +70,7 @@ pub(super) struct Timed {
     asking: Asking,
     /// The node that has last sent something by itself, to a node that can hear it. Mostly that is the leader.
     talker: NodeId,
-    /// When time was last to pass, and how often it was to pass from there.
-    waited: (u64, u32),
+    standstill: Standstill,
     /// The choices that come next, the last one first.
     script: Vec<Choice>,
     /// A node whose thread was just held.
@@ -115,7 +112,7 @@ impl Timed {
             next_burst: 0,
             asking: Asking::new(),
             talker: 0,
-            waited: (0, 0),
+            standstill: Standstill::default(),
             script: Vec::new(),
             held: None,
         }
@@ -168,13 +165,6 @@ impl Timed {
             self.phase.servers = 0;
             self.next_burst = self.next_burst.min(timing.now + timing.timeout);
         }
-    }
-
-    /// Whether time is to pass now. It is not if that has been tried in vain.
-    fn tries_to_wait(&mut self, now: u64) -> bool {
-        let (at, tries) = self.waited;
-        self.waited = (now, if at == now { tries + 1 } else { 1 });
-        self.waited.1 <= TRIES_MAX
     }
 
     /// Returns its crash or restart, if it has one.
@@ -285,7 +275,7 @@ impl Timed {
             let is_early =
                 if is_over { self.asking.expects_answer(timing.now) } else { timing.now < self.next_burst };
             let must_wait = is_early || self.requests > 0;
-            if must_wait && wait.is_some() && self.tries_to_wait(timing.now) {
+            if must_wait && wait.is_some() && self.standstill.may_try(timing.now) {
                 return wait;
             }
             if is_over || must_wait {
