@@ -10,21 +10,25 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 
-const PAGES: [&str; 10] = [
-    "README.md",
-    "docs/campaigns.md",
-    "docs/corpus.md",
-    "docs/goals.md",
-    "docs/maelstrom.md",
-    "docs/models.md",
-    "docs/targets.md",
-    "docs/tla-check.md",
-    "docs/tla.md",
-    "docs/tutorial.md",
-];
+/// The name and the text of each page that has a `console` block.
+fn pages(root: &Path) -> BTreeMap<String, String> {
+    let manual = std::fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path());
+    manual
+        .chain([root.join("README.md")])
+        .filter(|path| path.extension().is_some_and(|extension| extension == "md"))
+        .filter(|path| {
+            cfg!(all(target_os = "linux", target_arch = "x86_64")) || !path.ends_with("servers.md")
+        })
+        .map(|path| {
+            (path.strip_prefix(root).unwrap().display().to_string(), std::fs::read_to_string(path).unwrap())
+        })
+        .filter(|(_, text)| blocks(text, "console").next().is_some())
+        .collect()
+}
 
 /// A command and the lines that it must print.
 struct Session<'a> {
@@ -118,16 +122,18 @@ fn search_path() -> std::ffi::OsString {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn sessions_print_what_the_pages_show() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut problems = Vec::new();
-    for page in PAGES {
+    let pages = pages(root);
+    assert!(pages.contains_key("README.md") && pages.contains_key("docs/tutorial.md"), "{:?}", pages.keys());
+    for (page, text) in pages {
         let name = format!("misrule-sessions-{}-{}", std::process::id(), page.replace('/', "-"));
         let folder = std::env::temp_dir().join(name);
         std::fs::create_dir_all(&folder).unwrap();
         std::os::unix::fs::symlink(root.join("adapters"), folder.join("adapters")).unwrap();
         std::fs::copy(root.join("adapters/process/tla/counter.py"), folder.join("counter.py")).unwrap();
-        let text = std::fs::read_to_string(root.join(page)).unwrap();
         let sessions = sessions(&text);
         assert!(!sessions.is_empty(), "{page} has no session");
         for (name, text) in files(&text) {
