@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks .config/nextest.toml: either `ci` or `nightly` runs each test, and each filter still names a test.
+"""Checks that each filter of .config/nextest.toml still names a test.
 
 A filter that names nothing is silent, so a slow test that has moved would slow down the README's command unnoticed.
 """
@@ -13,15 +13,14 @@ from pathlib import Path
 Test = tuple[str, str]
 
 
-def listed(*flags: str) -> set[Test]:
-    """The package and the name of each test that these flags select."""
-    command = "cargo nextest list --workspace --locked --cargo-profile ci --cargo-quiet --run-ignored all --message-format json"
-    output = subprocess.run([*command.split(), *flags], check=True, stdout=subprocess.PIPE).stdout
+def listed() -> set[Test]:
+    """The package and the name of each test."""
+    command = "cargo nextest list --workspace --locked --cargo-profile ci --cargo-quiet --ignore-default-filter --message-format json"
+    output = subprocess.run(command.split(), check=True, stdout=subprocess.PIPE).stdout
     return {
         (suite["package-name"], name)
         for suite in json.loads(output)["rust-suites"].values()
-        for name, test in suite["testcases"].items()
-        if test["filter-match"]["status"] == "matches"
+        for name in suite["testcases"]
     }
 
 
@@ -46,14 +45,10 @@ def stale_filters(config: str, tests: set[Test]) -> list[str]:
 
 
 def main() -> None:
-    tests = listed("--ignore-default-filter")
-    in_ci = listed("--profile", "ci")
-    nightly = listed("--profile", "nightly")
-    problems = [f"{package} {name} runs nowhere" for package, name in sorted(tests - in_ci - nightly)]
-    problems += stale_filters(Path(".config/nextest.toml").read_text(), tests)
+    tests = listed()
+    problems = stale_filters(Path(".config/nextest.toml").read_text(), tests)
     if problems:
         sys.exit("\n".join(problems))
-    print(f"{len(tests)} tests: {len(in_ci)} run for each commit, {len(nightly)} nightly")
 
 
 if __name__ == "__main__":

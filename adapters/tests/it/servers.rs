@@ -324,15 +324,20 @@ fn a_campaign_finds_a_missing_sync_with_any_strategy_and_any_number_of_workers()
     }
 }
 
-/// Runs a campaign of an example until it fails so, and replays that twice.
-fn example_fails(folder: &Folder, name: &str, flags: &str, property: &str) -> String {
+/// Copies an example into the folder. The result runs a command there.
+fn example(folder: &Folder, name: &str) -> impl Fn(&str) -> Output {
     for file in
         fs::read_dir(format!("{ROOT}/servers/{name}")).unwrap().flatten().filter(|file| file.path().is_file())
     {
         fs::copy(file.path(), folder.path().join(file.file_name())).unwrap();
     }
     let path = format!("{}:/usr/sbin", std::env::var("PATH").unwrap());
-    let run = |line: &str| folder.command(line).env("PATH", &path).output().unwrap();
+    move |line| folder.command(line).env("PATH", &path).output().unwrap()
+}
+
+/// Runs a campaign of an example until it fails so, and replays that twice.
+fn example_fails(folder: &Folder, name: &str, flags: &str, property: &str) -> String {
+    let run = example(folder, name);
     let flags = format!("{flags} --set packets=log --until {property} --executions 200 --seed 1 --workers 1");
     let told = json(&run(&format!("fuzz {name} {flags} --no-minimize --json")));
     let is_meant = |failure: &&Value| failure["property"] == property;
@@ -377,16 +382,30 @@ fn sentinel_loses_a_write_at_a_failover() {
     assert!(log.contains("+switch-master") && log.contains("RESP PUBLISH"));
 }
 
-#[test]
-#[ignore = "needs nats-server and pip"]
-fn nats_loses_a_message_at_its_default_sync_interval() {
-    let folder = Folder::new("nats");
+fn with_library_of_nats(name: &str) -> Folder {
+    let folder = Folder::new(name);
     let install =
         "python3 -m venv --without-pip .venv && python3 -m pip --python .venv/bin/python install -q nats-py";
     assert!(Command::new("sh").args(["-c", install]).current_dir(folder.path()).status().unwrap().success());
+    folder
+}
+
+#[test]
+#[ignore = "needs nats-server and pip"]
+fn nats_keeps_its_messages_without_faults() {
+    let folder = with_library_of_nats("nats-keeps");
+    let run = example(&folder, "nats");
+    let told =
+        json(&run("fuzz nats --faults none --executions 1 --steps-max 20 --seed 1 --workers 1 --json"));
+    assert_eq!((&told["verdict"], &told["recovery"]["progressed"]), (&json!("pass"), &json!(1)), "{told:#}");
+}
+
+#[test]
+#[ignore = "needs nats-server and pip"]
+fn nats_loses_a_message_at_its_default_sync_interval() {
     assert!(
         example_fails(
-            &folder,
+            &with_library_of_nats("nats-loses"),
             "nats",
             "--set patience=5 --faults cut=0,isolate=0,clog=0,swizzle=0",
             "writes-survive"
