@@ -5,7 +5,7 @@
     servers.py repeat MISRULE RELEASES CASE...              trace hashes: idle, beside two busy loops, and as `nobody`
 
 results/strategies.csv has nine of the bugs, with --seeds 101 120 --time 10, for each --strategy of mixed, rounds and mallory.
-results/soak.csv has the cases that should lose nothing.
+results/soak.csv has the cases that should lose nothing, and results/speed.csv has them on a faster machine.
 
 RELEASES has a directory for each release that the cases name, with its programs in bin/, and a virtual environment `venv` with nats-py.
 Rows go to standard output. Times are wall seconds of one worker on one core: the CPU time of a killed server's children is not ours to read.
