@@ -21,6 +21,16 @@ fn fuzz(folder: &Folder, program: &str, arguments: &str) -> Value {
     json(&command.args(["--set", &node(program)]).output().unwrap())
 }
 
+/// misrule on a machine that restricts tracing.
+fn confined(folder: &Folder) -> Command {
+    let program = folder.path().join("confined");
+    let built = Command::new("gcc").arg(format!("{PROGRAMS}/confined.c")).arg("-o").arg(&program).status();
+    assert!(built.unwrap().success());
+    let mut command = Command::new(program);
+    command.arg(env!("CARGO_BIN_EXE_misrule")).current_dir(folder.path());
+    command
+}
+
 /// The schedule of the first failure fails again and again, with one trace.
 fn assert_replays(folder: &Folder, told: &Value) {
     let failure = fs::read_dir(folder.path().join("run/failures")).unwrap().next().unwrap().unwrap();
@@ -176,12 +186,15 @@ fn nodes_start_once_for_a_seed_unless_one_changes_a_file() {
 #[test]
 fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
     let folder = Folder::new("connects");
-    let mut command =
-        folder.command("fuzz unique-ids --set nodes=1 --seed 1 --workers 1 --steps-max 20 --set");
-    let output = text(&command.arg(node("habits.py connects")).output().unwrap().stdout);
-    let output = output.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(output.contains("replay is not exact: a node called `connect`"), "{output}");
-    assert_eq!(output.matches("a node called `connect`").count(), 2, "{output}");
+    // On a restricted machine, a lesser reason comes first.
+    let restricted = Folder::new("connects-confined");
+    for mut command in [folder.command(""), confined(&restricted)] {
+        command.args("fuzz unique-ids --set nodes=1 --seed 1 --workers 1 --steps-max 20 --set".split(' '));
+        let output = text(&command.arg(node("habits.py connects")).output().unwrap().stdout);
+        let output = output.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(output.contains("replay is not exact: a node called `connect`"), "{output}");
+        assert_eq!(output.matches("a node called `connect`").count(), 2, "{output}");
+    }
     let schedule = format!(
         "misrule schedule 2\ntarget unique-ids 0.2.0\nset {}\nset rules=3\ncontract reorder\nseed 1\n\nrequest 1 generate client=1\n",
         node("habits.py connects")
@@ -259,26 +272,10 @@ fn a_check_names_the_call_whose_result_differs() {
 #[test]
 fn a_restricted_machine_loses_only_the_addresses() {
     let folder = Folder::new("confined");
-    let confined = folder.path().join("confined");
-    assert!(
-        Command::new("gcc")
-            .arg(format!("{PROGRAMS}/confined.c"))
-            .arg("-o")
-            .arg(&confined)
-            .status()
-            .unwrap()
-            .success()
-    );
-    let mut command = Command::new(confined);
-    command.args([
-        env!("CARGO_BIN_EXE_misrule"),
-        "fuzz",
-        "g-counter",
-        "--set",
-        &node("gossip-every-5-seconds.py"),
-    ]);
+    let mut command = confined(&folder);
+    command.args(["fuzz", "g-counter", "--set", &node("gossip-every-5-seconds.py")]);
     command.args("--executions 1 --steps-max 50 --seed 1 --workers 1 --json".split(' '));
-    let told = json(&command.current_dir(folder.path()).output().unwrap());
+    let told = json(&command.output().unwrap());
     assert_eq!((&told["verdict"], &told["real_time"]), (&"pass".into(), &false.into()), "{told:#}");
     assert!(told["inexact"][0]["name"].as_str().unwrap().contains("addresses are random"), "{told:#}");
 }

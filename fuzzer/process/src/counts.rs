@@ -3,6 +3,7 @@
 mod stable;
 
 use crate::workloads::Entry;
+use misrule_warp::Inexact;
 use misrule_world::{Requests, Tally, Traffic};
 use serde_json::Value;
 use stable::Stable;
@@ -20,24 +21,25 @@ pub(crate) struct Counts {
     /// Simulated time, and the part of it after a fault.
     simulated: (Duration, Duration),
     after_fault: u64,
-    inexact: BTreeMap<&'static str, u64>,
-    /// What is counted of this execution: its time, and whether it is inexact.
-    counted: (Duration, bool),
+    /// By reason: the executions that it has made inexact, or less exact than they were.
+    inexact: BTreeMap<Inexact, u64>,
+    /// What is counted of this execution: its time, and why it is inexact.
+    counted: (Duration, Option<Inexact>),
 }
 
 impl Counts {
     /// A new execution begins.
     pub(crate) fn reset(&mut self) {
         self.stable = Stable::default();
-        self.counted = (Duration::ZERO, false);
+        self.counted = (Duration::ZERO, None);
     }
 
     /// A step has ended at this simulated time.
-    pub(crate) fn passed(&mut self, now: Duration, is_after_fault: bool, inexact: Option<&'static str>) {
-        let (before, was_inexact) = std::mem::replace(&mut self.counted, (now, inexact.is_some()));
+    pub(crate) fn passed(&mut self, now: Duration, is_after_fault: bool, inexact: Option<Inexact>) {
+        let (before, counted) = std::mem::replace(&mut self.counted, (now, inexact));
         self.simulated.0 += now.saturating_sub(before);
         self.simulated.1 += now.saturating_sub(before) * u32::from(is_after_fault);
-        if let Some(why) = inexact.filter(|_| !was_inexact) {
+        if let Some(why) = inexact.filter(|_| inexact > counted) {
             *self.inexact.entry(why).or_default() += 1;
         }
     }
@@ -80,7 +82,7 @@ impl Counts {
             real_time: self.real_time,
             simulated: (self.simulated.0.as_millis() as u64, self.simulated.1.as_millis() as u64),
             after_fault: self.after_fault,
-            inexact: self.inexact.iter().map(|(why, executions)| (*why, *executions)).collect(),
+            inexact: self.inexact.iter().map(|(why, executions)| (why.text(), *executions)).collect(),
             stable_after: self.stable.latencies(),
         };
         traffic.add_to(tally);

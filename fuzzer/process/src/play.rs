@@ -8,6 +8,7 @@ use crate::repeats::Repeated;
 use crate::services::Services;
 use crate::settings::has_third_rules;
 use crate::workloads::{Asked, Entry, Reply, Workload, wrong_type};
+use misrule_warp::Inexact;
 use misrule_world::{Answer, NodeId, Settings, Violation};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -31,7 +32,7 @@ pub(crate) struct Play {
     /// The longest timeout that a node has shown.
     pub(crate) timeout: Duration,
     /// Why a replay may differ.
-    pub(crate) inexact: Option<&'static str>,
+    pub(crate) inexact: Option<Inexact>,
     /// Requests without a reply, by the number of the call.
     pub(crate) open: BTreeMap<u32, Open>,
     /// The number of each client's last call.

@@ -85,7 +85,7 @@ pub enum End {
     CalledOff,
 }
 
-/// Why a program may not repeat itself.
+/// Why a program may not repeat itself. The greater reason costs more, and is the one to report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Inexact {
     /// The system does not let a process turn off the randomization of addresses.
@@ -94,6 +94,18 @@ pub enum Inexact {
     Spin,
     /// It has connected a socket, so it may wake in real time.
     Connect,
+}
+
+impl Inexact {
+    /// The reason as reports give it.
+    #[must_use]
+    pub fn text(self) -> &'static str {
+        match self {
+            Self::Addresses => "this machine forbids `personality`, so addresses are random",
+            Self::Spin => "a thread computed without a system call until it was paused",
+            Self::Connect => "a node called `connect`, so its time is real from then on",
+        }
+    }
 }
 
 /// What a step has done, and what it has left.

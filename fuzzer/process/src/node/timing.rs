@@ -3,6 +3,7 @@
 use super::{Message, Nodes};
 use crate::process::Race;
 use crate::settings::has_third_rules;
+use misrule_warp::Inexact;
 use misrule_world::observe::is_followed;
 use misrule_world::{Context, Timing};
 use std::time::Duration;
@@ -36,7 +37,7 @@ impl Nodes {
             let mut process = process.borrow_mut();
             self.starter.watch(&process);
             play.timeout = play.timeout.max(process.timeout());
-            play.inexact = play.inexact.or(process.inexact());
+            play.inexact = play.inexact.max(process.inexact());
             timing.has_threads |= process.has_threads() && !is_followed();
             if process.news().is_some() {
                 timing.acted |= 1 << node;
@@ -48,6 +49,7 @@ impl Nodes {
         play.counts.passed(now, disturbed.is_some(), inexact);
         if has_third_rules(&self.settings) {
             let next = next.map(|(_, node)| node);
+            let inexact = inexact.map(Inexact::text);
             cx.tell_timing(Timing { next, timeout: microseconds(play.timeout), inexact, ..timing });
         }
     }

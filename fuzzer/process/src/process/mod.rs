@@ -5,7 +5,7 @@ pub(crate) mod fault;
 mod step;
 mod threads;
 mod timers;
-pub(crate) mod traced;
+mod traced;
 mod watched;
 
 pub(crate) use fault::Fault;
@@ -13,7 +13,7 @@ pub(crate) use step::{Race, Slice};
 
 use crate::clock::Clock;
 use crate::platform;
-use misrule_warp::{Cause, End, Identity, Image};
+use misrule_warp::{Cause, End, Identity, Image, Inexact};
 use misrule_world::observe::is_followed;
 use rustix::process::Pid;
 use std::fs;
@@ -158,7 +158,7 @@ impl Process {
     }
 
     /// Why it may not repeat itself under the tracer.
-    pub(crate) fn inexact(&self) -> Option<&'static str> {
+    pub(crate) fn inexact(&self) -> Option<Inexact> {
         self.traced()?.inexact()
     }
 

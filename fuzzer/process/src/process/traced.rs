@@ -73,16 +73,8 @@ impl Traced {
     }
 
     /// Why it may not repeat itself.
-    pub(super) fn inexact(&self) -> Option<&'static str> {
-        self.last.inexact.map(why_inexact)
-    }
-}
-
-pub(crate) fn why_inexact(why: Inexact) -> &'static str {
-    match why {
-        Inexact::Addresses => "this machine forbids `personality`, so addresses are random",
-        Inexact::Spin => "a thread computed without a system call until it was paused",
-        Inexact::Connect => "a node called `connect`, so its time is real from then on",
+    pub(super) fn inexact(&self) -> Option<Inexact> {
+        self.last.inexact
     }
 }
 

@@ -7,7 +7,6 @@ use super::running::Running;
 use super::session::{Session, Stage, TICK};
 use crate::process::excerpt;
 use crate::process::fault::ending;
-use crate::process::traced::why_inexact;
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
 use misrule_warp::{Clock, End, Identity};
@@ -186,7 +185,7 @@ impl Turn<'_> {
         let has_crashed = self.cx.disk().has_crashed();
         self.session.is_unwatched |=
             !has_crashed && (written.is_none() || !matches!(running.last.end, None | Some(End::Closed(_))));
-        self.session.inexact = self.session.inexact.or(running.last.inexact.map(why_inexact));
+        self.session.inexact = self.session.inexact.max(running.last.inexact);
         let end = running.status().map(|status| (status, running.tail(), running.last_lines()));
         let written = written.unwrap_or_default();
         for call in written.calls {

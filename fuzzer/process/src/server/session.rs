@@ -6,6 +6,7 @@ use crate::workloads::{Asked, Workload};
 use misrule_kernel::Machine;
 use misrule_kernel::labels::Labels;
 use misrule_models::stable_hash;
+use misrule_warp::Inexact;
 use misrule_world::{Call, NodeId, Violation, log, observe};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -87,7 +88,7 @@ pub(super) struct Session {
     /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
     pub(super) is_unwatched: bool,
     pub(super) is_disturbed: bool,
-    pub(super) inexact: Option<&'static str>,
+    pub(super) inexact: Option<Inexact>,
     pub(super) digest: u64,
     pub(super) labels: Labels,
     /// The kinds of packets and of lines in this step, each with its facet of the lens.

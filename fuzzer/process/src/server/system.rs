@@ -8,7 +8,7 @@ use crate::counts::Counts;
 use misrule_kernel::State;
 use misrule_kernel::net::{Body, KINDS, Packet};
 use misrule_models::stable_hash;
-use misrule_warp::Series;
+use misrule_warp::{Inexact, Series};
 use misrule_world::observe::Datum;
 use misrule_world::{
     BootError, Choice, Cluster, Context, Enabled, Fields, Input, Messages, NodeId, System, Timing,
@@ -136,6 +136,7 @@ impl Turn<'_> {
             read: self.plan.read_operation(),
             kill: self.plan.entry.operations.len() as u8,
         });
+        let inexact = inexact.map(Inexact::text);
         self.cx.tell_timing(Timing { now: now.as_micros() as u64, inexact, cluster, ..Timing::default() });
     }
 
