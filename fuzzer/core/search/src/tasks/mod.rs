@@ -229,14 +229,19 @@ impl<'a> Tasks<'a> {
     fn with_rest(&self) -> (Fold, Vec<Find>) {
         let mut fold = self.front.clone();
         let mut finds = Vec::new();
-        // Which tasks ran past a campaign's regular end depends on the workers, so they must not count.
-        if !self.is_over() {
-            let rest: BTreeMap<_, _> = self.results.range(self.next..).chain(&self.stopped).collect();
-            for result in rest.values() {
-                finds.extend(fold.add(result, &self.campaign, self.elapsed));
-            }
+        for result in self.rest().values() {
+            finds.extend(fold.add(result, &self.campaign, self.elapsed));
         }
         (fold, finds)
+    }
+
+    /// The results beyond the front that count if the campaign ends here.
+    fn rest(&self) -> BTreeMap<&Place, &Arc<TaskResult>> {
+        // Which tasks ran past a campaign's regular end depends on the workers, so they must not count.
+        if self.is_over() {
+            return BTreeMap::new();
+        }
+        self.results.range(self.next..).chain(&self.stopped).collect()
     }
 
     /// The executions that have reached new coverage since the last call. `at_end` adds those of tasks that
@@ -254,6 +259,17 @@ impl<'a> Tasks<'a> {
     pub fn progress(&self) -> (u64, u64, usize) {
         let Fold { summary, archive, .. } = &self.front;
         (summary.executions, summary.steps, archive.cells().len())
+    }
+
+    /// The executions and steps of the [outcome](Self::outcome) so far. Unlike [`progress`](Self::progress), it
+    /// includes tasks that were stopped, or that ended before an earlier one.
+    pub fn totals(&self) -> (u64, u64) {
+        let (mut executions, mut steps, _) = self.progress();
+        for result in self.rest().values() {
+            executions += result.summary.executions;
+            steps += result.summary.steps;
+        }
+        (executions, steps)
     }
 
     /// The first task whose result is missing.

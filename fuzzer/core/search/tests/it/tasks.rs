@@ -99,6 +99,26 @@ fn workers_and_kills_do_not_change_the_result() {
 }
 
 #[test]
+fn totals_count_tasks_that_end_out_of_order_or_are_stopped() {
+    let target = two_phase_commit();
+    let setup = setup(&target, &[], &["shape"]);
+    let options = Options { steps_max: 20, ..options(400) };
+    let campaign = Campaign { target: &target, setup: &setup, options: &options, corpus: &[] };
+    let mut tasks = Tasks::new(campaign);
+    let [first, second, third] = [(); 3].map(|()| tasks.next_work().unwrap());
+    for (work, is_stopped) in [(second, false), (third, true), (first, false)] {
+        let before = tasks.totals();
+        let bytes = done(&campaign, &mut tasks, work, &mut Snapshots::default());
+        let Ok(Done::Task(mut result)) = postcard::from_bytes(&bytes) else { panic!("not a task") };
+        result.is_stopped = is_stopped;
+        tasks.put(work, Done::Task(result), Duration::ZERO);
+        let summary = tasks.outcome(true).summary;
+        assert!(tasks.totals() > before);
+        assert_eq!(tasks.totals(), (summary.executions, summary.steps));
+    }
+}
+
+#[test]
 fn workers_do_not_change_a_guided_campaign_with_or_without_snapshots() {
     let target = misrule_kv::kv();
     let setup = setup(&target, &[], &["delivery@impl", "shape"]);

@@ -153,7 +153,7 @@ impl<'m, 's> Supervisor<'m, 's> {
                 "--time counts the whole campaign: it has run for {before:.0} s of {limit:.0} s"
             ));
         }
-        let (executions, ..) = self.tasks.progress();
+        let (executions, _) = self.tasks.totals();
         if self.before.is_zero() {
             Ok(())
         } else {

@@ -44,7 +44,8 @@ impl Activity {
 
 impl Supervisor<'_, '_> {
     pub(super) fn status(&self) -> Status {
-        let (mut executions, mut steps, cells) = self.tasks.progress();
+        let (.., cells) = self.tasks.progress();
+        let (mut executions, mut steps) = self.tasks.totals();
         for running in self.activity.running.values() {
             executions += running.executions;
             steps += running.steps;
