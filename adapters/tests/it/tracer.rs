@@ -188,8 +188,11 @@ fn the_summary_and_the_report_name_the_call_that_cost_the_simulated_clock() {
     let folder = Folder::new("connects");
     // On a restricted machine, a lesser reason comes first.
     let restricted = Folder::new("connects-confined");
-    for mut command in [folder.command(""), confined(&restricted)] {
-        command.args("fuzz unique-ids --set nodes=1 --seed 1 --workers 1 --steps-max 20 --set".split(' '));
+    for (mut command, flag) in
+        [(folder.command(""), ""), (folder.command(""), "--no-minimize"), (confined(&restricted), "")]
+    {
+        let line = format!("fuzz unique-ids --set nodes=1 --seed 1 --workers 1 --steps-max 20 {flag} --set");
+        command.args(line.split_whitespace());
         let output = text(&command.arg(node("habits.py connects")).output().unwrap().stdout);
         let output = output.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(output.contains("replay is not exact: a node called `connect`"), "{output}");

@@ -18,6 +18,8 @@ pub struct Capture {
     kinds: Vec<String>,
     #[serde(default)]
     is_exact: bool,
+    #[serde(default)]
+    inexact: Option<String>,
 }
 
 impl Capture {
@@ -25,12 +27,17 @@ impl Capture {
     pub fn new(trace: Trace, vocabulary: &Vocabulary) -> Self {
         let kinds: BTreeSet<u8> = trace.steps.iter().flat_map(|step| &step.sent).map(|id| id.kind).collect();
         let kinds = kinds.into_iter().filter_map(|kind| vocabulary.kind_name(kind));
-        Self { kinds: kinds.map(str::to_owned).collect(), trace, is_exact: false }
+        Self { kinds: kinds.map(str::to_owned).collect(), trace, is_exact: false, inexact: None }
     }
 
     /// Whether the nodes ran under the tracer's full control, so that a replay repeats the execution.
     pub fn is_exact(&self) -> bool {
         self.is_exact
+    }
+
+    /// Why a replay may differ, if the tracer knows.
+    pub fn inexact(&self) -> Option<&str> {
+        self.inexact.as_deref()
     }
 
     /// Its steps. Also adds the names of their messages to `vocabulary`.
@@ -79,6 +86,7 @@ impl Capturing {
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
         (!self.trace.steps.is_empty()).then(|| Capture {
             is_exact: run.enabled().is_exact(),
+            inexact: run.enabled().timing().and_then(|timing| timing.inexact).map(str::to_owned),
             ..Capture::new(self.trace.clone(), run.vocabulary())
         })
     }

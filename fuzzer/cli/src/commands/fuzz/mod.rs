@@ -152,7 +152,8 @@ pub(super) struct Arguments {
     /// `calls` counts client operations: `answered` includes `failed`, and `ignored` responses came too late.
     /// For processes, `requests` says how many of each kind were `asked` and `succeeded`, and `real_time`
     /// whether nodes fell back to real time. `simulated` has their time in `ms`, `ms_after_fault` and
-    /// `succeeded_after_fault`. `inexact` has the `name` of each reason why replays may differ, and its `executions`.
+    /// `succeeded_after_fault`. `inexact` has the `name` of each reason why replays may differ, and its `executions`;
+    /// one that meets a worse reason counts again.
     ///
     /// With --corpus, `corpus` says how many `seeds` were read, `replayed` and `repaired`, how many files
     /// were `added`, and why others are `unused`. With --spec, `spec` has the `executions` and `steps`

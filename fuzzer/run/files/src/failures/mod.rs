@@ -30,6 +30,7 @@ use misrule_world::{Choice, Run, Schedule, Setup, Target, Violation, histories};
 use origin::Origin;
 use record::RECORD;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -76,7 +77,7 @@ struct Replayed {
     /// The trace hash, if all had the same.
     repeated: Option<String>,
     /// Why replays of processes may differ.
-    inexact: Option<&'static str>,
+    inexact: BTreeSet<String>,
 }
 
 impl Saved {
@@ -271,7 +272,7 @@ impl Saver<'_> {
                 .evidence
                 .push_str("; replays do not always fail, so steps and log are from the execution that did");
         }
-        if let Some(why) = inexact {
+        for why in inexact {
             report.evidence = format!("{}; replay is not exact: {why}", report.evidence);
         }
         let mut record = Record::new(failure, &report, self.shown(&name, MINIMIZED).display().to_string());
@@ -295,12 +296,13 @@ impl Saver<'_> {
         let captured =
             failure.capture().map(|it| it.as_replay(run.vocabulary(), &schedule.choices, &failure.violation));
         let mut hashes = Vec::new();
-        let mut inexact = None;
+        let mut inexact =
+            BTreeSet::from_iter(failure.capture().and_then(Capture::inexact).map(str::to_owned));
         let mut replay = |keep| {
             let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
             let replay = (!brake.has_cut()).then_some(replay)?;
             hashes.push(self.target.recorded_of(run, &replay.trace_hash));
-            inexact = inexact.or(run.enabled().timing().and_then(|timing| timing.inexact));
+            inexact.extend(run.enabled().timing().and_then(|timing| timing.inexact).map(str::to_owned));
             Some(replay)
         };
         let is_replayed = captured.is_none();
