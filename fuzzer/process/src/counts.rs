@@ -21,7 +21,7 @@ pub(crate) struct Counts {
     /// Simulated time, and the part of it after a fault.
     simulated: (Duration, Duration),
     after_fault: u64,
-    /// By reason: the executions that it has made inexact, or less exact than they were.
+    /// Executions by the reason why they are inexact. One whose reason changes counts for both.
     inexact: BTreeMap<Inexact, u64>,
     /// What is counted of this execution: its time, and why it is inexact.
     counted: (Duration, Option<Inexact>),

@@ -85,7 +85,7 @@ pub enum End {
     CalledOff,
 }
 
-/// Why a program may not repeat itself. The greater reason costs more, and is the one to report.
+/// Why a program may not repeat itself. Of several reasons, reports name the last in this list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Inexact {
     /// The system does not let a process turn off the randomization of addresses.
