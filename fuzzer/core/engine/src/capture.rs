@@ -86,7 +86,7 @@ impl Capturing {
     pub fn capture(&self, run: &dyn Run) -> Option<Capture> {
         (!self.trace.steps.is_empty()).then(|| Capture {
             is_exact: run.enabled().is_exact(),
-            inexact: run.enabled().timing().and_then(|timing| timing.inexact).map(str::to_owned),
+            inexact: run.enabled().inexact().map(str::to_owned),
             ..Capture::new(self.trace.clone(), run.vocabulary())
         })
     }

@@ -190,6 +190,12 @@ impl Enabled {
         self.timing().is_some_and(Timing::is_exact)
     }
 
+    /// Why a replay may not repeat the execution so far, if the system has told.
+    #[doc(hidden)]
+    pub fn inexact(&self) -> Option<&'static str> {
+        self.timing()?.inexact
+    }
+
     /// Bit set of the servers that are up and not paused. A clog of a node's link to itself pauses it.
     #[doc(hidden)]
     pub fn awake(&self) -> u64 {

@@ -300,7 +300,7 @@ impl Loaded<'_> {
         }
         let shown = replay.fingerprint().map(|fingerprint| fingerprint.to_string());
         notes.extend(self.first_drift(&replay));
-        let inexact = self.run.enabled().timing().and_then(|timing| timing.inexact);
+        let inexact = self.run.enabled().inexact();
         notes.extend(inexact.map(|why| format!("the replay is not exact: {why}")));
         let drifts = !replay.drift.is_empty();
         let (mut verdict, mut code) = match (&header.expect, &shown) {

@@ -302,7 +302,7 @@ impl Saver<'_> {
             let replay = replay_recorded(run, seed, &schedule, wanted, keep, &mut |_, _| {});
             let replay = (!brake.has_cut()).then_some(replay)?;
             hashes.push(self.target.recorded_of(run, &replay.trace_hash));
-            inexact.extend(run.enabled().timing().and_then(|timing| timing.inexact).map(str::to_owned));
+            inexact.extend(run.enabled().inexact().map(str::to_owned));
             Some(replay)
         };
         let is_replayed = captured.is_none();
