@@ -30,7 +30,8 @@ async def perform(stream: JetStreamContext, request: dict[str, Any]) -> dict[str
     state = (await stream.stream_info(STREAM)).state
     for number in range(1, state.last_seq + 1):
         with suppress(NotFoundError):
-            elements.append(int((await stream.get_msg(STREAM, number)).data or b""))
+            data = (await stream.get_msg(STREAM, number)).data or b""
+            elements.append(int(data) if data.isdigit() else repr(data))
     return {"type": "read_ok", "value": elements}
 
 
