@@ -207,6 +207,7 @@ fn a_jump_moves_only_the_time_of_day() {
 fn a_server_may_end_only_with_a_reason() {
     let unlucky = "request 1 put k0=13 client=1; recover 1";
     assert_eq!(Store::new("syncs").verdict(unlucky), "node-runs");
+    assert_eq!(Store::new("syncs").verdict(&format!("disk 1 no-space at=30; {unlucky}")), "node-runs");
     assert_eq!(Store::new("syncs").with("may-exit", &"unlucky").verdict(unlucky), "pass");
     assert_eq!(Store::new("syncs").verdict(&format!("disk 1 no-space; {PUT}; recover 1")), "pass");
     assert_eq!(
@@ -216,9 +217,59 @@ fn a_server_may_end_only_with_a_reason() {
 }
 
 #[test]
+fn a_damaged_value_fails_and_a_reply_that_a_kill_has_cut_does_not() {
+    let damaged = Store::new("syncs").running("open('0', 'w').write('x')");
+    assert_eq!(damaged.verdict("request 1 run; recover 1"), "replies-are-well-formed");
+    let steps = format!("{PUT}; timer 1 1s; request 1 get k0 client=1; request 1 kill; recover 1");
+    assert_eq!(Store::new("dawdles").verdict(&steps), "pass");
+}
+
+#[test]
+fn a_template_that_would_give_false_failures_is_an_error() {
+    for (how, cas, words) in [
+        ("misses", json!({ "send": "GET /{key}" }), "`get` of a missing key gets 404"),
+        ("syncs", json!({ "send": "GET /{key}", "value": "/typo" }), "has not matched"),
+        ("syncs", json!({ "send": "PUT /{key}/{to}" }), "from a wrong value succeeds"),
+    ] {
+        let store = Store::new(how).with("patience", &1);
+        let mut requests: Value = store.settings["requests"].parse().unwrap();
+        requests["cas"] = cas;
+        let output = store.with("requests", &requests).on_steps("replay", "recover 1");
+        assert!(output.status.code() == Some(65) && text(&output.stderr).contains(words), "{output:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_full_disk_and_an_endless_loop_leave_the_execution_undecided() {
+    let fills = "import time\nfor name in range(10, 50):\n  open(str(name), 'wb').write(b'x' * (4 << 20))\n  time.sleep(.05)";
+    for program in [fills, "while True: pass"] {
+        let steps = "request 1 run; timer 1 3s; timer 1 3s; recover 1";
+        assert_eq!(Store::new("syncs").running(program).verdict(steps), "unknown", "{program}");
+    }
+    let store = Store::new("syncs").running(fills);
+    let setup = format!("{} run.py", store.python);
+    let output = store.with("setup", &setup).on_steps("replay", "");
+    assert!(output.status.code() == Some(65) && text(&output.stderr).contains("128 MiB"), "{output:?}");
+}
+
+#[test]
+fn a_node_gets_no_descriptor_of_the_shell() {
+    let store = Store::new("syncs").running("import os\nos.write(7, b'leaked')");
+    assert_eq!(store.verdict("request 1 run"), "pass");
+    let line = ["-c", "\"$0\" replay --log steps.schedule 7>real", env!("CARGO_BIN_EXE_misrule")];
+    let output = Command::new("sh").args(line).current_dir(store.folder.path()).output().unwrap();
+    assert!(text(&output.stdout).contains("Bad file descriptor"), "{output:?}");
+}
+
+#[test]
 fn what_is_wrong_with_the_setup_is_an_error_and_no_failure() {
     for (name, value, code, words) in [
         ("node", "sh -c 'echo no such flag; exit 2'", 65, "exit code 2; the end of its log:\nno such flag"),
+        ("node", "sh -c 'seq -f %099g 200; echo last; exit 2'", 65, "0200\nlast"),
+        ("node", "sh -c 'echo panic: why; seq -f %099g 200; exit 2'", 65, "its log says: panic: why"),
+        ("node", "perl -e 'syscall(206, 1, 0)'", 65, "it has tried io_setup, which misrule lacks"),
+        ("requests.get.send", "GET /", 64, "a table as JSON"),
         ("node", "mkfifo pipe", 65, "`mkfifo` called mknodat("),
         ("node", "sleep {nmae}", 64, "setting `node`: nothing here is called {nmae}"),
         ("node", "sleep 1 2>&1", 64, "needs a shell"),

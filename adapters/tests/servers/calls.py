@@ -113,6 +113,7 @@ def streams():
         datagrams.bind(("localhost", 0))
         datagrams.sendto(b"long", datagrams.getsockname())
         tell(tuple, datagrams.recvmsg(2)[:3])
+        tell(datagrams.setsockopt, socket.IPPROTO_IP, 8, 1)  # IP_PKTINFO
     with socket.create_server("unix", family=socket.AF_UNIX) as listener, socket.socket(socket.AF_UNIX) as client:
         tell(client.connect, "missing")
         later(client.connect, "unix")

@@ -34,4 +34,9 @@ while True:
                 print("stored", text, flush=True)
             if text == "13":
                 sys.exit("fatal: unlucky")
-        connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n" + os.pread(files[key], 4, 0).strip(b"\0"))
+        body = os.pread(files[key], 4, 0).strip(b"\0")
+        status = 404 if how == "misses" and not body else 200
+        connection.sendall(b"HTTP/1.0 %d X\r\n\r\n" % status)
+        if how == "dawdles":
+            time.sleep(0.05)
+        connection.sendall(body)

@@ -17,6 +17,12 @@ use syscalls::Sysno as S;
 const FAULTS: [c_int; 5] = [libc::SIGSEGV, libc::SIGBUS, libc::SIGABRT, libc::SIGILL, libc::SIGFPE];
 
 impl Guest {
+    /// Fails a call that Linux has, and keeps its name in case the program needs it.
+    pub(crate) fn lack<T>(&mut self, call: String, code: c_int) -> Result<T> {
+        self.lacked.insert(call);
+        fail(code)
+    }
+
     #[rustfmt::skip]
     fn answer(&mut self, call: &mut Call<'_>) -> Result {
         match call.name {
@@ -53,9 +59,9 @@ impl Guest {
             | S::setpriority | S::sched_setscheduler => DONE,
             // Programs expect that a kernel or a file system lacks these.
             S::copy_file_range | S::openat2 | S::fchmodat2 | S::perf_event_open | S::io_setup | S::inotify_init
-            | S::inotify_init1 => fail(libc::ENOSYS),
+            | S::inotify_init1 => self.lack(call.name.to_string(), libc::ENOSYS),
             S::getxattr | S::lgetxattr | S::fgetxattr | S::listxattr | S::llistxattr | S::flistxattr | S::setxattr
-            | S::lsetxattr | S::fsetxattr => fail(libc::EOPNOTSUPP),
+            | S::lsetxattr | S::fsetxattr => self.lack(call.name.to_string(), libc::EOPNOTSUPP),
             S::link | S::linkat | S::symlink | S::symlinkat => Err(Error::Unsupported("links")),
             _ if call.thread_at.is_known() => Ok(Outcome::Usual),
             _ => Err(Error::Unsupported("this call")),

@@ -5,7 +5,7 @@ use crate::locks::Locks;
 use libc::c_int;
 use misrule_interpose::kernel::{self, Fd, Kernel, OnDescriptor, Status};
 use misrule_kernel::Machine;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::fs::File;
 use std::path::PathBuf;
@@ -75,6 +75,8 @@ pub struct Guest {
     pub crashed: Option<c_int>,
     /// How its first process has ended.
     pub status: Option<c_int>,
+    /// The calls that it was told do not exist. Most programs do without them.
+    pub lacked: BTreeSet<String>,
     pub(crate) first: Option<u32>,
 }
 
@@ -105,6 +107,7 @@ impl Guest {
             stalled_until: Duration::ZERO,
             crashed: None,
             status: None,
+            lacked: BTreeSet::new(),
             first: None,
         }
     }

@@ -12,6 +12,9 @@ use syscalls::Sysno as S;
 
 /// No address or option is longer.
 const VALUE_MAX: usize = 256;
+/// Servers ask for the destination of each datagram, to reply from that address. A node has only one, so they need no answer.
+const DESTINATIONS: [(c_int, c_int); 2] =
+    [(libc::IPPROTO_IP, libc::IP_PKTINFO), (libc::IPPROTO_IPV6, libc::IPV6_RECVPKTINFO)];
 
 /// The bytes of an address or an option.
 pub(crate) fn value_at(call: &Call<'_>, address: u64, length: u64) -> Result<Vec<u8>> {
@@ -22,14 +25,19 @@ pub(crate) fn address_at(call: &Call<'_>, address: u64, length: u64) -> Result<S
     layout::address(&value_at(call, address, length)?)
 }
 
-/// Programs try options that not every kernel has.
-fn optional(error: Error) -> Error {
-    if let Error::Unsupported(_) = error { Error::Code(libc::ENOPROTOOPT) } else { error }
-}
-
 impl Guest {
     pub(crate) fn socket(&self, fd: Fd, call: OnSocket<'_>) -> Result<usize> {
         self.kernel(kernel::Call::Socket(fd, call))
+    }
+
+    /// Programs try options that not every kernel has.
+    fn option(&mut self, call: &Call<'_>, fd: Fd, option: OnSocket<'_>) -> Result<usize> {
+        match self.socket(fd, option) {
+            Err(Error::Unsupported(_)) => {
+                self.lack(format!("{}(_, {}, {})", call.name, call.int(1), call.int(2)), libc::ENOPROTOOPT)
+            }
+            result => result,
+        }
     }
 
     pub(crate) fn new_socket(&mut self, call: &mut Call<'_>) -> Result {
@@ -85,13 +93,14 @@ impl Guest {
                 self.socket(fd, end(&mut address))?;
                 call.write_sized(second, third, &layout::of_address(address)).and(DONE)
             }
+            S::setsockopt if DESTINATIONS.contains(&(level, name)) => DONE,
             S::setsockopt => {
                 let value = &value_at(call, fourth, fifth)?;
-                self.socket(fd, OnSocket::Set { level, name, value }).map_err(optional).and(DONE)
+                self.option(call, fd, OnSocket::Set { level, name, value }).and(DONE)
             }
             S::getsockopt => {
                 let mut value = Vec::new();
-                self.socket(fd, OnSocket::Get { level, name, value: &mut value }).map_err(optional)?;
+                self.option(call, fd, OnSocket::Get { level, name, value: &mut value })?;
                 call.write_sized(fourth, fifth, &value).and(DONE)
             }
             _ => self.transfer(call),

@@ -3,8 +3,8 @@
 use super::client::error;
 use super::node::{Role, Turn};
 use super::plan::{Client, STATUS};
+use super::probes::is_served;
 use super::session::{Open, Purpose};
-use crate::workloads::lin_kv::{NO_KEY, OTHER_VALUE};
 use crate::workloads::{Asked, Reply, WELL_FORMED, wrong_type};
 use misrule_world::{Answer, Call, Numbering};
 use serde_json::{Value, json};
@@ -112,10 +112,10 @@ impl Turn<'_> {
         let Some(Open { purpose, node, kind, .. }) = self.session.open.remove(&id) else { return };
         let text = reply["text"].as_str().map_or_else(|| reply.to_string(), str::to_owned);
         let class = Reply::of(&kind, &reply);
-        let is_served = matches!(class, Reply::Ok | Reply::Definite(NO_KEY | OTHER_VALUE));
+        let is_served = is_served(class);
         let (call, asked) = match purpose {
             Purpose::Status => return text.lines().for_each(|line| self.read(line)),
-            Purpose::Probe => return self.probed(is_served, &reply["value"], &text),
+            Purpose::Probe => return self.probed(class, &reply["value"], &text),
             Purpose::Workload(call, asked) => (call, asked),
         };
         self.session.log(node, format_args!("{call} got {text:.400}"));
@@ -137,10 +137,12 @@ impl Turn<'_> {
             Reply::Indefinite => return,
             Reply::Malformed => Err(wrong_type(asked, &kind, &reply)),
         };
+        let is_read = class == Reply::Ok && kind == "read";
+        self.session.has_read |= is_read && matches!(heard, Ok(Answer::Number(1..)));
+        let is_servers_work = is_read && self.session.has_read;
         match heard {
             Ok(answer) => self.cx.answer_in_time(call, answer),
-            // The form of a reply is the client's work.
-            Err(violation) if violation.property == WELL_FORMED.0 => {
+            Err(violation) if violation.property == WELL_FORMED.0 && !is_servers_work => {
                 self.session.give_up(format!("the client on {}", violation.message));
             }
             Err(violation) => _ = self.session.violation.get_or_insert(violation),

@@ -80,12 +80,8 @@ impl Checker<Servers> for Watcher {
 
     fn after(&mut self, seen: &Seen<'_, Servers>, report: &mut Report) {
         self.session.borrow_mut().is_disturbed |= seen.choice.kind().is_fault();
-        match seen.choice {
-            Choice::Recover { core } => {
-                _ = self.director.replace(Director::new(self.session.borrow().now, core));
-            }
-            Choice::Disk { node, .. } => self.session.borrow_mut().seat(node).has_disk_failed = true,
-            _ => {}
+        if let Choice::Recover { core } = seen.choice {
+            self.director.replace(Director::new(self.session.borrow().now, core));
         }
         self.look(seen, report);
         if report.violation.is_none() {

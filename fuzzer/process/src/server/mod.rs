@@ -9,6 +9,7 @@ mod client;
 mod node;
 mod patterns;
 mod plan;
+mod probes;
 mod recovery;
 mod running;
 mod session;

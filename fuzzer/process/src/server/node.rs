@@ -9,8 +9,8 @@ use crate::process::excerpt;
 use crate::process::fault::ending;
 use misrule_kernel::net::Packet;
 use misrule_kernel::{Disorder, Machine, State};
-use misrule_warp::{Clock, End, Identity};
-use misrule_world::{Context, NodeId, Timing, Violation, log, machine, mix};
+use misrule_warp::{Clock, Identity};
+use misrule_world::{Context, Effect, NodeId, Timing, Violation, log, machine, mix};
 use std::fmt;
 use std::process::ExitStatus;
 use std::sync::Arc;
@@ -115,6 +115,7 @@ impl Turn<'_> {
         if role == Role::Server {
             self.node.fields.fill(String::new());
             self.node.may_exit = false;
+            self.node.connections.cut();
         }
     }
 
@@ -153,12 +154,26 @@ impl Turn<'_> {
             }
         }
         self.node.machine.with(State::write_back);
+        self.note_disk();
         if let Some(trouble) = self.node.machine.with(State::take_trouble) {
             machine::fails(trouble);
         }
         // Short sleeps pass inside a step, and no node's clock may get ahead by them.
         self.session.now =
             self.session.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
+    }
+
+    /// Call it after the last disk operation of a call, where the world looks too.
+    fn note_disk(&mut self) {
+        let disk = self.cx.disk();
+        self.session.seat(self.node.me).has_disk_failed |= disk.has_met_fault();
+        self.session.is_full |= disk.is_full();
+        if self.session.is_full
+            && self.session.stage != Stage::Ready
+            && let Effect::Skipped(why) = Effect::DISK_FULL
+        {
+            self.session.give_up(format!("before the cluster was ready, {why}"));
+        }
     }
 
     /// Returns whether it has run.
@@ -183,8 +198,7 @@ impl Turn<'_> {
             self.session.give_up(format!("on n{}, {text}{}", me + 1, running.last_lines()));
         }
         let has_crashed = self.cx.disk().has_crashed();
-        self.session.is_unwatched |=
-            !has_crashed && (written.is_none() || !matches!(running.last.end, None | Some(End::Closed(_))));
+        self.session.is_unwatched |= !has_crashed && (written.is_none() || running.is_given_up());
         self.session.inexact = self.session.inexact.max(running.last.inexact);
         let end = running.status().map(|status| (status, running.tail(), running.last_lines()));
         let written = written.unwrap_or_default();
@@ -226,7 +240,7 @@ impl Turn<'_> {
     }
 
     fn ended(&mut self, role: Role, status: ExitStatus, tail: &str, log: &str) {
-        let is_allowed = self.node.may_exit;
+        let is_allowed = self.node.may_exit || self.cx.disk().has_met_fault();
         self.kill(role);
         let me = self.node.me;
         let how = format!("{}{log}", ending(status));

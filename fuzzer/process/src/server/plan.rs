@@ -21,8 +21,6 @@ use std::time::Duration;
 pub(super) const STATUS: &str = "status";
 /// Clients ask for each operation this many times as often as an operator does.
 const WEIGHT: u16 = 6;
-/// A key that `lin-kv` does not use, and its value. Reading it back shows a wrong template before it looks like a lost write.
-pub(super) const PROBED: (u8, u16) = (2, 4_242);
 const OPERATORS_MAX: usize = 32;
 
 /// `broadcast` is `g-set` with a topology, and `echo` stores nothing.
@@ -274,7 +272,7 @@ impl Reader<'_> {
 }
 
 /// A request that is no part of any execution's history.
-fn sample(entry: &Entry, settings: &Settings, operation: u8) -> Value {
+pub(super) fn sample(entry: &Entry, settings: &Settings, operation: u8) -> Value {
     let asked = Asked { call: 0, client: 0, node: 0, operation, argument: 0, names: Numbering::FromOne };
     (entry.make)(settings).ask(asked).unwrap_or_default()
 }
@@ -343,21 +341,6 @@ impl Plan {
     /// The operation that shows a node's state and changes nothing.
     pub(super) fn read_operation(&self) -> Option<u8> {
         self.entry.converges.or(self.entry.linearizable.then_some(0))
-    }
-
-    /// The requests that must succeed in step 0, each with its operation. None changes what the workload will see.
-    pub(super) fn probes(&self) -> Vec<(&'static str, Value)> {
-        let operation = self.read_operation().unwrap_or(0);
-        match self.entry.operations[usize::from(operation)].name {
-            "get" => vec![
-                ("put", json!({ "type": "write", "key": PROBED.0, "value": PROBED.1 })),
-                ("get", json!({ "type": "read", "key": PROBED.0 })),
-            ],
-            name if self.entry.name.starts_with("txn") => {
-                vec![(name, json!({ "type": "txn", "txn": [["r", 0, null]] }))]
-            }
-            name => vec![(name, sample(self.entry, &self.settings, operation))],
-        }
     }
 
     /// How long nodes may take to serve, at the start and after faults.

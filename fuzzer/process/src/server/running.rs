@@ -1,6 +1,7 @@
 //! One program on a node, with all processes that it starts.
 
 use crate::lines::Lines;
+use crate::process::excerpt;
 use crate::program::Program;
 use misrule_guest::{Guest, Locks};
 use misrule_interpose::kernel::Kernel;
@@ -42,6 +43,10 @@ const FIXED: [(&str, &str); 6] = [
 ];
 /// So many of the last lines explain an end: those of so long before the very last.
 const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
+/// About so much of a log goes into an error, which loses what follows its first 2,000 characters.
+const END_BYTES: usize = 800;
+/// Each pause of a spinning thread costs as much CPU time as it simulates, so one endless loop would take minutes.
+const SPINS_MAX: u32 = 500;
 
 pub(super) struct Running {
     traced: Option<Traced>,
@@ -51,6 +56,8 @@ pub(super) struct Running {
     pub(super) last: Stepped,
     /// The kernel's count of changes after that.
     seen: Option<u64>,
+    /// The steps in which a thread was paused for spinning.
+    spins: u32,
     pub(super) input: Vec<u8>,
     streams: [Lines; 2],
     tail: VecDeque<(Duration, String)>,
@@ -90,6 +97,7 @@ impl Running {
             machine: Arc::clone(machine),
             last: Stepped::default(),
             seen: None,
+            spins: 0,
             input: Vec::new(),
             streams: Default::default(),
             tail: VecDeque::new(),
@@ -122,6 +130,7 @@ impl Running {
         let stepped = traced.step(Step { order, slice, ..Step::of(cause) }, &cancel::requested);
         self.machine.swap_locals();
         self.last = stepped?;
+        self.spins += u32::from(self.last.has_spun);
         self.seen = Some(self.machine.with(|state| state.changes()));
         let mut written = Written { calls: take(&mut self.last.calls), ..Written::default() };
         let streams = [
@@ -142,6 +151,11 @@ impl Running {
         Ok(written)
     }
 
+    /// Whether it has met one of misrule's limits.
+    pub(super) fn is_given_up(&self) -> bool {
+        self.spins > SPINS_MAX || !matches!(self.last.end, None | Some(End::Closed(_)))
+    }
+
     /// Set once all its processes have ended, one has crashed, or the first has failed. A daemon's first process ends well.
     pub(super) fn status(&self) -> Option<ExitStatus> {
         let guest = self.guest();
@@ -155,19 +169,28 @@ impl Running {
 
     pub(super) fn tail(&self) -> String {
         let last = self.tail.back().map(|(time, _)| *time).unwrap_or_default();
-        self.lines_from(self.tail.partition_point(|(time, _)| *time + TAIL.1 < last))
+        let first = self.tail.partition_point(|(time, _)| *time + TAIL.1 < last);
+        self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
     }
 
     /// The end of an error's text.
     pub(super) fn last_lines(&self) -> String {
+        let lacked = self.guest().lacked.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+        let lacked =
+            if lacked.is_empty() { lacked } else { format!("; it has tried {lacked}, which misrule lacks") };
         if self.tail.is_empty() {
-            return "; it has logged nothing".to_owned();
+            return format!("{lacked}; it has logged nothing");
         }
-        format!("; the end of its log:\n{}", self.lines_from(self.tail.len().saturating_sub(100)))
-    }
-
-    fn lines_from(&self, first: usize) -> String {
-        self.tail.range(first..).map(|(_, line)| line.as_str()).collect::<Vec<_>>().join("\n")
+        let mut end = String::new();
+        let mut lines = self.tail.iter().rev();
+        while end.len() < END_BYTES
+            && let Some((_, line)) = lines.next()
+        {
+            end = format!("\n{line:.300}{end}");
+        }
+        // The reason may stand before a long stack.
+        let excerpt = lines.next().map(|_| excerpt::of(&self.tail())).unwrap_or_default();
+        format!("{lacked}{}; the end of its log:{end}", excerpt.lines().next().unwrap_or_default())
     }
 
     /// Kills it while its machine goes on.

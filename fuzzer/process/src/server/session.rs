@@ -1,6 +1,7 @@
 //! What all nodes of one execution share.
 
 use super::plan::Plan;
+use super::probes::Probe;
 use crate::counts::Counts;
 use crate::workloads::{Asked, Workload};
 use misrule_kernel::Machine;
@@ -64,11 +65,12 @@ pub(super) struct Seat {
     pub(super) error: Option<String>,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Session {
     pub(super) now: Duration,
     pub(super) stage: Stage,
     /// Those that have yet to succeed.
-    pub(super) probes: Vec<(&'static str, serde_json::Value)>,
+    pub(super) probes: Vec<Probe>,
     /// The time that the step lets pass, and whether it ends once no client waits.
     pub(super) wait: Option<(Duration, bool)>,
     /// How many steps have let time pass.
@@ -87,6 +89,10 @@ pub(super) struct Session {
     pub(super) violation: Option<Violation>,
     /// Whether misrule has stopped watching a program, which makes the execution inconclusive.
     pub(super) is_unwatched: bool,
+    /// Whether a disk has outgrown the simulator. The world takes no choice after that.
+    pub(super) is_full: bool,
+    /// Whether a read has shown a value in the right form. A wrong form is then no longer the client's work.
+    pub(super) has_read: bool,
     pub(super) is_disturbed: bool,
     pub(super) inexact: Option<Inexact>,
     pub(super) digest: u64,
@@ -104,7 +110,7 @@ impl Session {
         Self {
             now: Duration::ZERO,
             stage: Stage::Logging(if plan.ready.is_some() { (1 << nodes) - 1 } else { 0 }),
-            probes: plan.probes(),
+            probes: Probe::all(plan),
             wait: None,
             waits: 0,
             is_inner: false,
@@ -117,6 +123,9 @@ impl Session {
             workload: (plan.entry.make)(&plan.settings),
             violation: None,
             is_unwatched: false,
+            is_full: false,
+            // The probes read a register.
+            has_read: plan.entry.linearizable,
             is_disturbed: false,
             inexact: None,
             digest: 0,
@@ -131,7 +140,7 @@ impl Session {
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.is_unwatched || self.violation.is_some()
+        self.is_unwatched || self.is_full || self.violation.is_some()
     }
 
     /// Ends the command: something is wrong that is no failure of the server.

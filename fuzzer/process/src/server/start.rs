@@ -3,9 +3,11 @@
 use super::client::Connections;
 use super::node::{Message, Node, Role, Turn};
 use super::patterns::tell_operator;
-use super::plan::{Client, PROBED, Plan, STATUS};
+use super::plan::{Client, Plan, STATUS};
+use super::probes::Probe;
 use super::running::Running;
 use super::session::{Purpose, Stage};
+use crate::workloads::Reply;
 use misrule_guest::{DATA, Locks};
 use misrule_kernel::files::{Mode, Place, Shared};
 use misrule_kernel::{Errno, Hooks, Machine, Rules, Setup, State};
@@ -109,7 +111,7 @@ impl Turn<'_> {
             }
             (Stage::Probing(node, time), _) if node == me && time <= now => {
                 self.session.stage = Stage::Probing(me, Duration::MAX);
-                let (operation, request) = self.session.probes[0].clone();
+                let Probe { operation, request, .. } = self.session.probes[0].clone();
                 return self.send(Purpose::Probe, operation, request);
             }
             (stage, ..) => stage,
@@ -127,16 +129,12 @@ impl Turn<'_> {
         }
     }
 
-    pub(super) fn probed(&mut self, is_served: bool, value: &Value, text: &str) {
+    pub(super) fn probed(&mut self, reply: Reply, value: &Value, text: &str) {
         let me = self.node.me;
-        let (operation, _) = self.session.probes[0];
-        let is_wrong = is_served && operation == "get" && *value != PROBED.1;
-        self.session.seat(me).error = Some(if is_wrong {
-            format!("`get` gives {value} after a `put` of {}, from the reply {text}", PROBED.1)
-        } else {
-            format!("`{operation}` gets {text}")
-        });
-        self.session.stage = if is_wrong || !is_served {
+        let probe = &self.session.probes[0];
+        self.session.stage = if let Some(complaint) = probe.complaint(reply, value, text) {
+            self.session.probes.splice(..0, probe.undoing());
+            self.session.seat(me).error = Some(complaint);
             Stage::Probing((me + 1) % self.cx.nodes(), self.session.now + RETRY.0)
         } else if self.session.probes.len() > 1 {
             self.session.probes.remove(0);

@@ -26,6 +26,11 @@ pub fn settings(target: &Target, given: &[(String, String)]) -> Result<Settings,
             misrule_world::SettingError::Unknown { .. } if known.is_empty() => {
                 format!("; target `{}` has no settings", target.name)
             }
+            misrule_world::SettingError::Unknown { ref name, .. }
+                if name.split_once('.').is_some_and(|(table, _)| known.contains(&table)) =>
+            {
+                "; give a setting whole, and a table as JSON".to_owned()
+            }
             misrule_world::SettingError::Unknown { .. } => format!("; known: {}", known.join(", ")),
             misrule_world::SettingError::Value { .. } => String::new(),
         };

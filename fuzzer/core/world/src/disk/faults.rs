@@ -107,6 +107,10 @@ impl Faults {
         self.armed
     }
 
+    pub(super) fn has_struck(&self) -> bool {
+        self.armed && self.struck > 0
+    }
+
     pub(super) fn has_crashed(&self) -> bool {
         self.crashed
     }

@@ -22,6 +22,16 @@ impl DiskHandle {
         super::has_crashed()
     }
 
+    /// Whether an injected outcome has struck in this call.
+    pub fn has_met_fault(self) -> bool {
+        CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.faults.has_struck()))
+    }
+
+    /// Whether the files have outgrown the simulator.
+    pub fn is_full(self) -> bool {
+        CURRENT.with_borrow(|disk| disk.as_ref().is_some_and(|disk| disk.is_full()))
+    }
+
     /// From now on, the holes in files take no memory. Call it before the first file is made.
     pub fn keep_holes(self) {
         CURRENT.with_borrow_mut(|disk| disk.iter_mut().for_each(|disk| disk.files.is_sparse = true));

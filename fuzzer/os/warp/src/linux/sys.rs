@@ -115,6 +115,12 @@ pub(super) fn fix_addresses() -> io::Result<()> {
     checked(unsafe { libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong) }.into())
 }
 
+/// Programs that this process starts from now on get only their standard streams. Linux before 5.11 refuses that.
+pub(super) fn withhold_descriptors() {
+    // SAFETY: it takes three numbers, and closes nothing in this process.
+    unsafe { libc::syscall(libc::SYS_close_range, 3, u32::MAX, libc::CLOSE_RANGE_CLOEXEC) };
+}
+
 /// The one that runs the calling thread.
 pub(super) fn processor() -> Option<usize> {
     // SAFETY: it has no arguments.

@@ -3,7 +3,7 @@
 use super::clock::Clock;
 use super::host::{Host, Shared, lock};
 use super::streams::{Stream, Streams};
-use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers};
+use super::sys::{Stop, Tid, fix_addresses, next_stop, no_registers, withhold_descriptors};
 use super::thread::{Awaited, Id, Next, State, Thread, Wait};
 use super::timeouts::Timeout;
 use super::watch::Watch;
@@ -146,6 +146,10 @@ impl Tracer {
     ) -> io::Result<Self> {
         let inexact = fix_addresses().is_err().then_some(Inexact::Addresses);
         let streams = Streams::of(&mut command)?;
+        // The host would not see a write to a file that our own caller has left open.
+        if host.is_some() {
+            withhold_descriptors();
+        }
         let mut child = command.spawn()?;
         drop(command);
         let root = Tid(child.id().cast_signed());

@@ -22,6 +22,8 @@ struct Exchange {
     received: Vec<u8>,
     template: Template,
     request: Value,
+    /// Whether the server has ended meanwhile.
+    is_cut: bool,
 }
 
 /// The connections of one node to its own server. Each has one request at a time.
@@ -60,8 +62,16 @@ impl Connections {
                 .or_else(|_| connect(state, state.own_address(Family::V4), port))?,
         };
         state.send(socket, bytes, None).inspect_err(|_| state.close_socket(socket))?;
-        self.open.insert(id, Exchange { socket, received: Vec::new(), template: template.clone(), request });
+        self.open.insert(
+            id,
+            Exchange { socket, received: Vec::new(), template: template.clone(), request, is_cut: false },
+        );
         Ok(())
+    }
+
+    /// The server has ended. So a reply that only the end of its connection delimits may lack a part.
+    pub(super) fn cut(&mut self) {
+        self.open.values_mut().for_each(|exchange| exchange.is_cut = true);
     }
 
     /// Closes the connections of requests that nobody waits for.
@@ -74,18 +84,20 @@ impl Connections {
     /// The replies that have come, as a client program would write them. Their field `text` is what the server has sent.
     pub(super) fn replies(&mut self, state: &mut State, protocol: Protocol) -> Vec<(u64, Value)> {
         let mut replies = Vec::new();
-        self.open.retain(|id, Exchange { socket, received, template, request }| {
+        self.open.retain(|id, Exchange { socket, received, template, request, is_cut }| {
             if !state.readiness(*socket).is_readable {
                 return true;
             }
             let mut buffer = [0; 4_096];
-            let has_ended = loop {
+            let last = loop {
                 match state.receive(*socket, &mut buffer, false) {
                     Ok((count @ 1.., _)) => received.extend(&buffer[..count]),
-                    other => break other != Err(Errno::WOULD_BLOCK),
+                    other => break other,
                 }
             };
-            let (reply, is_reusable) = match template.decode(protocol, request, received, has_ended) {
+            let has_ended = last != Err(Errno::WOULD_BLOCK);
+            let is_whole = last.is_ok() && !*is_cut;
+            let (reply, is_reusable) = match template.decode(protocol, request, received, is_whole) {
                 Ok(decoded) => decoded,
                 Err(Unread::Incomplete) if !has_ended && received.len() < REPLY_MAX => return true,
                 Err(_) => (

@@ -1,0 +1,91 @@
+//! The requests of step 0. They show a wrong template or client before it looks like a bug of the server.
+
+use super::plan::{Plan, sample};
+use crate::workloads::Reply;
+use crate::workloads::lin_kv::{NO_KEY, OTHER_VALUE};
+use serde_json::{Value, json};
+
+/// A key that `lin-kv` does not use, and its value.
+const KEY: u8 = 2;
+const VALUE: u16 = 4_242;
+
+/// It changes nothing that the workload will see.
+#[derive(Clone)]
+pub(super) struct Probe {
+    pub(super) operation: &'static str,
+    pub(super) request: Value,
+    wanted: Wanted,
+}
+
+#[derive(Clone, Copy)]
+enum Wanted {
+    Served,
+    Written,
+    Absent,
+    Match,
+    Mismatch,
+}
+
+/// Whether the reply shows that the server works.
+pub(super) fn is_served(reply: Reply) -> bool {
+    matches!(reply, Reply::Ok | Reply::Definite(NO_KEY | OTHER_VALUE))
+}
+
+impl Probe {
+    fn put() -> Self {
+        let request = json!({ "type": "write", "key": KEY, "value": VALUE });
+        Self { operation: "put", request, wanted: Wanted::Served }
+    }
+
+    /// What must succeed before it is tried again. A `cas` may have had its effect despite an error.
+    pub(super) fn undoing(&self) -> Option<Self> {
+        matches!(self.wanted, Wanted::Match).then(Self::put)
+    }
+
+    pub(super) fn all(plan: &Plan) -> Vec<Self> {
+        let probe = |operation, request, wanted| Self { operation, request, wanted };
+        let read = plan.read_operation().unwrap_or(0);
+        let name = plan.entry.operations[usize::from(read)].name;
+        if plan.entry.name.starts_with("txn") {
+            return vec![probe(name, json!({ "type": "txn", "txn": [["r", 0, null]] }), Wanted::Served)];
+        }
+        if !plan.entry.linearizable {
+            return vec![probe(name, sample(plan.entry, &plan.settings, read), Wanted::Served)];
+        }
+        let cas = |from| json!({ "type": "cas", "key": KEY, "from": from, "to": VALUE + 1 });
+        let mut all = vec![
+            Self::put(),
+            probe("get", json!({ "type": "read", "key": KEY }), Wanted::Written),
+            probe("get", json!({ "type": "read", "key": 0 }), Wanted::Absent),
+        ];
+        if plan.vocabulary.operations.iter().any(|it| it.name == "cas" && it.weight > 0) {
+            all.push(probe("cas", cas(VALUE), Wanted::Match));
+            all.push(probe("cas", cas(1), Wanted::Mismatch));
+        }
+        all
+    }
+
+    /// What is wrong with a reply, whose `text` the server has sent.
+    pub(super) fn complaint(&self, reply: Reply, value: &Value, text: &str) -> Option<String> {
+        let is_served = is_served(reply);
+        match self.wanted {
+            Wanted::Absent => (!is_served || !value.is_null()).then(|| {
+                format!(
+                    "`get` of a missing key gets {text}, which does not count as `absent` (code {NO_KEY})"
+                )
+            }),
+            // An error leaves the outcome open, which is never wrong.
+            Wanted::Mismatch => (reply == Reply::Ok)
+                .then(|| format!("`cas` from a wrong value succeeds, by the reply {text}")),
+            Wanted::Match if !is_served => {
+                Some(format!("`cas` gets {text}; without one, set `cas = \"off\"`"))
+            }
+            _ if !is_served => Some(format!("`{}` gets {text}", self.operation)),
+            Wanted::Written => (*value != VALUE)
+                .then(|| format!("`get` gives {value} after a `put` of {VALUE}, from the reply {text}")),
+            Wanted::Match => (reply != Reply::Ok)
+                .then(|| format!("`cas` from the right value has not matched, by the reply {text}")),
+            Wanted::Served => None,
+        }
+    }
+}
