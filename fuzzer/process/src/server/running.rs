@@ -43,7 +43,7 @@ const FIXED: [(&str, &str); 6] = [
 ];
 /// So many of the last lines explain an end: those of so long before the very last.
 const TAIL: (usize, Duration) = (2_000, Duration::from_millis(100));
-/// About so much of a log goes into an error, which loses what follows its first 2,000 characters.
+/// Roughly how much of a log an error quotes. Errors are cut at 2,000 characters.
 const END_BYTES: usize = 800;
 /// Each pause of a spinning thread costs as much CPU time as it simulates, so one endless loop would take minutes.
 const SPINS_MAX: u32 = 500;

@@ -91,7 +91,7 @@ pub(super) struct Session {
     pub(super) is_unwatched: bool,
     /// Whether a disk has outgrown the simulator. The world takes no choice after that.
     pub(super) is_full: bool,
-    /// Whether a read has shown a value in the right form. A wrong form is then no longer the client's work.
+    /// Whether a read has returned a well-formed value. After that, a malformed one is the server's fault, not the client's.
     pub(super) has_read: bool,
     pub(super) is_disturbed: bool,
     pub(super) inexact: Option<Inexact>,

@@ -69,7 +69,7 @@ impl Connections {
         Ok(())
     }
 
-    /// The server has ended. So a reply that only the end of its connection delimits may lack a part.
+    /// The server has ended, so a reply without a length may be truncated.
     pub(super) fn cut(&mut self) {
         self.open.values_mut().for_each(|exchange| exchange.is_cut = true);
     }
