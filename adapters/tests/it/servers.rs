@@ -375,6 +375,19 @@ fn a_campaign_finds_a_missing_sync_with_any_strategy_and_any_number_of_workers()
     }
 }
 
+#[test]
+#[ignore = "needs redis-server"]
+fn power_goes_before_the_next_sync_makes_up_for_one_that_lied() {
+    let requests = json!({ "get": { "send": "GET {key}" }, "put": { "send": "SET {key} {value}" } });
+    let redis = Store::new("")
+        .with("node", &"redis-server --appendonly yes --appendfsync always")
+        .with("client", &"resp:6379")
+        .with("requests", &requests);
+    let flags = "--contract lying-disk,names=journalled --executions 60 --no-minimize --workers 1";
+    let told = json(&redis.fuzz(flags));
+    assert_eq!(told["failures"][0]["property"], "linearizable", "{told:#}");
+}
+
 /// Copies an example into the folder. The result runs a command there.
 fn example(folder: &Folder, name: &str) -> impl Fn(&str) -> Output {
     for file in

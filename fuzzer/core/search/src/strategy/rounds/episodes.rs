@@ -23,6 +23,7 @@ enum Fault {
     CrashPoint,
     /// A node's syncs hang. It may lose power before they finish.
     Stall,
+    /// An operation fails, or pretends to work. Power may go before a later sync makes up for it.
     DiskError,
 }
 
@@ -186,6 +187,9 @@ impl Episodes {
         match fault {
             Some(Fault::Outage) => {
                 self.acts.extend((0..enabled.nodes).map(|node| Act::Strike(Fault::PowerLoss, node)));
+            }
+            Some(Fault::DiskError) if rng.chance(1, 2) => {
+                self.acts.extend([REPLIES, Act::Strike(Fault::PowerLoss, node)]);
             }
             Some(Fault::Stall) if rng.chance(2, 3) => {
                 self.acts.extend([MS_100, Act::Strike(Fault::PowerLoss, node)]);
