@@ -97,6 +97,22 @@ fn a_failure_that_never_repeats_is_reported_with_its_own_log() {
 }
 
 #[test]
+fn the_status_counts_states_during_the_first_task() {
+    let nodes = Nodes::new("states");
+    // Then no node lies.
+    fs::create_dir(nodes.0.path().join("lied")).unwrap();
+    let campaign = start(nodes.fuzz("lies-once", "--workers 1 --steps-max 20 --time 5m"));
+    let mut status = Value::Null;
+    until(|| {
+        status = serde_json::from_slice(&nodes.0.run("status r --json").stdout).unwrap_or_default();
+        status["executions"].as_u64() > Some(0)
+    });
+    signalled(campaign, Signal::TERM);
+    assert_eq!(status["workers"][0]["task"], "generation 1, task 1", "{status}");
+    assert!(status["cells"].as_u64() > Some(0), "{status}");
+}
+
+#[test]
 fn a_crash_shows_its_panic_as_text_wherever_it_is_told() {
     let nodes = Nodes::new("crash");
     let report = text(&ended(start(nodes.fuzz("crashes", "--workers 1 --no-minimize"))).stdout);

@@ -44,7 +44,11 @@ impl Activity {
 
 impl Supervisor<'_, '_> {
     pub(super) fn status(&self) -> Status {
-        let (.., cells) = self.tasks.progress();
+        let cells = match self.tasks.progress() {
+            // The first task of a slow target takes minutes. Tasks find the same states, so their counts do not add up.
+            (.., 0) => self.activity.running.values().map(|task| task.new_cells).max().unwrap_or(0),
+            (.., merged) => merged as u64,
+        };
         let (mut executions, mut steps) = self.tasks.totals();
         for running in self.activity.running.values() {
             executions += running.executions;
@@ -60,7 +64,7 @@ impl Supervisor<'_, '_> {
             steps,
             steps_limit: options.steps,
             executions_limit: options.executions,
-            cells: cells as u64,
+            cells,
             guiding: self.activity.guiding.clone(),
             generations: self.tasks.next_place().generation.saturating_sub(1),
             failures: self.ledger.status(&self.tasks, |fingerprint| self.campaign.knows(fingerprint)),
