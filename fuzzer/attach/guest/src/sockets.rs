@@ -13,6 +13,7 @@ use syscalls::Sysno as S;
 /// No address or option is longer.
 const VALUE_MAX: usize = 256;
 /// Servers ask for the destination of each datagram, to reply from that address. A node has only one, so they need no answer.
+/// The kernel refuses these options, since it has no control messages; but a server's user cannot take the call out.
 const DESTINATIONS: [(c_int, c_int); 2] =
     [(libc::IPPROTO_IP, libc::IP_PKTINFO), (libc::IPPROTO_IPV6, libc::IPV6_RECVPKTINFO)];
 

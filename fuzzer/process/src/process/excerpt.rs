@@ -46,7 +46,10 @@ fn reason(lines: &[String]) -> Option<usize> {
         !line.starts_with([' ', '\t'])
             && line.split('{').next().unwrap_or_default().to_lowercase().contains(word)
     };
-    REASONS.into_iter().find_map(|word| lines.iter().position(|line| says(line, word)))
+    // Go indents only the file, below the function.
+    let is_frame =
+        |at: usize| lines.get(at + 1).is_some_and(|next| next.starts_with('\t') && next.contains(".go:"));
+    REASONS.into_iter().find_map(|word| (0..lines.len()).find(|at| says(&lines[*at], word) && !is_frame(*at)))
 }
 
 #[cfg(test)]
@@ -71,6 +74,10 @@ mod tests {
             (
                 "n.js:1\n  throw new Error('x')\n  ^\nError: x\n    at f (n.js:1)\nNode.js v20",
                 "says: Error: x",
+            ),
+            (
+                "fatal error: fault\ngoroutine 1 [running]:\nruntime.sigpanic()\n\tsignal.go:8 +0x1",
+                "says: fatal error: fault",
             ),
             ("one\ntwo\nmisrule: sometimes goal true", "log: two"),
         ] {

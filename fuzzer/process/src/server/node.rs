@@ -163,11 +163,15 @@ impl Turn<'_> {
             self.session.now.max(Duration::from_millis(self.node.clock.now().as_millis() as u64));
     }
 
+    /// In this call or an earlier one.
+    fn has_disk_failed(&mut self) -> bool {
+        self.cx.disk().has_met_fault() || self.session.seat(self.node.me).has_disk_failed
+    }
+
     /// Call it after the last disk operation of a call, where the world looks too.
     fn note_disk(&mut self) {
-        let disk = self.cx.disk();
-        self.session.seat(self.node.me).has_disk_failed |= disk.has_met_fault();
-        self.session.is_full |= disk.is_full();
+        self.session.seat(self.node.me).has_disk_failed = self.has_disk_failed();
+        self.session.is_full |= self.cx.disk().is_full();
         if self.session.is_full
             && self.session.stage != Stage::Ready
             && let Effect::Skipped(why) = Effect::DISK_FULL
@@ -200,7 +204,7 @@ impl Turn<'_> {
         let has_crashed = self.cx.disk().has_crashed();
         self.session.is_unwatched |= !has_crashed && (written.is_none() || running.is_given_up());
         self.session.inexact = self.session.inexact.max(running.last.inexact);
-        let end = running.status().map(|status| (status, running.tail(), running.last_lines()));
+        let end = running.status();
         let written = written.unwrap_or_default();
         for call in written.calls {
             log::line(format_args!("{}{call}", Timing::CALL));
@@ -211,8 +215,8 @@ impl Turn<'_> {
         for line in written.output {
             if role == Role::Client { self.hear_line(&line) } else { self.logged(role, &line) }
         }
-        if let Some((status, tail, log)) = end.filter(|_| !self.session.is_over() && !has_crashed) {
-            self.ended(role, status, &tail, &log);
+        if let Some(status) = end.filter(|_| !self.session.is_over() && !has_crashed) {
+            self.ended(role, status);
         }
         true
     }
@@ -239,15 +243,17 @@ impl Turn<'_> {
         }
     }
 
-    fn ended(&mut self, role: Role, status: ExitStatus, tail: &str, log: &str) {
-        let is_allowed = self.node.may_exit || self.cx.disk().has_met_fault();
-        self.kill(role);
+    fn ended(&mut self, role: Role, status: ExitStatus) {
         let me = self.node.me;
+        let is_allowed = self.node.may_exit || self.has_disk_failed();
+        let (tail, log) =
+            self.program(role).as_ref().map(|it| (it.tail(), it.last_lines())).unwrap_or_default();
+        self.kill(role);
         let how = format!("{}{log}", ending(status));
         match role {
             Role::Command => self.command_ended(status.success(), &how),
             Role::Client => self.session.give_up(format!("the client on n{} {how}", me + 1)),
-            Role::Server if is_allowed || self.session.seat(me).has_disk_failed => {
+            Role::Server if is_allowed => {
                 self.session.log(me, format_args!("the server {}", ending(status)));
                 self.node.starts_at = Some(self.session.now + RESTART_AFTER);
             }
@@ -256,7 +262,7 @@ impl Turn<'_> {
                     .give_up(format!("before the cluster was ready, the server on n{} {how}", me + 1));
             }
             Role::Server => {
-                let how = format!("{}{}", ending(status), excerpt::of(tail));
+                let how = format!("{}{}", ending(status), excerpt::of(&tail));
                 let mut violation = Violation::new("node", RUNS.0, format!("n{} {how}", me + 1));
                 let reason = how.lines().next().and_then(|line| line.split_once(": ")).unwrap_or_default().1;
                 violation.detail = words(reason).join(" ");
