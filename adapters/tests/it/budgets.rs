@@ -103,11 +103,12 @@ fn the_status_counts_states_during_the_first_task() {
     fs::create_dir(nodes.0.path().join("lied")).unwrap();
     let campaign = start(nodes.fuzz("lies-once", "--workers 1 --steps-max 20 --time 5m"));
     let mut status = Value::Null;
-    until(|| {
+    let has_run = until(|| {
         status = serde_json::from_slice(&nodes.0.run("status r --json").stdout).unwrap_or_default();
         status["executions"].as_u64() > Some(0)
     });
     signalled(campaign, Signal::TERM);
+    assert!(has_run, "{status}");
     assert_eq!(status["workers"][0]["task"], "generation 1, task 1", "{status}");
     assert!(status["cells"].as_u64() > Some(0), "{status}");
 }

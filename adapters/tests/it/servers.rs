@@ -386,6 +386,13 @@ fn power_goes_before_the_next_sync_makes_up_for_one_that_lied() {
     let flags = "--contract lying-disk,names=journalled --executions 60 --no-minimize --workers 1";
     let told = json(&redis.fuzz(flags));
     assert_eq!(told["failures"][0]["property"], "linearizable", "{told:#}");
+
+    // The contract permits other losses too.
+    let found = redis.folder.path().join(told["failures"][0]["path"].as_str().unwrap());
+    let found = fs::read_to_string(found).unwrap();
+    let honest: Vec<_> = found.lines().filter(|line| !line.starts_with("disk 1 sync-lies")).collect();
+    fs::write(redis.folder.path().join("honest.schedule"), honest.join("\n")).unwrap();
+    assert_eq!(json(&redis.folder.run("replay --json honest.schedule"))["verdict"], "pass", "{found}");
 }
 
 /// Copies an example into the folder. The result runs a command there.
