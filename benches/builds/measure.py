@@ -6,7 +6,7 @@ usage: measure.py clone COMMIT NAME COMMAND  run a shell command in a fresh clon
        measure.py speed OLD NEW              compare the digests and the speed of two binaries, on each target
 
 Times are those of the command and all its children. Crates are downloaded before the clock starts.
-The rows of results/clone.csv ran two at a time, one of each commit, on two cores; those of clone-alone.csv one after the other.
+The rows of results/clone.csv ran two at a time, one of each commit, on one or two cores; those of clone-alone.csv one after the other.
 `speed` wants release builds with `--features misrule-adapters/openraft,misrule-adapters/tokio`. It runs both at once on one
 core, so that a noisy machine slows both alike. It ends with the median ratios, and fails if a digest differs.
 """
