@@ -57,30 +57,57 @@ fn a_new_project_passes_and_etcd_fails_without_its_syncs() {
     );
 }
 
-#[test]
-#[ignore = "needs etcd and etcdctl"]
-fn a_member_of_etcd_rejoins_wherever_a_power_loss_ends_its_script() {
-    let folder = Folder::new("rejoin");
-    let run = example(&folder, "etcd");
+/// etcd refuses a change of members until its peers have been connected for five seconds.
+const WAIT: &str = "timer 1 3s; timer 1 3s; timer 1 3s";
+
+/// The result removes n3 from etcd, takes these steps, wants all nodes to serve again, and returns the log.
+fn after_removal(folder: &Folder) -> impl Fn(&str) -> String {
+    let run = example(folder, "etcd");
     // Any schedule of a campaign has the example's settings in its header.
     let output = run("fuzz etcd --faults none --executions 1 --steps-max 20 --seed 1 --workers 1 --out run");
-    assert!(output.status.success(), "{output:?}");
-    let saved = fs::read_dir(folder.path().join("run/corpus")).unwrap().next().unwrap().unwrap();
-    let saved = fs::read_to_string(saved.path()).unwrap();
-    let header = saved.split_once("\n\n").unwrap().0;
-    // etcd refuses a change of members until its peers have been connected for five seconds.
-    let wait = "timer 1 3s\n".repeat(3);
-    let leave = format!("{header}\n\n{wait}request 3 replace\ntimer 1 1s\n");
-    let mut has_retried_add = false;
-    for operation in 1..=10 {
-        let schedule = format!("{leave}crash 3 keep=none at={operation}\n{wait}recover 1,2,3\n");
-        fs::write(folder.path().join("loss.schedule"), schedule).unwrap();
-        let output = run("replay --log loss.schedule");
+    let saved = fs::read_dir(folder.path().join("run/corpus")).ok().and_then(|mut all| all.next());
+    let saved = fs::read_to_string(saved.unwrap_or_else(|| panic!("{output:?}")).unwrap().path()).unwrap();
+    move |steps| {
+        let header = saved.split_once("\n\n").unwrap().0;
+        // n3 exits during that second, and `start.sh` runs a second after the exit.
+        let all =
+            format!("{WAIT}; request 3 replace; timer 1 1s; {steps}; recover 1,2,3").replace("; ", "\n");
+        fs::write(folder.path().join("steps.schedule"), format!("{header}\n\n{all}\n")).unwrap();
+        let output = run("replay --log steps.schedule");
         let log = text(&output.stdout);
-        assert!(output.status.success() && log.contains("recovery=progressed"), "at={operation}: {log}");
-        has_retried_add |= log.contains(", unstarted, ");
+        assert!(output.status.success() && log.contains("recovery=progressed"), "{steps}: {log}");
+        log
     }
+}
+
+#[test]
+#[ignore = "needs etcd and etcdctl"]
+fn a_member_of_etcd_rejoins_despite_faults() {
+    let folder = Folder::new("rejoin");
+    let replay = after_removal(&folder);
+    let loss = |operation| format!("crash 3 keep=none at={operation}; {WAIT}");
+
+    // A power loss at each disk operation of `start.sh`. The reply of n1 marks the end of the wait in the log.
+    let mut has_retried_add = false;
+    let after_script = (1..30).find(|&operation| {
+        let log = replay(&format!("{}; request 1 get k0 client=1; timer 1 replies", loss(operation)));
+        has_retried_add |= log.contains(", unstarted, ");
+        log.split_once(" c1#1 got ").unwrap().0.contains("n3 rejoins")
+    });
     assert!(has_retried_add, "no power loss came between the add and the rename that records it");
+    let empty = loss(after_script.unwrap());
+
+    // n1 does not know that the add is committed until it has a quorum again.
+    replay(&format!(
+        "{empty}; crash 1 keep=none; crash 2 keep=none; restart 1; timer 1 1s; restart 3; timer 1 1s"
+    ));
+
+    // A cut at each moment until n3 asks for its peers' versions, which is its last question.
+    assert!((10..40).step_by(2).any(|ms| {
+        let delay = "timer 1 1ms; ".repeat(ms);
+        replay(&format!("{empty}; restart 3; {delay}cut 3->1; cut 3->2; {WAIT}; {WAIT}"))
+            .contains("incompatible with current running cluster")
+    }));
 }
 
 #[test]
