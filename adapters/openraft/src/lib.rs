@@ -99,6 +99,7 @@ pub fn openraft() -> Target {
         Ok((system, checker))
     })
     .version("0.9.25")
+    .costly_steps()
     .description("openraft: Raft as tokio tasks, on an executor whose order is chosen")
     .setting(Setting::integer("nodes", 3, 7, 3, "voters in the cluster"))
     .bugs(&store::BUGS.map(|(_, name, sentence)| (name, sentence)))

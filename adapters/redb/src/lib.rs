@@ -146,6 +146,7 @@ const PROPERTIES: &[(&str, &str)] = &[
 pub fn redb() -> Target {
     target("redb", |setup| Ok((Redb::new(setup), RedbChecker::new(setup)?)))
         .version("4.6.0")
+        .costly_steps()
         .description("redb: embedded database with transactions, savepoints and repair, on one file")
         .setting(Setting::integer("cache", 0, 65_536, 64, "KiB that redb caches; a tenth of it for writes"))
         .setting(Setting::switch("savepoints", true, "whether clients use savepoints"))

@@ -1,6 +1,10 @@
 //! What the tests of the adapters share: [`open`] opens a target, a [`Driver`] runs drawn executions, and
 //! [`campaign`] runs the search.
 
+mod drawable;
+
+pub use drawable::assert_drawable;
+
 use misrule_engine::Drawer;
 use misrule_search::{Campaign, CampaignError, Done, Observer, Outcome, Snapshots, Tasks};
 use misrule_world::{Choice, Enabled, FaultProfile, NodeId, Report, Rng, Run, Target, Violation, Watch};

@@ -28,6 +28,7 @@ mod planted;
 mod predicates;
 mod process;
 mod program;
+mod reach;
 mod regress;
 mod seeds;
 mod servers;

@@ -75,3 +75,9 @@ fn the_first_rules_give_the_traces_of_earlier_releases() {
         assert_eq!(replayed.trace_hash, hash, "seed {seed}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn each_step_of_a_known_failure_can_be_drawn() {
+    misrule_testing::assert_drawable(&misrule_tokio_kv::tokio_kv());
+}

@@ -175,3 +175,9 @@ fn settings_that_cannot_be_are_refused_before_anything_runs() {
         assert!(error.to_string().contains("no model follows openraft with these settings"), "{error}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn each_step_of_a_known_failure_can_be_drawn() {
+    misrule_testing::assert_drawable(&misrule_openraft::openraft());
+}

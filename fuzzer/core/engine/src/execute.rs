@@ -176,6 +176,7 @@ pub fn execute_explicit(run: &mut dyn Run, mode: Mode, choices: &[Choice], out: 
 
 /// Shows a step to the watcher. The watcher sees the violation before it moves from the report to `out`.
 fn note(run: &mut dyn Run, watcher: &mut dyn Watcher, report: &mut Report, out: &mut Execution) {
+    out.disk_events.insert(run.enabled().last().disk_events);
     watcher.saw(out.resumed + out.steps(), run, report);
     if report.violation.is_some() {
         out.violation = report.violation.take();

@@ -1,7 +1,7 @@
 //! The record of an execution, and the trait that watches one while it runs.
 
 use crate::fingerprint::Fingerprint;
-use misrule_world::{Choice, Report, Run, Violation};
+use misrule_world::{Choice, DiskEvents, Report, Run, Violation};
 use serde::{Deserialize, Serialize};
 
 /// What happened in an execution, in buffers that are reused.
@@ -24,6 +24,8 @@ pub struct Execution {
     /// Whether the execution ended early, and undecided, because a disk outgrew the simulator or its driver
     /// cut it short.
     pub disk_full: bool,
+    /// What happened to disks inside its steps.
+    pub disk_events: DiskEvents,
 }
 
 impl Execution {
@@ -45,6 +47,7 @@ impl Execution {
         self.violation = None;
         self.recovery = None;
         self.disk_full = false;
+        self.disk_events = DiskEvents::default();
     }
 }
 

@@ -12,10 +12,10 @@
 //! | key | a coverage point, as a lens or a signal reports it after a step |
 //! | facet | one family of keys of a lens |
 //! | cell | the archive's entry for a key |
-//! | recipe | a kept schedule: a parent, a step of it, twists and a seed |
-//! | twist | a change that a mutator makes at the start of a branch |
-//! | story | a twist with several kicks in a row, each of which waits for its cue |
-//! | move | one of the things among which a mutator draws; the search learns its yield |
+//! | recipe | a kept schedule: a parent, a step of it, mutations and a seed |
+//! | sampler | draws the choices of an execution from a seed |
+//! | tuning | the parameters of a sampler, and the weights of operations |
+//! | action | one thing that a branch does to a node, such as a reboot or a request |
 //! | refinement | a lens that joins when coverage stalls |
 //! | root | an execution from the start |
 //! | branch | an execution that leaves a kept schedule at some step |
@@ -31,7 +31,6 @@ mod campaign;
 pub mod codec;
 mod counts;
 mod coverage;
-mod disks;
 mod driver;
 mod following;
 mod found;
@@ -43,6 +42,7 @@ mod path;
 mod recipe;
 mod recovery;
 mod running;
+mod sampler;
 mod seeds;
 mod signal;
 mod snapshot_use;
@@ -64,6 +64,7 @@ pub use granularity::{ADAPTIVE, Change, Granularity, refinements};
 pub use job::{Done, Job, Work};
 pub use mutate::{MUTATORS, Material, Mutate, MutatorYield};
 pub use recovery::{RecoverySummary, RecoveryWhen};
+pub use sampler::arbitrary;
 pub use seeds::{Find, Seed, SeedCounts};
 pub use signal::{CELL_ORDER, EDGES, GOALS, SHAPE, SIGNALS, concerns_goal, has_goals, open, times_reached};
 pub use snapshot_use::{SnapshotCounts, SnapshotUse};

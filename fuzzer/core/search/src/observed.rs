@@ -7,7 +7,7 @@ use crate::step::Event;
 use crate::strategy::Strategy;
 use misrule_engine::{Capturing, Combination, Execution, Watcher};
 use misrule_interpose::snapshots::beat;
-use misrule_world::{Choice, Key, Report, Run};
+use misrule_world::{Choice, Key, Report, Run, mix};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 
@@ -32,8 +32,7 @@ pub(crate) struct Observed {
     pub(crate) steps: Vec<KeyedStep>,
     /// The cells that were new, each after the number of its step.
     pub(crate) new_points: Vec<(u32, Point)>,
-    /// How rare its cells are, summed.
-    pub(crate) gain: u64,
+
     /// The cells that want it as an exemplar, by their position in the archive.
     pub(crate) exemplars: Vec<(u32, Exemplar)>,
     /// Whether lenses looked at it.
@@ -57,10 +56,13 @@ impl Observed {
 
     /// Forgets all keys. If `is_kept`, its last step gets one that all such ends share.
     pub(crate) fn keep_only_end(&mut self, is_kept: bool) {
-        let last = self.steps.last().copied().filter(|_| is_kept);
+        let event = |choice: &Choice| Event { choice: *choice, node: choice.node(), writes: 0, shape: 0 };
+        let number = self.execution.steps();
+        let event = self.execution.choices[..number as usize].last().map(event);
+        let last = is_kept.then_some(KeyedStep { number, event, keys: 1 });
         self.forget_keys();
         self.keys.extend(last.map(|_| Key::default()));
-        self.steps.extend(last.map(|last| KeyedStep { keys: 1, ..last }));
+        self.steps.extend(last);
     }
 
     /// Whether two runs of one branch showed the search the same.
@@ -69,12 +71,6 @@ impl Observed {
         end(&self.execution) == end(&other.execution)
             && self.choices() == other.choices()
             && (&self.keys, &self.steps) == (&other.keys, &other.steps)
-    }
-
-    /// The last `count` choices up to step `number`, without those before the snapshot.
-    pub(crate) fn choices_up_to(&self, number: u32, count: u32) -> &[Choice] {
-        let end = number - self.execution.resumed;
-        &self.execution.choices[end.saturating_sub(count) as usize..end as usize]
     }
 }
 
@@ -92,6 +88,8 @@ pub(crate) struct KeyedStep {
 /// A strategy that hears of each step's keys, and the archive that it may read.
 type Listener<'a> = (&'a RefCell<Box<dyn Strategy>>, &'a Archive);
 
+const RECENT: usize = 256;
+
 /// Records the keys of an execution's steps.
 pub(crate) struct Recorder<'a> {
     /// The steps before this one have been counted in an earlier execution.
@@ -99,6 +97,8 @@ pub(crate) struct Recorder<'a> {
     keys: &'a mut Vec<Key>,
     steps: &'a mut Vec<KeyedStep>,
     listener: Option<Listener<'a>>,
+    /// A direct-mapped cache of the keys that it has recorded. Most steps repeat a key, and the archive counts only the first.
+    recent: [Option<Key>; RECENT],
     pub(crate) capturing: &'a mut Capturing,
 }
 
@@ -113,7 +113,7 @@ impl<'a> Recorder<'a> {
         let Observed { execution, capturing, keys, steps, .. } = observed;
         // A branch's ancestors have counted the steps up to its origin. A root also counts the start, step 0.
         let from = if depth > 0 { depth + 1 } else { 0 };
-        (Self { from, keys, steps, listener, capturing }, execution)
+        (Self { from, keys, steps, listener, recent: [None; RECENT], capturing }, execution)
     }
 }
 
@@ -124,13 +124,16 @@ impl Watcher for Recorder<'_> {
         if report.keys.is_empty() || number < self.from {
             return;
         }
-        let enabled = run.enabled();
-        self.keys.extend_from_slice(&report.keys);
-        self.steps.push(KeyedStep {
-            number,
-            event: Event::of(enabled.last(), enabled.files),
-            keys: report.keys.len() as u32,
-        });
+        let known = self.keys.len();
+        for key in &report.keys {
+            let slot = mix(key.code) as usize % RECENT;
+            if self.recent[slot].replace(*key) != Some(*key) {
+                self.keys.push(*key);
+            }
+        }
+        if let keys @ 1.. = (self.keys.len() - known) as u32 {
+            self.steps.push(KeyedStep { number, event: Event::of(run.enabled().last()), keys });
+        }
         if let Some((strategy, archive)) = self.listener {
             strategy.borrow_mut().saw(&report.keys, archive);
         }

@@ -1,15 +1,15 @@
 //! Recipes: schedules in the form in which the search keeps and mutates them.
 //!
-//! A recipe says where to leave an earlier schedule, what to do there, and with which seed `rounds` goes on.
-//! It takes about 100 bytes however long the schedule is. Running it again also restores the sampler, whose
+//! A recipe says where to leave an earlier schedule, what to do there, and with which seed the sampler goes on.
+//! It takes about 150 bytes however long the schedule is. Running it again also restores the sampler, whose
 //! state matters as much as the world's: the partition, the late messages, and the node that clients take for
 //! the leader.
 
-use crate::disks::Disks;
+use crate::sampler::{Disks, Tuning};
 use crate::step::Event;
 use misrule_engine::Combination;
 use misrule_models::predicates::Holding;
-use misrule_world::{Choice, MessageId, NodeId};
+use misrule_world::{Choice, NodeId, Rng};
 use serde::{Deserialize, Serialize};
 
 /// How to make a schedule. The same recipe gives the same choices.
@@ -25,20 +25,26 @@ pub(crate) struct Recipe {
     /// The settings that its root has drawn.
     pub(crate) combination: Combination,
     /// What happens first, in order.
-    pub(crate) twists: Vec<Twist>,
-    /// The choices that led into its last new cell, for splicing. They do not affect the execution.
-    pub(crate) ending: Vec<Choice>,
+    pub(crate) mutations: Vec<Mutation>,
+    /// The parameters of its sampler.
+    pub(crate) tuning: Tuning,
 }
 
 impl Recipe {
     /// An execution from the start.
     pub(crate) fn root(id: u64, disks: Disks) -> Self {
-        Self { id, origin: Origin::Start(disks), root: id as u32, ..Self::default() }
+        Self {
+            id,
+            origin: Origin::Start(disks),
+            root: id as u32,
+            tuning: Tuning::draw(&mut Rng::new(!id)),
+            ..Self::default()
+        }
     }
 
     /// These choices from the start.
     pub(crate) fn of(id: u64, choices: Vec<Choice>) -> Self {
-        Self { twists: vec![Twist::Play(choices)], ..Self::root(id, Disks::default()) }
+        Self { mutations: vec![Mutation::Play(choices)], ..Self::root(id, Disks::default()) }
     }
 
     /// The step after which it leaves its parent.
@@ -53,18 +59,10 @@ impl Recipe {
         }
     }
 
-    /// The acts of its story, unless that is a single kick.
-    pub(crate) fn story(&self) -> Option<&[(Cue, Kick)]> {
-        self.twists.iter().find_map(|twist| match twist {
-            Twist::Story(_, acts) if acts.len() > 1 => Some(&acts[..]),
-            _ => None,
-        })
-    }
-
     /// The explicit choices that it begins with, if any.
     pub(crate) fn script(&self) -> &[Choice] {
-        match self.twists.first() {
-            Some(Twist::Play(choices)) => choices,
+        match self.mutations.first() {
+            Some(Mutation::Play(choices)) => choices,
             _ => &[],
         }
     }
@@ -93,109 +91,36 @@ pub(crate) struct Point {
 
 /// What a mutator adds to a recipe.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Twist {
+pub(crate) enum Mutation {
     /// These choices, as far as they fit.
     Play(Vec<Choice>),
     /// The campaign's seed at this position, fitted to this build. The execution ends with it. Positions must
     /// not change while the campaign lasts, so it stores its own copy of the seeds.
     Seed(u32),
-    /// The sampler draws new parameters.
-    Redraw,
+    /// The sampler takes the recipe's tuning.
+    Retune,
     /// This step again, with a crash point or a disk fault inside it.
-    Aim(Event),
-    /// Kicks that hit one node, the subject, in a row. Each waits for its cue. The subject is taken modulo the
-    /// number of nodes.
-    Story(NodeId, Vec<(Cue, Kick)>),
-    /// The execution ends this many steps after the story.
-    EndAfter(u32),
+    Interrupt(Event),
+    /// Actions that hit one node, one after the other.
+    Act(Trigger, Vec<Planned>),
 }
 
-/// What a kick waits for.
+/// When actions begin, and which node they hit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Cue {
-    Steps(u8),
-    /// A step of this shape. Its node becomes the subject.
+pub(crate) enum Trigger {
+    /// At once, at this node.
+    Node(NodeId),
+    /// After the next step of this shape, at its node.
     Shape(u32),
-    /// These predicates hold of a node, which becomes the subject.
+    /// As soon as these predicates hold of a node.
     Holds(Holding),
-    /// A message is held. Its receiver becomes the subject.
-    Caught,
-    /// A node tells a client that a write is done.
-    Acknowledged,
-    /// The subject has written to its disk, or has crashed while it did.
-    Wrote,
 }
 
-/// What is held back.
+/// An action that a branch will take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Hold {
-    Message(MessageId),
-    /// A message that the node has just sent.
-    Sent,
-    /// A message that waits for it.
-    Waiting,
-    /// One of the next messages for it.
-    Arriving,
-    /// One of the next messages of a random kind, for any node.
-    Kind,
-    /// Its local steps, or one kind of them.
-    Locals,
-}
-
-/// A disturbance aimed at one node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Kick {
-    /// It loses power, unless it is down, and restarts.
-    Reboot,
-    /// The same, and then it is the actor.
-    RebootAndPromote,
-    /// It is the actor of the next rounds, so that what it holds reaches the others.
-    Promote,
-    /// A waiting client retries.
-    Retry,
-    /// The round ends, so that what it has just sent arrives late or never.
-    EndRound,
-    /// It is cut off from a majority for several rounds.
-    Isolate,
-    /// It loses its link to one node.
-    Sever,
-    /// All links open, so that it catches up.
-    Heal,
-    /// Clients only read, for so many rounds.
-    Idle(u8),
-    /// Something is held back, until a release.
-    Hold(Hold),
-    /// A client asks it.
-    Ask(Wish),
-    /// It gets what was held back, or else old messages.
-    Release,
-    /// It crashes inside its next call that writes files.
-    CrashInWrite,
-    /// Anything that may happen to it.
-    Stir,
-    /// A node for which old messages wait becomes the subject.
-    Turn,
-    /// The node that served last becomes the subject.
-    TurnToServer,
-    /// Any node but the subject does.
-    TurnAway,
-    /// The sampler draws no faults until the story ends.
-    Hush,
-    /// The same, and clients only read and retry.
-    Audit,
-    /// Each node reboots.
-    RebootAll,
-    /// Only its cue matters.
-    Nothing,
-}
-
-/// The request that a story wants. Only the kind of an operation's argument tells what it does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Wish {
-    Any,
-    /// Of the key that was written last, if there are keys.
-    Read,
-    Write,
-    /// Neither, such as a change of members.
-    Other,
+pub(crate) struct Planned {
+    /// The steps between the trigger, or the action before it, and this one.
+    pub(crate) after: u32,
+    /// Its position among the kinds of actions that are possible by then, modulo their number.
+    pub(crate) kind: u32,
 }

@@ -70,7 +70,7 @@ const SALT: u64 = 16;
 
 /// Draws recoveries. It has its own generator, so that recoveries do not change what the search draws.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Sampler {
+pub(crate) struct Recoveries {
     when: RecoveryWhen,
     rng: Rng,
     /// Ordinary steps so far.
@@ -79,7 +79,7 @@ pub(crate) struct Sampler {
     recovering: u64,
 }
 
-impl Sampler {
+impl Recoveries {
     pub(crate) fn new(when: RecoveryWhen, seed: u64) -> Self {
         Self { when, rng: Rng::new(mix(seed ^ SALT)), steps: 0, recovering: 0 }
     }

@@ -11,17 +11,37 @@ use crate::seeds::Find;
 use crate::signal::{GOALS, concerns_goal};
 use crate::snapshot_use::SnapshotUse;
 use crate::snapshots::Snapshots;
-use crate::strategy::{Division, StrategyEntry};
+use crate::strategy::{Division, Strategy, StrategyEntry};
 use crate::summary::{Reaching, Summary};
 use crate::task::{Place, Task, TaskResult};
 use crate::varying::Worlds;
 use misrule_engine::{Capture, Combination, Fingerprint, Source, replay_recorded};
 use misrule_world::observe::error_of;
-use misrule_world::{Choice, Expectation, Setup, Violation, Vocabulary, mix};
+use misrule_world::{Choice, Enabled, Expectation, Setup, Violation, Vocabulary, mix};
 use std::ops::ControlFlow;
 
 /// After this many executions without a step, the empty schedule is taken to be the only one.
 const EMPTY_EXECUTIONS_MAX: u64 = 1_000;
+
+/// The strategy of a task. The share of guidance in a mixture grows with the generation that it is made for.
+fn strategy(
+    entry: &StrategyEntry,
+    campaign: &Campaign<'_>,
+    generation: u32,
+    enabled: &Enabled,
+) -> Box<dyn Strategy> {
+    let Campaign { target, options, .. } = campaign;
+    let is_costly = target.has_costly_steps || target.processes || enabled.has_long_calls();
+    let generation = if target.processes {
+        // A branch of processes replays its whole parent, so guidance keeps its first share.
+        2
+    } else {
+        // With seeds there is something to return to at once.
+        generation + u32::from(is_costly || !options.seeds.is_empty())
+    };
+    // Only executions from the start try other settings, so guidance must see them.
+    entry.make(options.faults, options.steps_max, generation, is_costly || !options.varied.is_empty())
+}
 
 /// The cells of the campaign's goal, if it has one.
 fn focus(campaign: &Campaign<'_>) -> Option<Focus> {
@@ -78,11 +98,6 @@ impl Running<'_> {
         let seed = mix(options.seed ^ mix(u64::from(generation) << 32 | u64::from(shard)));
         let entry = StrategyEntry::named(&options.guidance)
             .ok_or_else(|| CampaignError::Strategy(options.guidance.clone()))?;
-        // With seeds there is something to return to at once, so no generation warms up.
-        let age = generation + u32::from(!options.seeds.is_empty());
-        // A branch of processes replays its whole parent, with the parent's seed. So three tasks in four keep to fresh executions.
-        let age = if campaign.target.processes && (generation + shard) % 4 != 2 { age.min(1) } else { age };
-        let strategy = entry.make(options.faults, options.steps_max, age, !options.varied.is_empty());
         let following = Following::of(campaign);
         let replays_entry = generation == 0 && seeds.is_empty();
         let sample = if following == Following::Sampled && !replays_entry {
@@ -102,6 +117,7 @@ impl Running<'_> {
         let mut worlds = Worlds::default();
         worlds.enter(usual, || searched.open(usual))?;
         let run = worlds.current();
+        let strategy = strategy(entry, campaign, generation, run.enabled());
         let mut settings = Settings::of(&searched, entry, seed, run.enabled());
         if generation == 0 {
             settings.recovery = RecoveryWhen::Never;

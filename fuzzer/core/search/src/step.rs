@@ -8,16 +8,15 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Event {
     pub(crate) choice: Choice,
     pub(crate) node: Option<NodeId>,
-    /// Its disk operations. 0 if the node has no files, because only files get faults inside a call.
+    /// Its disk operations.
     pub(crate) writes: u16,
     pub(crate) shape: u32,
 }
 
 impl Event {
-    /// `files` is the bit set of nodes that have files. The start is no event.
-    pub(crate) fn of(step: &LastStep, files: u64) -> Option<Self> {
-        let has_files = step.node.is_some_and(|node| files >> node & 1 != 0);
-        let writes = if has_files { u16::try_from(step.writes).unwrap_or(u16::MAX) } else { 0 };
+    /// The start is no event.
+    pub(crate) fn of(step: &LastStep) -> Option<Self> {
+        let writes = u16::try_from(step.writes).unwrap_or(u16::MAX);
         Some(Self { choice: step.choice?, node: step.node, writes, shape: shape(step) })
     }
 }

@@ -11,7 +11,7 @@ use crate::snapshot_use::SnapshotCounts;
 use crate::varying::Covered;
 use misrule_engine::Combination;
 use misrule_models::stable_hash;
-use misrule_world::{CallCounts, Choice, ChoiceKind, FacetId, FaultCount, Tally, mix};
+use misrule_world::{CallCounts, Choice, ChoiceKind, DiskEvents, FacetId, FaultCount, Tally, mix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -68,6 +68,8 @@ pub struct Summary {
     pub seeds: SeedCounts,
     /// How often each kind of choice was executed, and how often it had an effect.
     pub choices: [FaultCount; ChoiceKind::COUNT],
+    /// What happened to disks inside calls.
+    pub disk_events: DiskEvents,
     /// Messages lost because a link was full.
     pub overflow: u64,
     /// What clients did.
@@ -89,6 +91,7 @@ impl Summary {
         self.steps_skipped += u64::from(execution.skipped);
         self.steps_returning += u64::from(observed.returned.min(execution.steps()));
         self.recovery.count(execution);
+        self.disk_events.insert(execution.disk_events);
         let last_choice = execution.choices.last().map_or(0, stable_hash);
         let recovery_steps = execution.recovery.map_or(0, |recovered| u64::from(recovered.steps));
         self.digest(last_choice ^ u64::from(execution.steps()) ^ (recovery_steps << 32));
@@ -124,6 +127,7 @@ impl Summary {
         self.add_counts(&other.tally, &other.choices, other.overflow, other.calls);
         self.snapshots.add(&other.snapshots);
         self.recovery.add(other.recovery);
+        self.disk_events.insert(other.disk_events);
         if self.mutators.is_empty() {
             self.mutators.clone_from(&other.mutators);
         } else {

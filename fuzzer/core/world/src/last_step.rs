@@ -1,6 +1,7 @@
 //! The facts about a step that the world knows for every target.
 
 use crate::choice::Choice;
+use crate::outcome::DiskEvents;
 use misrule_models::NodeId;
 
 /// The last executed step. It needs no code in an adapter, so a search can tell rare steps from common ones
@@ -26,4 +27,7 @@ pub struct LastStep {
     pub writes: u32,
     /// A hash of the kinds of these operations, in order. Repeats of a kind count once.
     pub disk: u32,
+    /// The faults that struck inside the step.
+    #[doc(hidden)]
+    pub disk_events: DiskEvents,
 }

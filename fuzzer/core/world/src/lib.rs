@@ -93,7 +93,7 @@ pub use names::kept;
 pub use numbering::Numbering;
 #[doc(hidden)]
 pub use observe::unsupported;
-pub use outcome::DiskOutcome;
+pub use outcome::{DiskEvents, DiskOutcome};
 pub use panics::caught_panic;
 pub use profile::{FaultKind, FaultProfile, FaultWeights};
 pub use recovery::{

@@ -66,3 +66,33 @@ impl DiskOutcome {
         !matches!(self, Self::SyncFails | Self::SyncLies)
     }
 }
+
+/// A set of things that happened to disks inside calls. For misrule's other crates; it may change in any release.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DiskEvents(u16);
+
+impl DiskEvents {
+    /// A node wrote to its disk.
+    pub const WRITE: Self = Self(1 << DiskOutcome::ALL.len());
+    /// A node passed a crash point.
+    pub const CRASH_POINT: Self = Self(2 << DiskOutcome::ALL.len());
+
+    /// Whether all of these happened.
+    pub fn contains(self, events: Self) -> bool {
+        self.0 & events.0 == events.0
+    }
+
+    /// Adds events to the set.
+    #[inline]
+    pub fn insert(&mut self, events: Self) {
+        self.0 |= events.0;
+    }
+}
+
+impl From<DiskOutcome> for DiskEvents {
+    /// An operation met this fault.
+    fn from(outcome: DiskOutcome) -> Self {
+        Self(1 << outcome as u8)
+    }
+}

@@ -103,6 +103,8 @@ pub struct Target {
     pub has_cheap_model: bool,
     /// Settings whose default has changed, each with the earlier one; see [`Target::formerly`].
     pub former_defaults: Vec<(&'static str, &'static str)>,
+    /// Whether a step takes long; see [`Target::costly_steps`].
+    pub has_costly_steps: bool,
     system: SystemType,
     model: Option<Attached>,
     observed: Observed,
@@ -179,6 +181,7 @@ impl Target {
             must_talk: false,
             has_no_checker: false,
             has_cheap_model: false,
+            has_costly_steps: false,
             former_defaults: Vec::new(),
             system,
             model: None,
@@ -351,6 +354,14 @@ impl Target {
     #[must_use]
     pub fn cheap_model(mut self) -> Self {
         self.has_cheap_model = true;
+        self
+    }
+
+    /// Says that a step takes ten microseconds or more, as in async code or a database. Coverage then adds little to
+    /// its cost, so the default strategy skips its unguided start. Processes and tokio services need not say so.
+    #[must_use]
+    pub fn costly_steps(mut self) -> Self {
+        self.has_costly_steps = true;
         self
     }
 

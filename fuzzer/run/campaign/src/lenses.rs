@@ -32,13 +32,13 @@ pub(crate) fn lens_and_views(
     Ok((lens, views))
 }
 
-/// The names of `--lens` without `adaptive`, and whether the granularity adapts: by default, or with that word.
+/// The names of `--lens` without `adaptive`, and whether that word asks for a granularity that adapts.
 pub(crate) fn without_adaptive(
     lens: Option<String>,
     strategy: &str,
 ) -> Result<(Option<String>, bool), Error> {
     let can_adapt = StrategyEntry::named(strategy).is_some_and(StrategyEntry::can_adapt);
-    let Some(lens) = lens else { return Ok((None, can_adapt)) };
+    let Some(lens) = lens else { return Ok((None, false)) };
     let (words, names): (Vec<&str>, Vec<&str>) = lens.split(',').partition(|name| name.trim() == ADAPTIVE);
     if !words.is_empty() && !can_adapt {
         return Err(Error::Usage(format!("strategy `{strategy}` keeps its lenses; leave out `{ADAPTIVE}`")));

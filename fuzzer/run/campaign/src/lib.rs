@@ -25,6 +25,7 @@ pub mod coverage;
 mod entry;
 pub mod exchange;
 pub mod fatal;
+pub mod faults;
 pub mod followed;
 pub mod goals;
 pub mod http;

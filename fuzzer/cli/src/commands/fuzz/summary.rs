@@ -3,6 +3,7 @@
 use super::varied;
 use crate::build;
 use crate::commands::word;
+use misrule_campaign::faults::never_happened;
 use misrule_campaign::followed::Followed;
 use misrule_campaign::goals::Witness;
 use misrule_campaign::problems::{faults, undecided};
@@ -203,6 +204,7 @@ impl Done<'_> {
             "events": events,
             "spec": self.spec(),
             "faults": faults,
+            "faults_untested": never_happened(summary, plan),
             "sometimes": sometimes,
             "unreached": self.0.unreached,
             "goal": self.goal(),
@@ -407,6 +409,11 @@ impl Done<'_> {
             .collect();
         if !faults.is_empty() {
             let _ = writeln!(out, "faults     {}", faults.join(", "));
+        }
+        let untested = never_happened(summary, &self.0.plan);
+        // A failure ends a campaign early, and then the list says little.
+        if !untested.is_empty() && self.0.saved.is_empty() {
+            let _ = writeln!(out, "untested   {} (allowed, but never happened)", untested.join(", "));
         }
         out.push_str(&recovery_words(summary));
         out.push_str(&(call_words(summary) + &traffic_words(&self.0.traffic) + &repeats_words(summary)));

@@ -1,6 +1,5 @@
 //! What a mutation may read.
 
-use super::aiming::Dice;
 use super::input::Candidate;
 use super::turn::Turn;
 use super::{Settings, State};
@@ -13,7 +12,7 @@ use libafl::{Error, HasMetadata};
 use misrule_world::Rng;
 
 /// Changes an input, and says whether it did.
-pub(super) type Mutation = fn(&mut Candidate, &mut Context<'_>) -> bool;
+pub(super) type Branching = fn(&mut Candidate, &mut Context<'_>) -> bool;
 
 /// What a mutation may know.
 pub(super) struct Context<'a> {
@@ -22,16 +21,14 @@ pub(super) struct Context<'a> {
     pub(super) turn: &'a Turn,
     pub(super) settings: &'a Settings,
     pub(super) rng: Rng,
-    pub(super) dice: Dice<'a>,
 }
 
 impl<'a> Context<'a> {
     pub(super) fn new(state: &'a State, settings: &'a Settings, rng: Rng) -> Result<Self, Error> {
         let archive = state.metadata()?;
         let turn: &Turn = state.metadata()?;
-        let learns = settings.without != Some(Part::Aiming);
-        let dice = Dice::new(Rng::new(rng.clone().next()), learns.then_some((&turn.aim, archive)));
-        Ok(Self { state, archive, turn, settings, rng, dice })
+
+        Ok(Self { state, archive, turn, settings, rng })
     }
 
     /// Whether the strategy leaves this part out.

@@ -1,17 +1,17 @@
 //! The executor: one input is one execution of the world.
 
 use super::feedback::Seen;
-use super::input::{Candidate, Sampler};
+use super::input::{Candidate, Picker};
 use super::observer::RunObserver;
 use super::{Observers, Settings, State};
 use crate::archive::Archive;
 use crate::campaign::Campaign;
 use crate::counts::Counts;
-use crate::disks::Disks;
 use crate::driver::{Driver, Leg, Route, ancestors};
 use crate::observed::Recorder;
 use crate::path::Path;
-use crate::recovery::Sampler as Recoveries;
+use crate::recovery::Recoveries;
+use crate::sampler::Disks;
 use crate::snapshots::{Bench, Branch, Snapshots};
 use crate::strategy::{Strategy, is_allowed};
 use crate::varying::Worlds;
@@ -112,7 +112,7 @@ impl<'a> WorldExecutor<'a> {
         let depth = input.recipe.depth();
         let observed = &mut self.observers.0.observed;
         observed.before = Path::default();
-        let strategy_picks = input.sampler == Sampler::Strategy;
+        let strategy_picks = input.picker == Picker::Strategy;
         let (mut recorder, execution) =
             Recorder::new(observed, depth, strategy_picks.then_some((&*strategy, archive)));
         let mut legs = vec![Leg { recipe: &input.recipe, until, has_begun: false }];
@@ -126,8 +126,11 @@ impl<'a> WorldExecutor<'a> {
             recoveries.conclude(run, recorder.capturing, report, execution);
         });
         // The next root starts with what this one has learned.
-        if input.sampler == Sampler::Recipe && depth == 0 {
-            self.disks.clone_from(route.driver.disks());
+        if input.picker == Picker::Recipe
+            && depth == 0
+            && let Some(disks) = route.driver.disks()
+        {
+            self.disks.clone_from(disks);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! LibAFL's feedbacks. An execution joins the corpus if a cell wants it as an exemplar. It is a solution if
 //! it fails and is worth minimizing.
 
-use super::input::{Candidate, Sampler};
+use super::input::{Candidate, Picker};
 use super::metadata::impl_metadata;
 use super::observer::{RunObserver, observed};
 use crate::archive::Exemplar;
@@ -15,9 +15,6 @@ use libafl_bolts::tuples::{Handle, MatchName};
 use misrule_engine::Fingerprint;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-
-/// Choices in the [ending](Recipe::ending) of a recipe, at most.
-const ENDING: u32 = 12;
 
 /// Metadata of a kept schedule: the cells that it is an exemplar of.
 #[derive(Clone, Debug, Default)]
@@ -59,17 +56,14 @@ impl<EM, OT: MatchName, S> Feedback<EM, Candidate, OT, S> for CellFeedback {
         let observed = observed(observers, &self.0)?;
         let Some(input) = testcase.input_mut().take() else { return Ok(()) };
         let mut recipe = input.recipe;
-        if input.sampler != Sampler::Recipe {
+        if input.picker != Picker::Recipe {
             // It is kept as a list of choices, up to the last step that a cell needs.
             let last = observed.exemplars.last().map_or(0, |(_, exemplar)| exemplar.point.depth);
-            let listed = Recipe::of(recipe.id, observed.choices_up_to(last, last).to_vec());
+            let listed = Recipe::of(recipe.id, observed.execution.choices[..last as usize].to_vec());
             recipe =
                 Recipe { root: recipe.root, draws: recipe.draws, combination: recipe.combination, ..listed };
         }
-        recipe.ending = match observed.new_points.last() {
-            Some((step, _)) => observed.choices_up_to(*step, ENDING).to_vec(),
-            None => Vec::new(),
-        };
+
         testcase.set_input(Candidate::kept(recipe));
         testcase.add_metadata(Exemplifies(observed.exemplars.clone()));
         Ok(())

@@ -1,7 +1,6 @@
 //! The LibAFL fuzzer of a task: its corpus holds the kept schedules, and its mutational stage makes all
 //! guided executions. LibAFL is named in this module and nowhere else.
 
-mod aiming;
 mod branching;
 mod clock;
 mod context;
@@ -13,16 +12,15 @@ mod mutators;
 mod observer;
 mod scheduler;
 mod settings;
-mod stories;
 mod turn;
 
 use crate::archive::Archive;
 use crate::campaign::{Campaign, CampaignError};
 use crate::counts::Counts;
-use crate::disks::Disks;
 use crate::mutate::MutatorYield;
 use crate::observed::Observed;
-use crate::recipe::{Recipe, Twist};
+use crate::recipe::{Mutation, Recipe};
+use crate::sampler::Disks;
 use crate::seeds::Seed;
 use crate::signal::{times_counted, times_reached};
 use crate::snapshots::Snapshots;
@@ -31,7 +29,7 @@ use crate::summary::Summary;
 use crate::varying::{Combiner, Worlds};
 use executor::WorldExecutor;
 use feedback::{CellFeedback, FailureFeedback, Seen};
-use input::{Candidate, Sampler};
+use input::{Candidate, Picker};
 use libafl::corpus::{Corpus, InMemoryCorpus, Testcase};
 use libafl::events::NopEventManager;
 use libafl::fuzzer::{Evaluator, Fuzzer, HasScheduler, NopInputFilter, StdFuzzer};
@@ -190,16 +188,16 @@ impl<'a> Loop<'a> {
         });
         let draws = executor.settings.draws(self.fresh);
         self.fresh += u64::from(plan.source != Source::Mutant);
-        let fresh = |recipe, sampler| Candidate {
+        let fresh = |recipe, picker| Candidate {
             recipe: Recipe { combination: drawn.unwrap_or_default(), draws, ..recipe },
             steps: plan.tail,
-            sampler,
+            picker,
             is_keyed: plan.keys,
             ..Candidate::default()
         };
         let input = match plan.source {
-            Source::Strategy => Some(fresh(Recipe::of(rng.next(), Vec::new()), Sampler::Strategy)),
-            Source::Root => Some(fresh(Recipe::root(rng.next(), executor.disks.clone()), Sampler::Recipe)),
+            Source::Strategy => Some(fresh(Recipe::of(rng.next(), Vec::new()), Picker::Strategy)),
+            Source::Root => Some(fresh(Recipe::root(rng.next(), executor.disks.clone()), Picker::Recipe)),
             Source::Mutant => None,
         };
         let evaluated = match input {
@@ -241,14 +239,14 @@ impl<'a> Loop<'a> {
     pub(crate) fn run_seed(&mut self, at: usize, seed: &Seed) -> Result<bool, CampaignError> {
         let id = stable_hash(&(at as u64, seed.draws));
         let recipe = Recipe {
-            twists: vec![Twist::Seed(at as u32)],
+            mutations: vec![Mutation::Seed(at as u32)],
             draws: Some(seed.draws),
             combination: seed.combination,
             ..Recipe::root(id, Disks::default())
         };
         let is_edited = self.executor.settings.mutants == Some(Mutants::Edits);
-        let sampler = if is_edited { Sampler::Listed } else { Sampler::Recipe };
-        self.evaluate(&Candidate { recipe, steps: u32::MAX, sampler, is_keyed: true, ..Candidate::default() })
+        let picker = if is_edited { Picker::Listed } else { Picker::Recipe };
+        self.evaluate(&Candidate { recipe, steps: u32::MAX, picker, is_keyed: true, ..Candidate::default() })
     }
 
     /// Executes an input that no strategy has planned. Returns whether that is a solution.

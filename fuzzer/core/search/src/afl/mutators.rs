@@ -1,8 +1,8 @@
 //! LibAFL mutators around our mutations, and the stack that applies them.
 
 use super::branching::BRANCHING;
-use super::context::{Context, Mutation};
-use super::input::{Candidate, Sampler};
+use super::context::{Branching, Context};
+use super::input::{Candidate, Picker};
 use super::{Settings, State};
 use crate::mutate::{MUTATORS, Material, Mutate};
 use crate::recipe::Recipe;
@@ -19,7 +19,7 @@ use std::borrow::Cow;
 #[derive(Clone, Copy)]
 enum Change {
     /// Changes a recipe.
-    Branch(Mutation),
+    Branch(Branching),
     /// Edits a list of choices.
     Edit(Mutate),
 }
@@ -47,7 +47,7 @@ impl Mutator<Candidate, State> for Marking {
             Change::Branch(mutation) => mutation(input, &mut cx),
             Change::Edit(mutate) => edit(mutate, input, &mut cx),
         };
-        input.moves |= if has_changed { cx.dice.drawn } else { 0 };
+
         input.mutators |= u16::from(has_changed) << self.position;
         Ok(if has_changed { MutationResult::Mutated } else { MutationResult::Skipped })
     }
@@ -74,7 +74,7 @@ fn edit(mutate: Mutate, input: &mut Candidate, cx: &mut Context<'_>) -> bool {
     input.steps = choices.len() as u32 + cx.rng.geometric(tail);
     let edited = Recipe::of(cx.rng.next(), choices);
     input.recipe = Recipe { root: input.recipe.root, draws: input.recipe.draws, ..edited };
-    input.sampler = Sampler::Strategy;
+    input.picker = Picker::Strategy;
     input.is_keyed = true;
     true
 }

@@ -1,7 +1,6 @@
 //! The observer: carries what the executor saw, and counts its keys in the archive.
 
 use super::input::Candidate;
-use super::turn::BRANCHES;
 use crate::archive::{Archive, Exemplar, Met};
 use crate::observed::Observed;
 use crate::recipe::Point;
@@ -47,7 +46,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         let observed = &mut self.observed;
         observed.exemplars.clear();
         observed.new_points.clear();
-        observed.gain = 0;
+
         if !observed.is_keyed {
             return Ok(());
         }
@@ -62,7 +61,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
         for step in &observed.steps {
             let depth = step.number;
             // Copying a state takes longer the deeper it is; without snapshots each branch replays all steps.
-            let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(BRANCHES) };
+            let price = if observed.has_snapshots { depth / 4 } else { depth.saturating_mul(4) };
             for key in keys.by_ref().take(step.keys as usize) {
                 if self.flooded.contains(&(key.lens, key.facet)) {
                     continue;
@@ -75,7 +74,7 @@ impl<S: HasMetadata> Observer<Candidate, S> for RunObserver {
                     Met::Known(cell) => cell,
                     Met::Again | Met::Beyond => continue,
                 };
-                observed.gain += archive.cells()[cell as usize].rarity();
+
                 if let Some(event) = step.event
                     && depth < self.depth_max
                     && archive.wants(cell, root, price)

@@ -1,19 +1,19 @@
 //! The scheduler: picks a lens by its share of the cost, a cell by its rarity, and the least used exemplar of
 //! that cell.
 
-use super::aiming::Aim;
 use super::feedback::Exemplifies;
 use super::input::Candidate;
 use super::observer::{RunObserver, observed};
 use super::turn::Turn;
 use super::{Settings, State};
-use crate::archive::{Archive, Cell, Yield};
+use crate::archive::{Archive, Cell};
 use crate::strategy::{Part, steps_cost};
 use libafl::corpus::{Corpus, CorpusId};
 use libafl::schedulers::Scheduler;
 use libafl::state::HasCorpus;
 use libafl::{Error, HasMetadata};
 use libafl_bolts::tuples::{Handle, MatchName};
+use misrule_models::predicates::Holding;
 use misrule_world::{FacetId, Key, Rng, mix};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
@@ -118,8 +118,9 @@ impl CellScheduler {
         let at = self.draw_focused(archive).or_else(|| self.draw_any(archive))?;
         let cell = &archive.cells()[at as usize];
         let exemplar = cell.cheapest()?;
-        let aim = Aim::of(cell, &exemplar, archive, &self.settings);
-        Some(Turn::new(at, cell.facet(), exemplar, aim, self.rng.next()))
+        let key = cell.as_key();
+        let holding = Holding::of(key).filter(|_| Some(key.lens) == self.settings.predicates);
+        Some(Turn::new(at, cell.facet(), exemplar, holding, self.rng.next()))
     }
 }
 
@@ -158,13 +159,11 @@ impl Scheduler<Candidate, State> for CellScheduler {
         let cost = steps_cost(&observed.execution);
         let turn = state.metadata_mut::<Turn>()?;
         turn.charge(cost);
-        let Turn { cell, facet, exemplar, aim, .. } = *turn;
+        let Turn { cell, facet, exemplar, .. } = *turn;
         *self.spent.entry(facet).or_default() += u64::from(cost);
         let archive = state.metadata_mut::<Archive>()?;
         archive.charge(cell, exemplar.root, cost);
-        for sign in aim.signs() {
-            archive.yields.count(sign, input.moves, Yield { cost: cost.into(), gain: observed.gain });
-        }
+
         Ok(())
     }
 

@@ -26,6 +26,8 @@ pub struct Cell {
     pub(super) runs: u64,
     /// The cost of the branches from it, in steps.
     pub(super) spent: u64,
+    /// How many branches have started from it.
+    pub(crate) branches: u64,
     /// The roots of the executions that reached it, hashed to one bit each.
     pub(super) roots: u128,
     pub(super) exemplars: Vec<Exemplar>,
@@ -75,13 +77,6 @@ impl Cell {
         1.0 / (visits * visits)
     }
 
-    /// What the last execution that reached it has gained by that. New cells alone would soon be too few to learn from.
-    pub(crate) fn rarity(&self) -> u64 {
-        /// The gain of a new cell.
-        const NEW: u64 = 4;
-        NEW / self.runs.max(1)
-    }
-
     /// The exemplar to return to next.
     pub(crate) fn cheapest(&self) -> Option<Exemplar> {
         self.exemplars.iter().min_by_key(|exemplar| exemplar.spent).copied()
@@ -92,9 +87,22 @@ impl Cell {
         self.exemplars.iter().position(|exemplar| exemplar.root == root)
     }
 
+    /// Whether a schedule is worth keeping for it. Each kept schedule travels with every task, and the search
+    /// seldom returns to a common cell. So that takes a new exemplar only once it has used all of its own.
+    pub(super) fn wants(&self, root: u32, price: u32) -> bool {
+        /// A cell is common if more executions from the start have reached it.
+        const RARE_ROOTS_MAX: u32 = 16;
+        /// An exemplar that has cost this many steps has had a turn.
+        const USED: u32 = 800;
+        let has_need =
+            self.roots.count_ones() <= RARE_ROOTS_MAX || self.exemplars.iter().all(|it| it.spent >= USED);
+        // A slightly cheaper exemplar does not pay for the exchange.
+        has_need && self.slot(root, price.saturating_mul(2)).is_some()
+    }
+
     /// Where an exemplar would go: in place of the one with its root, into a free slot, or in place of the
     /// most used one. It replaces only one that has cost more than its price.
-    pub(super) fn slot(&self, root: u32, price: u32) -> Option<usize> {
+    fn slot(&self, root: u32, price: u32) -> Option<usize> {
         let count = self.exemplars.len();
         let rival = match self.kin(root) {
             Some(kin) => kin,
@@ -139,6 +147,7 @@ impl Cell {
     /// Adds the cost of a branch from the exemplar with this root.
     pub(super) fn charge(&mut self, root: u32, cost: u32) {
         self.spent += u64::from(cost);
+        self.branches += 1;
         if let Some(kin) = self.kin(root) {
             self.exemplars[kin].spent = self.exemplars[kin].spent.saturating_add(cost);
         }

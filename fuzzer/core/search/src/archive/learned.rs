@@ -1,6 +1,6 @@
 //! The difference between two archives: a task returns it, and the campaign merges it.
 
-use super::{Archive, Cell, Yields};
+use super::{Archive, Cell};
 use crate::codec::{impl_packed, packed};
 use crate::recipe::Recipe;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -16,7 +16,6 @@ pub(crate) struct Learned {
     runs: u64,
     own: usize,
     beyond: Vec<u64>,
-    yields: Yields,
 }
 
 impl_packed!(Learned);
@@ -55,7 +54,13 @@ impl Archive {
             let spent = cell.spent - known.spent;
             if runs + spent > 0 {
                 let changed = cell.exemplars.iter().filter(|exemplar| !known.exemplars.contains(exemplar));
-                cells.push(Cell { runs, spent, exemplars: changed.copied().collect(), ..*cell });
+                cells.push(Cell {
+                    runs,
+                    spent,
+                    branches: cell.branches - known.branches,
+                    exemplars: changed.copied().collect(),
+                    ..*cell
+                });
             }
         }
         Learned {
@@ -63,7 +68,7 @@ impl Archive {
             cells,
             runs: self.run - before.run,
             own: self.own,
-            yields: self.yields.since(&before.yields),
+
             beyond: self.beyond.iter().zip(&before.beyond).map(|(now, before)| now - before).collect(),
         }
     }
@@ -72,7 +77,7 @@ impl Archive {
     /// are new.
     pub(crate) fn learn(&mut self, learned: &Learned) -> u64 {
         self.run += learned.runs;
-        self.yields.add(&learned.yields);
+
         for (sum, more) in self.beyond.iter_mut().zip(&learned.beyond) {
             *sum += more;
         }
@@ -82,6 +87,7 @@ impl Archive {
             let cell = &mut self.cells[at as usize];
             cell.runs += change.runs;
             cell.spent += change.spent;
+            cell.branches += change.branches;
             cell.roots |= change.roots;
             for exemplar in &change.exemplars {
                 cell.merge(*exemplar);

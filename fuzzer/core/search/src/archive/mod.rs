@@ -2,12 +2,10 @@
 
 mod cell;
 mod learned;
-mod yields;
 
 pub use cell::Cell;
 pub(crate) use cell::Exemplar;
 pub(crate) use learned::Learned;
-pub(crate) use yields::{Moves, Sign, Yield, Yields};
 
 use crate::recipe::{Point, Recipe};
 use misrule_world::{FacetId, Key, mix};
@@ -21,7 +19,7 @@ pub(crate) const CELLS_MAX: usize = 10_000;
 
 /// Exemplars of a cell. It keeps several, because executions that reach it differ in all that its lens
 /// ignores.
-const EXEMPLARS: u8 = 8;
+const EXEMPLARS: u8 = 4;
 /// Cells after this many have one exemplar, and so have those of refinements. Every task receives the archive, so
 /// it must stay small.
 const CELLS_WITH_MANY: usize = 3_000;
@@ -57,7 +55,6 @@ pub struct Archive {
     recipes: FxHashMap<u64, Arc<Recipe>>,
     /// How many executions have begun, and so the number of the current one.
     run: u64,
-    pub(crate) yields: Yields,
 }
 
 impl Archive {
@@ -123,7 +120,7 @@ impl Archive {
 
     /// Whether a cell would take an exemplar with this root and price.
     pub(crate) fn wants(&self, cell: u32, root: u32, price: u32) -> bool {
-        self.cells[cell as usize].slot(root, price).is_some()
+        self.cells[cell as usize].wants(root, price)
     }
 
     /// Keeps a recipe as an exemplar of these cells.

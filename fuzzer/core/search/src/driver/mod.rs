@@ -1,36 +1,31 @@
 //! Turns recipes into choices.
 
-mod kicks;
-mod story;
-mod writes;
+mod actions;
 
 use crate::archive::Archive;
-use crate::disks::Disks;
-use crate::recipe::{Origin, Recipe, Twist};
+use crate::recipe::{Mutation, Origin, Planned, Recipe, Trigger};
+use crate::sampler::{self, Disks, Sampler};
 use crate::seeds::Seed;
-use crate::strategy::Rounds;
-use misrule_engine::{Chooser, Fitter, draw_argument};
+use misrule_engine::{Chooser, Drawer, Fitter, draw_argument};
 use misrule_world::{Argument, Choice, Enabled, FaultProfile, Keyed, KeyedValues, NodeId, Rng, Run};
 use std::collections::VecDeque;
-use story::Story;
-use writes::Writes;
 
 /// An execution ends after this many drawn choices in a row that could not apply.
 const MISSES_MAX: u32 = 1_000;
 
-/// Makes the choices of one recipe after the other: first what its twists ask for, then what `rounds` draws.
+/// Makes the choices of one recipe after the other: first what its mutations ask for, then what the sampler draws.
 #[derive(Clone)]
 pub(crate) struct Driver {
-    rounds: Rounds,
+    /// `None` until the first recipe begins.
+    sampler: Option<Box<dyn Sampler>>,
+    drawer: Drawer,
     rng: Rng,
     script: VecDeque<Choice>,
     /// The seed that it follows, and how far it is.
     seed: Option<(u32, Fitter)>,
-    /// A branch without a story of its own continues its parent's.
-    story: Story,
-    writes: Writes,
-    /// The steps that are left, once the story is over.
-    tail: Option<u32>,
+    /// The actions that are still to come, and what they wait for.
+    planned: VecDeque<Planned>,
+    trigger: Trigger,
     /// The number of the last step that it has seen.
     step: u32,
     /// Choices drawn since that step. The world applied none of them.
@@ -40,22 +35,22 @@ pub(crate) struct Driver {
 impl Driver {
     pub(crate) fn new(faults: FaultProfile) -> Self {
         Self {
-            rounds: Rounds::guided(faults),
+            sampler: None,
+            drawer: Drawer::new(faults),
             // Each recipe seeds its own.
             rng: Rng::new(0),
             script: VecDeque::new(),
             seed: None,
-            story: Story::default(),
-            writes: Writes::default(),
-            tail: None,
+            planned: VecDeque::new(),
+            trigger: Trigger::Node(0),
             step: 0,
             misses: 0,
         }
     }
 
     /// What the sampler has learned about disks.
-    pub(crate) fn disks(&self) -> &Disks {
-        self.rounds.disks()
+    pub(crate) fn disks(&self) -> Option<&Disks> {
+        self.sampler.as_ref()?.disks()
     }
 
     /// Starts a recipe. The world must be at its origin.
@@ -63,29 +58,28 @@ impl Driver {
         self.rng = Rng::new(recipe.id);
         self.script.clear();
         self.seed = None;
-        self.tail = None;
-        self.observe(enabled);
+        self.planned.clear();
         self.misses = 0;
-        self.writes.begin(recipe.id);
+        let Self { sampler, drawer, rng, .. } = self;
         match &recipe.origin {
-            Origin::Start(disks) => self.rounds.restart(disks),
-            Origin::Branch(_) => self.rounds.prolong(enabled, &mut self.rng),
+            Origin::Start(disks) => {
+                *sampler = Some(sampler::start(&recipe.tuning, disks, drawer, enabled, rng))
+            }
+            Origin::Branch(_) => sampler.iter_mut().for_each(|sampler| sampler.prolong()),
         }
-        for twist in &recipe.twists {
-            match twist {
-                Twist::Play(choices) => {
-                    // The script comes between the sampler's follow-up and the step that it belongs to.
-                    self.rounds.forget_follow_up();
-                    self.script.extend(choices);
+        for mutation in &recipe.mutations {
+            match mutation {
+                Mutation::Play(choices) => self.script.extend(choices),
+                Mutation::Seed(at) => self.seed = Some((*at, Fitter::default())),
+                Mutation::Retune => {
+                    self.drawer.reset(enabled, &mut self.rng);
+                    self.sampler.iter_mut().for_each(|it| it.retune(&recipe.tuning, enabled, &mut self.rng));
                 }
-                Twist::Seed(at) => self.seed = Some((*at, Fitter::default())),
-                Twist::Redraw => self.rounds.redraw(enabled, &mut self.rng),
-                Twist::Aim(event) => self.aim(*event, enabled),
-                Twist::Story(subject, acts) => {
-                    self.rounds.disarm();
-                    self.story.begin(*subject % enabled.nodes, acts);
+                Mutation::Interrupt(event) => self.interrupt(*event, enabled),
+                Mutation::Act(trigger, planned) => {
+                    self.trigger = *trigger;
+                    self.planned.extend(planned);
                 }
-                Twist::EndAfter(steps) => self.tail = Some(*steps),
             }
         }
     }
@@ -101,49 +95,30 @@ impl Driver {
         Some(choice)
     }
 
-    /// Looks at the last step, once.
-    fn observe(&mut self, enabled: &Enabled) {
+    fn pick(&mut self, run: &dyn Run, seeds: &[Seed]) -> Option<Choice> {
+        let enabled = run.enabled();
         // A choice that could not apply leaves the number of the step as it was.
         if std::mem::replace(&mut self.step, enabled.last().number) != self.step {
             self.misses = 0;
-            self.rounds.observe_for_branches(enabled);
-            let is_acknowledged = self.writes.observe(enabled);
-            self.story.observe(is_acknowledged, enabled);
         }
-    }
-
-    fn pick(&mut self, run: &dyn Run, seeds: &[Seed]) -> Option<Choice> {
-        let enabled = run.enabled();
-        self.observe(enabled);
         if let Some((at, fitter)) = &mut self.seed {
             let seed = seeds.get(*at as usize)?;
             return fitter.next(&seed.script, enabled);
         }
-        if let Some((key, node)) = self.writes.suspect(enabled, &mut self.rng)
-            && self.script.is_empty()
-        {
-            self.rounds.read_back(key, node, enabled, &mut self.rng);
-        }
         while self.script.is_empty()
-            && !self.rounds.is_busy()
-            && let Some(kick) = self.story.due(&self.rounds, run)
+            && let Some((node, kind)) = self.due(run)
         {
-            self.kick(self.story.subject, kick, enabled);
-            if self.story.is_over() {
-                self.rounds.wake();
-            }
+            self.act(node, kind, enabled);
         }
         if let Some(choice) = self.scripted(enabled) {
             return Some(choice);
         }
-        if let Some(tail) = self.tail.as_mut().filter(|_| self.story.is_over()) {
-            *tail = tail.checked_sub(1)?;
-        }
+
         self.misses += 1;
         if self.misses > MISSES_MAX {
             return None;
         }
-        self.rounds.next(enabled, &mut self.rng)
+        self.sampler.as_mut()?.next(&mut self.drawer, enabled, &mut self.rng)
     }
 }
 

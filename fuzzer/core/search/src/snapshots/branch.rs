@@ -7,7 +7,7 @@ use crate::driver::{Driver, Leg, Route, ancestors};
 use crate::observed::{Observed, Recorder};
 use crate::path::Path;
 use crate::recipe::{Point, Recipe};
-use crate::recovery::Sampler as Recoveries;
+use crate::recovery::Recoveries;
 use crate::varying::Worlds;
 use misrule_engine::{Execution, Mode, Watcher, apart, execute, resume};
 use misrule_interpose::snapshots::beat;

@@ -1,12 +1,12 @@
 //! How a worker returns to the origin of a branch. No result depends on the way that it takes.
 //!
-//! It starts with the target's own copies (`forks`). If the target has none, it takes `images` of the memory
+//! It starts with the target's own copies (`clones`). If the target has none, it takes `images` of the memory
 //! of another process. If those fail too, it replays each branch from the start. Snapshots are only a cache:
 //! a branch that fails is replayed, and so is a sample of the others.
 
 mod branch;
 mod cache;
-mod forks;
+mod clones;
 mod images;
 mod server;
 
@@ -15,11 +15,11 @@ pub(crate) use branch::Branch;
 use crate::counts::Counts;
 use crate::following::Followed;
 use crate::observed::Observed;
-use crate::recovery::Sampler as Recoveries;
+use crate::recovery::Recoveries;
 use crate::snapshot_use::{SnapshotCounts, SnapshotUse};
 use crate::varying::Worlds;
 use cache::Miss;
-use forks::Forks;
+use clones::Clones;
 use images::Images;
 use misrule_engine::Fingerprint;
 use misrule_interpose::snapshots::Trouble;
@@ -31,7 +31,7 @@ const COMPARED_ONE_IN: u64 = 64;
 const RESTARTS_MAX: u32 = 3;
 
 enum Way {
-    Forks(Box<Forks>),
+    Clones(Box<Clones>),
     /// `None` until a branch needs the process.
     Images(Option<Box<Images>>),
     Replays,
@@ -61,7 +61,7 @@ pub struct Snapshots {
 impl Default for Snapshots {
     fn default() -> Self {
         Self {
-            way: Way::Forks(Box::default()),
+            way: Way::Clones(Box::default()),
             lenses: Vec::new(),
             worlds: Worlds::default(),
             followed: Followed::default(),
@@ -101,7 +101,7 @@ impl Snapshots {
         self.lenses = lenses.to_vec();
         self.worlds = Worlds::default();
         match &mut self.way {
-            Way::Forks(forks) => **forks = Forks::default(),
+            Way::Clones(clones) => **clones = Clones::default(),
             Way::Images(images) => images.iter_mut().for_each(|images| images.clear()),
             Way::Replays => {}
         }
@@ -149,13 +149,13 @@ impl Snapshots {
 
     /// A snapshot has not done what a replay does.
     fn give_up(&mut self) {
-        self.counts.note_difference(matches!(self.way, Way::Forks(_)));
+        self.counts.note_difference(matches!(self.way, Way::Clones(_)));
         self.turn_off();
     }
 
     fn run_from_snapshot(&mut self, branch: &Branch<'_>, bench: &mut Bench<'_>) -> Result<Counts, Miss> {
-        if let Way::Forks(forks) = &mut self.way {
-            match forks.run(branch, &mut self.worlds, bench, &mut self.counts) {
+        if let Way::Clones(clones) = &mut self.way {
+            match clones.run(branch, &mut self.worlds, bench, &mut self.counts) {
                 Err(Miss::Unsupported) => self.way = Way::Images(None),
                 result => return result.map(|()| Counts::default()),
             }

@@ -7,7 +7,7 @@ use crate::counts::Counts;
 use crate::driver::{Driver, Leg, Route};
 use crate::observed::{KeyedStep, Observed};
 use crate::recipe::Recipe;
-use crate::recovery::Sampler as Recoveries;
+use crate::recovery::Recoveries;
 use misrule_engine::{Combination, Execution, Misfit, Mode};
 use misrule_world::{Choice, Key, Report, Run, Setup, Watch};
 use serde::{Deserialize, Serialize};

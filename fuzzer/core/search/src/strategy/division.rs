@@ -11,32 +11,22 @@ pub(crate) enum Division {
     /// For guided strategies. A shard sees the others' finds only two generations later, so these tasks start
     /// short and grow slowly.
     Short,
-    /// The same after a first generation of [`WARM_UP`] steps.
-    WarmingUp,
 }
 
-/// Steps before the default search turns to guidance.
-const WARM_UP: u64 = 100_000;
-/// The same if its lenses run the model. Guided steps then cost several plain ones, and pay off later.
-const WARM_UP_WITH_MODEL: u64 = 500_000;
 /// Generations after which short tasks double.
-const DOUBLES_EVERY: u32 = 8;
+const DOUBLES_EVERY: u32 = 4;
 /// Bounds of a task's steps.
 const SHORTEST: u64 = 12_500;
 const LONGEST: u64 = 3_200_000;
 
 impl Division {
     /// Steps of a task; generations count from 1.
-    pub(crate) fn steps(self, generation: u32, shards: u32, runs_model: bool) -> u64 {
+    pub(crate) fn steps(self, generation: u32) -> u64 {
         let doubled = |first: u64, times: u32| (first << times.min(32)).min(LONGEST);
         match self {
             Self::Whole => u64::MAX,
             Self::Long => doubled(100_000, generation - 1),
-            Self::WarmingUp if generation == 1 => {
-                let steps = if runs_model { WARM_UP_WITH_MODEL } else { WARM_UP };
-                (steps / u64::from(shards)).max(SHORTEST)
-            }
-            Self::Short | Self::WarmingUp => doubled(SHORTEST, generation / DOUBLES_EVERY),
+            Self::Short => doubled(SHORTEST, generation / DOUBLES_EVERY),
         }
     }
 

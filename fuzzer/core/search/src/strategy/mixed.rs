@@ -1,98 +1,145 @@
-//! `mixed`: divides the cost among strategies that find different bugs.
+//! `mixed` and `frontier`: divide the cost between guided and unguided search.
 //!
-//! No strategy is best for every bug. In a long campaign, one with a sixteenth of the cost needs about 16
-//! times as long as it would alone, and its share never depends on what was found so far. Cost is counted in
-//! steps, with no factor for each strategy: such factors differ between targets.
+//! Guided search returns to rare states and branches there, after Go-Explore (Ecoffet et al. 2021, "First return,
+//! then explore"). Its scheduler and mutators are in `afl`. No search is best for every bug, so the shares never
+//! depend on what was found: a member with half of the cost needs at most about twice as long as it would alone.
 
-use super::frontier::{Frontier, ROOT_STEPS};
 use super::pct::Pct;
 use super::random::Random;
 use super::rounds::Rounds;
-use super::{Context, Plan, Strategy, steps_cost};
+use super::{Context, Part, Plan, Source, Strategy, steps_cost};
 use crate::archive::Archive;
 use misrule_engine::Execution;
 use misrule_world::{Choice, Rng, Run};
 use std::ops::ControlFlow;
 
+/// An execution of `rounds` has about this many steps.
+const ROOT_STEPS: u32 = 1_000;
+/// Until this many executions have run, every state looks rare.
+const ROOTS_MIN: u64 = 4;
+
+/// What a step costs without lenses, with them, and in a mutant, which also pays for the replay that makes its
+/// snapshot. These are measured ratios. A clock would make the results depend on the machine.
+const PLAIN_COST: u64 = 10;
+const KEYED_COST: u64 = 12;
+const MUTANT_COST: u64 = 14;
+
+/// Shares of the cost, in 64ths.
+#[derive(Clone, Copy)]
+struct Shares {
+    /// Executions of the sampler that lenses look at. They supply the schedules to mutate.
+    roots: u64,
+    mutants: u64,
+    rounds: u64,
+    /// The share of `random`, and also that of `pct`.
+    walks: u64,
+}
+
 struct Member {
-    strategy: Box<dyn Strategy>,
-    /// Its share of the cost, out of [`SHARES`].
+    /// `None` if recipes draw its choices.
+    strategy: Option<Box<dyn Strategy>>,
+    source: Source,
     share: u64,
     spent: u64,
-    /// Its next execution, if it plans ahead.
+    /// Whether it waits until its share covers its next plan. One long random walk would fill a short task.
+    saves_up: bool,
     planned: Option<Plan>,
 }
 
 impl Member {
     /// The member with the lowest value runs next.
     fn due(&self) -> u64 {
-        let planned = self.planned.as_ref().map_or(0, |plan| u64::from(plan.tail));
-        (self.spent + planned) / self.share
+        let planned = self.planned.as_ref().filter(|_| self.saves_up).map_or(0, |plan| u64::from(plan.tail));
+        (self.spent + planned * PLAIN_COST).checked_div(self.share).unwrap_or(u64::MAX)
     }
 }
 
-/// The strategy.
 pub(super) struct Mixed {
-    members: [Member; 4],
-    /// The member that runs.
-    now: usize,
+    members: [Member; 5],
+    steps_max: u32,
+    /// The member that runs; `None` before the first execution.
+    now: Option<usize>,
 }
 
-/// The position of `frontier`, the only member that learns from lenses.
-const GUIDED: usize = 0;
-const ROUNDS: usize = 1;
-/// Members from this position on plan ahead, and wait until their share covers the plan. One of their long
-/// executions would otherwise take a third of a short task.
-const FIRST_WALK: usize = 2;
-
-/// A step that lenses look at costs about as much as this many others.
-const LOOK: u64 = 2;
-
-/// The sum of all shares.
-const SHARES: u64 = 64;
-
 impl Mixed {
+    /// The default strategy. Trying each rare state once takes a few hundred thousand steps, and `rounds` finds most
+    /// bugs sooner than that. So the share of guidance grows with the campaign.
     pub(super) fn new(cx: Context) -> Self {
-        let Context { faults, steps_max, .. } = cx;
-        let member = |share, strategy| Member { strategy, share, spent: 0, planned: None };
-        // The first generation is mostly `rounds`: most bugs fall to it before guidance would pay for itself.
-        let is_warming_up = cx.generation <= 1;
-        let guided = if is_warming_up { 4 } else { 59 };
-        let walk = 2;
-        let mut members = [
-            member(guided, Box::new(Frontier::new(cx))),
-            member(SHARES - guided - 2 * walk, Box::new(Rounds::new(faults, steps_max))),
-            member(walk, Box::new(Random::new(faults, steps_max))),
-            member(walk, Box::new(Pct::new(faults, steps_max))),
+        let mut shares = match cx.generation {
+            0 | 1 => Shares { roots: 8, mutants: 0, rounds: 52, walks: 2 },
+            2 | 3 => Shares { roots: 20, mutants: 16, rounds: 26, walks: 1 },
+            _ => Shares { roots: 14, mutants: 32, rounds: 16, walks: 1 },
+        };
+        if cx.watches_all {
+            shares.roots += std::mem::take(&mut shares.rounds);
+        }
+        Self::with(shares, cx)
+    }
+
+    /// Guided search alone.
+    pub(super) fn frontier(cx: Context) -> Self {
+        let roots = match cx.without {
+            Some(Part::Cells) => 0,
+            Some(Part::Random) => 1,
+            _ => 16,
+        };
+        Self::with(Shares { roots, mutants: 64 - roots, rounds: 0, walks: 0 }, cx)
+    }
+
+    fn with(shares: Shares, Context { faults, steps_max, .. }: Context) -> Self {
+        let member = |share, source| Member {
+            strategy: None,
+            source,
+            share,
+            spent: 0,
+            saves_up: false,
+            planned: None,
+        };
+        let unguided =
+            |share, strategy| Member { strategy: Some(strategy), ..member(share, Source::Strategy) };
+        let members = [
+            member(shares.roots, Source::Root),
+            member(shares.mutants, Source::Mutant),
+            unguided(shares.rounds, Box::new(Rounds::new(faults, steps_max))),
+            Member { saves_up: true, ..unguided(shares.walks, Box::new(Random::new(faults, steps_max))) },
+            Member { saves_up: true, ..unguided(shares.walks, Box::new(Pct::new(faults, steps_max))) },
         ];
-        // Otherwise it would run in each short task. The roots of `frontier` do much the same work.
-        members[ROUNDS].spent = if is_warming_up { 0 } else { ROOT_STEPS.into() };
-        assert!(members.iter().all(|member| member.share > 0), "every strategy gets its turn");
-        Self { members, now: GUIDED }
+        Self { members, steps_max, now: None }
     }
 }
 
 impl Strategy for Mixed {
     fn plan(&mut self, archive: &Archive, rng: &mut Rng) -> Plan {
-        for Member { strategy, planned, .. } in &mut self.members[FIRST_WALK..] {
-            planned.get_or_insert_with(|| strategy.plan(archive, rng));
+        if self.now.is_none() && archive.has_recipes() {
+            // As if a root had run a while ago. If each short task began with one, roots would exceed their share.
+            self.members[0].spent = u64::from(rng.below(ROOT_STEPS)) * KEYED_COST;
         }
-        let behind = self.members.iter().enumerate().min_by_key(|(_, member)| member.due());
-        self.now = behind.map_or(GUIDED, |(at, _)| at);
-        let member = &mut self.members[self.now];
-        let plan = member.planned.take().unwrap_or_else(|| member.strategy.plan(archive, rng));
-        // Keys would only slow the other members down.
-        Plan { keys: plan.keys && self.now == GUIDED, ..plan }
+        for member in &mut self.members {
+            if let Some(strategy) = &mut member.strategy {
+                member.planned.get_or_insert_with(|| Plan { keys: false, ..strategy.plan(archive, rng) });
+            }
+        }
+
+        let can_mutate = archive.has_recipes() && (self.members[0].share == 0 || archive.runs() >= ROOTS_MIN);
+        let able = (0..).zip(&self.members).filter(|(_, it)| can_mutate || it.source != Source::Mutant);
+        let now = able.min_by_key(|(_, member)| member.due()).map_or(0, |(at, _)| at);
+        self.now = Some(now);
+        let member = &mut self.members[now];
+        member.planned.take().unwrap_or(Plan { source: member.source, ..Plan::fresh(self.steps_max, 0) })
     }
 
     fn pick(&mut self, run: &dyn Run, rng: &mut Rng) -> Option<Choice> {
-        self.members[self.now].strategy.pick(run, rng)
+        self.members[self.now?].strategy.as_mut()?.pick(run, rng)
     }
 
     fn learn(&mut self, plan: &Plan, run: &Execution) -> ControlFlow<()> {
-        let member = &mut self.members[self.now];
-        let factor = if plan.keys { LOOK } else { 1 };
+        let member = &mut self.members[self.now.expect("each execution was planned")];
+        let factor = match plan.source {
+            Source::Strategy => PLAIN_COST,
+            Source::Root => KEYED_COST,
+            Source::Mutant => MUTANT_COST,
+        };
         member.spent += u64::from(steps_cost(run)) * factor;
-        member.strategy.learn(plan, run)
+        member.strategy.as_mut().map_or(ControlFlow::Continue(()), |strategy| strategy.learn(plan, run))
     }
 }

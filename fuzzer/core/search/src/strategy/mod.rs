@@ -3,7 +3,6 @@
 mod baselines;
 mod division;
 mod exhaustive;
-mod frontier;
 mod ladder;
 mod mixed;
 mod pct;
@@ -13,8 +12,7 @@ mod rounds;
 mod table;
 
 pub(crate) use division::Division;
-pub(crate) use frontier::Part;
-pub(crate) use rounds::Rounds;
+
 pub(crate) use table::Mutants;
 pub use table::{Listens, STRATEGIES, StrategyEntry, VARIANTS};
 
@@ -69,14 +67,36 @@ impl Plan {
     }
 }
 
+/// A part of `frontier` that a variant leaves out, to measure what it is worth.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Part {
+    /// Preferring rare cells.
+    Picking,
+    /// The mutator `extend`.
+    Extension,
+    /// Nearly all executions from the start.
+    Random,
+    /// Actions, and faults inside a step.
+    Mutants,
+    /// Acting on the node that a cell's predicates name.
+    Aiming,
+    /// Mutations of the sampler's parameters.
+    Tuning,
+    /// Branches of several lengths.
+    Suffixes,
+    Snapshots,
+    /// All cells but the ends of the seeds, and all executions from the start.
+    Cells,
+}
+
 /// The arguments of a strategy's constructor.
 #[derive(Clone, Copy)]
 struct Context {
     faults: FaultProfile,
     steps_max: u32,
     generation: u32,
-    /// Whether executions from the start draw their settings.
-    varies: bool,
+    /// Whether lenses look at every execution of `rounds` in a mixture.
+    watches_all: bool,
     without: Option<Part>,
 }
 

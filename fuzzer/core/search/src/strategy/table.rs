@@ -2,11 +2,11 @@
 
 use super::baselines::{BonusMaxRl, Corpus, Mallory, ModelFuzz, Pos};
 use super::exhaustive::Exhaustive;
-use super::frontier::{Frontier, Part};
 use super::mixed::Mixed;
 use super::pct::Pct;
 use super::random::Random;
-use super::{Context, Division, Rounds, Strategy};
+use super::rounds::Rounds;
+use super::{Context, Division, Part, Strategy};
 use misrule_world::FaultProfile;
 
 /// What a strategy learns from if the user names no lens.
@@ -61,15 +61,15 @@ impl StrategyEntry {
     }
 
     /// The strategy, for a task of this generation, counted from 1. No execution is longer than `steps_max`
-    /// steps. `varies` says whether executions draw their settings.
+    /// steps. With `watches_all`, lenses look at every execution of `rounds` in a mixture.
     pub fn make(
         &self,
         faults: FaultProfile,
         steps_max: u32,
         generation: u32,
-        varies: bool,
+        watches_all: bool,
     ) -> Box<dyn Strategy> {
-        (self.make)(Context { faults, steps_max, generation, varies, without: self.without })
+        (self.make)(Context { faults, steps_max, generation, watches_all, without: self.without })
     }
 }
 
@@ -90,7 +90,7 @@ const fn unguided(
 }
 
 const fn frontier(name: &'static str, about: &'static str, without: Option<Part>) -> StrategyEntry {
-    let entry = unguided(name, about, |cx| Box::new(Frontier::new(cx)));
+    let entry = unguided(name, about, |cx| Box::new(Mixed::frontier(cx)));
     StrategyEntry {
         listens: Listens::Defaults,
         division: Division::Short,
@@ -108,17 +108,16 @@ const fn listening(to: &'static str, entry: StrategyEntry) -> StrategyEntry {
 /// The strategies, the default first.
 pub const STRATEGIES: [StrategyEntry; 12] = [
     StrategyEntry {
-        division: Division::WarmingUp,
         make: |cx| Box::new(Mixed::new(cx)),
         ..frontier(
             "mixed",
-            "the default: mostly `rounds` for a short while, then mostly `frontier`; some `random` and `pct`",
+            "the default: mostly `rounds` for a short while, then half guided; some `random` and `pct`",
             None,
         )
     },
     frontier(
         "frontier",
-        "returns to rare steps and aims faults at them; a sixteenth `rounds` from the start",
+        "returns to rare states and tries each kind of action there; a quarter `rounds` from the start",
         None,
     ),
     unguided(
@@ -189,22 +188,23 @@ pub const STRATEGIES: [StrategyEntry; 12] = [
 ];
 
 /// Variants of `frontier`, to measure what each part is worth.
-pub const VARIANTS: [StrategyEntry; 9] = [
+pub const VARIANTS: [StrategyEntry; 10] = [
     frontier("directed", "another name for `frontier`", None),
     frontier("frontier-without-picking", "returns to any cell, not to rare ones", Some(Part::Picking)),
     frontier("frontier-without-extension", "never lengthens a branch", Some(Part::Extension)),
     frontier("frontier-without-random", "hardly runs from the start", Some(Part::Random)),
     frontier(
         "frontier-without-mutants",
-        "only rewinds: no kicks, stories, aimed faults or splices",
+        "takes no actions, and puts no fault inside a step",
         Some(Part::Mutants),
     ),
     frontier(
         "frontier-without-aiming",
-        "moves have fixed shares, and hit the node that ran",
+        "actions hit the node that ran, not the one that predicates name",
         Some(Part::Aiming),
     ),
-    frontier("frontier-without-suffixes", "one length of branches instead of four", Some(Part::Suffixes)),
+    frontier("frontier-without-tuning", "never mutates the parameters of the sampler", Some(Part::Tuning)),
+    frontier("frontier-without-suffixes", "all branches have one length", Some(Part::Suffixes)),
     frontier("frontier-without-snapshots", "every return is a replay", Some(Part::Snapshots)),
     frontier("frontier-without-cells", "only continues the schedules of --corpus", Some(Part::Cells)),
 ];

@@ -33,8 +33,7 @@ impl Tasks<'_> {
         if self.counts_executions() {
             division.executions(generation).min(executions_max)
         } else {
-            let runs_model = misrule_models::has_model_lens(&self.campaign.setup.lenses);
-            division.steps(generation, self.campaign.options.shards, runs_model).min(steps_max)
+            division.steps(generation).min(steps_max)
         }
     }
 

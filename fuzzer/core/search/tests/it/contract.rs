@@ -128,7 +128,11 @@ fn mutants_never_use_a_fresh_value_twice() {
         let outcome = run(&target, &setup(&target, &[], &["trace"]), &options);
         assert_eq!(outcome.failures, [], "{guidance}");
         assert!(
-            outcome.summary.mutators.iter().any(|it| it.name.starts_with("splice") && it.executions > 10)
+            outcome
+                .summary
+                .mutators
+                .iter()
+                .any(|it| ["act", "splice-at-cell"].contains(&&*it.name) && it.executions > 10)
         );
     }
 }

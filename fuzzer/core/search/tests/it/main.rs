@@ -1,5 +1,6 @@
 //! The integration tests of this package, in one binary: each binary costs seconds to compile and link.
 
+mod actions;
 mod allocations;
 mod campaign;
 mod common;
@@ -11,9 +12,9 @@ mod mutators;
 mod needs;
 mod network;
 mod random;
+mod reach;
 mod recovery;
 mod returning;
 mod rounds;
 mod snapshots;
-mod stories;
 mod tasks;

@@ -153,7 +153,10 @@ fn rounds_keep_to_the_contract_and_use_what_it_allows() {
     ] {
         let choices = rounds(&small_raft(), contract).concat();
         let count = |kind: ChoiceKind| choices.iter().filter(|choice| choice.kind() == kind).count();
-        let drawn: Vec<_> = [Clog, Drop, Jump].into_iter().filter(|kind| count(*kind) > 0).collect();
+        // Unless delays are bounded, a partition holds messages back without clogs, and only stray ones are drawn.
+        let least = |kind| if kind == Clog { choices.len() / 200 } else { 0 };
+        let drawn: Vec<_> =
+            [Clog, Drop, Jump].into_iter().filter(|kind| count(*kind) > least(*kind)).collect();
         assert_eq!(drawn, expected, "{contract}");
         assert!(count(ChoiceKind::Deliver) > choices.len() / 10, "{contract}");
     }

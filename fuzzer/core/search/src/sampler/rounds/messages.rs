@@ -4,10 +4,9 @@
 //! front of their link, and arrive now and then. So the protocol makes progress, and old messages meet nodes
 //! that have moved on.
 
-use super::held::Held;
 use super::parameters::{MESSAGE_WEIGHT, Parameters};
 use misrule_engine::Drawer;
-use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng, bits};
+use misrule_world::{Choice, ChoiceKind, Enabled, MessageId, NodeId, Rng};
 
 /// A link that reorders keeps at most this many late messages.
 const LATE_MAX: u16 = 12;
@@ -24,19 +23,15 @@ pub(super) struct Messages {
     has_timers: bool,
     /// The slow node. Its local steps wait until nothing else is left, and then half of the time until a
     /// later stage.
-    slow: Option<NodeId>,
-    /// Nothing, unless a branch holds it.
-    pub(super) held: Held,
+    pub(super) slow: Option<NodeId>,
+    /// The message that a branch delays, and the step from which it may arrive.
+    pub(super) held: Option<(MessageId, u32)>,
 }
 
 impl Messages {
-    /// An execution begins: no message is late, and no node is slow.
-    pub(super) fn begin(&mut self, enabled: &Enabled) {
-        self.has_timers = false;
-        self.slow = None;
-        self.late.clear();
-        self.late.resize(enabled.deliverable.len(), 0);
-        self.candidates.resize(self.late.len(), 0);
+    pub(super) fn new(enabled: &Enabled) -> Self {
+        let links = enabled.deliverable.len();
+        Self { late: vec![0; links], candidates: vec![0; links], ..Self::default() }
     }
 
     /// A round begins: waiting messages become late, up to [`late_max`] on each link. The slow node may
@@ -63,11 +58,10 @@ impl Messages {
         rng: &mut Rng,
     ) -> Option<Choice> {
         let postponed = self.slow.map_or(0, |node| enabled.locals[usize::from(node)].count_ones());
-        let locals = match self.held.locals {
-            Some(held) => free_locals(held, enabled).count() as u32,
-            None => enabled.locals_enabled - postponed,
-        };
-        self.make_held_late(enabled);
+        let locals = enabled.locals_enabled - postponed;
+        if let Some(due) = self.release(enabled) {
+            return Some(Choice::Deliver(due));
+        }
         loop {
             // `min` counts the late messages of a link, and `saturating_sub` the others.
             let wants_late = parameters.deliver_late.hits(rng);
@@ -98,40 +92,32 @@ impl Messages {
         }
     }
 
-    /// A held message is late, and so are those before it.
-    fn make_held_late(&mut self, enabled: &Enabled) {
-        for id in &self.held.messages {
-            let Some(position) = enabled.links.position(*id) else { continue };
-            let late = &mut self.late[enabled.link(id.from, id.to)];
-            let is_overtaken = position + 1 < enabled.contract.reach().into();
-            *late = if is_overtaken { (*late).max(position as u16 + 1) } else { u16::MAX };
-        }
-    }
-
-    /// Like [`count`](Self::count), for the late messages before the first held one of each link.
-    fn count_late(&mut self, broken: &[bool], enabled: &Enabled) -> u32 {
-        let mut sum = self.count(broken, enabled, u16::min);
-        for id in &self.held.messages {
-            let Some(position) = enabled.links.position(*id) else { continue };
-            let candidates = &mut self.candidates[enabled.link(id.from, id.to)];
-            sum -= u32::from(candidates.saturating_sub(position as u16));
-            *candidates = (*candidates).min(position as u16);
-        }
-        sum
-    }
-
-    /// A branch is about to deliver this message itself.
-    pub(super) fn note_delivery(&mut self, id: MessageId, enabled: &Enabled) {
+    /// The held message, once it is due. Until then it is late, and so are the messages before it.
+    fn release(&mut self, enabled: &Enabled) -> Option<MessageId> {
+        let (id, due) = self.held.take()?;
+        let position = enabled.links.position(id)? as u16;
         let late = &mut self.late[enabled.link(id.from, id.to)];
-        *late -= u16::from(enabled.links.position(id).is_some_and(|position| position < usize::from(*late)));
+        if enabled.last().number >= due && enabled.reach(id.from, id.to) > 0 {
+            *late = position.min(late_max(enabled));
+            return (position < enabled.contract.reach()).then_some(id);
+        }
+        let is_overtaken = position + 1 < enabled.contract.reach();
+        *late = if is_overtaken { (*late).max(position + 1) } else { u16::MAX };
+        self.held = Some((id, due));
+        None
+    }
+
+    /// Like [`count`](Self::count), for the late messages of all links but that of the held message.
+    fn count_late(&mut self, broken: &[bool], enabled: &Enabled) -> u32 {
+        let sum = self.count(broken, enabled, u16::min);
+        let held =
+            self.held.map(|(id, _)| std::mem::take(&mut self.candidates[enabled.link(id.from, id.to)]));
+        sum - held.map_or(0, u32::from)
     }
 
     /// A local step. `prompt` counts those of all nodes but the slow one, which gets its turn only if there
     /// are none.
     fn local(&self, prompt: u32, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        if let Some(held) = self.held.locals {
-            return free_locals(held, enabled).nth(rng.below(prompt) as usize);
-        }
         if prompt == 0 && rng.chance(1, 2) {
             return None;
         }
@@ -162,14 +148,6 @@ impl Messages {
     }
 }
 
-/// The enabled local steps, without the `held` ones of one node.
-fn free_locals(held: (NodeId, u32), enabled: &Enabled) -> impl Iterator<Item = Choice> {
-    (0..).zip(&enabled.locals).flat_map(move |(node, steps)| {
-        let free = if node == held.0 { steps & !held.1 } else { *steps };
-        bits(free).map(move |step| Choice::Local { node, step })
-    })
-}
-
 /// The most late messages on a link. Newer messages must be able to overtake them, and have room on the link.
 /// If the contract bounds delays, a late message would stop all timers.
 fn late_max(enabled: &Enabled) -> u16 {
@@ -194,9 +172,9 @@ mod tests {
         let mut report = Report::default();
         let mut rng = Rng::new(1);
         run.reset(1, Watch::default(), &mut report);
-        let mut messages = Messages::default();
+        let mut messages = Messages::new(run.enabled());
         let mut drawer = Drawer::new(FaultProfile::Default);
-        messages.begin(run.enabled());
+
         drawer.reset(run.enabled(), &mut rng);
         messages.slow = Some(0);
         let parameters = Parameters { local_weight: 1, ..Parameters::default() };

@@ -9,14 +9,12 @@
 
 use crate::step::input_kind;
 use misrule_engine::{draw_keep, draw_outcome};
-use misrule_world::{Choice, Enabled, NodeId, Rng};
+use misrule_world::{Choice, Enabled, Keep, NodeId, Rng};
 use serde::{Deserialize, Serialize};
 
 /// What the sampler has learned about disks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Disks {
-    /// Bit set of the nodes that had files in any execution.
-    files: u64,
     /// The [kinds of calls](input_kind) that have written, each with the disk operations of the last one that
     /// did.
     operations: Vec<(u16, u16)>,
@@ -37,7 +35,6 @@ impl Disks {
 
     /// Looks at what the last call did.
     pub(crate) fn observe(&mut self, enabled: &Enabled) {
-        self.files |= enabled.files;
         if let Some((kind, before)) = self.running.take()
             && enabled.totals.writes > before
         {
@@ -49,14 +46,11 @@ impl Disks {
         }
     }
 
-    /// The disk operations that a call probably has. `None` if the node has no files.
-    pub(crate) fn operations(&self, call: Choice, node: NodeId) -> Option<u32> {
-        if self.files & 1 << node == 0 {
-            return None;
-        }
+    /// The disk operations that a call probably has.
+    pub(crate) fn operations(&self, call: Choice) -> u32 {
         let kind = input_kind(call);
         let known = self.operations.iter().find(|(known, _)| *known == kind);
-        Some(known.map_or(0, |(_, operations)| u32::from(*operations)))
+        known.map_or(0, |(_, operations)| u32::from(*operations))
     }
 
     /// Proposes a fault inside the call. The chance grows with the pairs of operations whose order a crash
@@ -68,20 +62,40 @@ impl Disks {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let operations = self.operations(call, node)?;
+        // A start reads the disk, even if it writes nothing.
+        let least = if enabled.is_up(node) { 0 } else { 3 };
+        let operations = self.operations(call).max(least);
         if !rng.chance(operations * operations, 32) {
             return None;
         }
-        debug_assert!(operations > 0, "only a call that writes gets a fault");
+
         if rng.chance(1, 2)
             && let Some(outcome) = draw_outcome(enabled, rng)
         {
             return Some(Choice::Disk { node, outcome, at: draw_failing_operation(operations, rng) });
         }
-        let at = rng.below(operations + 1) as u16;
-        let units = (1 + operations.min(64)) << rng.below(4);
-        enabled.may_crash(node).then(|| Choice::CrashAt { node, at, keep: draw_keep(units, rng) })
+        may_stop(node, enabled).then(|| draw_crash_point(node, operations, enabled, rng))
     }
+}
+
+/// Whether the fault model allows a crash point in the node's next call. A node that starts is down already.
+pub(super) fn may_stop(node: NodeId, enabled: &Enabled) -> bool {
+    if enabled.is_up(node) { enabled.has_crashes() } else { enabled.contract.down > 0 }
+}
+
+/// Draws a crash point in a call that has about so many disk operations.
+pub(crate) fn draw_crash_point(node: NodeId, operations: u32, enabled: &Enabled, rng: &mut Rng) -> Choice {
+    // A crash before the first operation leaves the same disk as one before the call.
+    let at = if rng.chance(1, 16) { 0 } else { 1 + rng.below(operations) };
+    let units = u32::from(enabled.unsynced[usize::from(node)]) + at;
+    let keep = if enabled.files == 0 && rng.chance(3, 4) {
+        // A log keeps a prefix of its records.
+        Keep::prefix(rng.below(units + 1) as u16)
+    } else {
+        // A write to a file may span several blocks.
+        draw_keep((1 + units.min(64)) << rng.below(4), rng)
+    };
+    Choice::CrashAt { node, at: at as u16, keep }
 }
 
 /// Draws the operation that a disk fault hits, in a call with so many. The fault counts only the operations

@@ -4,20 +4,22 @@
 //! to whom, and lasts a multiple of the nodes' longest timeout. Most also last until a request succeeds, since the timeout that
 //! matters may not have shown yet. Messages arrive promptly, time passes when none is left, and clients ask on all sides.
 
-use super::asking::Asking;
+mod backoff;
+
 use super::connections::Connections;
-use super::few;
-use super::parameters::{Chance, one_of};
-use crate::recipe::Wish;
+use super::tuning::{Chance, one_of, small};
+use super::workload::{is_read, offered, request, tuned_request};
+use super::{Sampler, Steer, Tuning};
+use backoff::Backoff;
 use misrule_engine::Drawer;
-use misrule_world::{Choice, ChoiceKind, Enabled, FaultWeights, NodeId, Rng, Standstill, Timing};
+use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng, Standstill, Timing};
 
 /// No phase has more steps: some protocols never fall quiet.
 const PHASE_STEPS: u32 = 400;
 
 /// The parameters of one execution.
 #[derive(Clone, Copy, Debug)]
-struct Knobs {
+struct Parameters {
     /// A phase only forces a failover, and ends with it. Some bugs need several in a row.
     relay: Chance,
     /// A phase breaks links, or crashes a node.
@@ -39,6 +41,24 @@ struct Knobs {
     overtake: Chance,
 }
 
+impl Parameters {
+    fn of(tuning: &Tuning) -> Self {
+        let mut read = tuning.reader();
+        Self {
+            relay: Chance(read(&[0, 32, 60], &[])),
+            partition: Chance(read(&[32, 48, 48, 60], &[])),
+            crash: Chance(read(&[0, 8, 24], &[])),
+            delay: Chance(read(&[0, 12, 32], &[])),
+            burst: read(&[2, 4, 8], &[]),
+            overlap: Chance(read(&[0, 8, 32, 64], &[])),
+            late: Chance(read(&[0, 0, 1, 4], &[])),
+            disturb: Chance(read(&[0, 0, 1, 5], &[])),
+            race: Chance(read(&[0, 0, 8, 32], &[])),
+            overtake: Chance(read(&[0, 16, 32], &[])),
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default)]
 struct Phase {
     /// No earlier than this, it has its last bursts of requests.
@@ -58,8 +78,9 @@ struct Phase {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Timed {
-    knobs: Knobs,
+pub(super) struct Phases {
+    parameters: Parameters,
+    tuning: Tuning,
     /// How many follow this one.
     phases: u32,
     phase: Phase,
@@ -67,7 +88,7 @@ pub(super) struct Timed {
     /// Requests that are still to come in this burst, and when the next burst is due.
     requests: u32,
     next_burst: u64,
-    asking: Asking,
+    backoff: Backoff,
     /// The node that has last sent something by itself, to a node that can hear it. Mostly that is the leader.
     talker: NodeId,
     standstill: Standstill,
@@ -77,74 +98,28 @@ pub(super) struct Timed {
     held: Option<NodeId>,
 }
 
-/// Whether a fault happens that has this chance in the default profile.
-pub(super) fn happens(chance: Chance, fault: ChoiceKind, drawer: &Drawer, rng: &mut Rng) -> bool {
-    let usual = FaultWeights::default().of_choice(fault);
-    rng.chance(chance.0 * drawer.faults().of_choice(fault), Chance::WHOLE * usual)
-}
-
 /// A random order for the threads of a node.
 fn order(node: NodeId, enabled: &Enabled, rng: &mut Rng) -> Choice {
     Choice::Draw { node, name: Timing::ORDER, value: rng.below(enabled.draws[usize::from(Timing::ORDER)]) }
 }
 
-impl Timed {
-    pub(super) fn draw(enabled: &Enabled, rng: &mut Rng) -> Self {
+impl Phases {
+    pub(super) fn new(tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) -> Self {
         let mut connections = Connections::default();
         connections.open(false, enabled);
         Self {
-            knobs: Knobs {
-                relay: Chance(one_of([0, 32, 60], rng)),
-                partition: Chance(one_of([32, 48, 48, 60], rng)),
-                crash: Chance(one_of([0, 8, 24], rng)),
-                delay: Chance(one_of([0, 12, 32], rng)),
-                burst: one_of([2, 4, 8], rng),
-                overlap: Chance(one_of([0, 8, 32, 64], rng)),
-                late: Chance(one_of([0, 0, 1, 4], rng)),
-                disturb: Chance(one_of([0, 0, 1, 5], rng)),
-                race: Chance(one_of([0, 0, 8, 32], rng)),
-                overtake: Chance(one_of([0, 16, 32], rng)),
-            },
+            parameters: Parameters::of(tuning),
+            tuning: *tuning,
             phases: one_of([4, 8, 16, 32], rng),
             phase: Phase { servers: enabled.all_nodes(), bursts: 1, steps: PHASE_STEPS, ..Phase::default() },
             connections,
             requests: 0,
             next_burst: 0,
-            asking: Asking::new(),
+            backoff: Backoff::new(),
             talker: 0,
             standstill: Standstill::default(),
             script: Vec::new(),
             held: None,
-        }
-    }
-
-    /// So many more phases that the branch's length ends the execution.
-    pub(super) fn prolong(&mut self) {
-        self.phases = 1_000;
-        self.script.clear();
-    }
-
-    /// The next choice; `None` after the last phase.
-    pub(super) fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let timing = enabled.timing()?;
-        self.observe(timing, enabled);
-        if let Some(choice) = self.script.pop() {
-            return Some(choice);
-        }
-        loop {
-            let fault = drawer.rest(enabled).or_else(|| self.connections.next(&[], enabled));
-            if let Some(fault) = fault {
-                if drawer.faults().draws(fault.kind()) {
-                    return Some(fault);
-                }
-            } else if let Some(choice) = self.choose(timing, drawer, enabled, rng) {
-                return Some(self.varied(choice, timing, enabled, rng));
-            } else {
-                self.phases = self.phases.checked_sub(1)?;
-                if let Some(choice) = self.begin_phase(timing, drawer, enabled, rng) {
-                    return Some(choice);
-                }
-            }
         }
     }
 
@@ -155,13 +130,13 @@ impl Timed {
             && enabled.waiting > 0
         {
             // It may have taken over.
-            if self.talker != node && self.asking.is_failing() {
+            if self.talker != node && self.backoff.is_failing() {
                 self.next_burst = timing.now;
             }
             self.talker = node;
         }
-        let server = self.asking.observe(timing.now, enabled);
-        if server.is_some_and(|node| self.phase.servers >> node & 1 != 0) || self.asking.is_hopeless() {
+        let server = self.backoff.observe(timing.now, enabled);
+        if server.is_some_and(|node| self.phase.servers >> node & 1 != 0) || self.backoff.is_hopeless() {
             self.phase.servers = 0;
             self.next_burst = self.next_burst.min(timing.now + timing.timeout);
         }
@@ -175,7 +150,7 @@ impl Timed {
         enabled: &Enabled,
         rng: &mut Rng,
     ) -> Option<Choice> {
-        let is_relay = happens(self.knobs.relay, ChoiceKind::Cut, drawer, rng);
+        let is_relay = self.parameters.relay.strikes(ChoiceKind::Cut, drawer, rng);
         let quarters = if is_relay { 0 } else { one_of([0, 0, 0, 0, 2, 2, 6, 6, 12, 48], rng) };
         let length = timing.timeout * quarters / 4;
         self.phase = Phase {
@@ -186,10 +161,10 @@ impl Timed {
             steps: PHASE_STEPS,
             is_cut_short: rng.chance(1, 3),
             deposed: None,
-            only_reads: Wish::Read.best_fit(enabled) == Some(Wish::PERFECT)
+            only_reads: offered(enabled).any(|operation| is_read(operation, enabled))
                 && rng.chance(1, if is_relay { 2 } else { 3 }),
         };
-        self.asking.begin_phase();
+        self.backoff.begin_phase();
         self.requests = 0;
         self.next_burst = timing.now + if rng.chance(1, 2) { 0 } else { length };
         self.draw_links(is_relay, drawer, enabled, rng);
@@ -200,15 +175,15 @@ impl Timed {
         let victim = if rng.chance(1, 2) { self.talker } else { rng.bit_of(enabled.up)? };
         let crashes = enabled.may_crash(victim)
             && enabled.contract.allows(ChoiceKind::Crash)
-            && happens(self.knobs.crash, ChoiceKind::Crash, drawer, rng);
+            && self.parameters.crash.strikes(ChoiceKind::Crash, drawer, rng);
         crashes.then(|| drawer.crash(victim, enabled, rng))
     }
 
     /// Decides who can talk to whom in a new phase.
     fn draw_links(&mut self, is_relay: bool, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
-        let delays = happens(self.knobs.delay, ChoiceKind::Clog, drawer, rng);
+        let delays = self.parameters.delay.strikes(ChoiceKind::Clog, drawer, rng);
         self.connections.open(delays, enabled);
-        if !is_relay && !delays && !happens(self.knobs.partition, ChoiceKind::Cut, drawer, rng) {
+        if !is_relay && !delays && !self.parameters.partition.strikes(ChoiceKind::Cut, drawer, rng) {
             return;
         }
         match rng.bit_of(enabled.all_nodes() & !(1 << self.talker)) {
@@ -260,7 +235,7 @@ impl Timed {
         loop {
             let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
             if self.requests > 0
-                && (is_quiet || self.knobs.overlap.hits(rng) || rng.chance(1, 64))
+                && (is_quiet || self.parameters.overlap.hits(rng) || rng.chance(1, 64))
                 && let Some(request) = self.request(timing, drawer, enabled, rng)
             {
                 return Some(request);
@@ -268,12 +243,12 @@ impl Timed {
             if !is_quiet {
                 self.requests += u32::from(rng.chance(1, 128));
                 return wait
-                    .filter(|_| self.knobs.late.hits(rng))
+                    .filter(|_| self.parameters.late.hits(rng))
                     .or_else(|| self.deliver(drawer, enabled, rng));
             }
             let is_over = timing.now >= self.phase.until && self.phase.servers == 0;
             let is_early =
-                if is_over { self.asking.expects_answer(timing.now) } else { timing.now < self.next_burst };
+                if is_over { self.backoff.expects_answer(timing.now) } else { timing.now < self.next_burst };
             let must_wait = is_early || self.requests > 0;
             if must_wait && wait.is_some() && self.standstill.may_try(timing.now) {
                 return wait;
@@ -282,11 +257,11 @@ impl Timed {
                 self.phase.paused = 0;
                 self.phase.bursts = self.phase.bursts.checked_sub(1)?;
                 if self.phase.bursts == 0 && self.phase.is_cut_short {
-                    self.phase.steps = self.phase.steps.min(2 + few(rng));
+                    self.phase.steps = self.phase.steps.min(2 + small(6, rng));
                 }
             }
-            let pause = self.asking.begin_burst().max(timing.timeout * u64::from(rng.below(8)) / 8);
-            self.requests = 1 + rng.below(if self.asking.is_failing() { 2 } else { self.knobs.burst });
+            let pause = self.backoff.begin_burst().max(timing.timeout * u64::from(rng.below(8)) / 8);
+            self.requests = 1 + rng.below(if self.backoff.is_failing() { 2 } else { self.parameters.burst });
             self.next_burst = timing.now + 1 + pause;
             // Nodes that have shown no timeout may still have timers.
             if is_over && wait.is_some() && rng.chance(1, 3) {
@@ -305,7 +280,7 @@ impl Timed {
     ) -> Option<Choice> {
         if enabled.clients_waiting != 0 && enabled.clients_free() == 0 {
             let is_quiet = enabled.waiting + enabled.locals_enabled == 0;
-            let client = self.asking.impatient(timing, enabled).filter(|_| is_quiet)?;
+            let client = self.backoff.impatient(timing, enabled).filter(|_| is_quiet)?;
             if drawer.faults().draws(ChoiceKind::Abandon) {
                 return Some(Choice::Abandon { client });
             }
@@ -323,21 +298,21 @@ impl Timed {
         } else {
             rng.bit_of(awake)
         };
-        let mut request = node.and_then(|node| drawer.ask(ChoiceKind::Request, node, enabled, rng));
-        if let Some(Choice::Request { node, operation, argument, .. }) = &mut request
-            && self.phase.only_reads
-            && deposed.is_none()
-        {
-            (*operation, *argument) =
-                Wish::Read.draw(None, *node, enabled, rng).unwrap_or((*operation, *argument));
-        }
+        let only_reads = self.phase.only_reads && deposed.is_none();
+        let request = node.and_then(|node| {
+            if only_reads {
+                request(node, |operation| is_read(operation, enabled).into(), enabled, rng)
+            } else {
+                tuned_request(node, &self.tuning, enabled, rng)
+            }
+        });
         self.requests *= u32::from(request.is_some());
         request
     }
 
     fn deliver(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
         let fault = if rng.chance(1, 2) { ChoiceKind::Drop } else { ChoiceKind::Duplicate };
-        let disturbs = happens(self.knobs.disturb, fault, drawer, rng);
+        let disturbs = self.parameters.disturb.strikes(fault, drawer, rng);
         if let Some(choice) = disturbs.then(|| drawer.of_kind(fault, enabled, rng)).flatten() {
             return Some(choice);
         }
@@ -372,7 +347,7 @@ impl Timed {
     fn overtaking(&self, choice: Choice, timing: &Timing, rng: &mut Rng) -> Option<Choice> {
         let Choice::Local { node, .. } = choice else { return None };
         let may = timing.crowded >> node & 1 != 0;
-        (may && self.knobs.overtake.hits(rng)).then(|| Choice::Draw {
+        (may && self.parameters.overtake.hits(rng)).then(|| Choice::Draw {
             node,
             name: Timing::OVERTAKE,
             value: 1 + rng.below(3),
@@ -399,10 +374,57 @@ impl Timed {
         if is_held && rng.chance(2, 3) {
             return Some(order(node, enabled, rng));
         }
-        self.knobs.race.hits(rng).then(|| {
+        self.parameters.race.hits(rng).then(|| {
             self.held = Some(node);
             let calls = enabled.draws[usize::from(Timing::HOLD)] >> rng.below(4);
             Choice::Draw { node, name: Timing::HOLD, value: rng.below(calls) }
         })
+    }
+}
+
+impl Sampler for Phases {
+    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let timing = enabled.timing()?;
+        self.observe(timing, enabled);
+        if let Some(choice) = self.script.pop() {
+            return Some(choice);
+        }
+        loop {
+            let fault = drawer.rest(enabled).or_else(|| self.connections.next(None, enabled));
+            if let Some(fault) = fault {
+                if drawer.faults().draws(fault.kind()) {
+                    return Some(fault);
+                }
+            } else if let Some(choice) = self.choose(timing, drawer, enabled, rng) {
+                return Some(self.varied(choice, timing, enabled, rng));
+            } else {
+                self.phases = self.phases.checked_sub(1)?;
+                if let Some(choice) = self.begin_phase(timing, drawer, enabled, rng) {
+                    return Some(choice);
+                }
+            }
+        }
+    }
+
+    fn prolong(&mut self) {
+        self.phases = 1_000;
+        self.script.clear();
+    }
+
+    fn retune(&mut self, tuning: &Tuning, _: &Enabled, _: &mut Rng) {
+        self.parameters = Parameters::of(tuning);
+        self.tuning = *tuning;
+    }
+
+    /// Begins a new phase, whose faults mostly strike this node.
+    fn steer(&mut self, node: NodeId, steer: Steer, _: &Drawer, _: &Enabled, _: &mut Rng) {
+        if steer != Steer::Deliver {
+            self.phase.steps = 0;
+            self.talker = node;
+        }
+    }
+
+    fn copy(&self) -> Box<dyn Sampler> {
+        Box::new(self.clone())
     }
 }

@@ -1,4 +1,4 @@
-//! When the clients of a [timed](super::timed) execution ask, and when they give up. Times are in microseconds.
+//! When the clients of processes ask, and when they give up. Times are in microseconds.
 //!
 //! A request costs a step whether or not it can succeed. So clients back off while none does, and wait as long as answers take.
 
@@ -10,7 +10,7 @@ const PATIENCE: u64 = 1_000_000;
 const BACKOFF: (u64, u32) = (10_000, 9);
 
 #[derive(Clone, Debug)]
-pub(super) struct Asking {
+pub(super) struct Backoff {
     /// When each client has asked.
     asked: [u64; CLIENTS_MAX as usize],
     /// Bit sets of the clients that waited before the last step, and of those that have asked in this phase.
@@ -22,7 +22,7 @@ pub(super) struct Asking {
     bursts: u32,
 }
 
-impl Asking {
+impl Backoff {
     pub(super) fn new() -> Self {
         Self { asked: [0; CLIENTS_MAX as usize], waiting: 0, recent: 0, latency: None, bursts: 0 }
     }

@@ -13,12 +13,12 @@ use std::rc::Rc;
 type State = Rc<(Snapshot, Driver)>;
 
 #[derive(Default)]
-pub(super) struct Forks {
+pub(super) struct Clones {
     cache: Cache<State>,
     report: Report,
 }
 
-impl Forks {
+impl Clones {
     /// Runs a branch in the task's world, which counts it. Snapshots are made in `worlds`.
     pub(super) fn run(
         &mut self,
@@ -29,7 +29,7 @@ impl Forks {
     ) -> Result<(), Miss> {
         let report = &mut self.report;
         let Saved { state, path } =
-            self.cache.origin(branch, &mut Forker { branch, worlds, report }, counts)?;
+            self.cache.origin(branch, &mut Cloner { branch, worlds, report }, counts)?;
         let (snapshot, driver) = &*state;
         let Bench { world, recoveries, observed, .. } = bench;
         observed.before = path;
@@ -45,13 +45,13 @@ impl Forks {
     }
 }
 
-struct Forker<'a> {
+struct Cloner<'a> {
     branch: &'a Branch<'a>,
     worlds: &'a mut Worlds,
     report: &'a mut Report,
 }
 
-impl Maker for Forker<'_> {
+impl Maker for Cloner<'_> {
     type State = State;
 
     fn make(&mut self, from: Option<State>, legs: Vec<Leg<'_>>) -> Result<(State, Vec<Choice>), Miss> {

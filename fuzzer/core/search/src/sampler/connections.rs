@@ -53,7 +53,7 @@ impl Connections {
         self.separate(group, enabled);
     }
 
-    /// Holds back all that a node of a [timed](super::timed) system gets and sends. Its link to itself stands for its timers.
+    /// Holds back all that a node of a system with its own clock gets and sends. Its link to itself stands for its timers.
     pub(super) fn pause(&mut self, node: NodeId, enabled: &Enabled) {
         self.hold = true;
         self.separate(1 << node, enabled);
@@ -88,7 +88,7 @@ impl Connections {
     /// Holding messages back needs no choice: the round does not deliver them, and a clog would add steps
     /// that the minimizer must remove. But if the contract bounds delays, a waiting message stops all timers
     /// unless its link is clogged. So it does in a system with its own clock.
-    pub(super) fn next(&mut self, held: &[MessageId], enabled: &Enabled) -> Option<Choice> {
+    pub(super) fn next(&mut self, held: Option<MessageId>, enabled: &Enabled) -> Option<Choice> {
         let clogs = self.hold && (enabled.contract.clock.delay.is_some() || enabled.timing().is_some());
         while let Some(broken) = self.broken.get(self.compared / 2) {
             let at = self.compared / 2;
@@ -96,8 +96,8 @@ impl Connections {
             self.compared += 1;
             let link = &enabled.links.all()[at];
             let is_on = if is_clog { link.clog.on } else { link.cut.on };
-            // A cut would lose the messages that a branch holds.
-            let cuts = || !self.hold && held.iter().all(|id| enabled.link(id.from, id.to) != at);
+            // A cut would lose the message that a branch delays.
+            let cuts = || !self.hold && held.is_none_or(|id| enabled.link(id.from, id.to) != at);
             let wanted = *broken && if is_clog { clogs } else { cuts() };
             if wanted != is_on {
                 let (from, to) = enabled.ends(at);

@@ -5,9 +5,9 @@
 //! two packets or disk operations.
 
 use super::connections::Connections;
-use super::parameters::{Chance, one_of};
-use super::timed::happens;
-use misrule_engine::{Drawer, draw_argument, draw_keep, draw_outcome, draw_power_loss};
+use super::tuning::{Chance, one_of};
+use super::{Sampler, Steer, Tuning, workload};
+use misrule_engine::{Drawer, draw_keep, draw_outcome, draw_power_loss};
 use misrule_world::{Choice, ChoiceKind, Cluster, Enabled, Keep, NO_CLIENT, NodeId, Rng, bits};
 use std::collections::VecDeque;
 
@@ -80,57 +80,23 @@ pub(super) struct Episodes {
 
 /// A request for one of these operations. Other samplers leave some out of an execution, which servers are too slow for.
 fn request(node: NodeId, is_meant: impl Fn(u8) -> bool, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-    let all = (0..).zip(&enabled.operations).filter(|(operation, _)| is_meant(*operation));
-    let mut lots = all.flat_map(|(operation, (weight, argument))| {
-        std::iter::repeat_n((operation, *argument), (*weight).into())
-    });
-    let (operation, argument) = lots.nth(rng.below(lots.clone().count().max(1) as u32) as usize)?;
-    let argument = draw_argument(argument, node, enabled, rng);
-    Some(Choice::Request { node, operation, argument, client: enabled.asks(operation, |_| 0)? })
+    workload::request(node, |operation| is_meant(operation).into(), enabled, rng)
 }
 
 impl Episodes {
-    pub(super) fn draw(enabled: &Enabled, rng: &mut Rng) -> Self {
+    pub(super) fn new(tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) -> Self {
         let mut connections = Connections::default();
         connections.open(false, enabled);
-        Self {
-            faults: if rng.chance(1, 2) { u64::MAX } else { rng.next() },
-            lingers: Chance(one_of([0, 12, 24], rng)),
+        let mut episodes = Self {
+            faults: 0,
+            lingers: Chance(0),
             left: one_of([2, 4, 8], rng),
             acts: VecDeque::new(),
             connections,
             victim: None,
-        }
-    }
-
-    /// So many more episodes that the branch's length ends the execution.
-    pub(super) fn prolong(&mut self) {
-        self.left = 1_000;
-    }
-
-    /// Begins a new episode, which strikes this node.
-    pub(super) fn turn_to(&mut self, node: NodeId) {
-        self.acts.clear();
-        self.victim = Some(node);
-    }
-
-    /// The next choice; `None` after the last episode.
-    pub(super) fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
-        let cluster = enabled.cluster()?;
-        loop {
-            let choice = if let Some(link) = self.connections.next(&[], enabled) {
-                Some(link)
-            } else if let Some(act) = self.acts.pop_front() {
-                self.choice(act, drawer, enabled, rng)
-            } else {
-                self.left = self.left.checked_sub(1)?;
-                self.plan(cluster, drawer, enabled, rng);
-                None
-            };
-            if let Some(choice) = choice.filter(|choice| drawer.faults().draws(choice.kind())) {
-                return Some(choice);
-            }
-        }
+        };
+        episodes.retune(tuning, enabled, rng);
+        episodes
     }
 
     fn draw_fault(&self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Fault> {
@@ -138,7 +104,7 @@ impl Episodes {
             let (fault, kind) = FAULTS[usize::from(rng.bit_of(self.faults & ((1 << FAULTS.len()) - 1))?)];
             let is_possible = enabled.contract.allows(kind)
                 && (enabled.nodes > 1 || !matches!(fault, Fault::Partition | Fault::Delay));
-            (is_possible && happens(Chance(24), kind, drawer, rng)).then_some(fault)
+            (is_possible && Chance(24).strikes(kind, drawer, rng)).then_some(fault)
         })
     }
 
@@ -214,7 +180,7 @@ impl Episodes {
     fn mend(&mut self, victim: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
         self.acts.extend([Act::Heal, Act::Ask(Some(victim))]);
         // A node repairs its files when it starts.
-        if happens(Chance(8), ChoiceKind::Crash, drawer, rng) {
+        if Chance(8).strikes(ChoiceKind::Crash, drawer, rng) {
             self.acts.extend([Act::Strike(Fault::CrashPoint, victim), Act::Restart(victim), MS_100]);
         }
         self.acts.extend((0..enabled.nodes).map(Act::Restart));
@@ -287,5 +253,48 @@ impl Episodes {
             }
             Fault::PowerLoss | Fault::Outage => Some(draw_power_loss(node, enabled, rng)),
         }
+    }
+}
+
+impl Sampler for Episodes {
+    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        let cluster = enabled.cluster()?;
+        loop {
+            let choice = if let Some(link) = self.connections.next(None, enabled) {
+                Some(link)
+            } else if let Some(act) = self.acts.pop_front() {
+                self.choice(act, drawer, enabled, rng)
+            } else {
+                self.left = self.left.checked_sub(1)?;
+                self.plan(cluster, drawer, enabled, rng);
+                None
+            };
+            if let Some(choice) = choice.filter(|choice| drawer.faults().draws(choice.kind())) {
+                return Some(choice);
+            }
+        }
+    }
+
+    fn prolong(&mut self) {
+        self.left = 1_000;
+    }
+
+    fn retune(&mut self, tuning: &Tuning, _: &Enabled, _: &mut Rng) {
+        let mut read = tuning.reader();
+        self.lingers = Chance(read(&[0, 12, 24], &[48]));
+        let has_all = read(&[0, 1], &[]);
+        self.faults = (0..FAULTS.len()).map(|at| u64::from(has_all | read(&[0, 1], &[])) << at).sum();
+    }
+
+    /// Begins a new episode, which strikes this node.
+    fn steer(&mut self, node: NodeId, steer: Steer, _: &Drawer, _: &Enabled, _: &mut Rng) {
+        if steer != Steer::Deliver {
+            self.acts.clear();
+            self.victim = Some(node);
+        }
+    }
+
+    fn copy(&self) -> Box<dyn Sampler> {
+        Box::new(self.clone())
     }
 }

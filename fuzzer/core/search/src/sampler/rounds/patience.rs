@@ -4,7 +4,8 @@
 //! hardly begun by then. And under constant faults few calls end at all, so checkers never see what the
 //! faults did: if too many calls are lost, faults pause for some rounds.
 
-use super::parameters::{Chance, Parameters, one_of};
+use super::parameters::Parameters;
+use crate::sampler::tuning::{Chance, one_of};
 use misrule_world::{CLIENTS_MAX, Choice, Enabled, NodeId, Rng, bits};
 
 /// What an abandoned call adds to the debt. A result takes 1 away.

@@ -1,7 +1,7 @@
-//! The mutators that tell stories find bugs of their kinds, and keep to the fault model.
+//! The actions of guided search keep to the fault model.
 
 use crate::common::{run, setup};
-use misrule_engine::{Axis, Budget, Subject, Varied};
+use misrule_engine::{Axis, Subject, Varied};
 use misrule_search::Options;
 use misrule_world::{ChoiceKind, FaultProfile};
 
@@ -10,24 +10,7 @@ fn frontier(steps: u64) -> Options {
 }
 
 #[test]
-#[ignore = "slow"]
-fn a_move_finds_what_rounds_takes_a_minute_for() {
-    let target = misrule_kv::kv();
-    for bug in ["parked-reads-unconfirmed", "adjacent-reads-coalesced"] {
-        let setup = setup(&target, &[("bug", bug), ("model", "off")], &["predicates@impl", "shape"]);
-        let options = Options { minimize: Budget::NONE, ..frontier(3_000_000) };
-        let summary = run(&target, &setup, &options).summary;
-        let finders: Vec<&str> =
-            summary.mutators.iter().filter(|it| it.failures > 0).map(|it| &*it.name).collect();
-        assert!(
-            ["hold", "swing", "probe", "retell"].iter().any(|story| finders.contains(story)),
-            "{bug}: {finders:?}"
-        );
-    }
-}
-
-#[test]
-fn no_story_draws_a_fault_that_the_profile_or_the_contract_lacks() {
+fn no_action_draws_a_fault_that_the_profile_or_the_contract_lacks() {
     use ChoiceKind::{Clog, Crash, Cut, Disk, Drop, Duplicate};
     let target = misrule_kv::kv();
     for (faults, contract, absent) in [
@@ -38,11 +21,7 @@ fn no_story_draws_a_fault_that_the_profile_or_the_contract_lacks() {
         let outcome = run(&target, &setup, &Options { faults, steps_max: 300, ..frontier(15_000) });
         assert!(outcome.failures.is_empty());
         assert!(
-            outcome
-                .summary
-                .mutators
-                .iter()
-                .all(|it| it.executions > 0 || ["splice", "extend"].contains(&&*it.name)),
+            outcome.summary.mutators.iter().all(|it| it.executions > 0 || it.name == "extend"),
             "{:?}",
             outcome.summary.mutators
         );
@@ -53,7 +32,7 @@ fn no_story_draws_a_fault_that_the_profile_or_the_contract_lacks() {
 }
 
 #[test]
-fn stories_fit_clusters_of_any_size() {
+fn actions_fit_clusters_of_any_size() {
     let target = misrule_kv::kv();
     let nodes =
         Axis { subject: Subject::Setting("nodes"), values: ["5", "1", "2"].map(str::to_owned).into() };

@@ -1,0 +1,423 @@
+//! `rounds`: draws an execution round by round instead of step by step.
+//!
+//! A round restarts nodes, picks one as its *actor*, and sets who can talk to whom. It fires a timer of the
+//! actor until the actor reacts, and delivers the messages that follow. Then clients make requests, some of
+//! the resulting messages arrive, and a node may crash.
+
+mod clients;
+mod messages;
+mod parameters;
+mod patience;
+mod requests;
+mod steering;
+
+use super::connections::Connections;
+use super::tuning::Chance;
+use super::{Disks, Sampler, Steer, Tuning, arbitrary, draw_crash_point, small};
+use clients::Clients;
+use messages::Messages;
+use misrule_engine::{Drawer, draw_power_loss};
+use misrule_world::{Choice, ChoiceKind, Enabled, NodeId, Rng};
+use parameters::Parameters;
+use patience::Patience;
+use steering::Stable;
+
+/// A round gives up on a timer that has fired this often without effect.
+const FIRES_MAX: u32 = 24;
+/// A stage delivers at most this many messages: some protocols never fall quiet.
+const DELIVERIES_MAX: u32 = 150;
+
+/// Changes when a node reacts to an input: it sends, answers, writes, or enables a local step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Activity {
+    effects: u64,
+    locals: u32,
+}
+
+impl Activity {
+    fn of(enabled: &Enabled) -> Self {
+        Self { effects: enabled.totals.outputs + enabled.totals.writes, locals: enabled.locals_enabled }
+    }
+}
+
+/// The parts of a round, in order.
+#[derive(Clone, Copy, Debug)]
+enum Stage {
+    /// Restarts nodes that are down.
+    Restart,
+    /// Cuts, heals, clogs and unclogs links until they are as the round wants them.
+    Connect,
+    /// May set one of the target's random values.
+    Draw,
+    /// Fires this timer of the actor until the activity changes.
+    Timer(Option<u8>, Activity),
+    /// Delivers the exchange that the timer started.
+    Deliver,
+    Request,
+    /// Delivers messages that the requests caused. More requests may follow.
+    DeliverMore,
+    Crash,
+    /// Replaces `Crash`: all nodes lose power.
+    Outage,
+}
+
+/// The sampler.
+#[derive(Clone)]
+pub(super) struct Rounds {
+    tuning: Tuning,
+    parameters: Parameters,
+    connections: Connections,
+    messages: Messages,
+    clients: Clients,
+    /// Only if calls are long. The search of other systems was tuned with clients that give up at once.
+    patience: Option<Patience>,
+    disks: Disks,
+    actor: NodeId,
+    /// The node whose code ran last.
+    last: NodeId,
+    /// The choice that must come next: the call that a fault was just aimed at, or the restart of a reboot.
+    follow_up: Option<Choice>,
+
+    /// How many rounds follow this one.
+    more: u32,
+    stage: Stage,
+    /// Choices that the stage may still make.
+    left: u32,
+    stable: Stable,
+    /// A node that is to crash inside its next call that writes.
+    doomed: Option<NodeId>,
+}
+
+impl Sampler for Rounds {
+    fn next(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if let Some(choice) = self.follow_up.take() {
+            return Some(choice);
+        }
+        self.observe(enabled, rng);
+        if let Some(choice) =
+            self.out_of_turn(drawer, enabled, rng).filter(|it| drawer.faults().draws(it.kind()))
+        {
+            return Some(self.interrupt(choice, drawer, enabled, rng));
+        }
+        loop {
+            // The drawer expands some faults into several choices, and those come first.
+            if let Some(choice) = drawer.rest(enabled) {
+                if drawer.faults().draws(choice.kind()) {
+                    return Some(choice);
+                }
+                continue;
+            }
+            match self.choose(drawer, enabled, rng) {
+                Some(choice) if drawer.faults().draws(choice.kind()) => {
+                    return Some(self.interrupt(choice, drawer, enabled, rng));
+                }
+                // Not every stage looks at the profile.
+                Some(_) => {}
+                None => self.next_stage(drawer, enabled, rng)?,
+            }
+        }
+    }
+
+    fn prolong(&mut self) {
+        self.more = 1_000;
+    }
+
+    fn retune(&mut self, tuning: &Tuning, enabled: &Enabled, rng: &mut Rng) {
+        self.tuning = *tuning;
+        self.parameters = Parameters::of(tuning, enabled.contract.clock.within.is_some());
+        if let Some(patience) = &mut self.patience {
+            patience.redraw(rng);
+        }
+    }
+
+    fn steer(&mut self, node: NodeId, steer: Steer, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        self.follow(node, steer, drawer, enabled, rng);
+    }
+
+    fn disks(&self) -> Option<&Disks> {
+        Some(&self.disks)
+    }
+
+    fn copy(&self) -> Box<dyn Sampler> {
+        Box::new(self.clone())
+    }
+}
+
+impl Rounds {
+    pub(super) fn new(tuning: &Tuning, disks: &Disks, enabled: &Enabled, rng: &mut Rng) -> Self {
+        let parameters = Parameters::of(tuning, enabled.contract.clock.within.is_some());
+        let actor = rng.below(enabled.nodes.into()) as NodeId;
+        let mut rounds = Self {
+            tuning: *tuning,
+            parameters,
+            connections: Connections::default(),
+            messages: Messages::new(enabled),
+            clients: Clients::default(),
+            patience: enabled.has_long_calls().then(|| Patience::draw(rng)),
+            disks: disks.clone(),
+            actor,
+            last: actor,
+            follow_up: None,
+            more: parameters.rounds / 2 + rng.below(parameters.rounds),
+            // Messages that were sent at boot get their turn before the first round makes them late.
+            stage: Stage::DeliverMore,
+            left: if enabled.waiting > 0 { few(rng) } else { 0 },
+            stable: Stable::default(),
+            doomed: None,
+        };
+        rounds.connections.open(false, enabled);
+        rounds.disks.begin();
+        rounds.clients.last_server = actor;
+        rounds
+    }
+
+    /// Looks at what the last step did.
+    fn observe(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        let was_ignored = self.clients.observe(enabled, rng);
+        if was_ignored && matches!(self.stage, Stage::Request) && self.parameters.stop_asking.hits(rng) {
+            self.left = 0;
+        }
+        if let Some(patience) = &mut self.patience {
+            patience.observe(enabled);
+        }
+        self.disks.observe(enabled);
+        self.doomed.take_if(|node| !enabled.is_up(*node));
+    }
+
+    /// A choice that belongs to no stage.
+    fn out_of_turn(&self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if !self.parameters.arbitrary.hits(rng) {
+            return None;
+        }
+        let kind = ChoiceKind::all().nth(rng.below(ChoiceKind::COUNT as u32) as usize)?;
+        let happens = !kind.is_fault() || Chance(32).strikes(kind, drawer, rng);
+        happens.then(|| arbitrary(kind, drawer, enabled, rng))?
+    }
+
+    /// Starts a stage that may make this many choices.
+    fn enter(&mut self, stage: Stage, choices: u32) {
+        self.stage = stage;
+        self.left = choices;
+    }
+
+    /// Goes on to the next stage; `None` after the last round.
+    fn next_stage(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<()> {
+        match self.stage {
+            Stage::Crash | Stage::Outage => {
+                self.more = self.more.checked_sub(1)?;
+
+                self.enter(Stage::Restart, enabled.nodes.into());
+            }
+            Stage::Restart => {
+                if let Some(patience) = &mut self.patience {
+                    patience.begin_round(&mut self.parameters);
+                }
+                self.clients.begin_round(self.parameters.slow_client, enabled, rng);
+                self.pick_actor(enabled, rng);
+                self.connect(drawer, enabled, rng);
+                self.enter_connect(enabled, rng);
+            }
+
+            Stage::Connect => self.enter(Stage::Draw, rng.below(2)),
+            Stage::Draw => {
+                let timer = rng.bit_of(enabled.timers[usize::from(self.actor)].into());
+                self.enter(Stage::Timer(timer, Activity::of(enabled)), FIRES_MAX);
+            }
+            Stage::Timer(..) => {
+                let settles = self.stable.keeps_actor() || self.parameters.settle.hits(rng);
+                let deliveries = if settles { DELIVERIES_MAX } else { few(rng) };
+                self.enter(Stage::Deliver, deliveries);
+            }
+            Stage::Deliver => self.enter_request(rng),
+            Stage::Request => {
+                let finishes = self.patience.as_ref().is_some_and(|patience| patience.finishes(rng));
+                let deliveries =
+                    if finishes || self.stable.keeps_actor() { DELIVERIES_MAX } else { few(rng) };
+                self.enter(Stage::DeliverMore, deliveries);
+            }
+            Stage::DeliverMore => {
+                if self.has_more_requests(rng) {
+                    self.enter_request(rng);
+                } else {
+                    self.enter_crash(drawer, enabled, rng);
+                }
+            }
+        }
+        Some(())
+    }
+
+    fn enter_connect(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        self.messages.begin_round(&self.parameters, enabled, rng);
+        // The stage ends by itself once all links match.
+        self.enter(Stage::Connect, u32::MAX);
+    }
+
+    fn enter_request(&mut self, rng: &mut Rng) {
+        // The actor's timer may have made it the leader.
+        self.clients.guess = self.actor;
+        self.enter(Stage::Request, rng.below(self.parameters.requests + 1));
+    }
+
+    /// A round without a crash passes through the stage too, with no choice to make.
+    fn enter_crash(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        let crashes =
+            self.stable.rounds == 0 && self.parameters.crash.strikes(ChoiceKind::Crash, drawer, rng);
+        if crashes && self.parameters.outage.hits(rng) {
+            self.enter(Stage::Outage, enabled.nodes.into());
+        } else {
+            self.enter(Stage::Crash, crashes.into());
+        }
+    }
+
+    /// Whether more requests follow in this round.
+    fn has_more_requests(&mut self, rng: &mut Rng) -> bool {
+        let system_answers = self.patience.as_mut().is_some_and(|patience| patience.goes_on(rng));
+        system_answers || self.parameters.more_requests.hits(rng)
+    }
+
+    /// Mostly picks another node, one whose timer may fire if there is any.
+    fn pick_actor(&mut self, enabled: &Enabled, rng: &mut Rng) {
+        if self.stable.keeps_actor() || self.parameters.same_actor.hits(rng) {
+            return;
+        }
+        let armed = armed(enabled);
+        let candidates = if armed == 0 { enabled.up } else { armed };
+        self.actor = rng.bit_of(candidates & !(1 << self.actor)).unwrap_or(self.actor);
+    }
+
+    /// Decides who can talk to whom.
+    fn connect(&mut self, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        let Parameters { same_links, partition, majority, hold, .. } = self.parameters;
+        if self.stable.rounds > 0 {
+            self.stable.rounds -= 1;
+            return;
+        }
+        if self.parameters.stable.hits(rng) {
+            self.stable = Stable { rounds: 1 + small(3, rng), keeps_actor: true };
+        }
+        if same_links.hits(rng) {
+            return;
+        }
+        let hold = hold.hits(rng);
+        self.connections.open(hold, enabled);
+        let fault = if hold { ChoiceKind::Clog } else { ChoiceKind::Cut };
+        if !partition.strikes(fault, drawer, rng) {
+            return;
+        }
+
+        if majority.hits(rng) {
+            self.connections.majority(self.actor, self.clients.last_server, enabled, rng);
+        } else {
+            self.connections.break_any(enabled, rng);
+        }
+    }
+
+    /// The next choice of the stage, or `None` when it has ended.
+    fn choose(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        self.left = self.left.checked_sub(1)?;
+        match self.stage {
+            Stage::Restart if rng.chance(7, 8) => drawer.of_kind(ChoiceKind::Restart, enabled, rng),
+            // Sometimes nodes stay down for another round.
+            Stage::Restart => None,
+            Stage::Connect => self.connections.next(self.messages.held.map(|(id, _)| id), enabled),
+
+            Stage::Draw => drawer.of_kind(ChoiceKind::Draw, enabled, rng),
+            // A node that counts ticks reacts only after several.
+            Stage::Timer(_, before) if Activity::of(enabled) != before => None,
+            Stage::Timer(timer, before) => self.tick(timer, before, enabled, rng),
+            Stage::Deliver | Stage::DeliverMore if enabled.waiting + enabled.locals_enabled == 0 => None,
+            Stage::Deliver | Stage::DeliverMore => {
+                self.disturb(drawer, enabled, rng).or_else(|| self.deliver(drawer, enabled, rng))
+            }
+
+            Stage::Request => self.disturb(drawer, enabled, rng).or_else(|| self.request(enabled, rng)),
+            Stage::Outage => {
+                let node = rng.bit_of(enabled.up).filter(|node| enabled.may_crash(*node))?;
+                Some(draw_power_loss(node, enabled, rng))
+            }
+            Stage::Crash if enabled.may_crash(self.last) && self.parameters.crash_last.hits(rng) => {
+                Some(drawer.crash(self.last, enabled, rng))
+            }
+            Stage::Crash => drawer.of_kind(ChoiceKind::Crash, enabled, rng),
+        }
+    }
+
+    /// The stage's timer again, or another one.
+    fn tick(
+        &mut self,
+        last: Option<u8>,
+        before: Activity,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) -> Option<Choice> {
+        let other = self.parameters.other_timer;
+        let set = enabled.timers[usize::from(self.actor)];
+        let same = last.filter(|timer| set >> timer & 1 != 0 && !other.hits(rng));
+        if same.is_some() || other.0 == 0 {
+            return same.map(|timer| Choice::Timer { node: self.actor, timer });
+        }
+        // With a clock, the actor's next timer waits for those of the others.
+        let waits = set == 0 && enabled.contract.clock.within.is_some();
+        let node = if waits { rng.bit_of(armed(enabled))? } else { self.actor };
+        let timer = rng.bit_of(enabled.timers[usize::from(node)].into())?;
+        self.stage = Stage::Timer(Some(timer), before);
+        Some(Choice::Timer { node, timer })
+    }
+
+    /// A message or a local step; sometimes a reboot or a timer.
+    fn deliver(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        if self.stable.rounds == 0
+            && self.parameters.reboot.strikes(ChoiceKind::Crash, drawer, rng)
+            && enabled.may_crash(self.last)
+        {
+            let restarts = drawer.faults().draws(ChoiceKind::Restart);
+            self.follow_up = restarts.then_some(Choice::Restart { node: self.last });
+            return Some(draw_power_loss(self.last, enabled, rng));
+        }
+        if enabled.timers_set > 0 && self.parameters.stray_timer.hits(rng) {
+            return drawer.of_kind(ChoiceKind::Timer, enabled, rng);
+        }
+        self.messages.next(&self.parameters, self.connections.broken(), drawer, enabled, rng)
+    }
+
+    /// Now and then a fault that has no stage of its own.
+    fn disturb(&mut self, drawer: &mut Drawer, enabled: &Enabled, rng: &mut Rng) -> Option<Choice> {
+        use ChoiceKind::{Disk, Drop, Duplicate, Jump};
+        let fault = [Drop, Duplicate, Disk, Jump][rng.below(4) as usize];
+        let happens = self.parameters.disturb.strikes(fault, drawer, rng);
+        if happens { drawer.of_kind(fault, enabled, rng) } else { None }
+    }
+
+    /// Returns the choice, or a fault that is aimed at it. After a fault, the choice comes next.
+    fn interrupt(&mut self, choice: Choice, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) -> Choice {
+        let Some(node) = choice.caller() else { return choice };
+        self.last = node;
+        if self.doomed == Some(node)
+            && enabled.may_crash(node)
+            && let operations @ 1.. = self.disks.operations(choice)
+        {
+            self.follow_up = Some(choice);
+            return draw_crash_point(node, operations, enabled, rng);
+        }
+        if self.parameters.interrupt.0 > 0
+            && self.stable.rounds == 0
+            && let Some(fault) = self.disks.fault(choice, node, enabled, rng)
+            && self.parameters.interrupt.strikes(fault.kind(), drawer, rng)
+        {
+            self.follow_up = Some(choice);
+            return fault;
+        }
+        self.disks.watch(choice, enabled);
+        choice
+    }
+}
+
+/// Bit set of the nodes that have a timer that may fire.
+fn armed(enabled: &Enabled) -> u64 {
+    enabled.timers.iter().enumerate().map(|(node, timers)| u64::from(*timers != 0) << node).sum()
+}
+
+/// A number of deliveries below 64, small ones more often.
+fn few(rng: &mut Rng) -> u32 {
+    small(6, rng)
+}

@@ -1,0 +1,90 @@
+//! How a branch steers `rounds` in the middle of an execution.
+
+use super::{Rounds, Stage, few};
+use crate::sampler::Steer;
+use misrule_engine::Drawer;
+use misrule_world::{ChoiceKind, Enabled, NodeId, Rng};
+
+/// Rounds in which the links stay as they are and no node crashes.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Stable {
+    pub(super) rounds: u32,
+    /// Whether the actor stays too, and its exchanges are delivered whole.
+    pub(super) keeps_actor: bool,
+}
+
+impl Stable {
+    pub(super) fn keeps_actor(self) -> bool {
+        self.rounds > 0 && self.keeps_actor
+    }
+}
+
+impl Rounds {
+    pub(super) fn follow(
+        &mut self,
+        node: NodeId,
+        steer: Steer,
+        drawer: &Drawer,
+        enabled: &Enabled,
+        rng: &mut Rng,
+    ) {
+        // The branch comes between the follow-up and the step that it belongs to.
+        self.follow_up = None;
+        match steer {
+            // A partition that is half made would stay so.
+            Steer::Deliver | Steer::Fire if matches!(self.stage, Stage::Connect) => {}
+            Steer::Deliver => self.enter(Stage::DeliverMore, 4 + few(rng)),
+            Steer::Fire => {
+                self.actor = node;
+                self.enter(Stage::Draw, 0);
+            }
+            Steer::Promote => self.promote(node, drawer, enabled, rng),
+            Steer::Isolate => self.isolate(node, drawer, enabled, rng),
+            Steer::EndRound => self.enter(Stage::Crash, 0),
+            // If the contract bounds delays, a waiting message stops all timers.
+            Steer::Delay(_) if enabled.contract.clock.delay.is_some() => {}
+            Steer::Delay(id) => {
+                let least = 8 << rng.below(5);
+                self.messages.held = Some((id, enabled.last().number + least + rng.below(least)));
+            }
+            Steer::Slow => self.messages.slow = Some(node),
+            Steer::CrashInWrite => self.doomed = Some(node),
+        }
+    }
+
+    /// Ends the round, and makes `node` the actor of the next few, often with a bare majority.
+    fn promote(&mut self, node: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        self.actor = node;
+        self.stable = Stable { rounds: 1 + rng.below(3), keeps_actor: true };
+        self.connections.open(true, enabled);
+        if drawer.faults().draws(ChoiceKind::Clog) && rng.chance(1, 2) {
+            let server = self.clients.last_server;
+            let rival = if server == node { (node + 1) % enabled.nodes } else { server };
+            self.connections.majority(node, rival, enabled, rng);
+        }
+        self.enter_connect(enabled, rng);
+    }
+
+    /// Ends the round, and puts `node` on the small side of a partition until the large side has had time to
+    /// act.
+    fn isolate(&mut self, node: NodeId, drawer: &Drawer, enabled: &Enabled, rng: &mut Rng) {
+        let may_hold = drawer.faults().draws(ChoiceKind::Clog);
+        let may_cut = drawer.faults().draws(ChoiceKind::Cut);
+        let other = rng.bit_of(enabled.all_nodes() & !(1 << node));
+        let Some(actor) = other.filter(|_| may_hold || may_cut) else { return self.enter(Stage::Crash, 0) };
+        // With a clock, timers fire in order: a partition must last many rounds before anything times out.
+        let has_clock = enabled.contract.clock.within.is_some();
+        let rounds = if has_clock { 8 + rng.below(64) } else { rng.below(6) };
+        self.actor = actor;
+        self.stable = Stable { rounds, keeps_actor: !has_clock && rng.chance(1, 2) };
+        let holds = may_hold && (!may_cut || rng.chance(3, 4));
+        self.connections.open(holds, enabled);
+        self.connections.majority(actor, node, enabled, rng);
+        if rng.chance(1, 2) {
+            // The messages in flight among the others do not become late.
+            self.enter(Stage::Connect, u32::MAX);
+        } else {
+            self.enter_connect(enabled, rng);
+        }
+    }
+}
