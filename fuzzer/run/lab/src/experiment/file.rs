@@ -5,7 +5,7 @@ use super::spec::Specification;
 use super::{Arm, Budget, Bug, Experiment, Options};
 use misrule_host::exit::Error;
 use misrule_host::{clock, numbers};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// Words for how long strong random needs.
@@ -18,13 +18,14 @@ const CAMPAIGNS_MAX: u64 = 10_000;
 
 const TOP: [&str; 9] =
     ["question", "seed", "campaigns", "budget", "cpu-budget", "executions", "against", "bug", "arm"];
-const BUG: [&str; 19] = [
+const BUG: [&str; 20] = [
     "name",
     "target",
     "version",
     "program",
     "contract",
     "set",
+    "env",
     "until",
     "budget",
     "cpu-budget",
@@ -185,12 +186,32 @@ fn bug(table: &Table<'_>, default: Option<Budget>) -> Result<Bug, Error> {
         program: table.text("program")?,
         contract: table.text("contract")?,
         set: set.into_iter().collect(),
+        env: environment(table)?,
         until: table.texts("until")?.map(|(names, _)| names).unwrap_or_default(),
         budget: budget(table)?.or(default).ok_or_else(missing)?,
         tier,
         options: options(table)?,
         at: table.at.clone(),
     })
+}
+
+/// The variables of `env`. A shell must accept their names, because a row has the command that repeats it.
+fn environment(table: &Table<'_>) -> Result<BTreeMap<String, String>, Error> {
+    let Some(place) = table.get("env") else { return Ok(BTreeMap::new()) };
+    let variables = table.pairs("env")?;
+    for (name, value) in &variables {
+        let is_name = name.starts_with(|c: char| !c.is_ascii_digit())
+            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        if !is_name {
+            let text =
+                format!("`env`: `{name}` is not a name; use letters, digits and `_`, and no digit first");
+            return Err(table.wrong(place, &text));
+        }
+        if value.contains('\0') {
+            return Err(table.wrong(place, &format!("`env`: the value of `{name}` has a zero byte")));
+        }
+    }
+    Ok(variables.into_iter().collect())
 }
 
 /// One arm for each combination of what stands in lists; these words become part of its name.
@@ -346,6 +367,23 @@ mod tests {
     }
 
     #[test]
+    fn only_variables_that_a_shell_can_set_are_accepted() {
+        for variable in ["'A=B' = 1", "'' = 1", "1A = 1", "A = \"\\u0000\""] {
+            let text = GOOD.replace("set = ", &format!("env = {{ {variable} }}\nset = "));
+            assert!(problem(&text).starts_with("x.toml:8:7: `env`: "), "{}", problem(&text));
+        }
+    }
+
+    #[test]
+    fn an_arm_sets_its_lens_and_overrides_the_conformance_of_the_bug() {
+        let text = GOOD.replace("set = ", "conformance = 'off'\nset = ") + "conformance = 'always'";
+        let experiment = File::read("x.toml", text).unwrap().experiment;
+        let command = |cell: usize| experiment.cells()[cell].words().join(" ");
+        assert!(command(0).contains("random --conformance off "), "{}", command(0));
+        assert!(command(1).contains("frontier --lens pairs --conformance always "), "{}", command(1));
+    }
+
+    #[test]
     fn registrations_cover_what_is_compared() {
         let hash = |text: &str| File::read("x.toml", text.to_owned()).unwrap().experiment.registration();
         let first = hash(GOOD);
@@ -356,6 +394,7 @@ mod tests {
             ("20s", "21s"),
             ("campaigns = 20", "campaigns = 21"),
             ("stale", "other"),
+            ("set = ", "env = { MUTANT = 7 }\nset = "),
             ("\"random\"", "\"corpus\""),
         ] {
             assert_ne!(hash(&GOOD.replace(from, to)), first, "{to}");

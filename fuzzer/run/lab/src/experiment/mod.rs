@@ -46,6 +46,9 @@ pub(crate) struct Bug {
     pub(crate) program: Option<String>,
     pub(crate) contract: Option<String>,
     pub(crate) set: BTreeMap<String, String>,
+    /// Environment variables of its campaigns.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) env: BTreeMap<String, String>,
     /// Properties, checkers or fingerprints that show the bug. If empty, any failure does.
     pub(crate) until: Vec<String>,
     pub(crate) budget: Budget,

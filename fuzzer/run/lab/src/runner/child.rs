@@ -4,6 +4,7 @@ use super::probe::{Resolved, last_line};
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, machine};
 use misrule_host::clock::{self, Stopwatch};
+use misrule_host::files::quoted;
 use misrule_host::{exit, interrupt};
 use misrule_world::renamed;
 use serde_json::Value;
@@ -58,6 +59,7 @@ impl<'a> Running<'a> {
         };
         command
             .args(words(&planned, true))
+            .envs(&planned.cell.cell.bug.env)
             .args(&planned.cell.spec.run)
             .args(["--json", "--quiet", "--out", "run"]);
         // Files, because a pipe would need a reader while it runs.
@@ -188,10 +190,11 @@ fn words(planned: &Planned<'_>, is_watched: bool) -> Vec<String> {
 fn command(planned: &Planned<'_>) -> String {
     let own = Path::new("misrule").to_owned();
     let program = planned.cell.cell.program().map_or(own, PathBuf::from);
-    let quoted = |word: &String| misrule_host::files::quoted(word);
-    let words: Vec<String> =
-        words(planned, false).iter().chain(&planned.cell.spec.shown).map(quoted).collect();
-    format!("{} {}", misrule_host::files::quoted(&program.display().to_string()), words.join(" "))
+    let variables = planned.cell.cell.bug.env.iter();
+    let mut line: Vec<String> = variables.map(|(name, value)| format!("{name}={}", quoted(value))).collect();
+    line.push(quoted(&program.display().to_string()));
+    line.extend(words(planned, false).iter().chain(&planned.cell.spec.shown).map(|word| quoted(word)));
+    line.join(" ")
 }
 
 /// The row of a campaign that said what it saw; `row` has what does not depend on that.

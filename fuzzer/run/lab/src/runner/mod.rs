@@ -41,7 +41,8 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `snapshots`, `spec`,
 /// `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is skipped if missing.
 /// Paths are relative to the file. A bug takes `until` (the failures that count; by default any), its own
-/// `budget` or `executions`, the target's `version`, and a `tier`. An arm takes `lens` and `view`. Lists of
+/// `budget` or `executions`, the target's `version`, a `tier`, and `env`, a table of environment variables.
+/// An arm takes `lens` and `view`. Lists of
 /// `guidance`, `lens`, `view` or `contract` make one arm per combination.
 ///
 /// `cpu-budget` in place of `budget` counts the CPU time of each campaign's process, so the machine may be busy.

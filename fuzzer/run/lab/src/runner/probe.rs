@@ -52,6 +52,7 @@ fn one<'a>(
     let mut probe = Command::new(&program);
     probe
         .args(cell.words())
+        .envs(&bug.env)
         .args(&spec.run)
         .args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"])
         .arg(&out);
