@@ -353,6 +353,51 @@ fn a_campaign_is_short_of_cpu_time_only_if_it_ends_by_itself() {
     }
 }
 
+/// Runs two campaigns of a stand-in, none of which may be lost, and returns the first row.
+#[cfg(target_os = "linux")]
+fn row_of(folder: &Folder, script: &str) -> Value {
+    stand_in(folder, "other", script);
+    let plan = "question = '?'\nseed = 1\ncampaigns = 2\ncpu-budget = '50ms'\n[[arm]]\nguidance = 'random'\n\
+        [[bug]]\ntarget = 'canary-passes'\nprogram = 'other'\nenv = { STEPS = 7, WORDS = 'a b' }";
+    write(folder, "cpu.toml", plan);
+    let output = folder.run("experiment cpu.toml --out r --workers 1");
+    assert_eq!(output.status.code(), Some(0), "{output:?}");
+    lines(folder, "r/results.jsonl").remove(0)
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_campaign_that_overruns_is_a_miss_that_cost_its_budget() {
+    let no_summary =
+        r#"trap 'exit 130' TERM; mkdir run; echo '{"steps": 9}' >run/status.json; while :; do :; done"#;
+    let late_find =
+        r#"echo '{"executions": 1, "steps": 9, "cpu_seconds": 2, "failures": [{"cpu_seconds_found": 1}]}'"#;
+    for script in [no_summary, late_find] {
+        let folder = Folder::new("overrun");
+        let row = row_of(&folder, script);
+        assert_eq!((&row["end"], &row["overran"]), (&"censored".into(), &true.into()), "{row}");
+        assert_eq!((&row["seconds"], &row["steps"]), (&0.05.into(), &9.into()), "{row}");
+        assert_eq!(json(&folder.run("report r --json"))["cells"][0]["overran"], 2);
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_inconclusive_campaign_is_a_miss() {
+    let row = row_of(&Folder::new("inconclusive"), r#"echo '{"executions": 1, "cpu_seconds": 1}'; exit 2"#);
+    assert_eq!((&row["end"], &row["overran"]), (&"censored".into(), &false.into()), "{row}");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn another_program_gets_the_environment_and_explains_nothing() {
+    let row = row_of(&Folder::new("env"), r#"echo '{"executions": 1, "cpu_seconds": 1, "steps": '$STEPS'}'"#);
+    assert_eq!(row["steps"], 7);
+    let command = row["command"].as_str().unwrap();
+    assert!(command.starts_with("STEPS=7 WORDS='a b' other fuzz "), "{command}");
+    assert!(command.contains(" --no-explain "), "{command}");
+}
+
 #[cfg(unix)]
 #[test]
 fn a_campaign_that_dies_is_lost() {

@@ -187,8 +187,6 @@ impl<'a> Cell<'a> {
         }
         // One process, so that it can measure its CPU time.
         words.extend(["--workers", "0", "--no-minimize", "--stop-after", "1"].map(str::to_owned));
-        // Another program may be older than this flag.
-        words.extend(self.program().is_none().then(|| "--no-explain".to_owned()));
         words
     }
 }

@@ -11,7 +11,7 @@ pub(crate) enum End {
     Found,
     /// With its budget, and without the bug.
     Censored,
-    /// It died or hung. It says nothing about the bug.
+    /// It died. Reports count it as a miss that cost its budget.
     Lost,
 }
 
@@ -33,7 +33,10 @@ pub(crate) struct Row {
     pub(crate) campaign: u32,
     pub(crate) seed: u64,
     pub(crate) end: End,
-    /// Why it is lost.
+    /// Whether it is censored because it passed its deadline without a result, or found the bug too late.
+    #[serde(default)]
+    pub(crate) overran: bool,
+    /// Why it is lost, or how it overran.
     pub(crate) reason: Option<String>,
     /// Wall time until the bug was found, or until the end.
     pub(crate) seconds: f64,
@@ -67,6 +70,11 @@ pub(crate) struct Row {
     pub(crate) command: String,
 }
 
+/// How many of the campaigns overran.
+pub(crate) fn overruns<'r>(rows: impl IntoIterator<Item = &'r Row>) -> usize {
+    rows.into_iter().filter(|row| row.overran).count()
+}
+
 #[cfg(test)]
 pub(crate) mod tests {
     use super::{End, Row};
@@ -81,6 +89,7 @@ pub(crate) mod tests {
             campaign,
             seed: 1,
             end,
+            overran: false,
             reason: (end == End::Lost).then(|| "it died".to_owned()),
             seconds: 1.0,
             cpu_seconds: Some(0.9),

@@ -2,7 +2,7 @@
 
 use super::effort::Effort;
 use super::figures::{CellFigures, Comparison};
-use crate::experiment::row::End;
+use crate::experiment::row::{End, overruns};
 use crate::statistics::Interval;
 use serde_json::{Map, Value, json};
 
@@ -51,6 +51,7 @@ pub(crate) fn cell(cell: &CellFigures<'_>) -> Named {
         ("steps_returning_share", json!(effort.returning)),
         ("cells_median", json!(cells.join("; "))),
         ("campaigns_with_others", json!(effort.others)),
+        ("overran", json!(overruns(cell.rows.iter().copied()))),
     ]
 }
 

@@ -16,7 +16,7 @@ pub(crate) struct CellFigures<'a> {
     /// How many campaigns it should have.
     pub(crate) planned: usize,
     pub(crate) rows: Vec<&'a Row>,
-    /// Times until the bug, lost campaigns left out: in seconds, or in executions where that is the budget.
+    /// Times until the bug, one for each row: in seconds, or in executions where that is the budget.
     pub(crate) times: Vec<Time>,
 }
 
@@ -35,10 +35,11 @@ pub(crate) struct Comparison<'a> {
 }
 
 impl Budget {
-    /// The figure of a row that the budget is about.
+    /// The figure of a row that the budget is about. A lost campaign costs the whole budget.
     #[expect(clippy::cast_precision_loss, reason = "far below 2^52 executions")]
-    fn measured(self, row: &Row) -> f64 {
+    pub(crate) fn measured(self, row: &Row) -> f64 {
         match self {
+            _ if row.end == End::Lost => self.horizon(),
             Self::Milliseconds(_) | Self::CpuMilliseconds(_) => row.seconds,
             Self::Executions(_) => row.executions as f64,
         }
@@ -68,7 +69,12 @@ impl CellFigures<'_> {
         end.count(self.rows.iter().copied())
     }
 
-    /// The share of campaigns that found the bug, with its interval; lost ones are left out.
+    /// How many campaigns did not find the bug, for whatever reason.
+    pub(crate) fn misses(&self) -> usize {
+        self.rows.len() - self.count(End::Found)
+    }
+
+    /// The share of campaigns that found the bug, with its interval.
     pub(crate) fn share(&self) -> Interval {
         wilson(self.count(End::Found) as u64, self.times.len() as u64)
     }
@@ -88,25 +94,21 @@ impl CellFigures<'_> {
     /// The median of another figure of the same campaigns; censored where they are. `None` if fewer than half found the bug.
     pub(crate) fn median_of(&self, figure: impl Fn(&Row) -> Option<f64>) -> Option<f64> {
         self.median()?;
-        let times: Vec<Time> = self.rows.iter().filter_map(|row| time(row, figure(row)?)).collect();
+        let times: Vec<Time> = self.rows.iter().filter_map(|row| Some(time(row, figure(row)?))).collect();
         median(&times)
     }
 }
 
-/// What a row says of the time until the bug is found; none where it was lost.
-fn time(row: &Row, value: f64) -> Option<Time> {
-    match row.end {
-        End::Found => Some(Time::found(value)),
-        End::Censored => Some(Time::censored(value)),
-        End::Lost => None,
-    }
+/// What a row says of the time until the bug is found. Leaving out lost campaigns would favor an arm that dies.
+fn time(row: &Row, value: f64) -> Time {
+    Time { value, found: row.end == End::Found }
 }
 
 /// All cells of the experiment, those without rows too.
 pub(crate) fn cells<'a>(experiment: &'a Experiment, rows: &'a [Row]) -> Vec<CellFigures<'a>> {
     let figures = |cell: Cell<'a>| {
         let rows: Vec<&Row> = rows.iter().filter(|row| cell.has(row)).collect();
-        let times = rows.iter().filter_map(|row| time(row, cell.bug.budget.measured(row))).collect();
+        let times = rows.iter().map(|row| time(row, cell.bug.budget.measured(row))).collect();
         CellFigures { cell, planned: experiment.campaigns as usize, rows, times }
     };
     experiment.cells().into_iter().map(figures).collect()

@@ -32,9 +32,8 @@ pub(crate) fn overall<'a>(experiment: &'a Experiment, comparisons: &[Comparison<
         });
         let ratios: Vec<f64> = own.clone().filter_map(|it| Some(it.sooner?.0)).collect();
         let (sooner, interval) = geometric_mean(&ratios).filter(|_| ratios.len() >= BUGS_MIN)?;
-        let censored = own.fold((0, 0), |(first, second), it| {
-            (first + it.first.count(End::Censored), second + it.second.count(End::Censored))
-        });
+        let censored =
+            own.fold((0, 0), |(first, second), it| (first + it.first.misses(), second + it.second.misses()));
         Some(Overall { arm, against: &experiment.against, bugs: ratios.len(), sooner, interval, censored })
     };
     experiment.arms.iter().filter_map(|arm| of_arm(&arm.name)).collect()

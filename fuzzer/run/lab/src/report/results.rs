@@ -5,7 +5,7 @@ use super::figures::{CellFigures, Comparison, cells, comparisons};
 use super::overall::{self, Overall, overall};
 use super::verdict::{median, probability, short};
 use crate::experiment::machine::Record;
-use crate::experiment::row::{End, Row};
+use crate::experiment::row::{End, Row, overruns};
 use crate::page::{Experiment as Page, MISSING, Table};
 use crate::statistics::{Interval, survival};
 use misrule_host::files::quoted;
@@ -99,9 +99,11 @@ impl Results<'_> {
             notices.push("Campaigns were not bound to cores.".to_owned());
         }
         let lost = End::Lost.count(self.rows);
-        if lost > 0 {
+        let overran = overruns(self.rows);
+        if lost + overran > 0 {
             notices.push(format!(
-                "{lost} campaigns were lost: they died, and count neither as found nor as not found."
+                "Of {} campaigns, {overran} overran and {lost} were lost. Each counts as a miss that cost its budget.",
+                self.rows.len()
             ));
         }
         let missing: usize = self.cells.iter().map(|cell| cell.planned.saturating_sub(cell.rows.len())).sum();

@@ -3,6 +3,7 @@
 use super::probe::{Resolved, last_line};
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, machine};
+use misrule_files::progress::read_status;
 use misrule_host::clock::{self, Stopwatch};
 use misrule_host::files::quoted;
 use misrule_host::{exit, interrupt};
@@ -15,11 +16,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-/// A campaign with a budget of time is lost when it takes this much longer, and half of its budget.
+/// A campaign with a budget of time is killed when it takes this much longer, and half of its budget.
 const GRACE: Duration = Duration::from_secs(30);
-/// One with a budget of CPU time is lost if it gets less than one part in this many of a core.
+/// One with a budget of CPU time gives up if it gets less than one part in this many of a core.
 const CORE_SHARED_BY: u32 = 20;
-/// A campaign with a budget of executions is lost after this time.
+/// A campaign with a budget of executions is killed after this time.
 const TIME_MAX: Duration = Duration::from_hours(1);
 
 /// Which campaign of which cell.
@@ -41,6 +42,8 @@ pub(crate) struct Running<'a> {
     load: Option<f64>,
     /// Whether it was told that its CPU time is over.
     is_spent: bool,
+    /// The wall time before which one core cannot have spent its CPU time.
+    next_look: Duration,
 }
 
 impl<'a> Running<'a> {
@@ -76,6 +79,7 @@ impl<'a> Running<'a> {
             start,
             load,
             is_spent: false,
+            next_look: Duration::ZERO,
         })
     }
 
@@ -88,7 +92,7 @@ impl<'a> Running<'a> {
             None if self.stopwatch.elapsed() > limit => {
                 self.stop();
                 let text = format!("it did not end within {} s", limit.as_secs());
-                self.lost(registration, text)
+                self.overran(registration, text)
             }
             None => {
                 self.end_if_spent(budget);
@@ -102,11 +106,14 @@ impl<'a> Running<'a> {
     /// CPU time is counted from outside, so that it works for older programs too.
     fn end_if_spent(&mut self, budget: Budget) {
         let Budget::CpuMilliseconds(time) = budget else { return };
+        if self.is_spent || self.stopwatch.elapsed() < self.next_look {
+            return;
+        }
+        let spent = clock::cpu_time_of(self.child.id()).unwrap_or_default();
+        let left = Duration::from_millis(time).saturating_sub(spent);
+        self.next_look = self.stopwatch.elapsed() + left;
         // Once it has a run directory, a signal ends it with a result.
-        if !self.is_spent
-            && clock::cpu_time_of(self.child.id()) >= Some(Duration::from_millis(time))
-            && self.folder.join("run").exists()
-        {
+        if left.is_zero() && self.folder.join("run").exists() {
             self.is_spent = true;
             interrupt::send(&self.child);
         }
@@ -123,14 +130,36 @@ impl<'a> Running<'a> {
         let said: Result<Value, _> = serde_json::from_slice(&read("stdout"));
         let is_regular = match status.code().and_then(|code| u8::try_from(code).ok()) {
             Some(exit::INTERRUPTED) => self.is_spent,
-            code => matches!(code, Some(exit::OK | exit::FOUND)),
+            code => matches!(code, Some(exit::OK | exit::FOUND | exit::UNKNOWN)),
         };
+        let deadline = in_wall_time(self.planned.cell.cell.bug.budget).time();
+        let is_late = self.is_spent || deadline.is_some_and(|time| self.stopwatch.elapsed() >= time);
+        let reason = || format!("{status}: {}", last_line(&read("stderr")));
         match said {
             Ok(said) if is_regular && said["executions"].is_u64() => {
-                checked(&self.planned, &said, self.is_spent, self.lost(registration, String::new()))
+                let row =
+                    checked(&self.planned, &said, self.is_spent, self.lost(registration, String::new()));
+                // On a busy machine, its wall time can end before its CPU time.
+                if row.end == End::Lost && is_late { self.as_overrun(row) } else { row }
             }
-            _ => self.lost(registration, format!("{status}: {}", last_line(&read("stderr")))),
+            // A campaign that cannot stop within five seconds exits without a summary.
+            _ if is_late => self.overran(registration, reason()),
+            _ => self.lost(registration, reason()),
         }
+    }
+
+    /// The row of a campaign that passed its deadline without a summary. Its last status has its steps.
+    fn overran(&self, registration: &str, reason: String) -> Row {
+        let (status, _) = read_status(&self.folder.join("run")).unwrap_or_default();
+        self.as_overrun(Row {
+            executions: status.executions,
+            steps: status.steps,
+            ..self.lost(registration, reason)
+        })
+    }
+
+    fn as_overrun(&self, row: Row) -> Row {
+        censored(self.planned.cell.cell.bug.budget, Row { overran: true, ..row })
     }
 
     /// The row of a campaign that says nothing.
@@ -144,6 +173,7 @@ impl<'a> Running<'a> {
             campaign: planned.campaign,
             seed: planned.seed,
             end: End::Lost,
+            overran: false,
             reason: Some(reason),
             seconds: self.stopwatch.elapsed().as_secs_f64(),
             cpu_seconds: None,
@@ -172,7 +202,10 @@ impl<'a> Running<'a> {
 /// The budget that the campaign itself watches. It also ends one whose experiment was killed.
 fn in_wall_time(budget: Budget) -> Budget {
     match budget {
-        Budget::CpuMilliseconds(time) => Budget::Milliseconds(time.saturating_mul(CORE_SHARED_BY.into())),
+        Budget::CpuMilliseconds(time) => {
+            // A busy disk can hold up a short campaign for many times its budget.
+            Budget::Milliseconds(time.saturating_mul(CORE_SHARED_BY.into()).max(GRACE.as_millis() as u64))
+        }
         other => other,
     }
 }
@@ -180,7 +213,7 @@ fn in_wall_time(budget: Budget) -> Budget {
 /// What `fuzz` is asked, but for the specification and the directory. `is_watched` if we count its CPU time.
 fn words(planned: &Planned<'_>, is_watched: bool) -> Vec<String> {
     let budget = planned.cell.cell.bug.budget;
-    let mut words = planned.cell.cell.words();
+    let mut words = planned.cell.words.clone();
     words.extend(["--seed".to_owned(), planned.seed.to_string()]);
     words.extend(if is_watched { in_wall_time(budget) } else { budget }.words());
     words
@@ -195,6 +228,17 @@ fn command(planned: &Planned<'_>) -> String {
     line.push(quoted(&program.display().to_string()));
     line.extend(words(planned, false).iter().chain(&planned.cell.spec.shown).map(|word| quoted(word)));
     line.join(" ")
+}
+
+/// The row as a miss. The last execution may end beyond the budget, but all misses are censored at the same time.
+fn censored(budget: Budget, row: Row) -> Row {
+    let row = Row { end: End::Censored, ..row };
+    match budget {
+        Budget::Milliseconds(time) | Budget::CpuMilliseconds(time) => {
+            Row { seconds: Duration::from_millis(time).as_secs_f64(), ..row }
+        }
+        Budget::Executions(count) => Row { executions: count, ..row },
+    }
 }
 
 /// The row of a campaign that said what it saw; `row` has what does not depend on that.
@@ -249,17 +293,15 @@ fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row
     };
     let Some(found) = found else {
         let is_over = is_spent || said["exhausted"] == true;
-        // The last execution may end beyond the budget: all are censored at the same time.
+        let overran = failures.iter().any(|failure| is_bug(&failure));
+        let reason = overran.then(|| "it found the bug after its budget".to_owned());
         return match bug.budget {
             Budget::CpuMilliseconds(time)
                 if !is_over && Duration::from_secs_f64(spent) < Duration::from_millis(time) =>
             {
                 Row { end: End::Lost, reason: Some(format!("it got only {spent:.1} s of CPU time")), ..row }
             }
-            Budget::Milliseconds(time) | Budget::CpuMilliseconds(time) => {
-                Row { seconds: Duration::from_millis(time).as_secs_f64(), ..row }
-            }
-            Budget::Executions(count) => Row { executions: count, ..row },
+            budget => censored(budget, Row { overran, reason, ..row }),
         };
     };
     let text = |field: &str| found[field].as_str().map(str::to_owned);

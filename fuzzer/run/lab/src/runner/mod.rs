@@ -49,8 +49,10 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 /// `seconds` are then CPU seconds. It does not count nodes that are processes.
 ///
 /// In a row, `registration` is the hash of the plan, which covers specifications but only the names of
-/// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died or hung; delete the
-/// row to retry), and `reason` says why. `seconds`, `cpu_seconds`, `executions` and `steps` count until the
+/// programs and fault files. `end` is `found`, `censored` (out of budget) or `lost` (died; delete the
+/// row to retry). A censored campaign `overran` if it did not stop in time, or found the bug too late. `reason` says
+/// why. Reports count all but `found` as misses that cost the budget.
+/// `seconds`, `cpu_seconds`, `executions` and `steps` count until the
 /// bug or the end; only `cpu_seconds` includes startup. `steps_execution` is the failure's length, and
 /// `others` counts other failures. `cells` and `coverage` are the coverage at the end and over time, and
 /// `steps_returning` the steps spent returning to states. `core`, `load`, `start` and `command` say where and

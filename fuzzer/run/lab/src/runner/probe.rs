@@ -4,7 +4,7 @@
 use crate::experiment::Cell;
 use crate::experiment::file::File;
 use crate::experiment::spec::Flags;
-use misrule_host::exit::{Error, UNWRITTEN};
+use misrule_host::exit::{Error, UNWRITTEN, USAGE};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,6 +14,8 @@ use std::process::{Command, Stdio};
 pub(crate) struct Resolved<'a> {
     pub(crate) cell: Cell<'a>,
     pub(crate) program: PathBuf,
+    /// The words of the cell, with `--no-explain` if the program has that flag.
+    pub(crate) words: Vec<String>,
     pub(crate) spec: Flags,
     pub(crate) target_version: String,
     pub(crate) build: String,
@@ -47,18 +49,23 @@ fn one<'a>(
             .map_err(|error| file.error(&bug.at, &format!("bug `{}`: program {other}: {error}", bug.name)))?,
     };
     let out = scratch.join("probe");
-    let _ = fs::remove_dir_all(&out);
     let spec = Flags::of(cell, scratch)?;
-    let mut probe = Command::new(&program);
-    probe
-        .args(cell.words())
-        .envs(&bug.env)
-        .args(&spec.run)
-        .args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"])
-        .arg(&out);
-    let output = probe.current_dir(scratch).stdin(Stdio::null()).output();
-    let output = output
-        .map_err(|error| file.error(&bug.at, &format!("bug `{}`: {error}", bug.name)).caused_by(&error))?;
+    let ask = |words: &[String]| {
+        let _ = fs::remove_dir_all(&out);
+        let mut probe = Command::new(&program);
+        probe.args(words).args(&spec.run).envs(&bug.env);
+        probe.args(["--seed", "1", "--executions", "1", "--json", "--quiet", "--out"]).arg(&out);
+        let output = probe.current_dir(scratch).stdin(Stdio::null()).output();
+        output.map_err(|error| file.error(&bug.at, &format!("bug `{}`: {error}", bug.name)).caused_by(&error))
+    };
+    let mut words = cell.words();
+    words.push("--no-explain".to_owned());
+    let mut output = ask(&words)?;
+    // Another program may be older than that flag.
+    if cell.program().is_some() && output.status.code() == Some(USAGE.into()) {
+        words.pop();
+        output = ask(&words)?;
+    }
     let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     if said["target_version"].is_null() {
         let text = said["error"].as_str().map_or_else(|| last_line(&output.stderr), str::to_owned);
@@ -81,7 +88,7 @@ fn one<'a>(
     let lens = lens.collect();
     let build = text("build");
     let contract = text("contract");
-    Ok(Resolved { cell, program, spec, target_version, build, contract, lens })
+    Ok(Resolved { cell, program, words, spec, target_version, build, contract, lens })
 }
 
 /// The last line that a program wrote.

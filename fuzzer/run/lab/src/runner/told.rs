@@ -5,7 +5,7 @@ use super::{Arguments, pool};
 use crate::experiment::file::File;
 use crate::experiment::folder::ExperimentFolder;
 use crate::experiment::machine::Record;
-use crate::experiment::row::{End, Row};
+use crate::experiment::row::{End, Row, overruns};
 use misrule_host::exit::Error;
 use misrule_host::files::quoted;
 use misrule_host::session::{Session, word};
@@ -92,6 +92,7 @@ impl Told<'_> {
                 "found": count(End::Found),
                 "censored": count(End::Censored),
                 "lost": count(End::Lost),
+                "overran": overruns(self.rows_of(cell)),
             })
         });
         let (left, time, known) = self.left();
@@ -146,9 +147,10 @@ impl Told<'_> {
                 "\n{left} campaigns to go: {more} {cpu:.2} CPU hours, {wall:.2} hours on this machine"
             )?;
         }
-        for row in self.rows.iter().filter(|row| row.end == End::Lost) {
+        for row in self.rows.iter().filter(|row| row.end == End::Lost || row.overran) {
+            let what = if row.overran { "overran" } else { "lost" };
             let reason = clean(row.reason.as_deref().unwrap_or_default());
-            writeln!(session.out, "lost: {} {} campaign {}: {reason}", row.bug, row.arm, row.campaign)?;
+            writeln!(session.out, "{what}: {} {} campaign {}: {reason}", row.bug, row.arm, row.campaign)?;
         }
         if verdict == "interrupted" {
             writeln!(session.out, "\ninterrupted; resume with\n  {}", record.command)?;
