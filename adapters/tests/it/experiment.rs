@@ -220,6 +220,27 @@ fn a_report_says_what_was_found_out_and_what_is_missing() {
 }
 
 #[test]
+fn saved_rows_give_the_figures_of_their_directory() {
+    let folder = Folder::new("saved-rows");
+    write(&folder, "tiny.toml", &TINY.replace("campaigns = 3", "campaigns = 2"));
+    folder.run("experiment tiny.toml --out r");
+    let expected = json(&folder.run("report r --json"));
+    assert!(expected["rates"][1]["rate_low"].is_number(), "{expected}");
+    std::fs::copy(folder.path().join("r/rows.csv"), folder.path().join("r/tiny.csv")).unwrap();
+    for line in ["report r/tiny.csv --json", "report r/rows.csv --experiment tiny.toml --out page --json"] {
+        let told = json(&folder.run(line));
+        for field in ["registration", "rates", "bugs", "comparisons"] {
+            assert_eq!(told[field], expected[field], "{field}");
+        }
+        let page = std::fs::read_to_string(folder.path().join(told["page"].as_str().unwrap())).unwrap();
+        assert!(page.contains("<h2>Rates</h2>") && !page.contains("may have changed"), "{page}");
+    }
+    write(&folder, "tiny.toml", &TINY.replace("20s", "30s"));
+    assert!(text(&folder.run("report r/tiny.csv").stdout).contains("may have changed since they ran"));
+    assert_eq!(folder.run("report r/rows.csv").status.code(), Some(65));
+}
+
+#[test]
 fn no_campaign_is_counted_twice() {
     let folder = Folder::new("twice");
     write(&folder, "tiny.toml", TINY);
@@ -379,6 +400,16 @@ fn a_campaign_that_overruns_is_a_miss_that_cost_its_budget() {
         assert_eq!((&row["seconds"], &row["steps"]), (&0.05.into(), &9.into()), "{row}");
         assert_eq!(json(&folder.run("report r --json"))["cells"][0]["overran"], 2);
     }
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_find_counts_though_its_replay_outlasts_the_budget() {
+    // Fields 14 and 15 are its CPU time, in ticks of 10 ms.
+    let script = r#"mkdir -p run/failures/0000-stall-01234567
+        until read -r stat </proc/$$/stat; set -- $stat; [ $((${14} + ${15})) -ge 15 ]; do :; done
+        echo '{"executions": 1, "failures": [{"cpu_seconds_found": 0.01}]}'"#;
+    assert_eq!(row_of(&Folder::new("replay"), script)["end"], "found");
 }
 
 #[cfg(target_os = "linux")]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// How a campaign ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum End {
     /// With the bug, within the budget.
@@ -12,6 +12,7 @@ pub(crate) enum End {
     /// With its budget, and without the bug.
     Censored,
     /// It died. Reports count it as a miss that cost its budget.
+    #[default]
     Lost,
 }
 
@@ -23,7 +24,7 @@ impl End {
 }
 
 /// A campaign: one line of `results.jsonl`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
     /// Hash of what was registered when it ran.
     pub(crate) registration: String,
@@ -44,14 +45,14 @@ pub(crate) struct Row {
     pub(crate) cpu_seconds: Option<f64>,
     pub(crate) executions: u64,
     pub(crate) steps: u64,
-    /// Steps that were spent on returning to cells, all in all.
-    pub(crate) steps_returning: u64,
+    /// Steps that were spent on returning to cells, all in all. `rows.csv` does not have them.
+    pub(crate) steps_returning: Option<u64>,
     pub(crate) property: Option<String>,
     pub(crate) fingerprint: Option<String>,
     /// Length of the execution that found it.
     pub(crate) steps_execution: Option<u64>,
-    /// Different failures that are not the bug.
-    pub(crate) others: u64,
+    /// Different failures that are not the bug. `rows.csv` does not have them.
+    pub(crate) others: Option<u64>,
     /// Cells of each lens at the end.
     pub(crate) cells: BTreeMap<String, u64>,
     /// Executions, steps, seconds and cells of all lenses together, over time.
@@ -95,11 +96,11 @@ pub(crate) mod tests {
             cpu_seconds: Some(0.9),
             executions: 10,
             steps: 1_000,
-            steps_returning: 100,
+            steps_returning: Some(100),
             property: None,
             fingerprint: None,
             steps_execution: None,
-            others: 0,
+            others: Some(0),
             cells: BTreeMap::new(),
             coverage: Vec::new(),
             target: "t".to_owned(),

@@ -15,6 +15,9 @@ pub(crate) fn experiment_page(experiment: &Experiment) -> String {
     for notice in &experiment.notices {
         let _ = writeln!(out, "<p class=\"notice\">{}</p>", prose(notice));
     }
+    for table in &experiment.summary {
+        draw_table(table, &mut out);
+    }
     verdicts(&experiment.verdicts, &mut out);
     charts(
         "How long it takes",
@@ -137,6 +140,7 @@ mod tests {
         Experiment {
             question: text(),
             notices: vec![text()],
+            summary: Vec::new(),
             verdicts: vec![Verdict { kind: VerdictKind::Unknown, about: text(), text: text() }],
             survival: vec![chart(Vertical::Share)],
             tables: vec![Table {

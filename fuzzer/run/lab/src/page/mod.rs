@@ -13,6 +13,8 @@ pub(crate) struct Experiment {
     pub(crate) question: String,
     /// What makes it worth less, a sentence each.
     pub(crate) notices: Vec<String>,
+    /// Tables over all bugs, which come first.
+    pub(crate) summary: Vec<Table>,
     /// One for each comparison.
     pub(crate) verdicts: Vec<Verdict>,
     /// Curves of the share that has not been found yet.

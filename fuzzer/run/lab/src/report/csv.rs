@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 pub(crate) type Named = Vec<(&'static str, Value)>;
 
 /// A number, or nothing where it is infinite or none.
-fn number(value: f64) -> Value {
+pub(super) fn number(value: f64) -> Value {
     json!(value.is_finite().then_some(value))
 }
 
@@ -116,7 +116,7 @@ fn field(value: &Value) -> String {
 
 /// A text that no spreadsheet evaluates: an apostrophe precedes whatever could start a formula. Spreadsheets in some locales
 /// split lines at semicolons or tabs, and then ignore the quotes, so a cell can also start after one of those.
-fn text_field(text: &str) -> String {
+pub(super) fn without_formulas(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for cell in text.split_inclusive([';', '\t', '\r', '\n']) {
         let start = cell.trim_start_matches(|c: char| c.is_whitespace() || c.is_control() || c == '"');
@@ -125,6 +125,11 @@ fn text_field(text: &str) -> String {
         }
         safe.push_str(cell);
     }
+    safe
+}
+
+fn text_field(text: &str) -> String {
+    let safe = without_formulas(text);
     if safe.contains([',', '"', '\n', '\r']) { format!("\"{}\"", safe.replace('"', "\"\"")) } else { safe }
 }
 

@@ -15,7 +15,7 @@ pub(crate) struct Effort {
     /// The median of each lens; the upper one of two.
     pub(crate) cells: BTreeMap<String, u64>,
     /// Campaigns that met something else.
-    pub(crate) others: usize,
+    pub(crate) others: Option<usize>,
 }
 
 impl Effort {
@@ -24,7 +24,7 @@ impl Effort {
         let told = || cell.rows.iter().filter(|row| row.end != End::Lost);
         let steps: f64 = told().map(|row| row.steps as f64).sum();
         let seconds: f64 = told().map(|row| row.seconds).sum();
-        let returning: f64 = told().map(|row| row.steps_returning as f64).sum();
+        let returning: Option<f64> = told().map(|row| Some(row.steps_returning? as f64)).sum();
         let mut lenses: BTreeMap<String, Vec<u64>> = BTreeMap::new();
         for (lens, count) in told().flat_map(|row| &row.cells) {
             lenses.entry(lens.clone()).or_default().push(*count);
@@ -38,9 +38,9 @@ impl Effort {
             executions: cell.median_of(|row| Some(row.executions as f64)),
             cpu_seconds: cell.median_of(|row| row.cpu_seconds),
             steps_per_second: (seconds > 0.0).then(|| steps / seconds),
-            returning: (steps > 0.0).then(|| (returning / steps).min(1.0)),
+            returning: returning.filter(|_| steps > 0.0).map(|returning| (returning / steps).min(1.0)),
             cells: lenses.into_iter().map(|(lens, counts)| (lens, middle(counts))).collect(),
-            others: told().filter(|row| row.others > 0).count(),
+            others: told().map(|row| Some(usize::from(row.others? > 0))).sum(),
         }
     }
 }

@@ -107,7 +107,9 @@ fn time(row: &Row, value: f64) -> Time {
 /// All cells of the experiment, those without rows too.
 pub(crate) fn cells<'a>(experiment: &'a Experiment, rows: &'a [Row]) -> Vec<CellFigures<'a>> {
     let figures = |cell: Cell<'a>| {
-        let rows: Vec<&Row> = rows.iter().filter(|row| cell.has(row)).collect();
+        let mut rows: Vec<&Row> = rows.iter().filter(|row| cell.has(row)).collect();
+        // A bootstrap must not depend on the order in which campaigns ended.
+        rows.sort_by_key(|row| row.campaign);
         let times = rows.iter().map(|row| time(row, cell.bug.budget.measured(row))).collect();
         CellFigures { cell, planned: experiment.campaigns as usize, rows, times }
     };

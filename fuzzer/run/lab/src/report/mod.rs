@@ -1,36 +1,53 @@
-//! `report`: the results of an experiment, as an HTML report.
+//! `report`: the results of an experiment, as text, JSON, CSV files and a page.
 
 mod coverage;
 mod csv;
 mod effort;
 mod figures;
 mod overall;
+mod rates;
 mod results;
+mod rows;
+mod source;
 mod verdict;
 
-use crate::experiment::folder::{ENVIRONMENT, ExperimentFolder};
+use crate::experiment::folder::ExperimentFolder;
+use crate::experiment::row::{End, overruns};
 use crate::page::{VerdictKind, experiment_page};
 use crate::report::results::{Results, with_results};
 use clap::Args;
 use misrule_host::exit::{Error, OK};
-use misrule_host::files::write;
+use misrule_host::files::{quoted, write};
 use misrule_host::session::{Session, word, write_json};
-use misrule_report::terminal::clean;
-use serde_json::json;
-use std::path::PathBuf;
+use misrule_report::terminal::{clean, table};
+use serde_json::{Value, json};
+use source::Source;
+use std::path::{Path, PathBuf};
 
-/// Writes an experiment's report.html, cells.csv and comparisons.csv
+/// Compares the arms of an experiment, and writes report.html and CSV files
 ///
-/// The report is one self-contained HTML file. For each comparison it gives a verdict, or the number of campaigns that a
-/// verdict would need. For the report of a single campaign, see `plot`.
-#[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  misrule report runs/experiment/strategies\n  misrule report runs/experiment/strategies --against rounds"
-)]
+/// An arm's rate is its finds per CPU second, or per step, as a multiple of the baseline's, with a 95 % interval over bugs.
+/// There is one for all bugs, for the hard ones, for the easy ones, and for each target. A bug is hard if all arms together
+/// spend more than a tenth of its budget per find. A campaign that overran or was lost is a miss that cost its budget.
+///
+/// For each bug and arm there is a verdict, or the number of campaigns that a verdict would need.
+///
+/// report.html is self-contained. rates.csv, cells.csv and comparisons.csv have its figures. rows.csv has one line per
+/// campaign: commit a copy of it, and report on that later. For the report of a single campaign, see `plot`.
+#[derive(Debug, Default, Args)]
+#[command(after_help = "Examples:\n  misrule report runs/experiment/strategies\n  \
+                  misrule report runs/experiment/strategies --against rounds\n  \
+                  misrule report benches/experiments/results/strategies.csv")]
 pub struct Arguments {
-    /// The experiment's directory
-    #[arg(value_name = "DIR")]
-    folder: PathBuf,
+    /// The experiment's directory, or a copy of its rows.csv
+    #[arg(value_name = "PATH")]
+    path: PathBuf,
+    /// The experiment file of NAME.csv [default: NAME.toml beside it, or one directory above]
+    #[arg(long, value_name = "FILE")]
+    experiment: Option<PathBuf>,
+    /// Directory for the report; created if missing [default: PATH, or runs/report/NAME for NAME.csv]
+    #[arg(long, value_name = "DIR")]
+    out: Option<PathBuf>,
     /// Compare with this arm instead of the registered one; the report says so
     #[arg(long, value_name = "ARM")]
     against: Option<String>,
@@ -44,93 +61,131 @@ pub struct Arguments {
 /// # Errors
 /// Bad arguments or files, or output that cannot be written.
 pub fn run(arguments: &Arguments, session: &mut Session<'_>) -> Result<u8, Error> {
-    let folder = ExperimentFolder { path: session.at(&arguments.folder), shown: arguments.folder.clone() };
-    let records = folder.records()?;
-    let Some(last) = records.last() else {
-        let place = folder.shown.join(ENVIRONMENT);
-        return Err(Error::Input(format!("{}:1: empty: this experiment has not run yet", place.display())));
-    };
-    let mut last = last.clone();
-    if let Some(against) = &arguments.against {
-        let arms: Vec<&str> = last.experiment.arms.iter().map(|arm| arm.name.as_str()).collect();
-        if !arms.contains(&against.as_str()) {
-            return Err(Error::Usage(format!(
-                "--against: no arm `{against}`; there are: {}",
-                arms.join(", ")
-            )));
-        }
-        last.experiment.against.clone_from(against);
+    let (source, usual_out) = read(arguments, session)?;
+    let arms: Vec<&str> = source.experiment.arms.iter().map(|arm| arm.name.as_str()).collect();
+    if let Some(against) = arguments.against.as_deref().filter(|against| !arms.contains(against)) {
+        return Err(Error::Usage(format!("--against: no arm `{against}`; there are: {}", arms.join(", "))));
     }
-    let rows = folder.rows()?;
-    with_results(&records, &last, &rows, |results| {
-        let (cells, comparisons) = write_files(results, &folder, session)?;
-        let path = folder.shown.join("report.html").display().to_string();
+    let against = arguments.against.as_ref().unwrap_or(&source.experiment.against);
+    let out = arguments.out.as_ref().unwrap_or(&usual_out);
+    std::fs::create_dir_all(session.at(out))
+        .map_err(|error| Error::Write(format!("cannot create {}: {error}", out.display())))?;
+    with_results(&source, against, |results| {
+        write_files(results, &session.at(out), &command(arguments, session))?;
+        let page = out.join("report.html").display().to_string();
         if arguments.json {
-            let overall: Vec<csv::Named> = results.overall.iter().map(overall::Overall::named).collect();
-            let object = json!({
-                "command": "report",
-                "question": last.experiment.question,
-                "registration": last.registration,
-                "against": last.experiment.against,
-                "against_is_registered": results.registered_against().is_none(),
-                "cells": csv::objects(&cells),
-                "comparisons": csv::objects(&comparisons),
-                "overall": csv::objects(&overall),
-                "page": path,
-            });
-            write_json(session, &object)?;
+            write_json(session, &as_json(results, &page))?;
         } else {
-            in_words(results, session, &path)?;
+            in_words(results, session, &page)?;
         }
         Ok(OK)
     })
 }
 
-/// Writes the report of an experiment that has just ended.
-pub(crate) fn write_all(folder: &ExperimentFolder, session: &Session<'_>) -> Result<(), Error> {
-    let records = folder.records()?;
-    let rows = folder.rows()?;
-    let Some(last) = records.last() else { return Ok(()) };
-    with_results(&records, last, &rows, |results| write_files(results, folder, session).map(drop))
+/// Returns the rows, and the directory for their report unless `--out` names one.
+fn read(arguments: &Arguments, session: &mut Session<'_>) -> Result<(Source, PathBuf), Error> {
+    let shown = &arguments.path;
+    let path = session.at(shown);
+    let is_csv = !path.is_dir() && (path.exists() || shown.extension().is_some_and(|end| end == "csv"));
+    if is_csv {
+        let out = Path::new("runs/report").join(shown.file_stem().unwrap_or_default());
+        return Ok((Source::of_csv(session, shown, arguments.experiment.as_deref())?, out));
+    }
+    if arguments.experiment.is_some() {
+        return Err(Error::Usage(
+            "--experiment is for a CSV file; a directory records its experiment".to_owned(),
+        ));
+    }
+    Ok((Source::of_folder(&ExperimentFolder { path, shown: shown.clone() })?, shown.clone()))
 }
 
-/// Returns the rows of the two CSV files.
-fn write_files(
-    results: &Results<'_>,
-    folder: &ExperimentFolder,
-    session: &Session<'_>,
-) -> Result<(Vec<csv::Named>, Vec<csv::Named>), Error> {
-    let cells: Vec<csv::Named> = results.cells.iter().map(csv::cell).collect();
-    let comparisons: Vec<csv::Named> = results.comparisons.iter().map(csv::comparison).collect();
-    write(&folder.path.join("cells.csv"), &csv::csv(&cells))?;
-    write(&folder.path.join("comparisons.csv"), &csv::csv(&comparisons))?;
-    let page = experiment_page(&results.page(&session.name, &folder.shown.display().to_string()));
-    write(&folder.path.join("report.html"), &page)?;
-    Ok((cells, comparisons))
+/// The command that writes the same page.
+fn command(arguments: &Arguments, session: &Session<'_>) -> String {
+    let shown = |path: &PathBuf| quoted(&path.display().to_string());
+    let mut words = vec![format!("{} report {}", session.name, shown(&arguments.path))];
+    words.extend(arguments.experiment.iter().map(|file| format!("--experiment {}", shown(file))));
+    words.extend(arguments.out.iter().map(|out| format!("--out {}", shown(out))));
+    words.extend(arguments.against.iter().map(|arm| format!("--against {}", quoted(arm))));
+    words.join(" ")
+}
+
+/// Writes the report of an experiment that has just ended.
+pub(crate) fn write_all(folder: &ExperimentFolder, session: &Session<'_>) -> Result<(), Error> {
+    let source = Source::of_folder(folder)?;
+    let command = command(&Arguments { path: folder.shown.clone(), ..Arguments::default() }, session);
+    with_results(&source, &source.experiment.against, |results| write_files(results, &folder.path, &command))
+}
+
+/// The figures that are both a CSV file and a field of the JSON object.
+fn named_figures(results: &Results<'_>) -> [(&'static str, Vec<csv::Named>); 3] {
+    [
+        ("cells", results.cells.iter().map(csv::cell).collect()),
+        ("comparisons", results.comparisons.iter().map(csv::comparison).collect()),
+        ("rates", results.rates.named()),
+    ]
+}
+
+fn write_files(results: &Results<'_>, out: &Path, command: &str) -> Result<(), Error> {
+    for (name, figures) in named_figures(results) {
+        write(&out.join(name).with_extension("csv"), &csv::csv(&figures))?;
+    }
+    // Rows that came from a CSV file need no copy, which might overwrite that file.
+    if !results.source.records.is_empty() {
+        write(&out.join("rows.csv"), &rows::write(results.rows))?;
+    }
+    write(&out.join("report.html"), &experiment_page(&results.page(command)))
+}
+
+fn as_json(results: &Results<'_>, page: &str) -> Value {
+    let overall: Vec<csv::Named> = results.overall.iter().map(overall::Overall::named).collect();
+    let mut object = json!({
+        "command": "report",
+        "question": results.experiment.question,
+        "registration": results.source.registration,
+        "against": results.experiment.against,
+        "against_is_registered": results.registered_against().is_none(),
+        "overall": csv::objects(&overall),
+        "bugs": csv::objects(&results.rates.named_bugs()),
+        "overran": overruns(results.rows),
+        "lost": End::Lost.count(results.rows),
+        "notices": results.notices(),
+        "page": page,
+    });
+    for (name, figures) in named_figures(results) {
+        object[name] = csv::objects(&figures);
+    }
+    object
 }
 
 fn in_words(results: &Results<'_>, session: &mut Session<'_>, path: &str) -> Result<(), Error> {
-    writeln!(session.out, "{}\n", clean(&results.last.experiment.question))?;
-    if let Some(arm) = results.registered_against() {
-        writeln!(session.out, "The registered comparison is against `{}`.\n", clean(arm))?;
-    }
+    writeln!(session.out, "{}\n", clean(&results.experiment.question))?;
     for verdict in results.comparisons.iter().map(line) {
         writeln!(session.out, "{verdict}")?;
     }
     for overall in &results.overall {
         writeln!(session.out, "{:<18}  {}", "all bugs", clean(&overall.sentence()))?;
     }
+    for shown in [results.rates.difficulty_table(), results.rates.table()] {
+        let mut lines = vec![shown.columns];
+        lines.extend(shown.rows.iter().map(|row| row.iter().map(|text| clean(text)).collect()));
+        write!(session.out, "\n{}\n\n{}", shown.caption, table(&lines, shown.words))?;
+    }
+    for notice in results.notices() {
+        writeln!(session.out, "\n{}", clean(&notice))?;
+    }
     let count = |kind: VerdictKind| results.comparisons.iter().filter(|c| c.kind() == kind).count();
     writeln!(
         session.out,
-        "\ncomparisons={} sooner={} later={} unknown={} missing={} campaigns={} page={}",
+        "\ncomparisons={} sooner={} later={} unknown={} missing={} campaigns={} page={} overran={} lost={}",
         results.comparisons.len(),
         count(VerdictKind::Sooner),
         count(VerdictKind::Later),
         count(VerdictKind::Unknown),
         count(VerdictKind::Missing),
         results.rows.len(),
-        word(path)
+        word(path),
+        overruns(results.rows),
+        End::Lost.count(results.rows)
     )?;
     Ok(())
 }
@@ -143,7 +198,7 @@ fn line(comparison: &crate::report::figures::Comparison<'_>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{csv, experiment_page, with_results};
+    use super::{Source, csv, experiment_page, with_results};
     use crate::experiment::file::File;
     use crate::experiment::machine::Record;
     use crate::experiment::row::tests::row;
@@ -176,10 +231,11 @@ mod tests {
         let Ok(record) = serde_json::from_str::<Record>(&lines[0]) else { return false };
         let rows: Result<Vec<Row>, _> = lines[1..].iter().map(|line| serde_json::from_str(line)).collect();
         let Ok(rows) = rows else { return false };
-        let records = [record];
-        with_results(&records, &records[0], &rows, |results| {
+        let experiment = record.experiment.clone();
+        let source = Source { experiment, registration: "r".to_owned(), records: vec![record], rows };
+        with_results(&source, "random", |results| {
             let cells: Vec<csv::Named> = results.cells.iter().map(csv::cell).collect();
-            !csv::csv(&cells).is_empty() && !experiment_page(&results.page("misrule", "r")).is_empty()
+            !csv::csv(&cells).is_empty() && !experiment_page(&results.page("misrule report r")).is_empty()
         })
     }
 

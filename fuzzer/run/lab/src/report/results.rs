@@ -1,80 +1,82 @@
-//! The page of an experiment, filled from its directory.
+//! The page of an experiment, filled from its rows.
 
 use super::effort::Effort;
 use super::figures::{CellFigures, Comparison, cells, comparisons};
 use super::overall::{self, Overall, overall};
+use super::rates::Rates;
+use super::source::Source;
 use super::verdict::{median, probability, short};
+use crate::experiment::Experiment;
 use crate::experiment::machine::Record;
 use crate::experiment::row::{End, Row, overruns};
 use crate::page::{Experiment as Page, MISSING, Table};
 use crate::statistics::{Interval, survival};
-use misrule_host::files::quoted;
 use misrule_report::chart::{Chart, Curve, CurvePoint, Vertical};
 use misrule_report::terminal::grouped;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// What a directory holds, and what it adds up to.
+/// What an experiment's rows add up to.
 pub(crate) struct Results<'a> {
-    pub(crate) records: &'a [Record],
-    pub(crate) last: &'a Record,
+    pub(crate) source: &'a Source,
+    /// That of the source, with the baseline that was asked for.
+    pub(crate) experiment: &'a Experiment,
     pub(crate) rows: &'a [Row],
     pub(crate) cells: &'a [CellFigures<'a>],
     pub(crate) comparisons: &'a [Comparison<'a>],
     pub(crate) overall: Vec<Overall<'a>>,
+    pub(crate) rates: Rates<'a>,
 }
 
-/// The cells and comparisons of a directory, given to `then`, since they borrow from each other.
-pub(crate) fn with_results<T>(
-    records: &[Record],
-    last: &Record,
-    rows: &[Row],
-    then: impl FnOnce(&Results<'_>) -> T,
-) -> T {
-    let cells = cells(&last.experiment, rows);
-    let comparisons = comparisons(&last.experiment, &cells);
-    let overall = overall(&last.experiment, &comparisons);
-    then(&Results { records, last, rows, cells: &cells, comparisons: &comparisons, overall })
+/// The figures against the arm `against`, given to `then`, since they borrow from each other.
+pub(crate) fn with_results<T>(source: &Source, against: &str, then: impl FnOnce(&Results<'_>) -> T) -> T {
+    let experiment = &Experiment { against: against.to_owned(), ..source.experiment.clone() };
+    let rows = &source.rows;
+    let cells = cells(experiment, rows);
+    let comparisons = comparisons(experiment, &cells);
+    let overall = overall(experiment, &comparisons);
+    let rates = Rates::of(experiment, &cells);
+    then(&Results { source, experiment, rows, cells: &cells, comparisons: &comparisons, overall, rates })
 }
 
 impl Results<'_> {
-    /// The page.
-    pub(crate) fn page(&self, program: &str, folder: &str) -> Page {
+    /// The page, which `command` writes.
+    pub(crate) fn page(&self, command: &str) -> Page {
         let mut tables = Vec::from_iter(overall::table(&self.overall));
         tables.push(self.bug_table());
         if !self.comparisons.is_empty() {
             tables.push(self.comparison_table());
         }
         tables.push(self.effort_table());
-        let against = self
-            .registered_against()
-            .map(|_| format!(" --against {}", quoted(&self.last.experiment.against)));
+        let last = self.source.records.last();
+        let mut commands = Vec::new();
+        commands.extend(
+            last.map(|last| {
+                ("resumes it, or repeats it with another --out".to_owned(), last.command.clone())
+            }),
+        );
+        commands.push(("writes this page".to_owned(), command.to_owned()));
         Page {
-            question: self.last.experiment.question.clone(),
+            question: self.experiment.question.clone(),
             notices: self.notices(),
+            summary: vec![self.rates.table(), self.rates.difficulty_table()],
             verdicts: self.comparisons.iter().map(Comparison::verdict).collect(),
             survival: self.survival(),
             tables,
-            coverage: super::coverage::charts(&self.last.experiment, self.cells),
-            environment: self.environment(),
-            commands: vec![
-                ("resumes it, or repeats it with another --out".to_owned(), self.last.command.clone()),
-                (
-                    "writes this page".to_owned(),
-                    format!("{program} report {}{}", quoted(folder), against.unwrap_or_default()),
-                ),
-            ],
+            coverage: super::coverage::charts(self.experiment, self.cells),
+            environment: last.map_or_else(|| self.origin(), |last| self.environment(last)),
+            commands,
         }
     }
 
     /// The arm that the file compares with, if `--against` names another.
     pub(crate) fn registered_against(&self) -> Option<&String> {
-        Some(&self.records.last()?.experiment.against).filter(|arm| **arm != self.last.experiment.against)
+        Some(&self.source.experiment.against).filter(|arm| **arm != self.experiment.against)
     }
 
     /// What makes the results worth less.
-    fn notices(&self) -> Vec<String> {
+    pub(crate) fn notices(&self) -> Vec<String> {
         let mut notices = Vec::new();
-        if let Some(first) = self.records.first().filter(|first| first.file_state != "committed") {
+        if let Some(first) = self.source.records.first().filter(|first| first.file_state != "committed") {
             notices.push(format!("Before the first run the experiment's file was {}.", first.file_state));
         }
         if let Some(registered) = self.registered_against() {
@@ -89,13 +91,16 @@ impl Results<'_> {
                     .to_owned(),
             );
         }
-        let builds: BTreeSet<(&str, &str)> =
-            self.rows.iter().map(|row| (row.bug.as_str(), row.build.as_str())).collect();
-        let bugs: BTreeSet<&str> = self.rows.iter().map(|row| row.bug.as_str()).collect();
-        if builds.len() > bugs.len() {
+        if self.source.records.is_empty() && !registrations.contains(self.source.registration.as_str()) {
+            notices.push(
+                "No row has the registration of the experiment file, which may have changed since they ran."
+                    .to_owned(),
+            );
+        }
+        if self.mixes_builds() {
             notices.push("Rows of several builds are mixed.".to_owned());
         }
-        if self.records.iter().any(|record| !record.pinned) {
+        if self.source.records.iter().any(|record| !record.pinned) {
             notices.push("Campaigns were not bound to cores.".to_owned());
         }
         let lost = End::Lost.count(self.rows);
@@ -110,16 +115,26 @@ impl Results<'_> {
         if missing > 0 {
             notices.push(format!("{missing} campaigns are missing: they have not been run."));
         }
+        notices.extend(self.rates.notices());
         notices
     }
 
+    /// Whether a bug has rows of several builds of one program. Arms with different programs are meant to differ.
+    fn mixes_builds(&self) -> bool {
+        let mut builds = BTreeMap::new();
+        self.cells.iter().any(|cell| {
+            let key = (&cell.cell.bug.name, cell.cell.program());
+            cell.rows.iter().any(|row| *builds.entry(key).or_insert(&row.build) != &row.build)
+        })
+    }
+
     fn survival(&self) -> Vec<Chart> {
-        let bugs = self.last.experiment.bugs.iter();
+        let bugs = self.experiment.bugs.iter();
         let chart = |bug: &crate::experiment::Bug| {
             let of_bug =
                 self.cells.iter().filter(|cell| cell.cell.bug.name == bug.name && !cell.times.is_empty());
             let curves: Vec<Curve> =
-                of_bug.map(|cell| curve(cell, self.last.experiment.look(cell.cell.arm))).collect();
+                of_bug.map(|cell| curve(cell, self.experiment.look(cell.cell.arm))).collect();
             (!curves.is_empty()).then(|| Chart {
                 title: bug.name.clone(),
                 caption: String::new(),
@@ -196,7 +211,7 @@ impl Results<'_> {
             caption: format!(
                 "Every arm against `{}`. Times sooner: ratio of the means in the budget. A12: \
                  chance that a campaign of the arm is faster. p: log-rank test; corrected after Holm over all rows.",
-                self.last.experiment.against
+                self.experiment.against
             ),
             columns: heads.map(str::to_owned).to_vec(),
             rows: self.comparisons.iter().map(row).collect(),
@@ -225,7 +240,9 @@ impl Results<'_> {
                 return row;
             };
             let effort = Effort::of(cell);
-            row.push(if any.lens.is_empty() { "none".to_owned() } else { any.lens.join(", ") });
+            // A CSV file does not say which lenses there were.
+            let no_lens = if self.source.records.is_empty() { "-" } else { "none" };
+            row.push(if any.lens.is_empty() { no_lens.to_owned() } else { any.lens.join(", ") });
             row.push(effort.steps.map_or_else(|| "-".to_owned(), whole));
             row.push(effort.executions.map_or_else(|| "-".to_owned(), whole));
             row.push(effort.cpu_seconds.map_or_else(|| "-".to_owned(), short));
@@ -235,7 +252,7 @@ impl Results<'_> {
             );
             let cells = effort.cells.iter().map(|(lens, count)| format!("{lens} {}", grouped(*count)));
             row.push(cells.collect::<Vec<_>>().join(", "));
-            row.push(effort.others.to_string());
+            row.push(effort.others.map_or_else(|| "-".to_owned(), |count| count.to_string()));
             row
         };
         Table {
@@ -250,11 +267,17 @@ impl Results<'_> {
         }
     }
 
-    fn environment(&self) -> Vec<(String, String)> {
-        let last = self.last;
-        let list = |values: BTreeSet<String>| values.into_iter().collect::<Vec<_>>().join(", ");
+    /// What rows without a record say of their environment.
+    fn origin(&self) -> Vec<(String, String)> {
+        vec![
+            ("registered".to_owned(), list(self.rows.iter().map(|row| row.registration.clone()).collect())),
+            ("builds".to_owned(), list(self.rows.iter().map(|row| row.build.clone()).collect())),
+        ]
+    }
+
+    fn environment(&self, last: &Record) -> Vec<(String, String)> {
         let registered =
-            self.records.iter().map(|record| format!("{} at {}", record.registration, record.start));
+            self.source.records.iter().map(|record| format!("{} at {}", record.registration, record.start));
         let registered: Vec<String> = registered.collect();
         let targets = self.rows.iter().map(|row| format!("{} {}", row.target, row.target_version)).collect();
         let contracts = self.rows.iter().map(|row| row.contract.clone()).collect();
@@ -263,7 +286,7 @@ impl Results<'_> {
         let highest = loads.iter().copied().fold(0.0, f64::max);
         let mean = loads.iter().sum::<f64>() / f64::from(loads.len().max(1) as u32);
         let commit = last.file_commit.as_deref().unwrap_or("no commit");
-        let first_state = self.records.first().map_or("", |first| first.file_state.as_str());
+        let first_state = self.source.records.first().map_or("", |first| first.file_state.as_str());
         [
             ("file", format!("{} ({commit}); before the first run: {first_state}", last.file)),
             ("registered", registered.join("; ")),
@@ -293,6 +316,10 @@ impl Results<'_> {
         .map(|(name, value)| (name.to_owned(), value))
         .to_vec()
     }
+}
+
+fn list(values: BTreeSet<String>) -> String {
+    values.into_iter().collect::<Vec<_>>().join(", ")
 }
 
 fn curve(cell: &CellFigures<'_>, look: usize) -> Curve {

@@ -3,6 +3,7 @@
 use super::probe::{Resolved, last_line};
 use crate::experiment::row::{End, Row};
 use crate::experiment::{Budget, machine};
+use misrule_files::folder::{FAILURES, Name};
 use misrule_files::progress::read_status;
 use misrule_host::clock::{self, Stopwatch};
 use misrule_host::files::quoted;
@@ -112,11 +113,19 @@ impl<'a> Running<'a> {
         let spent = clock::cpu_time_of(self.child.id()).unwrap_or_default();
         let left = Duration::from_millis(time).saturating_sub(spent);
         self.next_look = self.stopwatch.elapsed() + left;
-        // Once it has a run directory, a signal ends it with a result.
-        if left.is_zero() && self.folder.join("run").exists() {
+        if left.is_zero() && self.can_be_interrupted() {
             self.is_spent = true;
             interrupt::send(&self.child);
         }
+    }
+
+    /// Whether a signal would end it with a summary. That needs a run directory, and no failure that is still being
+    /// classified: replaying a stall can take longer than a signal allows, and the find would be lost.
+    fn can_be_interrupted(&self) -> bool {
+        let run = self.folder.join("run");
+        let failures = fs::read_dir(run.join(FAILURES)).into_iter().flatten().flatten();
+        let mut names = failures.filter_map(|entry| Name::parse(entry.file_name().to_str()?));
+        run.exists() && !names.any(|name| name.is_pending())
     }
 
     /// Ends it; there is no row.
@@ -179,11 +188,11 @@ impl<'a> Running<'a> {
             cpu_seconds: None,
             executions: 0,
             steps: 0,
-            steps_returning: 0,
+            steps_returning: Some(0),
             property: None,
             fingerprint: None,
             steps_execution: None,
-            others: 0,
+            others: Some(0),
             cells: BTreeMap::new(),
             coverage: Vec::new(),
             target: cell.cell.bug.target.clone(),
@@ -285,8 +294,8 @@ fn checked(planned: &Planned<'_>, said: &Value, is_spent: bool, row: Row) -> Row
         cpu_seconds: said["cpu_seconds"].as_f64(),
         executions: number(&said["executions"]),
         steps: number(&said["steps"]),
-        steps_returning: number(&said["steps_returning"]),
-        others: failures.iter().filter(|failure| !is_bug(failure)).count() as u64,
+        steps_returning: Some(number(&said["steps_returning"])),
+        others: Some(failures.iter().filter(|failure| !is_bug(failure)).count() as u64),
         cells: cells.map(|(lens, count)| (lens.clone(), number(count))).collect(),
         coverage: coverage.map(sample).collect(),
         ..row

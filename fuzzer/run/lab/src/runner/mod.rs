@@ -36,7 +36,8 @@ const LINE_EVERY: Duration = Duration::from_secs(30);
 ///
 /// Each campaign runs in its own process, pinned to a core, with a seed derived from the experiment's. Cells (one bug and one
 /// arm) take turns. Finished campaigns are not run again, so the same command resumes after Ctrl-C. You can add campaigns,
-/// bugs and arms to the file; any other change needs a new directory. At the end it writes DIR/report.html. Exits with 2 if campaigns were lost.
+/// bugs and arms to the file; any other change needs a new directory. At the end it writes the files of `report`.
+/// Exits with 2 if campaigns were lost.
 ///
 /// Bugs and arms take a `name`, and `contract`, `faults`, `conformance`, `recovery`, `vary`, `snapshots`, `spec`,
 /// `spec-config` and `spec-only` as in `fuzz`; the arm wins. `program` names another binary, and is skipped if missing.

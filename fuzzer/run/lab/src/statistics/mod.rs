@@ -1,7 +1,7 @@
 //! Statistics of times until something is found. A campaign that found nothing is *censored* at its budget: it says
-//! that the time is longer, and not how long. Nothing here knows of campaigns, and nothing reads a file or a clock.
+//! that the time is longer, and not how long. Nothing here reads a file or a clock.
 //!
-//! All intervals are for 95 %. Values other than the bootstrap are compared with scipy, statsmodels and lifelines by
+//! All intervals are for 95 %. Values other than bootstraps and rates are compared with scipy, statsmodels and lifelines by
 //! `tests/golden/make.py`.
 //!
 //! ```
@@ -21,6 +21,7 @@ mod kaplan_meier;
 mod log_rank;
 mod normal;
 mod power;
+mod rate;
 mod restricted;
 mod time;
 mod wilson;
@@ -31,6 +32,7 @@ pub use holm::holm;
 pub use kaplan_meier::{Point, median, median_interval, survival};
 pub use log_rank::{LogRank, log_rank};
 pub use power::{POWER, SIGNIFICANT, campaigns_needed};
+pub use rate::{RateRatio, Stratum, rate_ratio};
 pub use restricted::{RestrictedMean, restricted_mean};
 pub use time::{Interval, Time};
 pub use wilson::wilson;

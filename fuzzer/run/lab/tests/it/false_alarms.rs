@@ -7,7 +7,7 @@ use misrule_lab::statistics::{
 use misrule_world::Rng;
 
 /// Times with this mean, censored at the budget.
-fn campaigns(rng: &mut Rng, count: usize, mean: f64, budget: f64) -> Vec<Time> {
+pub(crate) fn campaigns(rng: &mut Rng, count: usize, mean: f64, budget: f64) -> Vec<Time> {
     let draw = |_| {
         // From 0 to below 1.
         let share = f64::from(rng.next() as u32) / 2_f64.powi(32);

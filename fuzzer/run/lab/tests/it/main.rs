@@ -2,3 +2,4 @@
 
 mod false_alarms;
 mod golden;
+mod rates;
