@@ -190,8 +190,8 @@ fn survives_crashes() {
 }
 
 #[test]
-fn the_experiment_on_the_page_about_search_is_valid() {
-    let page = include_str!("../../../docs/search.md");
+fn the_experiment_of_the_manual_is_valid() {
+    let page = include_str!("../../../docs/experiments.md");
     let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("search-page.toml");
     std::fs::write(&file, blocks(page, "toml experiment.toml").next().unwrap()).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_misrule"));
