@@ -30,7 +30,7 @@ class Bug:
     runs_on: bool
 
 
-# The bugs of these targets that the default never found in 10 s when we chose them: see hard.toml, unseen.toml and held-out.toml.
+# The bugs of these targets that the default never found in 10 s when we chose them: see ../search/tuning.toml.
 BUGS = {
     "candidate-keeps-acknowledgement": Bug(
         "kv --set bug=candidate-keeps-acknowledgement --set model=off", None, runs_on=True
