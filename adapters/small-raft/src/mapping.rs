@@ -14,7 +14,7 @@
 mod messages;
 
 use crate::client::READ;
-use crate::message::{Message, bit};
+use crate::message::{Message, Payload, bit};
 use crate::server::{NODES_MAX, Role};
 use crate::system::SmallRaft;
 use crate::view::{Seen as Numbers, View};
@@ -239,6 +239,15 @@ impl Steps {
     }
 }
 
+/// The members of the last change in the log, or else all servers.
+fn logged_members(view: &View, nodes: usize) -> u8 {
+    let last = view.log().iter().rev().find_map(|slot| match slot.entry.payload {
+        Payload::Members(members) => Some(members),
+        _ => None,
+    });
+    last.unwrap_or(Configuration::of_voters(nodes as NodeId).voters)
+}
+
 /// What a sync would put on the disk.
 fn stored(numbers: &Numbers) -> (u32, Option<NodeId>, u64) {
     (numbers.term, numbers.vote, numbers.hash)
@@ -293,11 +302,9 @@ impl Mapping<SmallRaft> for Steps {
         let projection =
             Projection { up, role, term: now.term, vote: now.vote, commit, length: now.len, log: 0 };
         state.resync_node(node, &projection, &log);
-        state.resync_configuration(
-            node,
-            Configuration { voters: now.members, ..Configuration::default() },
-            0,
-        );
+        // A crash excuses what the log has kept, but not members that contradict that log.
+        let voters = if self.judges { logged_members(view, seen.views.len()) } else { now.members };
+        state.resync_configuration(node, Configuration { voters, ..Configuration::default() }, 0);
         let volatile = Volatile {
             synced: now.synced,
             durable: now.durable,
