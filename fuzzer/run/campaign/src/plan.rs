@@ -376,10 +376,16 @@ fn drawn_seed(asked: &Options, now: Duration) -> u64 {
     }
 }
 
-/// By default, a cheap model follows every execution. But a refusal ends an execution, so half of them go without
-/// it if the campaign waits for something else.
+/// Whether `--conformance` switches anything but a specification: a model, or the comparison of state machines
+/// that every replicated log declares as a cheap one.
+fn is_judged(target: &Target, settings: &Settings) -> bool {
+    resolve::is_followed(target, settings) || target.has_cheap_model
+}
+
+/// By default, a model follows every execution. But a refusal ends an execution, so half of them go without
+/// it if the campaign waits for something else. A specification is too slow to follow all.
 fn conformance(asked: &Options, target: &Target, settings: &Settings) -> Conformance {
-    let is_cheap = target.has_cheap_model && target.is_modelled(settings) && !target.has_observer();
+    let is_cheap = is_judged(target, settings) && !target.has_observer();
     let follows_all = is_cheap && asked.until.is_empty() && asked.goal.is_none();
     asked.conformance.unwrap_or(if follows_all { Conformance::Always } else { Conformance::Sampled })
 }
@@ -395,7 +401,7 @@ fn check_together(
         _ if asked.stop_after == 0 && !asked.until.is_empty() => {
             "--until says when to stop, and --stop-after 0 never does".to_owned()
         }
-        (Conformance::Always, false) if !resolve::is_followed(target, settings) => {
+        (Conformance::Always, false) if !is_judged(target, settings) => {
             format!("--conformance always: no model follows `{}` with these settings", target.name)
         }
         (Conformance::Off, true) if !has_spec_lens(lenses) => {

@@ -95,7 +95,7 @@ pub(super) struct Arguments {
     /// Keep failures as found, and write no report or page for them
     #[arg(long, help_heading = SEARCH)]
     no_explain: bool,
-    /// When to compare the implementation with the model and with --spec [default: always for a cheap model, else sampled]
+    /// When to compare the implementation with the model and with --spec [default: always; sampled with --spec, --until or --goal]
     #[arg(long, value_name = "WHEN", value_parser = one_of(&Conformance::ALL), ignore_case = true)]
     #[arg(help_heading = SPECIFICATION)]
     conformance: Option<Conformance>,
