@@ -178,6 +178,5 @@ pub fn kv() -> Target {
         .survives_contracts(&["torn-prefix", "no-powersafe-overwrite", "fsyncgate"])
         .lenses(&LENSES_AT_MODEL)
         .modelled(|settings| settings.is_on("model"))
-        .cheap_model()
         .controls(&[Control::Draws])
 }

@@ -5,12 +5,13 @@ use crate::bytes::{Reader, Writer};
 use crate::entry::{CLIENTS_MAX, Entry, KEYS_MAX, Op, Value};
 use crate::log::Base;
 use crate::packed;
+use misrule_checks::Applied;
 use misrule_history::cycle::rearranged;
 use misrule_world::Call;
 use std::cmp::Ordering;
 
 /// What came of an operation.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Outcome {
     /// A value was put.
     #[default]
@@ -26,7 +27,7 @@ pub enum Outcome {
 }
 
 /// The last call of a client that took effect. A call that comes again is answered from here.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Client {
     /// Its number; 0 before the first.
     pub number: u32,
@@ -134,6 +135,11 @@ impl Machine {
     pub fn answered(&self, call: Call) -> Option<Outcome> {
         let client = self.clients.get(usize::from(call.client()))?;
         (client.number == call.number()).then_some(client.outcome)
+    }
+
+    /// The machine as the kit compares it.
+    pub(crate) fn applied(&self) -> Applied {
+        Applied::new(self.at.index, &self.values).sessions(&self.clients)
     }
 
     /// Writes what is not as it was at the beginning.

@@ -10,6 +10,7 @@ use crate::log::Log;
 use crate::machine::Machine;
 use crate::message::{Message, answer};
 use crate::store::Store;
+use misrule_checks::Applied;
 use misrule_goals::sometimes;
 use misrule_world::{Context, NodeId};
 
@@ -77,6 +78,8 @@ pub struct Node {
     pub(crate) machine: Machine,
     /// What a bug writes into a snapshot of the same index: the state without the last entry.
     ahead: Option<Machine>,
+    /// For checkers: the state in the last snapshot that it has stored since it started.
+    pub(crate) stored: Option<Applied>,
     /// Candidate: bit set of those that vote for it.
     pub(crate) votes: u32,
     /// Leader: for each node, the next entry to send and the last one that it has.
@@ -123,6 +126,7 @@ impl Node {
             commit: machine.at.index,
             machine,
             ahead: None,
+            stored: None,
             votes: 0,
             next: [0; NODES_MAX],
             matched: [0; NODES_MAX],
@@ -293,6 +297,7 @@ impl Node {
         cx.disable_local(SNAPSHOT);
         let machine = self.ahead.take().unwrap_or(self.machine);
         self.store.compact(&machine, self.promise, &self.log)?;
+        self.stored = Some(machine.applied());
         self.note_synced(cx);
         Ok(())
     }

@@ -7,10 +7,10 @@ use crate::machine::Machine;
 use crate::message::Message;
 use crate::node::{self, Node, PATIENCE_BELOW, Role};
 use crate::view::View;
-use misrule_checks::{Durable, Entry, Facts, Promise, Replica, Replicated};
+use misrule_checks::{Applied, Durable, Entry, Facts, Promise, Replica, Replicated};
 use misrule_world::{
-    Argument, BootError, Completion, Context, DrawName, Input, Keyed, KeyedValues, NodeId, Operation, Setup,
-    SetupError, System, Vocabulary,
+    Argument, BootError, Call, Completion, Context, DrawName, Input, Keyed, KeyedValues, NodeId, Operation,
+    Setup, SetupError, System, Vocabulary,
 };
 
 misrule_goals::goals_for!("kv", env!("CARGO_CRATE_NAME"));
@@ -220,6 +220,19 @@ impl Replicated for Kv {
 
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         Some(Entry { term: view.log.term(index)?.into(), hash: view.log.digest(index)? })
+    }
+
+    fn applied_state(&self, view: &View) -> Option<Applied> {
+        view.hashed
+    }
+
+    fn stored_snapshot(&self, view: &View) -> Option<Applied> {
+        view.stored
+    }
+
+    fn has_applied(&self, view: &View, call: Call, operation: u8) -> Option<bool> {
+        let is_write = matches!(self.vocabulary.operations[usize::from(operation)].name, "put" | "cas");
+        is_write.then(|| view.machine.answered(call).is_some())
     }
 
     fn facts(&self, message: &Message) -> Facts {

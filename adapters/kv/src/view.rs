@@ -3,7 +3,9 @@
 use crate::disk::Trouble;
 use crate::entry::{self, KEYS_MAX, Value};
 use crate::log::Log;
+use crate::machine::Machine;
 use crate::node::{Node, Role};
+use misrule_checks::Applied;
 use misrule_world::{Fields, NodeId};
 use std::fmt::{self, Display};
 
@@ -30,6 +32,12 @@ pub struct View {
     pub owed: u64,
     /// Values of the keys.
     pub values: [Value; KEYS_MAX],
+    /// Its state machine.
+    pub machine: Machine,
+    /// The hashes of that machine, computed when it changes.
+    pub hashed: Option<Applied>,
+    /// The state in the last snapshot that it has stored since it started.
+    pub stored: Option<Applied>,
     /// How many keys there are.
     pub keys: u8,
     /// Why it is stopped.
@@ -43,6 +51,11 @@ impl View {
         (self.promise, self.synced) = (node.promise, node.synced);
         (self.durable, self.commit, self.applied) = (node.durable, node.commit, node.machine.at.index);
         (self.owed, self.values, self.keys) = (node.owed, node.machine.values, keys);
+        self.stored = node.stored;
+        if self.hashed.is_none() || self.machine != node.machine {
+            self.machine = node.machine;
+            self.hashed = Some(node.machine.applied());
+        }
     }
 }
 

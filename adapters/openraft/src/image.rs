@@ -3,6 +3,7 @@
 use crate::members::Members;
 use crate::registers::Registers;
 use crate::types::{Entry, LeaderId, LogFlushed, LogId, Membership, SnapshotMeta, Vote, number};
+use misrule_checks::Applied;
 use misrule_executor::OneshotSender;
 use misrule_models::NodeId;
 use misrule_world::{DiskError, DiskHandle};
@@ -76,6 +77,9 @@ pub(crate) struct Image {
     /// What the state machine has made of it, for clients to read.
     pub(crate) registers: Registers,
     pub(crate) snapshot: Option<(SnapshotMeta, Vec<u8>)>,
+    /// The state machine and the snapshot as the kit compares them.
+    pub(crate) machine_state: Option<Applied>,
+    pub(crate) snapshot_state: Option<Applied>,
     /// What contradicts the contract of the storage, as the storage saw it.
     pub(crate) contradiction: Option<String>,
     /// What the node has done since it started: bits.
@@ -226,6 +230,10 @@ impl Image {
                 }
                 // It is synced at once, before anything else happens.
                 self.stored = self.stored.max(meta.last_log_id.next_index());
+                let members = Members::of(&meta.last_membership).configuration.members();
+                let registers = postcard::from_bytes::<Registers>(&data).ok();
+                self.snapshot_state =
+                    registers.map(|it| it.applied(meta.last_log_id.next_index()).members(members));
                 self.snapshot = Some((meta, data));
             }
         }

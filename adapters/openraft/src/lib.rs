@@ -112,7 +112,6 @@ pub fn openraft() -> Target {
     .contract("reorder+loss+dup,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
     .modelled(mapping::is_modelled)
-    .cheap_model()
     .controls(&[Control::Draws]);
     settings()
         .into_iter()

@@ -2,6 +2,7 @@
 //! last snapshot and the committed entries.
 
 use crate::image::{CONFIGURATION_JOINT, Change, SNAPSHOT_INSTALLED, lock};
+use crate::members::Members;
 use crate::registers::Registers;
 use crate::store::{Bug, Store};
 use crate::types::{Entry, LogId, SnapshotMeta, StoredMembership};
@@ -69,10 +70,12 @@ impl Machine {
     }
 
     /// Lets clients and views see the state.
-    fn publish(&self) {
+    pub(crate) fn publish(&self) {
         let mut image = lock(&self.store.image);
         image.applied = self.applied;
         image.registers = self.registers;
+        let members = Members::of(&self.membership).configuration.members();
+        image.machine_state = Some(self.registers.applied(self.applied.next_index()).members(members));
     }
 
     /// Keeps a snapshot durably, by this change.

@@ -1,6 +1,7 @@
 //! What commands have made: keys with values, and what each client was answered last.
 
 use crate::command::{Action, Command};
+use misrule_checks::Applied;
 use misrule_world::{Answer, Call, Keyed};
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +41,16 @@ impl Registers {
         let call = command.call?;
         let (number, took) = self.clients[usize::from(call.client()) % CLIENTS_MAX];
         (number == call.number()).then(|| command.answer(took))
+    }
+
+    /// Whether this is the last call of its client that was executed.
+    pub(crate) fn has_applied(&self, call: Call) -> bool {
+        self.clients[usize::from(call.client()) % CLIENTS_MAX].0 == call.number()
+    }
+
+    /// The registers as the kit compares them, after so many entries.
+    pub(crate) fn applied(&self, entries: u64) -> Applied {
+        Applied::new(entries, &self.keys).sessions(&self.clients)
     }
 
     /// The value of a key.

@@ -10,8 +10,8 @@ use crate::message::{HEARTBEAT, Wire};
 use crate::system::Openraft;
 use crate::types::{LeaderId, node};
 use crate::view::View;
-use misrule_checks::{Durable, Entry, Facts, Intent, Replica, Replicated};
-use misrule_world::{Checker, Report, Seen, Settings, Tally, Violation, mix};
+use misrule_checks::{Applied, Durable, Entry, Facts, Intent, Replica, Replicated};
+use misrule_world::{Call, Checker, Report, Seen, Settings, Tally, Violation, mix};
 use openraft::{LogIdOptionExt, ServerState};
 
 fn rank(leader: LeaderId) -> u64 {
@@ -55,6 +55,19 @@ impl Replicated for Openraft {
         let before = before.or(image.purged).map_or(0, |id| rank(id.leader_id));
         let term = rank(entry.log_id.leader_id);
         Some(Entry { term, hash: mix(mix(before) ^ term << 32 ^ u64::from(value(entry))) | 1 })
+    }
+
+    fn applied_state(&self, view: &View) -> Option<Applied> {
+        view.image().machine_state
+    }
+
+    fn stored_snapshot(&self, view: &View) -> Option<Applied> {
+        view.image().snapshot_state
+    }
+
+    fn has_applied(&self, view: &View, call: Call, operation: u8) -> Option<bool> {
+        let is_write = matches!(self.vocabulary.operations[usize::from(operation)].name, "put" | "cas");
+        is_write.then(|| view.image().registers.has_applied(call))
     }
 
     /// The library shows no timers.

@@ -151,6 +151,7 @@ impl RaftStateMachine<Types> for Machine {
         let restored = self.restore(meta, &data);
         if let Some(members) = members {
             self.membership = members;
+            self.publish();
         }
         restored.ok_or_else(|| {
             let error = AnyError::error("a snapshot of another length than the sender's");

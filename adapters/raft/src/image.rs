@@ -5,7 +5,7 @@ use crate::compat;
 use crate::machine::{Machine, chain};
 use crate::message::node;
 use crate::steps::StepLog;
-use misrule_checks::Durable;
+use misrule_checks::{Applied, Durable};
 use misrule_models::raft::Configuration;
 use protobuf::CodedInputStream;
 use raft::eraftpb::{Entry, EntryType, HardState, Message, Snapshot};
@@ -21,6 +21,8 @@ pub(crate) struct Image {
     pub(crate) hard: HardState,
     /// Where the log begins: what entries up to an index have made.
     pub(crate) base: Snapshot,
+    /// The state in that snapshot.
+    pub(crate) base_state: Option<Applied>,
     /// The configuration, as it was written last, and the index of the entry that made it.
     pub(crate) conf: (Configuration, u64),
     /// The entries behind the snapshot, oldest first.
@@ -170,9 +172,9 @@ impl Image {
             // Until the next sync, the disk has another entry at that index, or none.
             self.durable.length = self.durable.length.min(index - 1);
         }
-        if let (Some(hash), Some(machine)) =
-            (self.hashes.get_mut(index as usize - 1), Machine::read(&snapshot.data))
-        {
+        let machine = Machine::read(&snapshot.data);
+        self.base_state = machine.map(|machine| machine.applied().members(conf_of(snapshot).0.members()));
+        if let (Some(hash), Some(machine)) = (self.hashes.get_mut(index as usize - 1), machine) {
             *hash = machine.hash;
         }
         self.base.clone_from(snapshot);

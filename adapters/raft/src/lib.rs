@@ -196,7 +196,6 @@ pub fn raft() -> Target {
     .contract("reorder,explicit-sync")
     .lenses(&LENSES_AT_MODEL)
     .modelled(is_modelled)
-    .cheap_model()
     .controls(&[Control::Draws]);
     extras::declare(settings().into_iter().fold(target, Target::setting))
         .batches()

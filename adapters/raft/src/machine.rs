@@ -1,6 +1,7 @@
 //! The state machine of a node: keys and values, and what each client was answered last; and the commands
 //! that change it, as they stand in entries.
 
+use misrule_checks::Applied;
 use misrule_world::{Answer, Call, Keyed, mix};
 use raft::eraftpb::{Entry, EntryType};
 use std::fmt;
@@ -85,6 +86,11 @@ impl Machine {
         let sets = !compares || *place == from;
         *place = if sets { value } else { *place };
         *last = (call.number(), u8::from(compares) + u8::from(compares && sets));
+    }
+
+    /// The machine as the kit compares it.
+    pub(crate) fn applied(&self) -> Applied {
+        Applied::new(self.index, &(self.hash, self.keys)).sessions(&self.clients)
     }
 
     /// The answer to a call that has taken effect here.

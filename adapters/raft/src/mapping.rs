@@ -367,7 +367,7 @@ impl Shadow {
 
     /// What the views show of a node.
     fn project(&mut self, seen: &Seen<'_, Raft>, me: NodeId, committed: &Log<LogEntry>) -> Projection {
-        let View { image, state } = &seen.views[usize::from(me)];
+        let View { image, state, .. } = &seen.views[usize::from(me)];
         self.follow(&image.borrow(), committed);
         let up = seen.up & (1 << me) != 0;
         Projection {

@@ -3,9 +3,9 @@
 use crate::message::{Wire, node};
 use crate::system::Raft;
 use crate::view::View;
-use misrule_checks::{Entry, Facts, Intent, Promise, Replica, Replicated};
+use misrule_checks::{Applied, Entry, Facts, Intent, Promise, Replica, Replicated};
 use misrule_models::KeyWriter;
-use misrule_world::{Duty, System};
+use misrule_world::{Call, Duty, System};
 use raft::StateRole;
 use raft::eraftpb::MessageType;
 
@@ -38,6 +38,22 @@ impl Replicated for Raft {
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         let image = view.image.borrow();
         Some(Entry { term: image.term(index)?, hash: image.hash(index) })
+    }
+
+    fn applied_state(&self, view: &View) -> Option<Applied> {
+        let (conf, conf_index) = view.image.borrow().conf;
+        // The stored configuration is ahead of the machine after a restart, and may be behind it in a batch.
+        let is_current = conf_index <= view.machine.index && !view.state.is_in_batch;
+        view.hashed.map(|applied| if is_current { applied.members(conf.members()) } else { applied })
+    }
+
+    fn stored_snapshot(&self, view: &View) -> Option<Applied> {
+        view.image.borrow().base_state
+    }
+
+    fn has_applied(&self, view: &View, call: Call, operation: u8) -> Option<bool> {
+        let is_write = matches!(self.vocabulary().operations[usize::from(operation)].name, "put" | "cas");
+        is_write.then(|| view.machine.answer(call).is_some())
     }
 
     fn timers_and_buffers(&self, view: &View) -> u64 {

@@ -1,7 +1,9 @@
 //! What is seen of a node.
 
 use crate::image::SharedImage;
+use crate::machine::Machine;
 use crate::message::Shown;
+use misrule_checks::Applied;
 use misrule_models::Fields;
 use misrule_models::raft::Configuration;
 use raft::StateRole;
@@ -21,6 +23,9 @@ pub(crate) type Broken = (&'static str, &'static str);
 pub(crate) struct View {
     pub(crate) image: SharedImage,
     pub(crate) state: State,
+    pub(crate) machine: Machine,
+    /// The hashes of the machine, computed when it changes.
+    pub(crate) hashed: Option<Applied>,
 }
 
 /// What a node has in memory only. Nodes have the crate's numbers here, with 0 for none.

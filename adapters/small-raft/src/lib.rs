@@ -102,7 +102,6 @@ pub fn small_raft() -> Target {
     .contract("reorder,explicit-sync")
     .survives_contracts(&["reorder+loss+dup", "fifo,clock=within-10%"])
     .survives_contracts(&["ordered"])
-    .cheap_model()
     .lenses(&LENSES_AT_MODEL)
     .modelled(is_modelled)
 }

@@ -1,7 +1,7 @@
 //! A complete target over a published crate: a register that the crate `raft` of tikv replicates, with clients, disks,
 //! lenses, checkers and recoveries. It has a planted bug; look for `BUG`.
 
-use misrule::checks::{Entry, Facts, Log, Promise, Replica, Replicated, Replication, replicated};
+use misrule::checks::{Applied, Entry, Facts, Log, Promise, Replica, Replicated, Replication, replicated};
 use misrule::history::specifications::{Cell, Named};
 use misrule::world::histories::Linearizable;
 use misrule::{
@@ -44,6 +44,7 @@ struct View {
     replica: Replica,
     log: Log,
     value: u32,
+    applied: Option<Applied>,
 }
 
 fields!(View { role, replica.term, log, replica.commit, value });
@@ -187,6 +188,7 @@ impl System for Register {
         };
         (out.role, out.replica, out.value) = (role, replica.synced(), node.value);
         out.log.clone_from(&node.log);
+        out.applied = Some(Applied::new(node.raft.raft.raft_log.applied, &node.value).sessions(&node.done));
     }
 
     fn kind(&self, message: &Message) -> u8 {
@@ -202,6 +204,10 @@ impl Replicated for Register {
 
     fn entry(&self, view: &View, index: u64) -> Option<Entry> {
         view.log.entry(index)
+    }
+
+    fn applied_state(&self, view: &View) -> Option<Applied> {
+        view.applied
     }
 
     fn facts(&self, message: &Message) -> Facts {

@@ -11,6 +11,7 @@ pub(crate) use setup::{no_such_lens, without};
 use crate::lenses::Lenses;
 use crate::progress::Progress;
 use crate::safety::{Safe, broken_promise, violation};
+use crate::states::{Property, Shown};
 use crate::{Promise, Replicated};
 use memory::Memory;
 use misrule_models::predicates::{PredicateName, Tracker, of_log};
@@ -120,6 +121,35 @@ impl<S: Replicated> Replication<S> {
         Some(changed.before)
     }
 
+    /// Checks the state machine, the snapshot and the answers of the node that ran.
+    #[inline]
+    fn check_state(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) {
+        let Memory { cluster, safety, states, answers, .. } = &mut self.memory;
+        let view = &seen.views[usize::from(node)];
+        let replica = &cluster.nodes[usize::from(node)].replica;
+        // A crash or a disk error may have interrupted a change of the state.
+        let runs = replica.up && !replica.halted;
+        if runs {
+            let shown = Shown {
+                machine: seen.system.applied_state(view),
+                snapshot: seen.system.stored_snapshot(view),
+            };
+            if let Some(violation) = states.check(node, &shown, safety.commit()) {
+                report.violation.get_or_insert(violation);
+            }
+        } else {
+            states.stop(node);
+        }
+        let has_applied =
+            |call, operation| if runs { seen.system.has_applied(view, call, operation) } else { None };
+        if !seen.clients.is_empty()
+            && let Some(text) = answers.check(node, seen.clients, &has_applied)
+            && let Some(violation) = states.violation(Property::AnswersMatchSessions, || text)
+        {
+            report.violation.get_or_insert(violation);
+        }
+    }
+
     /// Checks what the node has promised in this step against its disk.
     fn check_promises(&mut self, seen: &Seen<'_, S>, node: NodeId, report: &mut Report) {
         for id in &report.sent {
@@ -140,6 +170,9 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         self.memory.reset(seen.views.len());
         for node in self.memory.cluster.all() {
             self.take_in(seen, node, report);
+            if seen.watch.model {
+                self.check_state(seen, node, report);
+            }
         }
         for part in &mut self.parts {
             part.reset(seen, report);
@@ -172,6 +205,10 @@ impl<S: Replicated> Checker<S> for Replication<S> {
         }
         for part in &mut self.parts {
             part.after(seen, report);
+        }
+        // This runs with the model, so that a replay or `--until` can get past it to a later failure.
+        if let Some(node) = seen.node.filter(|_| seen.watch.model) {
+            self.check_state(seen, node, report);
         }
         if seen.watch.keys {
             self.lenses.look(&mut self.memory.cluster, seen, before, &mut report.keys);

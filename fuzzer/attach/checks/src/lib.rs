@@ -5,6 +5,7 @@
 //! - it computes all preset lenses ([`LENSES`], [`GRANULARITIES`]);
 //! - it checks what the published proofs of such protocols promise ([`PROPERTIES`]), which fails long before
 //!   clients notice anything; the setting `without` switches properties off;
+//! - it compares state machines and snapshots ([`STATE_PROPERTIES`]), if [`Replicated::applied_state`] shows them;
 //! - after faults stop, it expects progress ([`Replication::recovers`]);
 //! - it takes in a model that follows ([`Replication::follows`]), clients' histories
 //!   ([`Replication::hears`]), and checkers of the adapter's own ([`Replication::with`]).
@@ -12,12 +13,15 @@
 //! `adapters/examples/raft-register` is a complete target.
 //!
 //! What lives where: `cluster` holds the state of all nodes, in one form for every target; `log` is the log
-//! of one node, for adapters; `safety`, `progress` and `lenses` read the cluster; `kit` joins them to the
-//! world; `parts` adds an adapter's model and checkers; `target` makes the target.
+//! of one node, for adapters; `safety`, `progress` and `lenses` read the cluster; `states` and `answers` read
+//! state machines; `kit` joins them to the world;
+//! `parts` adds an adapter's model and checkers; `target` makes the target.
 //!
 //! Code that is generic in the system compiles once per target. So it only reads the system, and leaves the
 //! rest to functions without a type parameter.
 
+mod answers;
+mod applied;
 mod cluster;
 mod intent;
 mod kit;
@@ -27,12 +31,14 @@ mod parts;
 mod progress;
 pub mod raft;
 mod safety;
+mod states;
 mod target;
 #[cfg(test)]
 mod tests;
 mod whole;
 mod words;
 
+pub use applied::Applied;
 pub use cluster::Cluster;
 pub use intent::Intent;
 pub use kit::Replication;
@@ -41,10 +47,11 @@ pub use log::Log;
 pub use misrule_models::presets::{Durable, Members, Replica};
 pub use parts::LENSES_AT_MODEL;
 pub use safety::PROPERTIES;
+pub use states::STATE_PROPERTIES;
 pub use target::replicated;
 pub use whole::GRANULARITIES;
 
-use misrule_world::{Duty, System};
+use misrule_world::{Call, Duty, System};
 
 /// A system that replicates a log. Entries count from 1. Ballots are terms here, and what is decided is
 /// committed.
@@ -58,6 +65,26 @@ pub trait Replicated: System {
 
     /// What a message says.
     fn facts(&self, message: &Self::Message) -> Facts;
+
+    /// The node's state machine. Nodes that have applied the same entries must show the same one, whether they
+    /// got there by the log, a snapshot or a restart. Return `None` while it is between two states.
+    ///
+    /// The kit calls this after each step of the node, so keep the result in the view if hashing is slow.
+    fn applied_state(&self, _view: &Self::View) -> Option<Applied> {
+        None
+    }
+
+    /// The state in the node's latest snapshot, in the same form as [`applied_state`](Self::applied_state). With it, a wrong
+    /// snapshot fails when it is stored, and not only once a node loads it.
+    fn stored_snapshot(&self, _view: &Self::View) -> Option<Applied> {
+        None
+    }
+
+    /// Whether the node's client sessions record a call that it has just answered. Return `None` for an
+    /// operation that it may acknowledge without applying it, such as a read, or may apply and report as failed.
+    fn has_applied(&self, _view: &Self::View, _call: Call, _operation: u8) -> Option<bool> {
+        None
+    }
 
     /// A code for the node's timers and buffers, for the lens `detailed`: ticks until a timeout, queue
     /// lengths. Cap every number that can keep growing.

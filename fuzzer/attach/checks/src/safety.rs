@@ -104,6 +104,11 @@ impl Safety {
         self.without & 1 << property as u16 == 0
     }
 
+    /// The highest commit index that any node has had.
+    pub(crate) fn commit(&self) -> u64 {
+        self.committed.len() as u64
+    }
+
     /// Checks a node that has changed.
     pub(crate) fn check(&mut self, cluster: &Cluster, changed: &Changed) -> Option<Broken> {
         let before = &changed.before;

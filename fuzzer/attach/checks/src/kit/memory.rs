@@ -1,9 +1,11 @@
 //! What the kit remembers of an execution. Nothing here depends on the system, so it compiles once for all
 //! targets.
 
+use crate::answers::Answers;
 use crate::cluster::Cluster;
 use crate::progress::Progress;
 use crate::safety::Safety;
+use crate::states::States;
 use misrule_models::predicates::Tracker;
 use std::any::Any;
 
@@ -12,6 +14,8 @@ use std::any::Any;
 pub(super) struct Memory {
     pub(super) cluster: Cluster,
     pub(super) safety: Safety,
+    pub(super) states: States,
+    pub(super) answers: Answers,
     pub(super) progress: Option<Progress>,
     /// The lenses of predicates at the implementation.
     pub(super) tracker: Tracker,
@@ -28,6 +32,7 @@ impl Memory {
     pub(super) fn reset(&mut self, nodes: usize) {
         self.cluster.reset(nodes);
         self.safety.reset();
+        self.states.reset(nodes);
         if let Some(progress) = &mut self.progress {
             progress.reset();
         }
@@ -50,6 +55,8 @@ impl Memory {
         // Field by field, because the derived `clone_from` would allocate every buffer again.
         self.cluster.clone_from(&memory.cluster);
         self.safety.clone_from(&memory.safety);
+        self.states.clone_from(&memory.states);
+        self.answers = memory.answers;
         self.progress.clone_from(&memory.progress);
         self.tracker.clone_from(&memory.tracker);
         parts

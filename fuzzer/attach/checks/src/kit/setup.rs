@@ -2,13 +2,15 @@
 
 use super::memory::Memory;
 use super::predicates::granularity;
+use crate::answers::Answers;
 use crate::cluster::Cluster;
 use crate::lenses::Lenses;
-use crate::safety::{PROPERTIES, Safety};
+use crate::safety::{PROPERTIES, Safe, Safety};
+use crate::states::{STATE_PROPERTIES, States};
 use crate::whole::Wholes;
 use misrule_models::model_lens_name;
 use misrule_models::predicates::Tracker;
-use misrule_world::{Setting, Setup, SetupError};
+use misrule_world::{DiskOutcome, Setting, Setup, SetupError};
 
 /// The setting that switches properties off.
 const WITHOUT: &str = "without";
@@ -17,7 +19,9 @@ const ALL: &str = "all";
 
 /// The setting that switches properties off.
 pub(crate) fn without() -> Setting {
-    let words = std::iter::once(ALL).chain(PROPERTIES.iter().map(|(name, _)| *name)).collect();
+    let words = std::iter::once(ALL)
+        .chain(PROPERTIES.iter().chain(STATE_PROPERTIES).map(|(name, _)| *name))
+        .collect();
     Setting::some_of(WITHOUT, words, "properties that are not checked")
 }
 
@@ -35,11 +39,32 @@ pub(super) fn read(setup: &Setup) -> Result<(Memory, Lenses), SetupError> {
             return Err(no_such_lens(name));
         }
     }
-    let is_off = |name: &str| setup.settings.has(WITHOUT, ALL) || setup.settings.has(WITHOUT, name);
-    let off = (0..).zip(PROPERTIES).filter(|(_, (name, _))| is_off(name));
-    let safety = Safety::without(off.fold(0, |set, (at, _)| set | 1 << at));
-    let memory = Memory { cluster: Cluster::default(), safety, progress: None, tracker };
+    let safety = Safety::without(switched_off(setup, &PROPERTIES));
+    // An index names one state only as long as no commit is lost.
+    let has_one_log = safety.checks(Safe::CommittedLogsAgree) && !loses_synced_writes(setup);
+    let states = States::without(if has_one_log { switched_off(setup, STATE_PROPERTIES) } else { u16::MAX });
+    let memory = Memory {
+        cluster: Cluster::default(),
+        safety,
+        states,
+        answers: Answers::new(),
+        progress: None,
+        tracker,
+    };
     Ok((memory, lenses))
+}
+
+/// Those of the properties that the settings switch off: bit set.
+fn switched_off(setup: &Setup, properties: &[(&str, &str)]) -> u16 {
+    let is_off = |name: &str| setup.settings.has(WITHOUT, ALL) || setup.settings.has(WITHOUT, name);
+    let off = (0..).zip(properties).filter(|(_, (name, _))| is_off(name));
+    off.fold(0, |set, (at, _)| set | 1 << at)
+}
+
+/// Whether a disk may lose a write without an error, although it was synced.
+fn loses_synced_writes(setup: &Setup) -> bool {
+    let disk = &setup.contract.disk;
+    disk.lies || disk.media.has(DiskOutcome::PhantomWrite) || disk.media.has(DiskOutcome::MisdirectedWrite)
 }
 
 pub(crate) fn no_such_lens(name: &str) -> SetupError {

@@ -1,0 +1,175 @@
+//! Checks state machines and snapshots against each other.
+//!
+//! A state machine is a function of the committed log. So the first state
+//! that any node shows at an index is the model for all later ones, and nobody has to say what entries mean.
+
+use crate::applied::{Applied, PARTS};
+use crate::words::entries;
+use misrule_models::NodeId;
+use misrule_world::Violation;
+use std::num::NonZeroU64;
+
+/// The properties that the kit checks of a system that shows its [state machine](crate::Replicated::applied_state),
+/// its [snapshot](crate::Replicated::stored_snapshot) or its [sessions](crate::Replicated::has_applied).
+///
+/// Like a model, they fail long before clients notice anything, and so hide what clients would see. They
+/// therefore run in the same executions as a model: all by default, and half with `--until`.
+pub const STATE_PROPERTIES: &[(&str, &str)] = &[
+    ("applied-states-agree", "Nodes that have applied the same entries have the same state."),
+    ("applied-is-committed", "A node applies only committed entries."),
+    ("snapshots-match-state", "A snapshot holds the data, client sessions and members of its index."),
+    ("snapshot-never-shrinks", "A running node never replaces its snapshot with an older one."),
+    ("answers-match-sessions", "An acknowledged write has been applied, and a failed one has not."),
+];
+
+/// Names a property: a position in [`STATE_PROPERTIES`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Property {
+    AppliedStatesAgree,
+    AppliedIsCommitted,
+    SnapshotsMatchState,
+    SnapshotNeverShrinks,
+    AnswersMatchSessions,
+}
+
+/// What a node shows after a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Shown {
+    pub(crate) machine: Option<Applied>,
+    pub(crate) snapshot: Option<Applied>,
+}
+
+/// Where a state was seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Place {
+    Running,
+    Started,
+    Snapshot,
+}
+
+/// One part of a state, and who had it.
+#[derive(Clone, Copy, Debug)]
+struct Witness {
+    hash: NonZeroU64,
+    node: NodeId,
+    place: Place,
+}
+
+/// The checker, and what it remembers of an execution.
+#[derive(Debug, Default)]
+pub(crate) struct States {
+    /// Properties that are not checked: bit set.
+    without: u16,
+    /// What each node showed last; `None` until it has started.
+    shown: Vec<Option<Shown>>,
+    /// For each index from 0, the first witness of each part.
+    first: Vec<[Option<Witness>; PARTS.len()]>,
+}
+misrule_world::clone_in_place!(States { without, shown, first });
+
+impl States {
+    /// Checks all properties but those of a bit set.
+    pub(crate) fn without(without: u16) -> Self {
+        Self { without, ..Self::default() }
+    }
+
+    /// Starts an execution of this many nodes.
+    pub(crate) fn reset(&mut self, nodes: usize) {
+        self.shown.clear();
+        self.shown.resize(nodes, None);
+        self.first.clear();
+    }
+
+    /// The node has crashed or halted.
+    pub(crate) fn stop(&mut self, node: NodeId) {
+        self.shown[usize::from(node)] = None;
+    }
+
+    /// Checks a running node. `committed` is the highest commit index that any node has had.
+    #[inline]
+    pub(crate) fn check(&mut self, node: NodeId, now: &Shown, committed: u64) -> Option<Violation> {
+        if self.shown[usize::from(node)].as_ref() == Some(now) {
+            return None;
+        }
+        self.check_change(node, now, committed)
+    }
+
+    fn check_change(&mut self, node: NodeId, now: &Shown, committed: u64) -> Option<Violation> {
+        let before = self.shown[usize::from(node)].replace(*now);
+        let place = if before.is_some() { Place::Running } else { Place::Started };
+        // A start is exempt: a crash may have hidden a commit, or lost a snapshot that was not synced.
+        before
+            .and_then(|before| self.check_indexes(node, &before, now, committed))
+            .or_else(|| self.compare(node, place, &now.machine?, committed))
+            .or_else(|| self.compare(node, Place::Snapshot, &now.snapshot?, committed))
+    }
+
+    fn check_indexes(&self, node: NodeId, before: &Shown, now: &Shown, committed: u64) -> Option<Violation> {
+        let me = node + 1;
+        if let Some((old, new)) = before.machine.zip(now.machine)
+            && new.index > old.index.max(committed)
+        {
+            let text = || format!("n{me} has applied entry {}, which no node has committed", new.index);
+            return self.violation(Property::AppliedIsCommitted, text);
+        }
+        let (old, new) = before.snapshot.zip(now.snapshot).filter(|(old, new)| new.index < old.index)?;
+        self.violation(Property::SnapshotNeverShrinks, || {
+            format!(
+                "n{me} replaces its snapshot of {} with one of {}",
+                entries(old.index),
+                entries(new.index)
+            )
+        })
+    }
+
+    /// Compares a state with the first one of its index.
+    fn compare(&mut self, node: NodeId, place: Place, state: &Applied, committed: u64) -> Option<Violation> {
+        // Nodes may have different entries beyond the commit index.
+        if state.index > committed {
+            return None;
+        }
+        let index = state.index as usize;
+        if self.first.len() <= index {
+            self.first.resize(index + 1, [None; PARTS.len()]);
+        }
+        for (part, hash) in state.parts.into_iter().enumerate() {
+            let Some(hash) = hash else { continue };
+            let now = Witness { hash, node, place };
+            let first = *self.first[index][part].get_or_insert(now);
+            if first.hash != hash {
+                return self.disagreement(state.index, PARTS[part], first, now);
+            }
+        }
+        None
+    }
+
+    #[cold]
+    fn disagreement(&self, index: u64, part: &str, first: Witness, now: Witness) -> Option<Violation> {
+        let is_snapshot = first.place == Place::Snapshot || now.place == Place::Snapshot;
+        let property = if is_snapshot { Property::SnapshotsMatchState } else { Property::AppliedStatesAgree };
+        self.violation(property, || {
+            let has = match now.place {
+                Place::Running => " has",
+                Place::Started => " starts with",
+                Place::Snapshot => "'s snapshot has",
+            };
+            let had = match first.place {
+                Place::Running => " had",
+                Place::Started => " started with",
+                Place::Snapshot => "'s snapshot had",
+            };
+            let me = now.node + 1;
+            let other = first.node + 1;
+            format!("at applied index {index}, n{me}{has} different {part} than n{other}{had}")
+        })
+    }
+
+    /// The violation of a property, unless that is switched off.
+    pub(crate) fn violation(&self, property: Property, text: impl FnOnce() -> String) -> Option<Violation> {
+        let is_checked = self.without & 1 << property as u16 == 0;
+        is_checked.then(|| Violation::new("replication", STATE_PROPERTIES[property as usize].0, text()))
+    }
+}
+
+#[cfg(test)]
+mod tests;
