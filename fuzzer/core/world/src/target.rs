@@ -349,8 +349,8 @@ impl Target {
         self
     }
 
-    /// Says that a step of the model costs no more than one of the system. By default, campaigns then run it in
-    /// every execution instead of in half.
+    /// Says that the checker has cheap checks that run only with [`Watch::model`](crate::Watch::model). By default,
+    /// campaigns then turn that on in every execution. A target with a model does not need this.
     #[must_use]
     pub fn cheap_model(mut self) -> Self {
         self.has_cheap_model = true;

@@ -27,9 +27,21 @@ pub(crate) struct Faults {
     refused: u32,
     struck: u32,
     struck_media: u32,
+    /// Whether one of its operations has reported an injected error.
+    erred: bool,
 }
 
-crate::clone_in_place!(Faults { outcomes, point, armed, crashed, done, refused, struck, struck_media });
+crate::clone_in_place!(Faults {
+    outcomes,
+    point,
+    armed,
+    crashed,
+    done,
+    refused,
+    struck,
+    struck_media,
+    erred
+});
 
 /// The faults that struck during a call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -82,6 +94,7 @@ impl Faults {
         self.refused = 0;
         self.struck = 0;
         self.struck_media = 0;
+        self.erred = false;
         // A crash point at 0 is passed before the first operation.
         self.reach();
         self.point.is_some()
@@ -111,6 +124,10 @@ impl Faults {
         self.armed && self.struck > 0
     }
 
+    pub(crate) fn has_erred(&self) -> bool {
+        self.armed && self.erred
+    }
+
     pub(super) fn has_crashed(&self) -> bool {
         self.crashed
     }
@@ -137,6 +154,15 @@ impl Faults {
         });
         self.struck += u32::from(found.is_some());
         self.struck_media += u32::from(found.is_some_and(DiskOutcome::is_media));
+        self.erred |= matches!(
+            found,
+            Some(
+                DiskOutcome::SyncFails
+                    | DiskOutcome::WriteError
+                    | DiskOutcome::NoSpace
+                    | DiskOutcome::ReadError
+            )
+        );
         found
     }
 

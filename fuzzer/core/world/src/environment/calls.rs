@@ -67,8 +67,8 @@ impl Environment {
         disk::swap(&mut self.disks[at]);
     }
 
-    /// Applies what a call did to the disk, timers and draws. If the node passed a crash point, returns what
-    /// the crash keeps.
+    /// Applies what a call did to the disk, timers and draws. If the node passed a crash point or gave up
+    /// on its disk, returns what the crash keeps.
     #[inline]
     pub(crate) fn end_call(
         &mut self,
@@ -79,7 +79,8 @@ impl Environment {
     ) -> Option<Keep> {
         debug_assert_eq!(turn.me, node, "the call that ends is the one that began");
         disk::swap(&mut self.disks[usize::from(node)]);
-        let crash = self.after_disk(node);
+        let gives_up = result.as_ref().is_err_and(|unwound| self.gives_up(node, unwound));
+        let crash = self.after_disk(node).or(gives_up.then(|| Keep::prefix(0)));
         // A real process would be dead after its crash point, so a panic there is no failure.
         if let Err(unwound) = result
             && crash.is_none()

@@ -10,6 +10,7 @@ use crate::outcome::DiskOutcome;
 use crate::panics::{Unwound, guard};
 use crate::report::{Effect, Report};
 use crate::step_goals::muted;
+use crate::system::BootError;
 use misrule_models::NodeId;
 
 impl Environment {
@@ -91,6 +92,19 @@ impl Environment {
             0 => "the contract excludes crashes",
             _ => "the contract does not let more nodes be down",
         }
+    }
+
+    /// Whether a call ended in a panic or a [`BootError`] after the node's record log had reported an error.
+    /// Stopping is a correct answer to that, so it counts as a crash. Code with files handles its own I/O, and
+    /// that handling is under test.
+    #[cold]
+    pub(super) fn gives_up(&mut self, node: NodeId, unwound: &Unwound) -> bool {
+        let is_deliberate = match unwound {
+            Unwound::Panicked(_) => true,
+            Unwound::Thrown(payload) => payload.is::<BootError>(),
+        };
+        is_deliberate
+            && self.disk_mut(node).is_some_and(|disk| !disk.has_files() && disk.faults().has_erred())
     }
 
     /// Notes what a call did to its disk. If the node passed a crash point, returns what the crash keeps.
