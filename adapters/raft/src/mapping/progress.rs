@@ -32,8 +32,8 @@ impl Steps {
         }
         if now.leads() && !led_it {
             // Who votes alone leads at once. Its vote is on its disk at the end of the step only, and what it has sent
-            // by then nobody may count.
-            if now.term > before.term && synced {
+            // by then nobody may count. If its disk fails, its next start tells what was stored.
+            if now.term > before.term && (synced || now.halted) {
                 out.push(Event::Action(Action::Persist { node: me }));
             }
             out.push(Event::Action(Action::BecomeLeader { node: me }));
@@ -51,8 +51,9 @@ impl Steps {
         } else if leads_on {
             let is_asked = matches!(seen.input, Some(Input::Request { .. }));
             let behind = if !led_it {
-                // Its empty entry is the model's own.
-                before.last + 1
+                // Its empty entry is the model's own, unless the log ends in this term: a crash of a lone voter
+                // may keep the entry and lose the term.
+                before.last + u64::from(view.image.borrow().term(before.last) != Some(now.term))
             } else if is_asked || was_sent(seen, &[MessageType::MsgPropose]) {
                 asked_last(view)
             } else {
