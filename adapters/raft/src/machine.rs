@@ -93,6 +93,11 @@ impl Machine {
         Applied::new(self.index, &(self.hash, self.keys)).sessions(&self.clients)
     }
 
+    /// For a bug: the machine before its keys are loaded.
+    pub(crate) fn without_keys(self) -> Self {
+        Self { keys: [0; KEYS_MAX], ..self }
+    }
+
     /// The answer to a call that has taken effect here.
     pub(crate) fn answer(&self, call: Call) -> Option<Answer> {
         let (number, answer) = self.clients[usize::from(call.client()) % CLIENTS_MAX];

@@ -167,6 +167,11 @@ impl Node {
         }
     }
 
+    /// The machine that clients are answered from.
+    pub(crate) fn served(&self) -> Machine {
+        if self.is_loading { self.machine.without_keys() } else { self.machine }
+    }
+
     /// One tick of the crate's clock.
     pub(crate) fn tick(&mut self) {
         if self.options.bug == Some("entries-not-synced") {

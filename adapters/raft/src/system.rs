@@ -190,9 +190,10 @@ impl System for Raft {
     fn view(&self, node: &Node, out: &mut View) {
         out.image.clone_from(&node.image);
         out.state = node.state();
-        if out.hashed.is_none() || out.machine != node.machine {
-            out.machine = node.machine;
-            out.hashed = Some(node.machine.applied());
+        let machine = node.served();
+        if out.hashed.is_none() || out.machine != machine {
+            out.machine = machine;
+            out.hashed = Some(machine.applied());
         }
     }
 

@@ -10,7 +10,7 @@ use crate::compat;
 use crate::machine::{Command, number};
 use crate::message::Wire;
 use crate::view::READ_SERVED;
-use misrule_world::{Answer, Call, Context, Keyed};
+use misrule_world::{Call, Context, Keyed};
 
 impl Node {
     /// A client or an operator asks this node for an operation.
@@ -84,17 +84,15 @@ impl Node {
     /// Answers what can be answered now.
     pub(crate) fn answer(&mut self, cx: &mut Context<Wire>) {
         if self.waiting.is_empty() {
-            self.confirmed.clear();
+            return self.confirmed.clear();
         }
-        let is_loading = self.is_loading;
-        let machine = &self.machine;
+        let machine = self.served();
         let confirmed = &self.confirmed;
         let done = &mut self.done;
         self.waiting.retain(|&(call, key)| {
             let is_due = |&(index, read): &(u64, u32)| read == number(call) && index <= machine.index;
             let answer = match key {
                 None => machine.answer(call),
-                Some(_) if is_loading => confirmed.iter().any(is_due).then_some(Answer::Nothing),
                 Some(key) => confirmed.iter().any(is_due).then(|| machine.get(key)),
             };
             if let Some(answer) = answer {
