@@ -88,7 +88,11 @@ impl Machine {
     /// Keeps a snapshot of the present state, and returns its data.
     pub(crate) fn keep_own(&self, meta: &SnapshotMeta) -> Result<Vec<u8>, DiskError> {
         let data = postcard::to_allocvec(&self.registers).expect("registers have an encoding");
-        self.keep(Change::Snapshot(meta.clone(), data.clone()))?;
+        // The library builds snapshots in a task of their own, so a leader's may have come first.
+        let is_stale = meta.last_log_id < lock(&self.store.image).in_snapshot();
+        if !is_stale || self.store.bug == Bug::BuiltSnapshotReplacesNewer {
+            self.keep(Change::Snapshot(meta.clone(), data.clone()))?;
+        }
         Ok(data)
     }
 
